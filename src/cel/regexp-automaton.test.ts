@@ -56,7 +56,8 @@ describe('the automaton', () => {
     fc.assert(
       fc.property(patternOf(common), texts, (pattern, text) => {
         // Only a newline is no dot in RE2, four characters are none in JavaScript; texts have no other of those.
-        expect(automatonOf(pattern).test(text)).toBe(new RegExp(pattern, 'u').test(text));
+        // Left to search by itself, V8 finds \B between the halves of a surrogate pair.
+        expect(automatonOf(pattern).test(text)).toBe(new RegExp(`^[^]*?(?:${pattern})`, 'u').test(text));
       }),
       { numRuns: 500 },
     );
