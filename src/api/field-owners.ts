@@ -1,6 +1,7 @@
 import { FieldSet } from '../schema/field-set.ts';
 import { timeToMs } from '../schema/time.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
+import type { Mutable } from './resource.ts';
 
 /** Who owns which fields, and since when: an entry of managedFields. */
 export interface Owner {
@@ -15,13 +16,9 @@ export interface Owner {
 /** Owners by what makes them one: an applier keeps its identity over versions. */
 export type Owners = Map<string, Owner>;
 
+/** Ordered as Kubernetes' identifiers are, which are JSON. */
 export const identity = (owner: Pick<Owner, 'manager' | 'operation' | 'apiVersion' | 'subresource'>): string =>
-  JSON.stringify({
-    manager: owner.manager,
-    operation: owner.operation,
-    apiVersion: owner.operation === 'Apply' ? '' : owner.apiVersion,
-    subresource: owner.subresource,
-  });
+  `${JSON.stringify(owner.manager)}\0${owner.operation}\0${owner.operation === 'Apply' ? '' : owner.apiVersion}\0${owner.subresource}`;
 
 /** Undefined where an entry cannot be read. */
 export function readOwners(entries: readonly ManagedFieldsEntry[] | undefined): Owners | undefined {
@@ -55,15 +52,16 @@ export function writeOwners(owners: Owners): ManagedFieldsEntry[] | undefined {
       order(a.apiVersion, b.apiVersion) ||
       order(a.subresource, b.subresource),
   );
-  return sorted.map(({ manager, operation, apiVersion, time, set, subresource }) => ({
-    ...(manager && { manager }),
-    operation,
-    apiVersion,
-    ...(time && { time }),
-    fieldsType: 'FieldsV1',
-    fieldsV1: set.toFieldsV1(),
-    ...(subresource && { subresource }),
-  }));
+  return sorted.map(entryOf);
+}
+
+function entryOf({ manager, operation, apiVersion, time, set, subresource }: Owner): ManagedFieldsEntry {
+  const entry: Mutable<ManagedFieldsEntry> = manager ? { manager, operation, apiVersion } : { operation, apiVersion };
+  if (time) entry.time = time;
+  entry.fieldsType = 'FieldsV1';
+  entry.fieldsV1 = set.toFieldsV1();
+  if (subresource) entry.subresource = subresource;
+  return entry;
 }
 
 export const order = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

@@ -3,11 +3,14 @@
  * --server-side` takes over without conflicts what `kubectl apply` had applied, and keeps the annotation up to date.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#migration-between-client-side-and-server-side-apply
  */
+
+import { compareValues } from '../schema/compare-values.ts';
 import { configurationProblems } from '../schema/configuration-problems.ts';
 import { FieldSet } from '../schema/field-set.ts';
 import { getOwn, isJsonObject, type JsonObject, parseJson, setOwn } from '../schema/json.ts';
 import type { ObjectSchema } from '../schema/model.ts';
-import { compareValues, fieldSetOf, shapeOf } from '../schema/typed-value.ts';
+import { shapeOf } from '../schema/shape.ts';
+import { fieldSetOf } from '../schema/typed-value.ts';
 
 const ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
 /** The manager's name that `kubectl apply --server-side` has unless told otherwise; others are no such migration. */
@@ -39,8 +42,8 @@ export function lastAppliedFields(schema: ObjectSchema, apiVersion: string, live
   // A live object may have elements with the same keys, of which nobody can say who set which.
   if ([last, live].some((object) => configurationProblems(schema, object).length > 0)) return FieldSet.none;
   const shape = shapeOf(schema);
-  const { added, modified, removed } = compareValues(shape, last, live);
-  return fieldSetOf(shape, last).difference(modified).difference(added).difference(removed);
+  const { changed, removed } = compareValues(shape, last, live);
+  return fieldSetOf(shape, last).difference(changed).difference(removed);
 }
 
 /** The object with the configuration in its annotation, where it has one; without it where it would grow too large. */

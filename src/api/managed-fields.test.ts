@@ -1,10 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { compareValues } from '../schema/compare-values.ts';
 import { decodeKind } from '../schema/decode.ts';
 import { FieldSet } from '../schema/field-set.ts';
 import { isJsonObject, type JsonObject } from '../schema/json.ts';
 import type { ObjectSchema } from '../schema/model.ts';
-import { compareValues, fieldSetOf, mergeValues, removeFields, shapeOf } from '../schema/typed-value.ts';
+import { shapeOf } from '../schema/shape.ts';
+import { fieldSetOf, mergeValues, removeFields } from '../schema/typed-value.ts';
 import { ApplyConflict, ApplyError, applyConfiguration, trackUpdate } from './managed-fields.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 import { model } from './model.ts';
@@ -273,10 +275,10 @@ describe('for any object', () => {
     fc.assert(
       fc.property(objects, objects, (live, config) => {
         const none = compareValues(shape, live, structuredClone(live));
-        expect(none.added.empty && none.modified.empty && none.removed.empty).toBe(true);
+        expect(none.changed.empty && none.removed.empty).toBe(true);
         const merged = mergeValues(shape, live, config);
-        const { added, modified } = compareValues(shape, merged, config);
-        expect([...added.union(modified).paths()]).toEqual([]);
+        const { changed } = compareValues(shape, merged, config);
+        expect([...changed.paths()]).toEqual([]);
       }),
     );
   });
@@ -285,9 +287,10 @@ describe('for any object', () => {
     fc.assert(
       fc.property(objects, objects, (live, config) => {
         const merged = mergeValues(shape, live, config);
-        const { added } = compareValues(shape, live, merged);
-        const back = compareValues(shape, live, removeFields(shape, merged, added));
-        expect([...back.added.paths()]).toEqual([]);
+        const addedTo = (value: unknown) => compareValues(shape, value, live).removed;
+        const added = addedTo(merged);
+        expect([...added.difference(compareValues(shape, live, merged).changed).paths()]).toEqual([]);
+        expect([...addedTo(removeFields(shape, merged, added)).paths()]).toEqual([]);
       }),
     );
   });

@@ -3,6 +3,7 @@
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/
  */
 
+import { type Comparison, compareValues } from '../schema/compare-values.ts';
 import { configurationProblems } from '../schema/configuration-problems.ts';
 import { decode } from '../schema/decode.ts';
 import { deepEqual } from '../schema/equal.ts';
@@ -11,19 +12,9 @@ import { deepFreeze } from '../schema/freeze.ts';
 import { isJsonObject, type JsonObject } from '../schema/json.ts';
 import type { ObjectSchema } from '../schema/model.ts';
 import { quote } from '../schema/quote.ts';
+import { KeylessElement, type Shape, shapeOf } from '../schema/shape.ts';
 import { formatTime } from '../schema/time.ts';
-import {
-  type Comparison,
-  compareValues,
-  fieldSetOf,
-  KeylessElement,
-  mergeValues,
-  reconciled,
-  removeFields,
-  type Shape,
-  shapeOf,
-  withNamedFields,
-} from '../schema/typed-value.ts';
+import { fieldSetOf, mergeValues, reconciled, removeFields, withNamedFields } from '../schema/typed-value.ts';
 import { capUpdaters, identity, type Owner, type Owners, order, readOwners, writeOwners } from './field-owners.ts';
 import { lastAppliedFields, MIGRATING_MANAGER, withLastApplied } from './managed-fields-last-applied.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
@@ -105,6 +96,7 @@ const unowned = new Set([
 const strippedSets = new WeakMap<FieldSet, FieldSet>();
 
 function stripped(set: FieldSet): FieldSet {
+  if (set.steps.every((step) => step === 'f:status' || step === 'f:spec')) return set;
   let kept = strippedSets.get(set);
   if (!kept) {
     kept = strip(set);
@@ -163,10 +155,10 @@ function release(owners: Owners, self: string, by: FieldManager, comparisonIn: (
     }
     if (owner.apiVersion !== by.apiVersion && by.knows?.(owner.apiVersion) === false) continue;
     const comparison = comparisonIn(owner.apiVersion);
-    const touched = owner.set.intersection(comparison.modified.union(comparison.added));
+    const touched = owner.set.intersection(comparison.changed);
     if (!touched.empty) conflicts.push({ owner, set: touched });
     const set = owner.set.difference(touched).difference(comparison.removed);
-    if (!set.empty) left.set(id, { ...owner, set });
+    if (!set.empty) left.set(id, set === owner.set ? owner : { ...owner, set });
   }
   return { conflicts, left };
 }
@@ -190,8 +182,7 @@ function comparisons(own: Comparison, before: JsonObject, after: unknown, by: Fi
 function ignoring(comparison: Comparison, ignore: FieldSet | undefined): Comparison {
   if (!ignore) return comparison;
   return {
-    added: comparison.added.excluding(ignore),
-    modified: comparison.modified.excluding(ignore),
+    changed: comparison.changed.excluding(ignore),
     removed: comparison.removed.excluding(ignore),
   };
 }
@@ -232,7 +223,8 @@ export function trackUpdate(
   // Objects that were never tracked stay untracked until somebody applies.
   if (owners.size === 0 && live) return undefined;
   try {
-    return writeOwners(update(shapeOf(schema), withoutManagedFields(before), withoutManagedFields(after), owners, by));
+    const compared = given === entriesOf(before) ? asJson : withoutManagedFields;
+    return writeOwners(update(shapeOf(schema), compared(before), compared(after), owners, by));
   } catch (error) {
     // The write is as good as any; who owns what cannot be said any more.
     if (error instanceof KeylessElement) return undefined;
@@ -260,7 +252,7 @@ function update(shape: Shape, before: JsonObject, after: JsonObject, owners: Own
   reconcileOwners(shape, owners, by.apiVersion);
   const comparison = ignoring(compareValues(shape, before, after), by.ignore);
   const { left } = release(owners, '', by, comparisons(comparison, before, after, by));
-  const set = stripped(comparison.modified.union(comparison.added));
+  const set = stripped(comparison.changed);
   if (!set.empty) {
     const owner: Owner = {
       manager: by.manager || 'unknown',
@@ -337,7 +329,7 @@ export function applyConfiguration(
     if (named.length > 0) throw new ApplyConflict(named.sort((a, b) => order(a.id, b.id)));
   }
   const set = stripped(self.set);
-  const changed = !(whole.added.empty && whole.modified.empty && whole.removed.empty);
+  const changed = !(whole.changed.empty && whole.removed.empty);
   const unchanged = live !== undefined && !changed && deepEqual(before, merged);
   if (set.empty) left.delete(id);
   // An apply that changes nothing leaves the time as it was; who joins with one has none.

@@ -6,7 +6,7 @@
 import { DepthError, getOwn, isJsonObject as isAnyObject, type JsonObject, MAX_DEPTH } from './json.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from './model.ts';
 import { quote } from './quote.ts';
-import { keyDefault } from './typed-value.ts';
+import { keyDefault } from './shape.ts';
 
 const kinds: Readonly<Partial<Record<ScalarType, 'string' | 'number' | 'boolean'>>> = {
   string: 'string',

@@ -14,12 +14,12 @@ export function deepEqual(a: unknown, b: unknown): boolean {
   const left = a as Record<string, unknown>; // plain objects, by the checks above
   const right = b as Record<string, unknown>;
   let count = 0;
-  for (const key of Object.keys(left)) {
+  for (const key in left) {
     const value = left[key];
     if (value === undefined) continue;
     count++;
     if (!Object.hasOwn(right, key) || !deepEqual(value, right[key])) return false;
   }
-  for (const key of Object.keys(right)) if (right[key] !== undefined) count--;
+  for (const key in right) if (right[key] !== undefined) count--;
   return count === 0;
 }

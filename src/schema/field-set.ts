@@ -14,6 +14,8 @@ import { quote } from './quote.ts';
 const MAX_KNOWN = 4_000;
 /** Larger ones are hardly seen twice. */
 const MAX_KNOWN_CHILDREN = 200;
+/** Among so few children one is found without a map, which every pod's own sets would have to keep. */
+const SEARCHED = 16;
 let known = new Map<number, FieldSet>();
 let knownBefore = new Map<number, FieldSet>();
 
@@ -113,7 +115,7 @@ export class FieldSet {
     if (!set) {
       const ownSteps = owned ? steps : steps.slice(from, to);
       const ownSets = owned ? sets : sets.slice(from, to);
-      if (new Set(ownSteps).size < size) return FieldSet.node(member, onceEach(ownSteps, ownSets));
+      if (size > 1 && new Set(ownSteps).size < size) return FieldSet.node(member, onceEach(ownSteps, ownSets));
       set = new FieldSet(member, ownSteps, ownSets, hash);
     }
     if (size <= MAX_KNOWN_CHILDREN) remember(hash, set);
@@ -145,12 +147,18 @@ export class FieldSet {
   }
 
   at(step: string): FieldSet {
-    return this.children.get(step) ?? FieldSet.none;
+    return this.#child(step) ?? FieldSet.none;
+  }
+
+  #child(step: string): FieldSet | undefined {
+    if (this.steps.length > SEARCHED) return this.children.get(step);
+    const i = this.steps.indexOf(step);
+    return i < 0 ? undefined : this.sets[i];
   }
 
   /** The set at a step that another set has at position `i`: sets of like objects have their steps in the same order. */
   #near(step: string, i: number): FieldSet | undefined {
-    return this.steps[i] === step ? this.sets[i] : this.children.get(step);
+    return this.steps[i] === step ? this.sets[i] : this.#child(step);
   }
 
   /** With the path to this node itself. */
@@ -172,7 +180,7 @@ export class FieldSet {
     const steps = [...this.steps];
     for (let i = 0; common < other.steps.length; i++) {
       const step = other.steps[i] ?? '';
-      if (this.children.has(step)) continue;
+      if (this.#child(step)) continue;
       common++;
       steps.push(step);
       sets.push(other.sets[i] ?? FieldSet.none);
@@ -183,10 +191,10 @@ export class FieldSet {
   intersection(other: FieldSet): FieldSet {
     if (other.empty || this.empty) return FieldSet.none;
     const children: [string, FieldSet][] = [];
-    for (const [step, theirs] of other.children) {
-      const child = this.children.get(step);
-      if (child) children.push([step, child.intersection(theirs)]);
-    }
+    other.steps.forEach((step, i) => {
+      const child = this.#near(step, i);
+      if (child) children.push([step, child.intersection(other.sets[i] ?? FieldSet.none)]);
+    });
     return FieldSet.node(this.member && other.member, children);
   }
 
@@ -214,7 +222,7 @@ export class FieldSet {
   excluding(other: FieldSet): FieldSet {
     let children: Map<string, FieldSet> | undefined;
     for (const [step, theirs] of other.children) {
-      const child = this.children.get(step);
+      const child = this.#child(step);
       if (!child) continue;
       const left = theirs.member ? FieldSet.none : child.excluding(theirs);
       if (left === child) continue;
@@ -234,9 +242,9 @@ export class FieldSet {
 
   /** Every member's path as text, '.spec.containers[name="a"].image'; those of one object before what is below them. */
   *paths(prefix = ''): Generator<string> {
-    const sorted = this.#sorted();
-    for (const [step, child] of sorted) if (child.member) yield prefix + stepText(step);
-    for (const [step, child] of sorted) yield* child.paths(prefix + stepText(step));
+    const sorted = this.#sortedSteps();
+    for (const step of sorted) if (this.at(step).member) yield prefix + stepText(step);
+    for (const step of sorted) yield* this.at(step).paths(prefix + stepText(step));
   }
 
   /** The JSON form (FieldsV1); frozen, made once for a set. */
@@ -252,7 +260,7 @@ export class FieldSet {
     const out: JsonObject = this.steps.some((step) => !step.startsWith('f:')) ? Object.create(null) : {};
     if (this.member && this.steps.length > 0) out['.'] = FieldSet.leaf.#toJson();
     // A step begins with a letter and a colon: none is "__proto__".
-    for (const [step, child] of this.#sorted()) out[step] = child.#toJson();
+    for (const step of this.#sortedSteps()) out[step] = this.at(step).#toJson();
     this.#json = Object.freeze(out);
     return out;
   }
@@ -265,13 +273,13 @@ export class FieldSet {
     return set.#text;
   }
 
-  #sorted(): [string, FieldSet][] {
+  #sortedSteps(): readonly string[] {
     // "f" < "k" < "v": names, keys, values, in Kubernetes' order; positions ("i") come last.
-    const pairs = this.steps.map((step, i): [string, FieldSet] => [step, this.sets[i] ?? FieldSet.none]);
-    if (pairs.length < 2) return pairs;
-    if (!this.steps.some((step) => step.startsWith('i:'))) return pairs.sort(([a], [b]) => (a < b ? -1 : 1));
+    const { steps } = this;
+    if (steps.length < 2) return steps;
+    if (!steps.some((step) => step.startsWith('i:'))) return steps.toSorted();
     const rank = (step: string) => (step.startsWith('i:') ? `z${step}` : step);
-    return pairs.sort(([a], [b]) => (rank(a) < rank(b) ? -1 : 1));
+    return steps.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1));
   }
 
   /** Reads the JSON form; undefined where it is not one. */

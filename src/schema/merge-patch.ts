@@ -22,14 +22,14 @@ function merge(original: unknown, patch: unknown, depth: number): unknown {
   if (!isJsonObject(patch)) return Array.isArray(patch) ? withoutNulls(patch, depth) : patch;
   if (depth > MAX_DEPTH) throw new DepthError();
   const out: JsonObject = {};
-  const base = isJsonObject(original) ? original : {};
-  for (const key of Object.keys(base)) {
-    const value = base[key];
-    if (!Object.hasOwn(patch, key)) setOwn(out, key, value);
-    else if (patch[key] !== null) setOwn(out, key, merge(value, patch[key], depth + 1));
+  const base = isJsonObject(original) ? original : undefined;
+  for (const key in base) {
+    if (!Object.hasOwn(patch, key)) setOwn(out, key, base[key]);
+    else if (patch[key] !== null) setOwn(out, key, merge(base[key], patch[key], depth + 1));
   }
-  for (const key of Object.keys(patch)) {
-    if (patch[key] !== null && !Object.hasOwn(base, key)) setOwn(out, key, merge(undefined, patch[key], depth + 1));
+  for (const key in patch) {
+    const value = patch[key];
+    if (value !== null && !(base && Object.hasOwn(base, key))) setOwn(out, key, merge(undefined, value, depth + 1));
   }
   return out;
 }

@@ -151,6 +151,7 @@ export function canonicalTime(text: string): string | undefined {
 /** Six decimals exactly, as Kubernetes' own reader asks for. */
 export function canonicalMicroTime(text: string): string | undefined {
   if (!/[.,][0-9]{6}(?:Z|[+-][0-9]{2}:[0-9]{2})$/.test(text)) throw new TimeError(explain(text, true));
+  if (text.length === 27 && text[19] === '.' && usual.test(`${text.slice(0, 19)}Z`)) return text;
   const t = parseTime(text);
   return isZeroTime(t) ? undefined : formatMicroInstant(t);
 }

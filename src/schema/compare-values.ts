@@ -1,0 +1,206 @@
+/** How two values of a type differ, as sets of fields. The rules are those of sigs.k8s.io/structured-merge-diff. */
+import { deepEqual } from './equal.ts';
+import { FieldSet, hashBare, hashWith } from './field-set.ts';
+import { getOwn, isJsonObject } from './json.ts';
+import {
+  anyMember,
+  isBareList,
+  isBareObject,
+  isList,
+  itemsOf,
+  knownStep,
+  type ListShape,
+  listOf,
+  type Shape,
+  type Step,
+} from './shape.ts';
+
+const none = FieldSet.none;
+
+export interface Comparison {
+  /** What was added or has another value: whoever writes comes to own both alike. */
+  readonly changed: FieldSet;
+  readonly removed: FieldSet;
+}
+
+const same: Comparison = { changed: none, removed: none };
+
+/** By parts that do not change: many objects share them, when they were made of one template. */
+const wholeSets = new WeakMap<object, { readonly shape: Shape; readonly set: FieldSet }>();
+
+/** A value with all that is in it: what comes or goes when the value does. */
+function wholeSet(shape: Shape, value: unknown): FieldSet {
+  if (shape.kind === 'leaf') return FieldSet.leaf;
+  if (typeof value !== 'object' || value === null || !Object.isFrozen(value)) return gatherSet(shape, value, true);
+  const known = wholeSets.get(value);
+  if (known?.shape === shape) return known.set;
+  const set = gatherSet(shape, value, true);
+  wholeSets.set(value, { shape, set });
+  return set;
+}
+
+/**
+ * What is being gathered, from the outermost value to the one at hand: most sets are known already, so arrays of their
+ * own would be made for nothing. Each level has the part from where it began.
+ */
+const gathered = { steps: [] as string[], sets: [] as FieldSet[], end: 0 };
+/** What is left of larger values is not kept. */
+const MAX_LEFT = 1000;
+
+/** Returns `hash` with the step and its set. */
+function gather(step: Step, set: FieldSet, hash: number): number {
+  const { steps, sets, end } = gathered;
+  steps[end] = step.text;
+  sets[end] = set;
+  gathered.end = end + 1;
+  return hashWith(hash, step.hash, set);
+}
+
+function gatherSet(shape: Shape, value: unknown, member: boolean): FieldSet {
+  const from = gathered.end;
+  try {
+    const hash = gatherParts(shape, value, hashBare(member));
+    return FieldSet.ofRange(member, gathered.steps, gathered.sets, from, gathered.end, hash);
+  } finally {
+    gathered.end = from;
+    if (from === 0 && gathered.steps.length > MAX_LEFT) gathered.steps.length = gathered.sets.length = 0;
+  }
+}
+
+/** Gathers the steps to a value's parts, and their sets; returns `hash` with them. */
+function gatherParts(shape: Shape, value: unknown, hash: number): number {
+  if (isList(shape)) {
+    for (const item of listOf(value)) hash = gather(knownStep(shape, item), wholeSet(itemsOf(shape), item), hash);
+  } else if (isJsonObject(value)) {
+    for (const name in value) {
+      const below = value[name];
+      if (below === undefined) continue;
+      const member = anyMember(shape, name);
+      hash = gather(member, wholeSet(member.shape, below), hash);
+    }
+  }
+  return hash;
+}
+
+/** What changed from one value to another; undefined is a value that is not there. */
+export function compareValues(shape: Shape, before: unknown, after: unknown): Comparison {
+  if (before === after) return same;
+  if (before === undefined && shape.kind === 'leaf') return leafChanged;
+  if (before === undefined) return { changed: wholeSet(shape, after), removed: none };
+  if (after === undefined) return { changed: none, removed: wholeSet(shape, before) };
+  switch (shape.kind) {
+    case 'leaf':
+      return compareLeaves(before, after);
+    case 'set':
+    case 'keyed':
+      return compareLists(shape, before, after);
+    default:
+      return compareObjects(shape, before, after);
+  }
+}
+
+const leafChanged: Comparison = { changed: FieldSet.leaf, removed: none };
+
+/** Two values as a whole. */
+const compareLeaves = (before: unknown, after: unknown): Comparison => (deepEqual(before, after) ? same : leafChanged);
+
+/** Gathers what was found below a value. */
+class Gathered {
+  #changed: Children | undefined;
+  #removed: Children | undefined;
+
+  add(step: Step, { changed, removed }: Comparison): void {
+    if (!changed.empty) this.#changed = withChild(this.#changed, step, changed);
+    if (!removed.empty) this.#removed = withChild(this.#removed, step, removed);
+  }
+
+  get result(): Comparison {
+    return this.#changed || this.#removed ? { changed: setOf(this.#changed), removed: setOf(this.#removed) } : same;
+  }
+}
+
+interface Children {
+  readonly steps: string[];
+  readonly sets: FieldSet[];
+  hash: number;
+}
+
+function withChild(children: Children | undefined, step: Step, set: FieldSet): Children {
+  const hash = hashWith(children?.hash ?? hashBare(false), step.hash, set);
+  if (!children) return { steps: [step.text], sets: [set], hash };
+  children.steps.push(step.text);
+  children.sets.push(set);
+  children.hash = hash;
+  return children;
+}
+
+const setOf = (children: Children | undefined): FieldSet =>
+  children ? FieldSet.ofRange(false, children.steps, children.sets, 0, children.steps.length, children.hash) : none;
+
+function compareObjects(shape: Shape, before: unknown, after: unknown): Comparison {
+  const left = isJsonObject(before) ? before : {};
+  const right = isJsonObject(after) ? after : {};
+  const mixed = left !== before || right !== after;
+  if ((isBareObject(before) && isBareObject(after)) || (mixed && shape.kind === 'deduced')) {
+    return compareLeaves(before, after);
+  }
+  const found = new Gathered();
+  let onlyLeft = 0;
+  for (const name in left) if (left[name] !== undefined) onlyLeft++;
+  for (const name in right) {
+    const now = right[name];
+    if (now === undefined) continue;
+    const then = getOwn(left, name);
+    if (then !== undefined) onlyLeft--;
+    if (then === now) continue;
+    const member = anyMember(shape, name);
+    found.add(member, compareValues(member.shape, then, now));
+  }
+  if (onlyLeft === 0) return found.result;
+  for (const name in left) {
+    if (getOwn(right, name) !== undefined) continue;
+    const member = anyMember(shape, name);
+    found.add(member, compareValues(member.shape, left[name], undefined));
+  }
+  return found.result;
+}
+
+function compareLists(shape: ListShape, before: unknown, after: unknown): Comparison {
+  // Most lists stay as they are, and finding that out is cheaper than taking them apart.
+  if (deepEqual(before, after)) return same;
+  // As in most new objects.
+  if (isBareList(before) && !isBareList(after)) {
+    return { changed: gatherSet(shape, after, false), removed: none };
+  }
+  if (isBareList(after) && isBareList(before)) return leafChanged;
+  const left = byStep(shape, before);
+  const right = byStep(shape, after);
+  const found = new Gathered();
+  for (const { step, items } of right.values())
+    found.add(step, compareItems(shape, left.get(step.text)?.items ?? [], items));
+  for (const { step, items } of left.values())
+    if (!right.has(step.text)) found.add(step, compareItems(shape, items, []));
+  return found.result;
+}
+
+/** Mostly one element each. */
+function byStep(shape: ListShape, value: unknown) {
+  const out = new Map<string, { readonly step: Step; readonly items: unknown[] }>();
+  for (const item of listOf(value)) {
+    const step = knownStep(shape, item);
+    const others = out.get(step.text);
+    if (others) others.items.push(item);
+    else out.set(step.text, { step, items: [item] });
+  }
+  return out;
+}
+
+/** The elements at a step; several are owned as one leaf. */
+function compareItems(shape: ListShape, before: readonly unknown[], after: readonly unknown[]): Comparison {
+  const items = itemsOf(shape);
+  if (before.length < 2 && after.length < 2) return compareValues(items, before[0], after[0]);
+  if (before.length > 1 && after.length > 1) return compareLeaves(before, after);
+  const [one] = before.length > 1 ? after : before;
+  const single = one === undefined ? none : wholeSet(items, one);
+  return before.length > 1 ? { changed: single, removed: FieldSet.leaf } : { changed: FieldSet.leaf, removed: single };
+}

@@ -1,0 +1,186 @@
+import { nameStep, stepHash, valueStep } from './field-set.ts';
+import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
+import type { Field, ObjectSchema, ScalarType, Schema } from './model.ts';
+
+/** How a value is owned: as one leaf, or part by part. */
+export type Shape =
+  | { readonly kind: 'leaf' }
+  /** No schema: objects part by part, everything else a leaf. */
+  | { readonly kind: 'deduced' }
+  | { readonly kind: 'struct'; readonly schema: ObjectSchema; readonly members: Map<string, Member> }
+  | { readonly kind: 'map'; readonly values: Shape }
+  | { readonly kind: 'set' }
+  | { readonly kind: 'keyed'; readonly keys: readonly Key[]; readonly items: Shape };
+
+/** What is known of a field of a struct once it was asked for. */
+interface Member extends Step {
+  readonly shape: Shape;
+}
+
+/** A key of an associative list, in the order of steps, with what stands before its value there. */
+interface Key {
+  readonly name: string;
+  readonly before: string;
+  /** Its value in elements that do not have it. */
+  readonly fallback: unknown;
+  /** Steps of lists with this key alone, by its value: the same names come again and again. */
+  readonly steps: Map<string, Step>;
+}
+
+/** A step and its part of the hash of a set. */
+export interface Step {
+  readonly text: string;
+  readonly hash: number;
+}
+
+/** Steps that are kept of a list. */
+const MAX_STEPS = 4000;
+
+export const leaf: Shape = { kind: 'leaf' };
+export const deduced: Shape = { kind: 'deduced' };
+const shapes = new WeakMap<Field | ObjectSchema, Shape>();
+
+/** The shape of an object of its own. */
+export function shapeOf(schema: ObjectSchema): Shape {
+  let shape = shapes.get(schema);
+  if (!shape) {
+    shape = { kind: 'struct', schema, members: new Map() };
+    shapes.set(schema, shape);
+  }
+  return shape;
+}
+
+function fieldShape(field: Field): Shape {
+  let shape = shapes.get(field);
+  if (!shape) {
+    shape = field.atomic ? leaf : nodeShape(field.schema, field);
+    shapes.set(field, shape);
+  }
+  return shape;
+}
+
+function nodeShape(node: Schema, field?: Field): Shape {
+  switch (node.node) {
+    case 'scalar':
+      return leaf;
+    case 'object':
+      return node.atomic && !field?.granular ? leaf : shapeOf(node);
+    case 'map':
+      return { kind: 'map', values: nodeShape(node.values) };
+    case 'list':
+      if (field?.listType === 'set') return { kind: 'set' };
+      if (field?.listType === 'map' && field.keys)
+        return { kind: 'keyed', keys: orderedKeys(field.keys, node.items), items: nodeShape(node.items) };
+      return leaf;
+  }
+}
+
+/** What a key is in elements that do not have it: fields that are always written are empty where they are not given. */
+export function keyDefault(items: Schema, name: string): unknown {
+  const field = items.node === 'object' ? items.fields.get(name) : undefined;
+  if (field === undefined || field.default !== undefined) return field?.default;
+  if (!field.always || field.pointer || field.schema.node !== 'scalar') return undefined;
+  return emptyScalars[field.schema.type];
+}
+
+const emptyScalars: Readonly<Partial<Record<ScalarType, string | number | boolean>>> = {
+  string: '',
+  int32: 0,
+  int64: 0,
+  bool: false,
+};
+
+/** In the order in which `keyStep` writes them. */
+function orderedKeys(names: readonly string[], items: Schema): Key[] {
+  const sorted: JsonObject = {};
+  for (const name of [...names].sort()) setOwn(sorted, name, '');
+  return Object.keys(sorted).map((name) => ({
+    name,
+    before: `${JSON.stringify(name)}:`,
+    fallback: keyDefault(items, name),
+    steps: new Map(),
+  }));
+}
+
+/** The shape of a member; undefined where the schema does not have it. */
+export function memberShape(shape: Shape, name: string): Shape | undefined {
+  if (shape.kind === 'map') return shape.values;
+  if (shape.kind === 'deduced') return deduced;
+  if (shape.kind !== 'struct') return undefined;
+  const member = memberOf(shape, name);
+  if (member) return member.shape;
+  return shape.schema.preserveUnknown ? deduced : undefined;
+}
+
+export function memberOf(shape: Shape & { kind: 'struct' }, name: string): Member | undefined {
+  const known = shape.members.get(name);
+  if (known) return known;
+  const field = shape.schema.fields.get(name);
+  if (!field) return undefined;
+  const member = newMember(name, fieldShape(field));
+  shape.members.set(name, member);
+  return member;
+}
+
+function newMember(name: string, shape: Shape): Member {
+  const text = nameStep(name);
+  return { text, hash: stepHash(text), shape };
+}
+
+/** Of a struct or a map, whether or not the schema has it. */
+export const anyMember = (shape: Shape, name: string): Member =>
+  (shape.kind === 'struct' && memberOf(shape, name)) || newMember(name, shape.kind === 'map' ? shape.values : deduced);
+
+export const isNamed = (shape: Shape, name: string) => shape.kind === 'struct' && shape.schema.fields.has(name);
+
+/** A list whose elements are owned one by one. */
+export type ListShape = Shape & { readonly kind: 'set' | 'keyed' };
+
+export const isList = (shape: Shape): shape is ListShape => shape.kind === 'set' || shape.kind === 'keyed';
+export const itemsOf = (shape: ListShape): Shape => (shape.kind === 'set' ? leaf : shape.items);
+export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+
+/** An element of an associative list has none of its keys. What clients apply is refused before it comes to this. */
+export class KeylessElement extends Error {}
+
+/** The step to an element of an associative list; keys that it lacks have their defaults, or are left out. */
+function itemStep(keys: readonly Key[], item: unknown): string {
+  let step = '';
+  for (const { name, before, fallback } of keys) {
+    const given = isJsonObject(item) ? getOwn(item, name) : undefined;
+    const value = given === undefined ? fallback : given;
+    if (value !== undefined) step += (step === '' ? 'k:{' : ',') + before + jsonText(value);
+  }
+  if (step === '') throw new KeylessElement();
+  return `${step}}`;
+}
+
+export const stepIn = (shape: ListShape, item: unknown): string =>
+  shape.kind === 'set' ? valueStep(item) : itemStep(shape.keys, item);
+
+/** The same with its hash. */
+export function knownStep(shape: ListShape, item: unknown): Step {
+  const only = shape.kind === 'keyed' && shape.keys.length === 1 ? shape.keys[0] : undefined;
+  const name = only && isJsonObject(item) ? getOwn(item, only.name) : undefined;
+  const known = typeof name === 'string' ? only?.steps.get(name) : undefined;
+  if (known) return known;
+  const text = stepIn(shape, item);
+  const step = { text, hash: stepHash(text) };
+  if (only && typeof name === 'string') {
+    if (only.steps.size >= MAX_STEPS) only.steps.clear();
+    only.steps.set(name, step);
+  }
+  return step;
+}
+
+/** Names, mostly, for which there are quicker ways. */
+const jsonText = (value: unknown): string =>
+  typeof value === 'string' && /^[\w./-]*$/.test(value) ? `"${value}"` : JSON.stringify(value);
+
+export const isBareList = (value: unknown): boolean => listOf(value).length === 0;
+
+export function isBareObject(value: unknown): boolean {
+  if (!isJsonObject(value)) return true;
+  for (const name in value) if (Object.hasOwn(value, name)) return false;
+  return true;
+}
