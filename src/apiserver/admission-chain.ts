@@ -4,6 +4,7 @@ import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest, Reinvocatio
 import type { ServedResource, Target } from './core.ts';
 import type { AdmissionMetrics, AdmissionType, PluginTimes } from './metrics/admission.ts';
 import { refusedBy } from './refusals.ts';
+import type { UserInfo } from './user.ts';
 
 interface Wanted {
   readonly mutating: readonly AdmissionPlugin[];
@@ -56,7 +57,7 @@ export class AdmissionChain {
         rounds.begin();
         for (let i = 0; i < mutating.length; i++) {
           plugin = mutating[i];
-          if (!plugin || plugin.idle?.()) continue;
+          if (!plugin || plugin.idle?.(request.context.user)) continue;
           watch?.start(i);
           const admit = () => plugin?.admit?.(request, rounds);
           if (dependencies && !plugin.repeatable) dependencies.add(undefined);
@@ -84,7 +85,7 @@ export class AdmissionChain {
     try {
       for (let i = 0; i < validating.length; i++) {
         plugin = validating[i];
-        if (!plugin || (again && plugin.repeatable) || plugin.idle?.()) continue;
+        if (!plugin || (again && plugin.repeatable) || plugin.idle?.(request.context.user)) continue;
         watch?.start(i);
         const validate = () => plugin?.validate?.(request);
         const pending = dependencies && plugin.repeatable ? dependencies.during(validate) : validate();
@@ -99,15 +100,15 @@ export class AdmissionChain {
   }
 
   /** Whether no plugin may change an object in a way of its own, so that what was admitted once is again. */
-  repeats(operation: AdmissionOperation, target: Target): boolean {
-    return this.#find(operation, target).unrepeatable.every((plugin) => plugin.idle?.() ?? false);
+  repeats(operation: AdmissionOperation, target: Target, user: UserInfo): boolean {
+    return this.#find(operation, target).unrepeatable.every((plugin) => plugin.idle?.(user) ?? false);
   }
 
   /** Whether no plugin looks at such requests, so that they need not be put together. */
-  idle(operation: AdmissionOperation, target: Target): boolean {
+  idle(operation: AdmissionOperation, target: Target, user: UserInfo): boolean {
     const { maybeIdle } = this.#find(operation, target);
     if (!maybeIdle) return false;
-    for (const plugin of maybeIdle) if (!plugin.idle?.()) return false;
+    for (const plugin of maybeIdle) if (!plugin.idle?.(user)) return false;
     return true;
   }
 

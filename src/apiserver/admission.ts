@@ -1,6 +1,7 @@
 import type { KubeObject, Mutable } from '../api/resource.ts';
 import type { DeleteParameters, RequestContext, Target, WriteParameters } from './core.ts';
 import type { Dependencies } from './dependencies.ts';
+import type { UserInfo } from './user.ts';
 
 export type AdmissionOperation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
 
@@ -47,8 +48,8 @@ export interface AdmissionPlugin {
    * does not change, it need not be asked again about a body that comes again.
    */
   readonly repeatable?: true;
-  /** Whether it has nothing to do at present, whatever is asked: no webhook, no policy. Asked of every request. */
-  idle?(): boolean;
+  /** Whether it has nothing to do at present, whatever the user asks: no webhook, no policy. Asked of every request. */
+  idle?(user: UserInfo): boolean;
   admit?(
     request: AdmissionRequest & { readonly object: Mutable<KubeObject> | undefined },
     reinvocation: Reinvocation,

@@ -5,8 +5,8 @@ import { loopbackUser } from './user.ts';
 
 /** Who keeps an index of one resource. */
 export interface ObjectSink<T extends KubeObject> {
-  /** For every object there is, and every change. */
-  set(object: T): void;
+  /** For every object there is, and every change; `before` is the version that this watch showed last. */
+  set(object: T, before: T | undefined): void;
   delete(object: T): void;
 }
 
@@ -67,8 +67,9 @@ export function feedObjects<T extends KubeObject>(
               seen.delete(key);
               sink.delete(own);
             } else {
+              const before = seen.get(key);
               seen.set(key, own);
-              sink.set(own);
+              sink.set(own, before);
             }
           },
           end,

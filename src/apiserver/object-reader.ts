@@ -94,5 +94,6 @@ export class CachedObjects implements ObjectReader, NotingReader {
 
 /** Objects that are looked at for how long they are. */
 const SAMPLE = 4;
-const nothing: readonly KubeObject[] = [];
-const everything = (cache: WatchCache): readonly Stored[] => cache.range(cache.prefix, cache.end);
+const nothing: readonly never[] = [];
+const everything = (cache: WatchCache): readonly Stored[] =>
+  cache.size === 0 ? nothing : cache.range(cache.prefix, cache.end);

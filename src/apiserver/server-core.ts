@@ -269,7 +269,7 @@ export class Core implements ApiCore {
     const write = this.#write(context, podTarget, options);
     const { subresource } = target;
     const { admission } = this.#registry;
-    if (!admission.idle('CREATE', target)) {
+    if (!admission.idle('CREATE', target, context.user)) {
       const request = {
         operation: 'CREATE' as const,
         context,
@@ -412,7 +412,7 @@ export class Core implements ApiCore {
 
   async admitConnect<T extends ConnectOptions>(context: RequestContext, target: Target, options: T): Promise<T> {
     const { admission } = this.#registry;
-    if (admission.idle('CONNECT', target)) return options;
+    if (admission.idle('CONNECT', target, context.user)) return options;
     // The one object of admission without metadata: plugins that handle CONNECT know.
     const object = { ...options } as T & Mutable<KubeObject>;
     const request = { operation: 'CONNECT', context, target, object, oldObject: undefined, dryRun: false } as const;

@@ -33,8 +33,8 @@ export function attributesOf(
     namespace: resource.group === '' && resource.data.resource === 'namespaces' ? name : namespace,
     // A collection narrowed down to one name is that object, for rules with resourceNames and for nodes.
     name: name || (fieldSelector && /(?:^|,)metadata\.name==?([^,=]+)(?:,|$)/.exec(fieldSelector)?.[1]) || '',
-    ...(fieldSelector && { fieldSelector }),
-    ...(labelSelector && { labelSelector }),
+    fieldSelector: fieldSelector || undefined,
+    labelSelector: labelSelector || undefined,
     path: '',
   };
 }

@@ -43,7 +43,8 @@ export class EventCorrelator {
 
   /** Undefined when the event is not to be written. */
   correlate(event: Draft<Event>): Correlated | undefined {
-    const { key, event: told } = this.#aggregate(event);
+    const speaker = identity(event);
+    const { key, event: told } = this.#aggregate(event, `${speaker} ${event.reason}`);
     const before = this.#observed.get(key);
     const result: Draft<Event> = before
       ? {
@@ -58,7 +59,7 @@ export class EventCorrelator {
       count: result.count ?? 1,
       firstTimestamp: result.firstTimestamp ?? '',
     });
-    if (this.#isSpam(event)) return undefined;
+    if (this.#isSpam(speaker)) return undefined;
     return { key, event: result, known: before !== undefined };
   }
 
@@ -67,8 +68,7 @@ export class EventCorrelator {
     this.#observed.delete(key);
   }
 
-  #isSpam(event: Draft<Event>): boolean {
-    const key = identity(event, event.type);
+  #isSpam(key: string): boolean {
     let bucket = this.#spam.get(key);
     if (!bucket) {
       bucket = new TokenBucket(this.#clock, SPAM_PER_SECOND, SPAM_BURST);
@@ -77,9 +77,8 @@ export class EventCorrelator {
     return !bucket.tryAccept();
   }
 
-  #aggregate(event: Draft<Event>): { key: string; event: Draft<Event> } {
+  #aggregate(event: Draft<Event>, key: string): { key: string; event: Draft<Event> } {
     const now = this.#clock.now();
-    const key = identity(event, event.type, event.reason);
     let record = this.#aggregates.get(key);
     if (!record || now - record.at > AGGREGATE_INTERVAL_MS) {
       record = { messages: new Set(), at: now };
@@ -109,9 +108,9 @@ export class EventCorrelator {
   }
 }
 
-function identity(event: Draft<Event>, ...more: (string | undefined)[]): string {
+function identity(event: Draft<Event>): string {
   const { source, involvedObject: about } = event;
   const { kind, namespace, name, uid, apiVersion } = about ?? {};
   // Nothing here has a space in it.
-  return [source?.component, source?.host, kind, namespace, name, uid, apiVersion, ...more].join(' ');
+  return [source?.component, source?.host, kind, namespace, name, uid, apiVersion, event.type].join(' ');
 }

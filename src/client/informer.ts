@@ -274,23 +274,26 @@ export class InformerFactory {
     this.#dependencies = dependencies;
   }
 
-  /** With `metadataOnly` the objects have nothing but apiVersion, kind and metadata, and the type says so. */
+  /**
+   * With `metadataOnly` the objects need have nothing but apiVersion, kind and metadata, and the type says so: where whole
+   * ones are kept already, those serve.
+   */
   informer<T extends KubeObject>(
     type: ResourceType<T>,
     options: InformerOptions & { readonly metadataOnly: true },
   ): Informer<KubeObject>;
   informer<T extends KubeObject>(type: ResourceType<T>, options?: InformerOptions): Informer<T>;
   informer<T extends KubeObject>(type: ResourceType<T>, options: InformerOptions = {}): Informer<T> {
-    const key = JSON.stringify([
+    const whole = JSON.stringify([
       type.group,
       type.version,
       type.resource,
       options.namespace ?? '',
       options.labelSelector ?? '',
       options.fieldSelector ?? '',
-      options.metadataOnly ?? false,
     ]);
-    const known = this.#informers.get(key);
+    const key = options.metadataOnly ? `${whole} metadata` : whole;
+    const known = this.#informers.get(key) ?? this.#informers.get(whole);
     // The key names the resource, and a resource has one type.
     if (known) return known as unknown as Informer<T>;
     const informer = new Informer(this.#client.resource(type), options, this.#dependencies);

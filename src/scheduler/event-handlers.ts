@@ -112,16 +112,16 @@ export class EventHandlers {
       this.#cache.removePod(pod);
       this.withdraw(pod);
       this.#queue.delete(uid);
+    } else if (before?.spec.nodeName) {
+      this.#cache.setPod(pod);
+      if (isScaledDown(before, pod)) this.#queue.onEvent('AssignedPod/Update');
+      if (!deepEqual(before.metadata.labels, pod.metadata.labels))
+        this.onPlaced('AssignedPod/UpdateLabel', before, pod);
     } else if (pod.spec.nodeName) {
       this.#queue.delete(uid);
       this.withdraw(pod);
       this.#cache.setPod(pod);
-      if (!before?.spec.nodeName) this.onPlaced('AssignedPod/Add', undefined, pod);
-      else {
-        if (isScaledDown(before, pod)) this.#queue.onEvent('AssignedPod/Update');
-        if (!deepEqual(before.metadata.labels, pod.metadata.labels))
-          this.onPlaced('AssignedPod/UpdateLabel', before, pod);
-      }
+      this.onPlaced('AssignedPod/Add', undefined, pod);
     } else if (this.#cache.isAssumed(uid)) {
       // It may yet be rejected for what it was before.
       if (before && this.#queue.isInFlight(uid)) this.#queue.update(pod, !sameRequest(before, pod));

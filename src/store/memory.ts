@@ -10,6 +10,7 @@ import {
   FutureRevisionError,
   type KeyValue,
   type Operation,
+  type PutOperation,
   type RangeOptions,
   type RangeResult,
   type Store,
@@ -27,9 +28,32 @@ const FORGOTTEN_AT_ONCE = 512;
 
 /** What became of a key at a revision. */
 interface Version extends Omit<Change, 'previous'> {
-  current: KeyValue | undefined;
   /** Cut off by compaction. */
   older: Version | undefined;
+  readonly expiry: Timer | undefined;
+}
+
+/** A value that is asked of its writer only when somebody reads it: most readers are content with `decoded`. */
+class Written implements KeyValue {
+  readonly key: string;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly decoded: unknown;
+  readonly #put: PutOperation;
+
+  constructor(put: PutOperation, revision: number, previous: KeyValue | undefined) {
+    this.key = put.key;
+    this.createRevision = previous?.createRevision ?? revision;
+    this.modRevision = revision;
+    this.version = (previous?.version ?? 0) + 1;
+    this.decoded = put.decoded;
+    this.#put = put;
+  }
+
+  get value(): Buffer {
+    return this.#put.value;
+  }
 }
 
 /** The store in plain objects, for tests: nothing survives the process. */
@@ -41,7 +65,6 @@ export class MemoryStore implements Store {
   readonly #ordered = new SortedMap<string>((a, b) => compareKeys(a, b) < 0);
   readonly #unordered = new Set<string>();
   readonly #log: Version[] = [];
-  readonly #expiries = new Map<string, Timer>();
   #revision = 1;
   #compacted = 0;
   #closed = false;
@@ -140,20 +163,15 @@ export class MemoryStore implements Store {
     for (const version of this.#log.splice(0, kept < 0 ? this.#log.length : kept)) {
       const { key, current } = version;
       version.older = undefined;
-      if (this.#newest.get(key) !== version) continue;
-      // A value may be cut from a larger buffer, all of which it would keep for as long as it stays.
-      if (current) version.current = { ...current, value: Buffer.from(current.value) };
-      else {
-        this.#newest.delete(key);
-        if (!this.#unordered.delete(key)) this.#ordered.delete(key);
-      }
+      if (current || this.#newest.get(key) !== version) continue;
+      this.#newest.delete(key);
+      if (!this.#unordered.delete(key)) this.#ordered.delete(key);
     }
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    for (const timer of this.#expiries.values()) timer.stop();
-    this.#expiries.clear();
+    for (const { expiry } of this.#newest.values()) expiry?.stop();
     this.#watchers.close(new StoreUnavailableError('the store is closed'));
   }
 
@@ -175,32 +193,20 @@ export class MemoryStore implements Store {
     const older = this.#newest.get(key);
     const previous = older?.current;
     if (type === 'check' || (type === 'delete' && !previous)) return undefined;
-    const version: Version = { type, key, revision, current: undefined, older };
+    const current = operation.type === 'put' ? new Written(operation, revision, previous) : undefined;
+    const seconds = operation.type === 'put' ? operation.ttlSeconds : undefined;
+    const expiry = seconds === undefined ? undefined : this.#expireAfter(seconds, key, revision);
+    const version: Version = { type, key, revision, current, older, expiry };
     this.#newest.set(key, version);
     this.#log.push(version);
     if (!older) this.#unordered.add(key);
-    const expiry = previous && this.#expiries.get(key);
-    if (expiry) {
-      expiry.stop();
-      this.#expiries.delete(key);
-    }
-    if (operation.type === 'put') {
-      version.current = {
-        key,
-        value: operation.value,
-        createRevision: previous?.createRevision ?? revision,
-        modRevision: revision,
-        version: (previous?.version ?? 0) + 1,
-        decoded: operation.decoded,
-      };
-      if (operation.ttlSeconds !== undefined) this.#expireAfter(operation.ttlSeconds, key, revision);
-    }
+    older?.expiry?.stop();
     return version;
   }
 
-  #expireAfter(seconds: number, key: string, revision: number): void {
+  #expireAfter(seconds: number, key: string, revision: number): Timer {
     const expire = () => void this.txn([{ type: 'delete', key, expect: revision }]);
-    this.#expiries.set(key, this.#clock.after(seconds * 1000, expire));
+    return this.#clock.after(seconds * 1000, expire);
   }
 }
 

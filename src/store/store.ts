@@ -68,6 +68,7 @@ export type Operation = PutOperation | DeleteOperation | CheckOperation;
 export interface PutOperation {
   readonly type: 'put';
   readonly key: string;
+  /** Where there is `decoded`, it may be made when it is read: a driver that can do without leaves it alone. */
   readonly value: Buffer;
   /** The key's modRevision must be this (0: the key must not exist); absent: whatever it is. */
   readonly expect?: number;

@@ -83,9 +83,9 @@ export class Watchers {
   #hand(watcher: Watcher, changes: readonly Change[], revision: number): void {
     if (revision <= watcher.seen) return;
     const { seen, start, end, prefix } = watcher;
-    const wanted = changes.filter(
-      (c) => c.revision > seen && (prefix === undefined ? inRange(c.key, start, end) : c.key.startsWith(prefix)),
-    );
+    const isWanted = (c: Change) =>
+      c.revision > seen && (prefix === undefined ? inRange(c.key, start, end) : c.key.startsWith(prefix));
+    const wanted = changes.every(isWanted) ? changes : changes.filter(isWanted);
     watcher.seen = revision;
     try {
       if (wanted.length > 0) watcher.sink.changes(wanted);

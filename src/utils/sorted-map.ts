@@ -1,5 +1,5 @@
 /** Where a full chunk is split; inserting moves at most so many references. */
-const LARGEST = 512;
+const LARGEST = 128;
 
 type Before = (a: string, b: string) => boolean;
 

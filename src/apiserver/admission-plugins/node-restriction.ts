@@ -60,9 +60,9 @@ export function nodeRestriction(options: NodeRestrictionOptions): AdmissionPlugi
     name: 'NodeRestriction',
     repeatable: true,
     handles: (operation, group, resource) => operation !== 'CONNECT' && Object.hasOwn(checks, `${group} ${resource}`),
+    idle: (user) => !user.groups.includes(groups.nodes),
     admit(request) {
       const { user } = request.context;
-      if (!user.groups.includes(groups.nodes)) return;
       const node = nodeNameOf(user);
       if (node === undefined) {
         // Who is in the group under another name is no node, as far as this goes.

@@ -24,7 +24,12 @@ export function feedAuthorizers(
     feedObjects(core, clusterrolebindings, rules, clock),
     feedObjects(core, roles, rules, clock),
     feedObjects(core, rolebindings, rules, clock),
-    feedObjects(core, pods, { set: (pod) => graph.setPod(pod), delete: (pod) => graph.deletePod(pod) }, clock),
+    feedObjects(
+      core,
+      pods,
+      { set: (pod, before) => graph.setPod(pod, before), delete: (pod) => graph.deletePod(pod) },
+      clock,
+    ),
     feedObjects(
       core,
       persistentvolumes,

@@ -40,13 +40,14 @@ export class NodeGraph {
     resourceslices: new Map(),
   };
 
-  setPod(pod: Pod): void {
+  /** `before`: the version of it that was set last. */
+  setPod(pod: Pod, before?: Pod): void {
     const node = pod.spec?.nodeName;
-    if (!node) return;
+    const claims = pod.status?.resourceClaimStatuses;
+    if (!node || (before?.spec === pod.spec && before.status?.resourceClaimStatuses === claims)) return;
     const id = podKey(pod);
     const old = this.#pods.get(id);
     const ephemeralContainers = pod.spec?.ephemeralContainers?.length ?? 0;
-    const claims = pod.status?.resourceClaimStatuses;
     // All else that a pod names cannot change; its status does, often.
     if (
       old?.uid === pod.metadata.uid &&

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { untypedForm } from '../../schema/stored-form.ts';
-import { Entry } from './entry.ts';
+import { MemoryStore } from '../../store/memory.ts';
+import { Entry, EntryPut } from './entry.ts';
 
 const metadata = {
   name: 'a',
@@ -22,13 +23,30 @@ test.each<[string, Mutable<KubeObject>, string]>([
     '"creationTimestamp":"2026-01-01T00:00:00Z","name":"a","resourceVersion":"7","uid":"u"}}',
   ],
 ])('the resourceVersion stands %s', (_, given, expected) => {
-  const { entry, value } = Entry.forWrite('/a', given);
-  entry.commit(value, 7);
+  const late = Entry.forWrite('/a', structuredClone(given));
+  late.commit(7);
+  const entry = Entry.forWrite('/a', given);
+  const { value } = entry;
+  entry.commit(7);
+  expect(late.at(12).json).toEqual(entry.at(12).json);
+  expect(late.json).toEqual(entry.json);
   expect(entry.json.toString()).toContain(expected);
-  expect(entry.holds(value)).toBe(true);
+  expect(entry.value).toEqual(value);
   expect(entry.at(12).object.metadata.resourceVersion).toBe('12');
   expect(JSON.parse(entry.at(12).json.toString())).toEqual(entry.at(12).object);
   expect(JSON.parse(entry.json.toString())).toEqual(entry.object);
+});
+
+test('a store in memory has no bytes made until somebody reads them', async () => {
+  const store = new MemoryStore();
+  const entry = Entry.forWrite('/a', object());
+  const { revision } = await store.txn([new EntryPut(entry, 0)]);
+  const { items } = await store.range('/', '0');
+  expect(items.map(Entry.fromStore)[0]).toBe(entry);
+  expect(entry.at(9).object.metadata).toEqual({ ...metadata, resourceVersion: '9' });
+  expect(entry.size).toBe(0);
+  expect(JSON.parse(String(items[0]?.value)).metadata).toEqual({ ...metadata, resourceVersion: undefined });
+  expect(JSON.parse(String(entry.json)).metadata).toEqual({ ...metadata, resourceVersion: String(revision) });
 });
 
 describe('a new version has the text it would have without an old one', () => {
@@ -48,9 +66,10 @@ describe('a new version has the text it would have without an old one', () => {
     for (const form of [(same: Mutable<KubeObject>) => same, untypedForm]) {
       const copy = (of: object) => form({ ...of } as Mutable<KubeObject>);
       const before = Entry.forWrite('/a', copy({ ...first, metadata: { ...owned } }));
-      before.entry.commit(before.value, 7);
+      before.commit(7);
+      expect(before.json.length).toBe(before.size);
       const alone = Entry.forWrite('/a', copy(given));
-      const after = Entry.forWrite('/a', copy(given), before.entry);
+      const after = Entry.forWrite('/a', copy(given), before);
       expect(after.value.toString()).toBe(alone.value.toString());
     }
   });

@@ -1,8 +1,9 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
-import type { KeyValue } from '../../store/store.ts';
+import type { KeyValue, PutOperation } from '../../store/store.ts';
 import { Slab } from '../../utils/slab.ts';
 import type { Stored } from '../core.ts';
+import { canonicalMetadata } from '../registry/metadata.ts';
 import { objectEnd } from './json-bytes.ts';
 import { changedSections } from './stored-text.ts';
 
@@ -14,9 +15,13 @@ const [QUOTE = 0, BRACE = 0, COMMA = 0] = Buffer.from('"{,');
 const memory = new Slab();
 const noLabels: Readonly<Record<string, string>> = Object.freeze({});
 
+/** The stored text of an object, as `changedSections` cuts it. */
+export type Sections = readonly (string | Uint8Array)[];
+
 /**
- * An object at a revision: what the watch cache holds, lists return and events carry. It owns the JSON bytes, outside
- * V8's heap; the parsed object is only referred to weakly, so that it lives as long as somebody (an informer, a request)
+ * An object at a revision: what the watch cache holds, lists return and events carry. Its JSON bytes are made when they
+ * are first asked for: by a store on disk at once, over one in memory often never. From then on it owns them, outside
+ * V8's heap, and refers to the parsed object only weakly, so that it lives as long as somebody (an informer, a request)
  * has it in hand and a million objects do not burden the garbage collector. Labels and selectable fields are kept once
  * they were asked for.
  */
@@ -30,8 +35,11 @@ export class Entry implements Stored {
   #ends: readonly number[] | undefined;
   /** Of the last state of what was deleted: the entry whose bytes it has but for the resourceVersion. */
   #origin: Entry | undefined;
-  /** The writer's own copy until the write commits. */
-  #draft: Mutable<KubeObject> | undefined;
+  /** The object, and what makes its text, for as long as there is no JSON. */
+  #held: KubeObject | undefined;
+  #sections: (() => Sections) | undefined;
+  /** What the store was given, until the write commits. */
+  #value: Buffer | undefined;
   #object: WeakRef<KubeObject> | undefined;
   #labels: Readonly<Record<string, string>> | undefined;
   #fields: Readonly<Record<string, string>> | undefined;
@@ -44,49 +52,40 @@ export class Entry implements Stored {
   /** What is in the store; the writer's own entry when this process wrote it. */
   static fromStore(kv: KeyValue): Entry {
     if (kv.decoded instanceof Entry) {
-      kv.decoded.commit(kv.value, kv.modRevision);
+      kv.decoded.commit(kv.modRevision);
       return kv.decoded;
     }
     const entry = new Entry(kv.key);
-    entry.#splice(kv.value, kv.modRevision);
+    entry.#revision = kv.modRevision;
+    entry.#splice(kv.value);
     return entry;
   }
 
   /**
-   * An object about to be written: `object` belongs to the entry from now on. Give `entry` to the store as `decoded`,
-   * `value` as the value. What the version `before` it has as well is copied from there.
+   * An object about to be written, by an `EntryPut`: `object` belongs to the entry from now on. What the version `before`
+   * it has as well is copied from there.
    */
-  static forWrite(
-    key: string,
-    object: Mutable<KubeObject>,
-    before?: Entry,
-  ): { readonly entry: Entry; readonly value: Buffer } {
-    const sections = changedSections(object, before ? before.#ends && before.#object?.deref() : undefined);
-    return Entry.ofSections(
-      key,
-      object,
-      sections.map((text, i) => text ?? (before ? before.#section(i) : '')),
+  static forWrite(key: string, object: Mutable<KubeObject>, before?: Entry): Entry {
+    // One without bytes has none to copy, and would keep all earlier versions alive.
+    if (!before?.size) return Entry.ofSections(key, object, textOf(object));
+    return Entry.ofSections(key, object, () =>
+      changedSections(object, before.#ends && before.#parsed).map((text, i) => text ?? before.#section(i)),
     );
   }
 
-  /** The same of an object whose stored text was made already. */
-  static ofSections(
-    key: string,
-    object: Mutable<KubeObject>,
-    sections: readonly (string | Uint8Array)[],
-  ): { readonly entry: Entry; readonly value: Buffer } {
+  /** The same of an object whose stored text is made in another way. */
+  static ofSections(key: string, object: Mutable<KubeObject>, sections: () => Sections): Entry {
     const entry = new Entry(key);
-    const { bytes, ends } = memory.write(sections);
-    entry.#draft = object;
-    entry.#ends = ends;
-    return { entry, value: bytes };
+    entry.#held = object;
+    entry.#sections = sections;
+    return entry;
   }
 
   /** The bytes of a section, which lies either before the resourceVersion or behind it. */
   #section(i: number): Uint8Array {
     const { json } = this;
     const start = this.#ends?.[i - 1] ?? 0;
-    const shift = start > this.#at - VERSION.length ? json.length - this.size : 0;
+    const shift = start > this.#at - VERSION.length ? versionText(this.#revision).length : 0;
     return new Uint8Array(json.buffer, json.byteOffset + start + shift, (this.#ends?.[i] ?? 0) - start);
   }
 
@@ -109,63 +108,77 @@ export class Entry implements Stored {
   }
 
   /** The write took place. Whoever hears of it first calls this: the watch cache, or the writer. */
-  commit(value: Buffer, revision: number): void {
-    const draft = this.#draft;
-    if (!draft) return;
-    this.#draft = undefined;
-    const { metadata } = draft;
+  commit(revision: number): void {
+    const draft = this.#held;
+    if (!draft || this.#revision > 0) return;
+    this.#revision = revision;
+    const metadata: { resourceVersion: string } = draft.metadata;
     // Updates have one already, in its place.
     if (metadata.resourceVersion && !Object.isFrozen(metadata)) metadata.resourceVersion = String(revision);
-    else draft.metadata = versioned(metadata, String(revision));
-    deepFreeze(draft);
-    this.#object = new WeakRef<KubeObject>(draft);
-    this.#splice(value, revision);
+    else
+      this.#held = { ...draft, metadata: canonicalMetadata({ ...draft.metadata, resourceVersion: String(revision) }) };
+    deepFreeze(this.#held);
+    if (this.#value) this.#splice(this.#value);
   }
 
-  #splice(value: Buffer, revision: number): void {
+  #splice(value: Buffer): Buffer {
     const at = versionAt(value);
-    const rv = `${VERSION}${revision}",`;
-    const json = Buffer.allocUnsafeSlow(value.length + rv.length);
-    json.set(value, rv.length);
-    json.copyWithin(0, rv.length, rv.length + at);
-    for (let i = 0; i < rv.length; i++) json[at + i] = rv.charCodeAt(i);
+    const version = versionText(this.#revision);
+    const json = Buffer.allocUnsafeSlow(value.length + version.length);
+    json.set(value, version.length);
+    json.copyWithin(0, version.length, version.length + at);
+    for (let i = 0; i < version.length; i++) json[at + i] = version.charCodeAt(i);
     this.#json = json;
     this.#at = at + VERSION.length;
-    this.#revision = revision;
+    this.#object = this.#held && new WeakRef(this.#held);
+    this.#held = this.#sections = this.#value = undefined;
+    return json;
   }
 
-  /** Whether the stored bytes are these. */
-  holds(value: Buffer): boolean {
-    const { json } = this;
-    const start = this.#at - VERSION.length;
-    const end = this.#at + String(this.#revision).length + 2;
-    return (
-      json.length - (end - start) === value.length &&
-      json.compare(value, 0, start, 0, start) === 0 &&
-      json.compare(value, start, value.length, end, json.length) === 0
-    );
+  #serialize(): Buffer {
+    const { bytes, ends } = memory.write(this.#sections?.() ?? []);
+    this.#ends = ends;
+    return bytes;
   }
 
   get revision(): number {
     return this.#revision;
   }
 
-  /** Bytes without the resourceVersion: how long the stored value is. */
+  /** Of the bytes that it has made so far. */
   get size(): number {
-    return this.json.length - String(this.#revision).length - VERSION.length - 2;
+    return this.#json?.length ?? 0;
+  }
+
+  /** As it is stored: the JSON without the resourceVersion. */
+  get value(): Buffer {
+    if (this.#revision > 0) return this.#withVersion('');
+    this.#value ??= this.#serialize();
+    return this.#value;
   }
 
   get json(): Buffer {
     if (this.#json) return this.#json;
-    const origin = this.#origin;
-    if (!origin) throw new Error(`${this.key} is not committed`);
-    const rest = origin.json.subarray(this.#at + String(origin.revision).length);
-    this.#json = Buffer.concat([origin.json.subarray(0, this.#at), Buffer.from(String(this.#revision)), rest]);
+    if (this.#revision === 0) throw new Error(`${this.key} is not committed`);
+    if (!this.#origin) return this.#splice(this.#serialize());
+    this.#json = this.#origin.#withVersion(versionText(this.#revision));
+    this.#at = this.#origin.#at;
     return this.#json;
   }
 
+  #withVersion(text: string): Buffer {
+    const { json } = this;
+    const start = this.#at - VERSION.length;
+    const rest = json.subarray(start + versionText(this.#revision).length);
+    return Buffer.concat([json.subarray(0, start), Buffer.from(text), rest]);
+  }
+
+  get #parsed(): KubeObject | undefined {
+    return this.#held ?? this.#object?.deref();
+  }
+
   get object(): KubeObject {
-    let object = this.#object?.deref();
+    let object = this.#parsed;
     if (!object) {
       // The bytes are this server's own: what it wrote, it decoded before.
       object = deepFreeze(JSON.parse(this.json.toString()) as KubeObject);
@@ -195,18 +208,43 @@ export class Entry implements Stored {
   #movedTo(revision: number): Entry {
     const entry = new Entry(this.key);
     entry.#origin = this;
-    entry.#at = this.#at;
     entry.#revision = revision;
-    const object = this.#object?.deref();
+    const object = this.#parsed;
     if (object) {
       const metadata = Object.freeze({ ...object.metadata, resourceVersion: String(revision) });
-      entry.#object = new WeakRef<KubeObject>(Object.freeze({ ...object, metadata }));
+      const moved = Object.freeze({ ...object, metadata });
+      if (this.#held) entry.#held = moved;
+      else entry.#object = new WeakRef<KubeObject>(moved);
     }
     entry.#labels = this.#labels;
     entry.#fields = this.#fields;
     return entry;
   }
 }
+
+/** The write of an entry. Only a store that reads the value has it made. */
+export class EntryPut implements PutOperation {
+  readonly type = 'put';
+  readonly key: string;
+  readonly decoded: Entry;
+  readonly expect: number;
+  readonly ttlSeconds: number | undefined;
+
+  constructor(entry: Entry, expect: number, ttlSeconds?: number) {
+    this.key = entry.key;
+    this.decoded = entry;
+    this.expect = expect;
+    this.ttlSeconds = ttlSeconds;
+  }
+
+  get value(): Buffer {
+    return this.decoded.value;
+  }
+}
+
+const textOf = (object: KubeObject) => (): Sections => changedSections(object).map((text = '') => text);
+
+const versionText = (revision: number): string => `${VERSION}${revision}",`;
 
 /**
  * Where a resourceVersion belongs in stored bytes: behind the uid, as Kubernetes has it, before whatever follows; in
@@ -220,18 +258,4 @@ function versionAt(value: Buffer): number {
   const inner = value.indexOf(BRACE, start);
   if (end > 0 && value[end] === COMMA && (inner < 0 || inner > uid)) return end + 1;
   return Math.max(start, value.lastIndexOf(UID, objectEnd(value, start - 1)));
-}
-
-/** The metadata with a resourceVersion where its bytes have it. */
-function versioned(meta: Mutable<KubeObject>['metadata'], resourceVersion: string): Mutable<KubeObject>['metadata'] {
-  const { uid, name, generateName, namespace, selfLink, resourceVersion: _, ...rest } = meta;
-  return {
-    name,
-    ...(generateName !== undefined && { generateName }),
-    ...(namespace !== undefined && { namespace }),
-    ...(selfLink !== undefined && { selfLink }),
-    uid,
-    resourceVersion,
-    ...rest,
-  };
 }

@@ -8,6 +8,8 @@ export class CacheEvent {
   readonly current: Entry | undefined;
   /** Absent when it was created. */
   readonly previous: Entry | undefined;
+  /** What keeping it costs, as far as that was known when it came. */
+  readonly bytes: number;
   #departed: Entry | undefined;
 
   constructor(key: string, revision: number, current: Entry | undefined, previous: Entry | undefined) {
@@ -15,16 +17,13 @@ export class CacheEvent {
     this.revision = revision;
     this.current = current;
     this.previous = previous;
+    this.bytes = (current ?? previous)?.size ?? 0;
   }
 
   /** The old state with the revision of this event: what a watcher is sent when the object leaves its sight. */
   get departed(): Entry | undefined {
     this.#departed ??= this.previous?.at(this.revision);
     return this.#departed;
-  }
-
-  get bytes(): number {
-    return (this.current ?? this.previous)?.json.length ?? 0;
   }
 }
 

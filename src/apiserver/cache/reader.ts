@@ -77,8 +77,8 @@ export class Reader {
     resourceVersion?: string,
   ): Promise<Entry | undefined> {
     const revision = readRevision(resourceVersion);
-    if (revision === undefined) await this.#caches.fresh();
-    else if (revision > 0) await this.#caches.atLeast(revision);
+    const wanted = revision ?? (await this.#store.revision());
+    if (wanted > this.#caches.revision) await this.#caches.atLeast(wanted);
     const cache = this.#caches.peek(resource.prefix) ?? (await this.#caches.of(resource));
     return cache.get(cache.key(namespace, name));
   }

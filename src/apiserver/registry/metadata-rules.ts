@@ -107,8 +107,9 @@ export function updatedMetadataProblems(
   meta: ObjectMeta,
   old: ObjectMeta,
 ): FieldError[] {
-  const compared = validateMetadataUpdate(meta, old);
-  const found = [...validateMetadata(meta, resource.data.namespaced, pathSegment), ...compared];
+  const invalid = validateMetadata(meta, resource.data.namespaced, pathSegment);
+  const compared = validateMetadataUpdate(meta, old, invalid.length === 0);
+  const found = [...invalid, ...compared];
   const { compares, domains, whole } = rulesOf(resource, subresource);
   if (compares) {
     found.push(...compared);

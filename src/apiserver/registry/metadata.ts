@@ -172,8 +172,8 @@ function validateManagedFields(entries: NonNullable<ObjectMeta['managedFields']>
   });
 }
 
-/** What an update may not do to metadata, whatever the kind. */
-export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta): FieldError[] {
+/** What an update may not do to metadata, whatever the kind. `isValid`: `validateMetadata` found nothing to repeat. */
+export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, isValid: boolean): FieldError[] {
   const found: FieldError[] = [];
   if (old.deletionTimestamp) {
     const added = (meta.finalizers ?? []).filter((name) => !old.finalizers?.includes(name)).sort();
@@ -204,6 +204,7 @@ export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta): Field
       found.push(fieldErrors.invalid(paths[field], meta[field] ?? null, 'field is immutable'));
     }
   }
+  if (isValid) return found;
   if (meta.labels) validateLabels(meta.labels, paths.labels, found);
   if (meta.annotations) validateAnnotations(meta.annotations, paths.annotations, found);
   if (meta.ownerReferences) validateOwners(meta.ownerReferences, found);

@@ -3,6 +3,7 @@ import { keepReset } from '../../api/managed-fields.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { DecodeError } from '../../schema/decode.ts';
+import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { withFloatLiterals } from '../../schema/float-literals.ts';
 import { goText } from '../../schema/go-text.ts';
@@ -76,8 +77,11 @@ function decodePatched({ expected, original }: Patching, value: unknown): Return
   const { setStatusDefaults } = expected;
   if (!setStatusDefaults || !isJsonObject(value) || !('spec' in original) || value.spec !== original.spec)
     return decodeExpected(expected, value);
-  const decoded = decodeExpected({ ...expected, setDefaults: undefined }, { ...value, spec: undefined });
-  const object = Object.assign(decoded.object, { spec: original.spec });
+  // What is stored was decoded before; of a status patch's metadata, only the top is written to.
+  const metadata = deepEqual(value.metadata, original.metadata) ? { ...original.metadata } : undefined;
+  const rest = { ...value, spec: undefined, metadata: metadata ? undefined : value.metadata };
+  const decoded = decodeExpected({ ...expected, setDefaults: undefined }, rest);
+  const object = Object.assign(decoded.object, { spec: original.spec, metadata: metadata ?? decoded.object.metadata });
   setStatusDefaults(object);
   return { object, unknown: decoded.unknown };
 }

@@ -15,12 +15,12 @@ import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts'
 import type { JsonObject } from '../../schema/json.ts';
 import { storedForm, untypedForm } from '../../schema/stored-form.ts';
 import { formatTime } from '../../schema/time.ts';
-import type { Operation, Store } from '../../store/store.ts';
+import type { Store } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { turns } from '../../utils/turns.ts';
 import type { AdmissionOperation, AdmissionRequest } from '../admission.ts';
 import type { AdmissionChain } from '../admission-chain.ts';
-import { Entry } from '../cache/entry.ts';
+import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';
 import { parseResourceVersion } from '../cache/resource-version.ts';
 import { inVersion, versionsKnown } from '../conversion.ts';
@@ -186,7 +186,7 @@ export class Registry {
     name: string,
   ): (AdmissionRequest & { readonly object: T }) | undefined {
     const { context, target, dryRun, options, dependencies } = write;
-    if (write.admission === false || this.admission.idle(operation, target)) return undefined;
+    if (write.admission === false || this.admission.idle(operation, target, context.user)) return undefined;
     return { operation, context, target, object, oldObject, dryRun, options, name, dependencies };
   }
 
@@ -312,21 +312,12 @@ export class Registry {
     const ttlSeconds = storage.strategy.ttlSeconds?.(object);
     for (let race = 0; race < MAX_RACES; race++) {
       const saved = formed(storage, converted, old?.object);
-      const { entry, value } = Entry.forWrite(key, saved, old);
-      if (old && (old.holds(value) || (value.length === old.size && same(saved, old.object)))) {
-        if (!this.store.stale || !(await this.store.stale(key))) return old;
-      }
-      const put: Operation = {
-        type: 'put',
-        key,
-        value,
-        expect: old?.revision ?? 0,
-        decoded: entry,
-        ...(ttlSeconds !== undefined && { ttlSeconds }),
-      };
+      if (old && same(saved, old.object) && !(await this.store.stale?.(key))) return old;
+      const entry = Entry.forWrite(key, saved, old);
+      const put = new EntryPut(entry, old?.revision ?? 0, ttlSeconds);
       const result = await this.store.txn(reservation ? [put, ...reservation.operations] : [put]);
       if (result.ok) {
-        entry.commit(value, result.revision);
+        entry.commit(result.revision);
         return entry;
       }
       const own = result.failed.find((failed) => failed.key === key);
@@ -546,6 +537,10 @@ const knowing = (context: StrategyContext, metadataProblems: readonly FieldError
 
 /** Equal but for the order of fields, the resourceVersion and when managers wrote what they own still. */
 function same(object: KubeObject, old: KubeObject): boolean {
+  // What differs after most writes, before anything is copied.
+  if (object.metadata.generation !== old.metadata.generation) return false;
+  if (object.metadata.deletionTimestamp !== old.metadata.deletionTimestamp) return false;
+  if ('status' in object && 'status' in old && !deepEqual(object.status, old.status)) return false;
   const { resourceVersion, managedFields } = old.metadata;
   const timeless = object.metadata.managedFields?.map((entry, i) => ({ ...entry, time: managedFields?.[i]?.time }));
   return (

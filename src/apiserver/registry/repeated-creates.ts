@@ -4,7 +4,7 @@ import { errors } from '../../api/errors.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
 import { formatTime } from '../../schema/time.ts';
-import { Entry } from '../cache/entry.ts';
+import { Entry, EntryPut, type Sections } from '../cache/entry.ts';
 import { changedSections, storedText } from '../cache/stored-text.ts';
 import type { RequestContext, Stored, Target } from '../core.ts';
 import { Dependencies } from '../dependencies.ts';
@@ -22,7 +22,7 @@ export function createAgain(
   { created, complaints }: RepeatedBody,
 ): Promise<Entry> | undefined {
   if (!created || complaints.length > 0 || write.dryRun || !created.holdsFor(write)) return undefined;
-  if (!registry.admission.repeats('CREATE', write.target)) return undefined;
+  if (!registry.admission.repeats('CREATE', write.target, write.context.user)) return undefined;
   return insertNext(registry, write, created);
 }
 
@@ -40,10 +40,10 @@ async function insertNext(registry: Registry, write: Write, created: RepeatedCre
     }
     const { name, namespace } = object.metadata;
     const key = keyOf(storage, namespace ?? '', name);
-    const { entry, value } = Entry.ofSections(key, object, sections);
-    const result = await registry.store.txn([{ type: 'put', key, value, expect: 0, decoded: entry }]);
+    const entry = Entry.ofSections(key, object, sections);
+    const result = await registry.store.txn([new EntryPut(entry, 0)]);
     if (result.ok) {
-      entry.commit(value, result.revision);
+      entry.commit(result.revision);
       return entry;
     }
     if (attempt === NAME_ATTEMPTS) throw errors.generateNameConflict(groupResourceOf(target.resource), name);
@@ -90,7 +90,7 @@ interface Template {
   /** With `marks`. */
   readonly object: KubeObject;
   /** Of its stored text: bytes where there is no mark. */
-  readonly sections: readonly (string | Buffer)[];
+  readonly sections: Sections;
 }
 
 /**
@@ -140,7 +140,7 @@ export class RepeatedCreate {
   }
 
   /** Another object of the body, and its stored text. Milliseconds since the epoch. */
-  next(name: string, now: number): { readonly object: Mutable<KubeObject>; readonly sections: Template['sections'] } {
+  next(name: string, now: number): { readonly object: Mutable<KubeObject>; readonly sections: () => Sections } {
     const time = formatTime(now);
     if (time !== this.#template.object.metadata.creationTimestamp)
       this.#template = templateOf(this.#template.object, time);
@@ -151,9 +151,10 @@ export class RepeatedCreate {
     return {
       // Only its metadata is changed, which is its own.
       object: { ...object, metadata: { ...object.metadata, name, uid } } as Mutable<KubeObject>,
-      sections: sections.map((text) =>
-        typeof text === 'string' ? text.replace(marks.uid, uid).replace(marks.name, written) : text,
-      ),
+      sections: () =>
+        sections.map((text) =>
+          typeof text === 'string' ? text.replace(marks.uid, uid).replace(marks.name, written) : text,
+        ),
     };
   }
 }

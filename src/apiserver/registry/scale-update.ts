@@ -38,7 +38,7 @@ export async function updateScale(
       const before = ownedScaleOf(parent, paths, target.resource.custom !== undefined);
       const object = await make(before);
       if (tracking) trackScale(before, object, { ...tracking, now: registry.clock.now() });
-      if (!admission.idle('UPDATE', target)) {
+      if (!admission.idle('UPDATE', target, write.context.user)) {
         const request = {
           operation: 'UPDATE' as const,
           context,

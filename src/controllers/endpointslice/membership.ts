@@ -38,6 +38,7 @@ export class ServiceMembership {
     return {
       onAdd: tell,
       onUpdate: (before, pod) => {
+        if (this.#services.store.countIn(pod.metadata.namespace ?? '') === 0) return;
         const relabelled = !deepEqual(before.metadata.labels, pod.metadata.labels);
         if (!relabelled && !endpointChanged(before, pod)) return;
         tell(pod);

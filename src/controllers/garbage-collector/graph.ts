@@ -159,10 +159,11 @@ export class Graph {
 
   #setOwners(node: Node, references: readonly OwnerReference[]): void {
     const { owners: old, identity } = node;
-    if (sameReferences(old, references)) return;
+    if (old === references || sameReferences(old, references)) return;
     node.owners = references;
-    const blocks = new Map(references.map((r) => [this.ownerKey(identity, r), r.blockOwnerDeletion === true]));
     for (const reference of references) this.#link(node, reference);
+    if (old.length === 0) return;
+    const blocks = new Map(references.map((r) => [this.ownerKey(identity, r), r.blockOwnerDeletion === true]));
     for (const reference of old) {
       const owner = this.#nodes.get(this.ownerKey(identity, reference));
       if (!owner) continue;

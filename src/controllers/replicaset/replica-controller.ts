@@ -141,7 +141,12 @@ class ReplicaController<T extends KubeObject> {
     const strangers = own.filter((pods) => !matches(pods));
     const orphans = alikeOrphans(this.pods, set.metadata.namespace).filter(matches);
     if (set.metadata.deletionTimestamp || ![...strangers, ...orphans].some(({ one }) => isPodActive(one))) {
-      const list = () => controlledBy(this.pods, set).filter(({ metadata }) => selector.matches(metadata.labels));
+      const list = () => {
+        const all = controlledBy(this.pods, set);
+        return alikeOf(this.pods, set).every(matches)
+          ? all
+          : all.filter(({ metadata }) => selector.matches(metadata.labels));
+      };
       return { alike: own.filter(matches), list };
     }
     const claimed = await claim({
@@ -185,7 +190,7 @@ class ReplicaController<T extends KubeObject> {
     const siblings = this.sets.store
       .list(set.metadata.namespace)
       .filter((other) => controllerOf(other)?.uid === owner.uid);
-    return siblings.flatMap((other) => controlledBy(this.pods, other));
+    return siblings.reduce<Pod[]>((all, other) => all.concat(controlledBy(this.pods, other)), []);
   }
 
   async #writeStatus(set: T, status: ReplicaSetStatus): Promise<void> {

@@ -12,8 +12,11 @@ export const usesResourceClaims = ({ spec, status }: Pod): boolean =>
 
 /** Lets `podsWithClaim` find the pods of a ResourceClaim. */
 export function indexByResourceClaim(pods: Informer<Pod>): Informer<Pod> {
-  return pods.addIndex(INDEX, (pod) =>
-    usesResourceClaims(pod) ? resourceClaimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`) : [],
+  return pods.addIndex(
+    INDEX,
+    (pod) =>
+      usesResourceClaims(pod) ? resourceClaimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`) : [],
+    (pod) => usesResourceClaims(pod) && pod,
   );
 }
 

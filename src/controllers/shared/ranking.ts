@@ -62,12 +62,7 @@ type Order<T> = (a: T, b: T) => number;
  */
 export function podsToDelete(pods: readonly Pod[], related: readonly Pod[], count: number, now: number): Pod[] {
   if (count >= pods.length) return [...pods];
-  const onNode = new Map<string, number>();
-  for (const pod of related) {
-    if (!isPodActive(pod)) continue;
-    const node = pod.spec.nodeName ?? '';
-    onNode.set(node, (onNode.get(node) ?? 0) + 1);
-  }
+  const onNode = activeByNode(related);
   const age: Order<number> = (since, other) => magnitude(now - since) - magnitude(now - other);
   const ranked = pods.map(candidate).map((one) => ({ one, neighbours: onNode.get(one.node) ?? 0 }));
   ranked.sort(
@@ -75,6 +70,15 @@ export function podsToDelete(pods: readonly Pod[], related: readonly Pod[], coun
       byProgress(a.one, b.one) || a.one.cost - b.one.cost || b.neighbours - a.neighbours || byAge(a.one, b.one, age),
   );
   return ranked.slice(0, count).map(({ one }) => one.pod);
+}
+
+function activeByNode(pods: readonly Pod[]): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  for (const pod of pods) {
+    const node = pod.spec.nodeName ?? '';
+    if (isPodActive(pod)) counts.set(node, (counts.get(node) ?? 0) + 1);
+  }
+  return counts;
 }
 
 /** The pods that have got least far first: the order in which Jobs delete. */

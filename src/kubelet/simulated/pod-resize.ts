@@ -21,6 +21,7 @@ export function asGranted(pod: Pod): Pod {
 /** Whether a running pod asks for something that its node has not looked at, or not finished. */
 export const wantsResize = ({ metadata, status }: Pod): boolean =>
   status.phase === 'Running' &&
+  metadata.deletionTimestamp === undefined &&
   (status.observedGeneration !== metadata.generation || (status.conditions?.some(ofResizes) ?? false));
 
 /**

@@ -20,7 +20,7 @@ export class Resizes {
 
   /** Undefined where there is nothing new to say of the pod's size. */
   step(pod: Pod, now: number): PodStep | undefined {
-    if (pod.metadata.deletionTimestamp || !wantsResize(pod)) return undefined;
+    if (!wantsResize(pod)) return undefined;
     const status = resizeStep(pod, () => this.#whyNoRoom(pod), now);
     if (!status) return undefined;
     if (status.conditions?.some(({ type }) => type === 'PodResizePending')) this.#deferred.add(keyOf(pod));

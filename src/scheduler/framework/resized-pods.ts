@@ -8,8 +8,9 @@ import { maxResources } from '../../api/pod-resources.ts';
 import type { PodInfo } from './pod-info.ts';
 import { podRequests } from './resources.ts';
 
-/** Few pods ever get another spec, and only those are worth a look at their status. */
-const mayBeResized = ({ metadata: { generation = 1 } }: Pod): boolean => generation > 1;
+/** Few pods ever get another spec, and only those are worth a look at their status. A deletion is a generation too. */
+const mayBeResized = ({ metadata: { generation = 1, deletionTimestamp } }: Pod): boolean =>
+  generation > (deletionTimestamp ? 2 : 1);
 
 /** With the requests that count on its node; the same object where it has them. */
 export function withEffectiveRequests(info: PodInfo): PodInfo {
