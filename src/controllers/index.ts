@@ -66,7 +66,6 @@ export interface ControllerDescriptor {
 
 /** Every controller, in the order in which they are started. */
 export const controllers: readonly ControllerDescriptor[] = [
-  { name: 'garbage-collector-controller', start: startGarbageCollector },
   { name: 'pod-garbage-collector-controller', start: startPodGarbageCollector },
   { name: 'clusterrole-aggregation-controller', start: startClusterRoleAggregationController },
   { name: 'resourcequota-controller', start: startResourceQuotaController },
@@ -121,6 +120,8 @@ export const controllers: readonly ControllerDescriptor[] = [
   // These two are the API server's in Kubernetes.
   { name: 'legacy-token-tracking-controller', start: startLegacyTokenTrackingController },
   { name: 'flow-schema-status-controller', start: startFlowSchemaStatusController },
+  // Last, so that it finds the informers of all others and needs few of its own.
+  { name: 'garbage-collector-controller', start: startGarbageCollector },
 ];
 
 /** Starts the controllers, all or those named; `stop` stops them all. The informers are started by the caller. */

@@ -1,16 +1,18 @@
 import type { PersistentVolume, Pod } from '../../api/core/v1.gen.ts';
 import { visitReferences } from '../../api/pod-references.ts';
-import { deepEqual } from '../../schema/equal.ts';
+import { getOrMake } from '../../utils/get-or-make.ts';
 
-type PodResourceClaimStatuses = NonNullable<NonNullable<Pod['status']>['resourceClaimStatuses']>;
-
-/** What is kept of a pod: what it names, and by what one sees that it names something else. */
+/** What pods name ("secrets/ns/name") is found out when their node asks, which a simulated one never does. */
 interface PlacedPod {
-  readonly uid: string;
+  readonly pod: Pod;
   readonly node: string;
-  readonly uses: readonly string[];
-  readonly ephemeralContainers: number;
-  readonly claims: PodResourceClaimStatuses | undefined;
+  uses: ReadonlySet<string> | undefined;
+}
+
+interface NodePods {
+  readonly pods: Set<PlacedPod>;
+  /** Of them all. */
+  uses: ReadonlySet<string> | undefined;
 }
 
 interface PlacedVolume {
@@ -30,8 +32,7 @@ const key = (resource: string, namespace: string, name: string): string => `${re
  */
 export class NodeGraph {
   readonly #pods = new Map<string, PlacedPod>();
-  /** By node: what its pods name ("secrets/ns/name"), with how many of them do. */
-  readonly #uses = new Map<string, Map<string, number>>();
+  readonly #nodes = new Map<string, NodePods>();
   readonly #volumes = new Map<string, PlacedVolume>();
   /** Volumes by the secrets that they name. */
   readonly #volumesBySecret = new Map<string, Set<string>>();
@@ -43,29 +44,14 @@ export class NodeGraph {
   /** `before`: the version of it that was set last. */
   setPod(pod: Pod, before?: Pod): void {
     const node = pod.spec?.nodeName;
-    const claims = pod.status?.resourceClaimStatuses;
-    if (!node || (before?.spec === pod.spec && before.status?.resourceClaimStatuses === claims)) return;
+    if (!node || (before && namesTheSame(before, pod))) return;
     const id = podKey(pod);
-    const old = this.#pods.get(id);
-    const ephemeralContainers = pod.spec?.ephemeralContainers?.length ?? 0;
-    // All else that a pod names cannot change; its status does, often.
-    if (
-      old?.uid === pod.metadata.uid &&
-      old.node === node &&
-      old.ephemeralContainers >= ephemeralContainers &&
-      deepEqual(old.claims, claims)
-    ) {
-      return;
-    }
     this.#remove(id);
-    const uses = [...usesOf(pod)];
-    this.#pods.set(id, { uid: pod.metadata.uid ?? '', node, uses, ephemeralContainers, claims });
-    let onNode = this.#uses.get(node);
-    if (!onNode) {
-      onNode = new Map();
-      this.#uses.set(node, onNode);
-    }
-    for (const use of uses) onNode.set(use, (onNode.get(use) ?? 0) + 1);
+    const placed = { pod, node, uses: undefined };
+    this.#pods.set(id, placed);
+    const onNode = getOrMake(this.#nodes, node, (): NodePods => ({ pods: new Set(), uses: undefined }));
+    onNode.pods.add(placed);
+    onNode.uses = undefined;
   }
 
   deletePod(pod: Pod): void {
@@ -76,14 +62,23 @@ export class NodeGraph {
     const old = this.#pods.get(id);
     if (!old) return;
     this.#pods.delete(id);
-    const onNode = this.#uses.get(old.node);
+    const onNode = this.#nodes.get(old.node);
     if (!onNode) return;
-    for (const use of old.uses) {
-      const left = (onNode.get(use) ?? 0) - 1;
-      if (left > 0) onNode.set(use, left);
-      else onNode.delete(use);
-    }
-    if (onNode.size === 0) this.#uses.delete(old.node);
+    onNode.pods.delete(old);
+    onNode.uses = undefined;
+    if (onNode.pods.size === 0) this.#nodes.delete(old.node);
+  }
+
+  #uses(node: string, use: string): boolean {
+    const onNode = this.#nodes.get(node);
+    if (!onNode) return false;
+    onNode.uses ??= new Set(
+      onNode.pods.values().flatMap((placed) => {
+        placed.uses ??= usesOf(placed.pod);
+        return placed.uses;
+      }),
+    );
+    return onNode.uses.has(use);
   }
 
   setVolume(volume: PersistentVolume): void {
@@ -134,22 +129,28 @@ export class NodeGraph {
         return namespace === '' && this.#volumeUsed(node, name);
       case 'secrets': {
         const secret = key(resource, namespace, name);
-        if (this.#uses.get(node)?.has(secret)) return true;
+        if (this.#uses(node, secret)) return true;
         for (const volume of this.#volumesBySecret.get(secret) ?? []) if (this.#volumeUsed(node, volume)) return true;
         return false;
       }
       default:
-        return this.#uses.get(node)?.has(key(resource, namespace, name)) ?? false;
+        return this.#uses(node, key(resource, namespace, name));
     }
   }
 
   #volumeUsed(node: string, name: string): boolean {
     const volume = this.#volumes.get(name);
-    return volume !== undefined && this.#uses.get(node)?.has(volume.claim) === true;
+    return volume !== undefined && this.#uses(node, volume.claim);
   }
 }
 
 const podKey = (pod: Pod): string => `${pod.metadata.namespace ?? ''}/${pod.metadata.name ?? ''}`;
+
+/** Most updates are of the status, where only claims are named. */
+const namesTheSame = (a: Pod, b: Pod): boolean =>
+  a.spec === b.spec &&
+  a.status.resourceClaimStatuses === b.status.resourceClaimStatuses &&
+  a.status.extendedResourceClaimStatus === b.status.extendedResourceClaimStatus;
 
 /** Everything that a pod names and its node must read. */
 function usesOf(pod: Pod): ReadonlySet<string> {

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
 import type { ServedResource } from '../core.ts';
@@ -63,7 +64,13 @@ const LONGEST = 63;
 
 /** A name from a generateName: cut to leave room, and five random characters. `random` gives numbers in [0, 1). */
 export function generateName(base: string, random: () => number): string {
-  let name = base.length > LONGEST - SUFFIX ? base.slice(0, LONGEST - SUFFIX) : base;
-  for (let i = 0; i < SUFFIX; i++) name += ALPHABET[Math.floor(random() * ALPHABET.length)];
-  return name;
+  const parts = [base.slice(0, LONGEST - SUFFIX)];
+  for (let i = 0; i < SUFFIX; i++) parts.push(ALPHABET.charAt(Math.floor(random() * ALPHABET.length)));
+  return parts.join('');
 }
+
+/**
+ * Node's are in lower case already, but V8 keeps them as the tree of pieces that they were made of: eight times the
+ * memory, and slow as keys of maps. This gives a plain string.
+ */
+export const newUid = (): string => randomUUID().toLowerCase();

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { ApiError, errors } from '../../api/errors.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
 import { trackUpdate } from '../../api/managed-fields.ts';
@@ -39,7 +38,7 @@ import {
   orderedOnUpdate,
   updatedMetadataProblems,
 } from './metadata-rules.ts';
-import { generateName } from './names.ts';
+import { generateName, newUid } from './names.ts';
 import { resetFields } from './reset-fields.ts';
 
 export interface RegistryOptions {
@@ -238,7 +237,7 @@ export class Registry {
     const { strategy } = storage;
     const now = this.clock.now();
     const meta = object.metadata;
-    meta.uid = randomUUID();
+    meta.uid = newUid();
     meta.creationTimestamp = formatTime(now);
     const strategyContext = this.#strategyContext(write, now, 'create');
     if (strategy.prepareForCreate) strategy.prepareForCreate(object, strategyContext);
@@ -517,8 +516,9 @@ export const groupResourceOf = (resource: ServedResource): GroupResource => ({
   resource: resource.data.resource,
 });
 
+/** Joined, so that it is a plain string: it is compared for as long as the object lives. */
 export const keyOf = (resource: ServedResource, namespace: string, name: string): string =>
-  resource.data.namespaced ? `${resource.prefix}${namespace}/${name}` : resource.prefix + name;
+  (resource.data.namespaced ? [resource.prefix, namespace, '/', name] : [resource.prefix, name]).join('');
 
 /** The namespace of the path is the object's; throws BadRequest where it names another. */
 export function setNamespace(meta: Mutable<ObjectMeta>, target: Target): void {

@@ -8,7 +8,7 @@ import { Entry, EntryPut, type Sections } from '../cache/entry.ts';
 import { changedSections, storedText } from '../cache/stored-text.ts';
 import type { RequestContext, Stored, Target } from '../core.ts';
 import { Dependencies } from '../dependencies.ts';
-import { generateName } from './names.ts';
+import { generateName, newUid } from './names.ts';
 import { groupResourceOf, keyOf, NAME_ATTEMPTS, type Registry, type Write } from './registry.ts';
 import type { RepeatedBody } from './repeated-bodies.ts';
 
@@ -145,7 +145,7 @@ export class RepeatedCreate {
     if (time !== this.#template.object.metadata.creationTimestamp)
       this.#template = templateOf(this.#template.object, time);
     const { object, sections } = this.#template;
-    const uid = randomUUID();
+    const uid = newUid();
     // Names of some kinds may have quotes in them.
     const written = () => JSON.stringify(name).slice(1, -1);
     return {

@@ -205,7 +205,7 @@ export function identityOf({ apiVersion, kind, metadata }: KubeObject): Identity
 }
 
 export const keyOf = ({ group, kind, namespace, name, uid }: Omit<Identity, 'apiVersion'>): string =>
-  `${group}/${kind}/${namespace}/${name}/${uid}`;
+  [group, kind, namespace, name, uid].join('/');
 
 /** How Kubernetes prints an object in messages. */
 export const describe = ({ apiVersion, kind, namespace, name, uid }: Identity): string =>
