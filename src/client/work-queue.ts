@@ -46,6 +46,8 @@ export class WorkQueue {
   readonly #processing = new Map<string, number>();
   /** Added while being worked on. */
   readonly #again = new Set<string>();
+  /** Keys that are not handed out at present, and whether they were added meanwhile. */
+  readonly #paused = new Map<string, { readonly timer: Timer; isWanted: boolean }>();
   /** One timer serves all delays: thousands of keys may wait. */
   readonly #delayed = new Heap<Delayed>(
     (a, b) => a.at < b.at || (a.at === b.at && a.serial < b.serial),
@@ -79,6 +81,7 @@ export class WorkQueue {
 
   add(key: string): void {
     if (this.#shutDown || this.#queue.has(key) || this.#again.has(key)) return;
+    if (this.#paused.get(key)?.isWanted) return;
     this.#metrics?.added(this.name);
     if (this.#processing.has(key)) this.#again.add(key);
     else this.#enqueue(key);
@@ -96,6 +99,22 @@ export class WorkQueue {
     if (known && known.at <= at) return;
     this.#delayed.push({ key, at, serial: this.#serial++ });
     if (!this.#timer || at < this.#timer.at) this.#arm(at);
+  }
+
+  /**
+   * For who is working on the key: it is not handed out again for `ms` milliseconds, and then once for all additions
+   * meanwhile. Unlike a delay for each event, this costs nothing where a change comes alone.
+   */
+  pause(key: string, ms: number): void {
+    if (this.#shutDown || ms <= 0 || this.#paused.has(key)) return;
+    const pause = {
+      isWanted: false,
+      timer: this.#clock.after(ms, () => {
+        this.#paused.delete(key);
+        if (pause.isWanted) this.#enqueue(key);
+      }),
+    };
+    this.#paused.set(key, pause);
   }
 
   /** Adds the key when its rate limiter allows: later with each failure in a row. */
@@ -135,6 +154,7 @@ export class WorkQueue {
   shutDown(): void {
     this.#shutDown = true;
     this.#timer?.timer.stop();
+    for (const { timer } of this.#paused.values()) timer.stop();
     this.#queue.clear();
     this.#again.clear();
     for (const resolve of this.#waiting.splice(0)) resolve(undefined);
@@ -169,6 +189,11 @@ export class WorkQueue {
   }
 
   #enqueue(key: string): void {
+    const pause = this.#paused.get(key);
+    if (pause) {
+      pause.isWanted = true;
+      return;
+    }
     this.#queue.set(key, this.#clock.now());
     const resolve = this.#waiting.shift();
     if (resolve) resolve(this.#take(key));

@@ -12,6 +12,8 @@ import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
+import { countingPause } from '../shared/pauses.ts';
+import { podsSelected } from '../shared/pods-by-label.ts';
 import { ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
 import { budgetStatus, disruptedPods, expectation, failedStatus, needsScale, sameStatus } from './budget.ts';
@@ -62,7 +64,9 @@ export function startDisruptionController(context: ControllerContext): Controlle
     const budget = budgets.store.get(namespace, name);
     if (!budget) return;
     try {
-      const wait = await sync(budget);
+      const covered = podsSelected(allPods, namespace, budget.spec.selector);
+      queue.pause(key, countingPause(covered.length));
+      const wait = await sync(budget, covered);
       if (wait !== undefined) queue.addAfter(key, wait + 1);
     } catch (error) {
       if (isConflict(error)) throw error;
@@ -72,11 +76,7 @@ export function startDisruptionController(context: ControllerContext): Controlle
   }
 
   /** Returns after how many milliseconds to look again, if at all. */
-  async function sync(budget: PodDisruptionBudget): Promise<number | undefined> {
-    const selector = labelSelector(budget.spec.selector);
-    const covered = allPods.store
-      .list(budget.metadata.namespace)
-      .filter(({ metadata }) => selector.matches(metadata.labels));
+  async function sync(budget: PodDisruptionBudget, covered: readonly Pod[]): Promise<number | undefined> {
     if (covered.length === 0) recorder.event(budget, 'Normal', 'NoPods', 'No matching pods found');
     const now = clock.now();
     const expected = expectation(budget, covered.length, needsScale(budget) ? await scaleOf(budget, covered) : 0);

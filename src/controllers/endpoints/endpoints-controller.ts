@@ -16,10 +16,11 @@ import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { containerPort, hasOwnName, isEndpoint } from '../endpointslice/endpoint.ts';
-import { ServiceMembership, selects } from '../endpointslice/membership.ts';
+import { podsOf, ServiceMembership } from '../endpointslice/membership.ts';
 import { OwnWrites } from '../endpointslice/own-writes.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../endpointslice/trigger-time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
+import { listingPause } from '../shared/pauses.ts';
 import { isPodReady } from '../shared/pods.ts';
 import { startReconciler } from '../shared/start.ts';
 import { type Occurrence, packSubsets, truncate } from './subsets.ts';
@@ -103,7 +104,8 @@ class EndpointsController {
       return;
     }
     if (service.spec.type === 'ExternalName' || service.spec.selector === undefined) return;
-    const selected = this.pods.store.list(namespace).filter((pod) => selects(service, pod));
+    const selected = podsOf(this.pods, service);
+    queue.pause(key, listingPause(selected.length));
     const triggerTime = this.#triggers.next(key, service, selected);
     const all = packSubsets(selected.flatMap((pod) => occurrencesOf(pod, service)));
     const truncated = truncate(all);

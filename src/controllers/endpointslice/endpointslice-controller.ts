@@ -7,10 +7,11 @@ import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { indexByNode, podsOn } from '../shared/node-pods.ts';
 import { isNodeReady } from '../shared/nodes.ts';
+import { listingPause } from '../shared/pauses.ts';
 import { startReconciler } from '../shared/start.ts';
 import { type AddressType, endpointGroups, isEndpoint } from './endpoint.ts';
 import { distributionHints, withHints } from './hints.ts';
-import { ServiceMembership, selects } from './membership.ts';
+import { podsOf, ServiceMembership } from './membership.ts';
 import { SliceMetrics } from './metrics.ts';
 import { CONTROLLER, MANAGED_BY, planSlices, SERVICE_NAME, type SlicePlan } from './plan.ts';
 import { SliceWriter } from './slice-writer.ts';
@@ -139,8 +140,10 @@ class EndpointSliceController {
       this.#metrics?.synced('stale');
       return;
     }
+    const selected = podsOf(this.pods, service);
+    queue.pause(key, listingPause(selected.length));
     try {
-      await this.#sync(key, service);
+      await this.#sync(key, service, selected);
       this.#metrics?.synced('success');
     } catch (error) {
       this.#metrics?.synced('error');
@@ -148,9 +151,7 @@ class EndpointSliceController {
     }
   }
 
-  async #sync(key: string, service: Service): Promise<void> {
-    const { namespace = '' } = service.metadata;
-    const selected = this.pods.store.list(namespace).filter((pod) => selects(service, pod));
+  async #sync(key: string, service: Service, selected: readonly Pod[]): Promise<void> {
     const triggerTime = this.#triggers.next(key, service, selected);
     const existing = this.slices.store
       .byIndex(BY_SERVICE, key)

@@ -3,18 +3,21 @@ import type { Informer, ResourceEventHandler } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { isPodReady, isPodTerminal } from '../shared/pods.ts';
+import { labelKey, podsSelected } from '../shared/pods-by-label.ts';
 
 const INDEX = 'selector';
 
 /** Which Services select a pod, without looking at every Service of the namespace. */
 export class ServiceMembership {
   readonly #services: Informer<Service>;
+  /** Pods of one template come in a row and share their labels. The resourceVersion is that of the Services. */
+  #last: (Pick<Pod['metadata'], 'resourceVersion' | 'namespace' | 'labels'> & { keys: readonly string[] }) | undefined;
 
   constructor(services: Informer<Service>) {
     // One pair of the selector is enough to find candidates by a pod's labels.
     this.#services = services.addIndex(INDEX, (service) => {
       const [pair] = Object.entries(service.spec.selector ?? {});
-      return pair ? [candidate(service.metadata.namespace, pair)] : [];
+      return pair ? [labelKey(service.metadata.namespace, pair)] : [];
     });
   }
 
@@ -23,13 +26,20 @@ export class ServiceMembership {
     const { namespace = '', labels = {} } = pod.metadata;
     if (this.#services.store.countIn(namespace) === 0) return [];
     return Object.entries(labels)
-      .flatMap((pair) => this.#services.store.byIndex(INDEX, candidate(namespace, pair)))
+      .flatMap((pair) => this.#services.store.byIndex(INDEX, labelKey(namespace, pair)))
       .filter((service) => selects(service, pod));
   }
 
   /** Their keys. */
-  servicesOf(pod: Pod): string[] {
-    return this.selecting(pod).map(keyOf);
+  servicesOf(pod: Pod): readonly string[] {
+    const { namespace, labels } = pod.metadata;
+    const { resourceVersion } = this.#services;
+    const last = this.#last;
+    if (last?.resourceVersion === resourceVersion && last.labels === labels && last.namespace === namespace)
+      return last.keys;
+    const keys = this.selecting(pod).map(keyOf);
+    this.#last = { resourceVersion, namespace, labels, keys };
+    return keys;
   }
 
   /** Calls `changed` with the key of each Service whose endpoints a change of a pod may concern. */
@@ -50,7 +60,10 @@ export class ServiceMembership {
 }
 
 /** A Service without a selector selects nothing. */
-export function selects(service: Service, pod: Pod): boolean {
+export const podsOf = (pods: Informer<Pod>, { metadata, spec }: Service): Pod[] =>
+  spec.selector ? podsSelected(pods, metadata.namespace ?? '', { matchLabels: spec.selector }) : [];
+
+function selects(service: Service, pod: Pod): boolean {
   const pairs = Object.entries(service.spec.selector ?? {});
   return pairs.length > 0 && pairs.every(([key, value]) => pod.metadata.labels?.[key] === value);
 }
@@ -67,5 +80,3 @@ function endpointChanged(a: Pod, b: Pod): boolean {
     !deepEqual(a.status.podIPs, b.status.podIPs)
   );
 }
-
-const candidate = (namespace = '', [key, value]: [string, string]): string => `${namespace}/${key}=${value}`;

@@ -6,6 +6,7 @@ import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { addQuantities, compareQuantities, formatQuantity } from '../../schema/quantity.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
+import { countingPause } from '../shared/pauses.ts';
 import { ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
 import { Charges } from './charges.ts';
@@ -120,6 +121,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
     for (const resource of resourcesOf(quota)) {
       const objects = objectsOf(resource, namespace);
       if (!objects) continue;
+      queue.pause(key, countingPause(objects.length));
       const counted = totalUsage(quota.spec, resource, objects, now);
       for (const [limited, quantity] of Object.entries(counted)) {
         used[limited] = corrected(used[limited], quantity, pending[limited]);

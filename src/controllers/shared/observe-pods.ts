@@ -8,14 +8,11 @@ import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { controllerOf, countControlledBy, resolveControllerRef } from './controller-ref.ts';
 import type { Expectations } from './expectations.ts';
+import { countingPause } from './pauses.ts';
 
-/**
- * How long an owner may wait, in milliseconds, for what it need not act upon at once. A look at an owner costs in
- * proportion to its pods, and as many events must not cost the square: looks at five thousand pods are a fifth of a
- * second apart, and those at fewer than 250 are not delayed.
- */
+/** How long an owner may wait, in milliseconds, for what it need not act upon at once. */
 export const pauseOf = (pods: Informer<Pod>, owner: KubeObject): number =>
-  Math.floor(countControlledBy(pods, owner) / 250) * 10;
+  countingPause(countControlledBy(pods, owner));
 
 export interface ObservePodsOptions<O extends KubeObject> {
   readonly pods: Informer<Pod>;

@@ -1,0 +1,26 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { labelSelector } from '../../api/labels.ts';
+import type { LabelSelector } from '../../api/meta/v1.gen.ts';
+import type { Informer } from '../../client/informer.ts';
+
+const INDEX = 'label';
+
+/** Under which a label of a namespace is found in an index. */
+export const labelKey = (namespace = '', [key, value]: [string, string]): string => `${namespace}/${key}=${value}`;
+
+const labelKeys = ({ metadata: { namespace, labels = {} } }: Pod): string[] =>
+  Object.entries(labels).map((label) => labelKey(namespace, label));
+
+/**
+ * The pods of a namespace that a selector chooses; only those are looked at that have the rarest of its `matchLabels`.
+ * The index for that is made at the first question.
+ */
+export function podsSelected(pods: Informer<Pod>, namespace: string, selector: LabelSelector | undefined): Pod[] {
+  const { store } = pods.addIndex(INDEX, labelKeys, ({ metadata }) => metadata.labels);
+  const [rarest] = Object.entries(selector?.matchLabels ?? {})
+    .map((label) => labelKey(namespace, label))
+    .sort((a, b) => store.countByIndex(INDEX, a) - store.countByIndex(INDEX, b));
+  const chosen = labelSelector(selector);
+  const candidates = rarest === undefined ? store.list(namespace) : store.byIndex(INDEX, rarest);
+  return candidates.filter(({ metadata }) => chosen.matches(metadata.labels));
+}
