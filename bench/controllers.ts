@@ -1,10 +1,12 @@
 /**
  * The life of one large Deployment: API server, controllers, scheduler, simulated nodes and store (in memory) in this
  * process, no HTTP and no disk. Then what 10,000 Deployments at rest cost.
- * node bench/controllers.ts [REPLICAS] [NODES] [IDLE]
+ * node bench/controllers.ts [REPLICAS] [NODES] [IDLE] [exposed]
+ * `exposed`: behind a Service and with a disruption budget.
  */
 import { type Deployment, deployments } from '../src/api/apps/v1.gen.ts';
-import { pods } from '../src/api/core/v1.gen.ts';
+import { pods, services } from '../src/api/core/v1.gen.ts';
+import { poddisruptionbudgets } from '../src/api/policy/v1.gen.ts';
 import type { Draft } from '../src/api/resource.ts';
 import { InformerFactory, startCluster } from '../src/testing/index.ts';
 import { silent } from '../src/utils/log.ts';
@@ -12,6 +14,7 @@ import { silent } from '../src/utils/log.ts';
 const REPLICAS = Number(process.argv[2] ?? 5_000);
 const NODES = Number(process.argv[3] ?? 100);
 const IDLE = Number(process.argv[4] ?? 10_000);
+const EXPOSED = process.argv[5] === 'exposed';
 const REST_SECONDS = 10;
 
 // The cluster's own timers do not keep a process alive.
@@ -57,7 +60,7 @@ async function measure(what: string, work: () => Promise<void>): Promise<void> {
   const each = ({ user, system }: NodeJS.CpuUsage) => Math.round((user + system) / REPLICAS);
   const [main, all] = [each(process.threadCpuUsage(before.main)), each(process.cpuUsage(before.all))];
   console.log(
-    `${what}: ${Math.round(REPLICAS / seconds).toLocaleString('en')}/s; CPU a pod: ${main} µs in the main thread, ${all} µs in all`,
+    `${EXPOSED ? 'exposed-' : ''}${what}: ${Math.round(REPLICAS / seconds).toLocaleString('en')}/s; CPU a pod: ${main} µs in the main thread, ${all} µs in all`,
   );
 }
 
@@ -80,6 +83,13 @@ async function rest(): Promise<void> {
   console.log(`rest: ${percent.toFixed(1)} %; of a core, for ${IDLE} Deployments`);
 }
 
+if (EXPOSED) {
+  const [metadata, labels] = [{ name: 'web' }, { app: 'web' }];
+  const { client } = cluster;
+  await client.resource(services).create(namespace, { metadata, spec: { selector: labels, ports: [{ port: 80 }] } });
+  const spec = { selector: { matchLabels: labels }, maxUnavailable: '10%' };
+  await client.resource(poddisruptionbudgets).create(namespace, { metadata, spec });
+}
 await measure('scale-up', async () => {
   await resource.create(namespace, deployment('web', REPLICAS));
   await until(isComplete);

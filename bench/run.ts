@@ -58,6 +58,12 @@ const rows: readonly Row[] = [
   { id: 'scale-up', work: 'a Deployment of 5,000 replicas ready', kubernetes: 'not measured', mark: '1,500/s' },
   { id: 'roll', work: 'the same rolled to a new image', kubernetes: 'not measured', mark: '1,500/s' },
   { id: 'delete', work: 'the same deleted', kubernetes: 'not measured', mark: '1,500/s' },
+  {
+    id: 'exposed-roll',
+    work: 'rolled behind a Service, with a disruption budget',
+    kubernetes: 'not measured',
+    mark: 'none',
+  },
   { id: 'rest', work: '10,000 Deployments at rest, of a core', kubernetes: 'not measured', mark: 'next to none' },
 ];
 
@@ -344,8 +350,8 @@ async function emptyNamespace(url: string): Promise<number> {
 }
 
 /** In a process of its own, which prints a line for each row. */
-function deployment(wanted: ReadonlySet<string>, found: Found): void {
-  const args = [join(import.meta.dirname, 'controllers.ts'), '5000', '100', wanted.has('rest') ? '10000' : '0'];
+function deployment(found: Found, ...more: string[]): void {
+  const args = [join(import.meta.dirname, 'controllers.ts'), '5000', '100', ...more];
   const output = execFileSync(process.execPath, [...nodeFlags, ...args], { encoding: 'utf8' });
   for (const [, id = '', value = ''] of output.matchAll(/^([\w-]+): ([^;\n]+)/gm)) found(id, value);
 }
@@ -433,7 +439,10 @@ if (values.server !== undefined) {
   await attempt(['custom'], async () => found('custom', rate(await onNewServer(customResources))));
   await attempt(['definitions'], async () => found('definitions', `${(await onNewServer(definitions)).toFixed(1)} s`));
   await attempt(['namespace'], async () => found('namespace', `${(await onNewServer(emptyNamespace)).toFixed(1)} s`));
-  await attempt(['scale-up', 'roll', 'delete', 'rest'], async () => deployment(wanted, found));
+  await attempt(['scale-up', 'roll', 'delete', 'rest'], async () =>
+    deployment(found, wanted.has('rest') ? '10000' : '0'),
+  );
+  await attempt(['exposed-roll'], async () => deployment(found, '0', 'exposed'));
 }
 printTable(measured);
 process.exit();

@@ -166,3 +166,23 @@ test('a failed reconcile is tried again; stop waits for what is running and star
   await stop;
   expect(seen).not.toContain('late');
 });
+
+test('a paused key comes once when the pause is over, if it was added; others do not wait', async () => {
+  const { clock, queue } = make();
+  for (const key of ['wanted', 'quiet', 'slow']) {
+    queue.add(key);
+    await queue.get();
+    queue.pause(key, 100);
+    if (key !== 'slow') queue.done(key);
+  }
+  for (const key of ['wanted', 'slow', 'wanted', 'other']) queue.add(key);
+  expect(await queue.get()).toBe('other');
+  await clock.advance(99);
+  expect(queue.length).toBe(0);
+  await clock.advance(1);
+  expect(await queue.get()).toBe('wanted');
+  expect(queue.length).toBe(0);
+  queue.done('slow');
+  queue.add('quiet');
+  expect([await queue.get(), await queue.get()]).toEqual(['slow', 'quiet']);
+});

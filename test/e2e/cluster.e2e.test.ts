@@ -97,6 +97,32 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
     expect(names).toContain(short.trim());
   });
 
+  it.each([
+    ['ReplicaSet', 'apps/v1', { matchLabels: { app: 'ReplicaSet' } }],
+    ['ReplicationController', 'v1', { app: 'ReplicationController' }],
+  ])('%s should serve a basic image on each replica with a public image', async (kind, apiVersion, selector) => {
+    const spec = { replicas: 2, selector, template: webPod({ app: kind }) };
+    await cluster.apply({ apiVersion, kind, metadata: { name: 'basic', namespace: 'default' }, spec });
+    await eventually(async () => {
+      const listed = await cluster.kubectl([
+        'get',
+        'pods',
+        '-l',
+        `app=${kind}`,
+        '-o',
+        'jsonpath={.items[*].metadata.name}',
+      ]);
+      const names = listed.split(' ');
+      expect(names).toHaveLength(2);
+      for (const name of names) {
+        const answer = await cluster.kubectl(['get', '--raw', `/api/v1/namespaces/default/pods/${name}/proxy/`]);
+        expect(answer.trim()).toBe(name);
+      }
+    });
+    await cluster.kubectl(['delete', kind, 'basic', '--cascade=orphan']);
+    await cluster.kubectl(['delete', 'pods', '-l', `app=${kind}`, '--grace-period=1']);
+  });
+
   it('gives a Service of type LoadBalancer the address of the machine', async () => {
     await cluster.kubectl([
       'expose',

@@ -111,6 +111,12 @@ test('what leads to a node, and what does not', () => {
   const status = { status: { resourceClaimStatuses: [{ name: 'gpu', resourceClaimName: 'made' }] } };
   graph.setPod(pod('q', 'n', { resourceClaims: claims, ephemeralContainers: [ephemeral] }, status));
   expect(may('get resourceclaims@resource.k8s.io made')).toBe(true);
+  const before = pod('r', 'n');
+  graph.setPod(before);
+  expect(may('get resourceclaims@resource.k8s.io extended')).toBe(false);
+  const extendedResourceClaimStatus = { resourceClaimName: 'extended', requestMappings: [] };
+  graph.setPod({ ...before, status: { extendedResourceClaimStatus } }, before);
+  expect(may('get resourceclaims@resource.k8s.io extended')).toBe(true);
 
   // A mirror pod gives its node nothing but itself.
   const mirror = { metadata: { ...meta('m', 'ns'), annotations: { 'kubernetes.io/config.mirror': 'x' } } };

@@ -6,6 +6,7 @@ import {
   type PodDisruptionBudgetStatus,
   poddisruptionbudgets,
 } from '../../api/policy/v1.gen.ts';
+import { indexBySelector } from '../../client/selector-index.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -28,6 +29,7 @@ export function startDisruptionController(context: ControllerContext): Controlle
   const { client, clock } = context;
   const recorder = context.recorder.as('controllermanager');
   const budgets = context.informers.informer(poddisruptionbudgets);
+  const mayCover = indexBySelector(budgets, ({ spec: { selector } }) => selector && (selector.matchLabels ?? {}));
   const allPods = context.informers.informer(pods);
   const catalog = new ResourceCatalog(context);
   const scales = new ScaleFinder(context, catalog);
@@ -36,9 +38,7 @@ export function startDisruptionController(context: ControllerContext): Controlle
     const wake = (budget: PodDisruptionBudget) => queue.add(keyOf(budget));
     const wakeFor = (pod: Pod) => {
       if (budgets.store.size === 0) return;
-      const covering = budgets.store
-        .list(pod.metadata.namespace)
-        .filter(({ spec }) => labelSelector(spec.selector).matches(pod.metadata.labels));
+      const covering = mayCover(pod).filter(({ spec }) => labelSelector(spec.selector).matches(pod.metadata.labels));
       for (const budget of covering) wake(budget);
       const [first, second] = covering;
       if (!first || !second) return;

@@ -43,7 +43,7 @@ test('waits until every API server knows, then deletes the content, and the name
   expect((await cluster.list(configmaps)).map(({ metadata }) => metadata.name)).toEqual(['kept']);
 });
 
-test('deletes pods first and everything else only after the last one is gone', async () => {
+test('OrderedNamespaceDeletion namespace deletion should delete pod first', async () => {
   await cluster.create(pods, pod);
   await cluster.create(secrets, { metadata: { name: 's' } });
   await remove();

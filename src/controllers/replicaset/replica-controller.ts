@@ -187,9 +187,9 @@ class ReplicaController<T extends KubeObject> {
   #related(set: T): Pod[] {
     const owner = controllerOf(set);
     if (!owner) return controlledBy(this.pods, set);
-    const siblings = this.sets.store
-      .list(set.metadata.namespace)
-      .filter((other) => controllerOf(other)?.uid === owner.uid);
+    const siblings = controlledBy(this.sets, { metadata: owner }).filter(
+      ({ metadata }) => metadata.namespace === set.metadata.namespace,
+    );
     return siblings.reduce<Pod[]>((all, other) => all.concat(controlledBy(this.pods, other)), []);
   }
 

@@ -42,7 +42,10 @@ export function indexByController<T extends KubeObject>(informer: Informer<T>): 
 }
 
 /** Objects that `owner` controls. Needs `indexByController`. */
-export function controlledBy<T extends KubeObject>(informer: Informer<T>, owner: KubeObject): T[] {
+export function controlledBy<T extends KubeObject>(
+  informer: Informer<T>,
+  owner: { readonly metadata: { readonly uid: string } },
+): T[] {
   return informer.store.byIndex(INDEX, owner.metadata.uid);
 }
 

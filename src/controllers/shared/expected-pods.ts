@@ -25,11 +25,12 @@ export class ExpectedPods {
         await this.#podControl.create(podAt(index), owner);
       } catch (failure) {
         this.#expectations.creationObserved(key);
-        if (!isNamespaceTerminating(failure)) throw failure;
+        throw failure;
       }
     });
     this.#expectations.creationObserved(key, count - started);
-    return error;
+    // The owner is about to go with its namespace: there is nothing to tell, or to try again.
+    return isNamespaceTerminating(error) ? undefined : error;
   }
 
   async delete(key: string, owner: KubeObject, pods: readonly Pod[]): Promise<unknown> {

@@ -5,8 +5,7 @@ import type { Informer } from '../../client/informer.ts';
 
 const INDEX = 'label';
 
-/** Under which a label of a namespace is found in an index. */
-export const labelKey = (namespace = '', [key, value]: [string, string]): string => `${namespace}/${key}=${value}`;
+const labelKey = (namespace = '', [key, value]: [string, string]): string => `${namespace}/${key}=${value}`;
 
 const labelKeys = ({ metadata: { namespace, labels = {} } }: Pod): string[] =>
   Object.entries(labels).map((label) => labelKey(namespace, label));

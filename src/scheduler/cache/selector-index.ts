@@ -3,14 +3,16 @@ import type { PodSelector, Selectable } from '../framework/pod-selector.ts';
 const EVERYWHERE = '';
 
 /**
- * Finds what has a selector that may choose a pod, without asking every selector: most want a label with one value, and are
- * kept under that and their namespaces.
+ * Finds what has a selector that may choose a pod, without asking every selector: most want labels with one value, and are
+ * kept under the one that fewest others are, and their namespaces.
  */
 export class SelectorIndex<T> {
   readonly #buckets = new Map<string, Set<T>>();
 
   add(selector: PodSelector, item: T): void {
-    for (const name of bucketsOf(selector)) {
+    const size = (name: string) => this.#buckets.get(name)?.size ?? 0;
+    for (const names of bucketsOf(selector)) {
+      const name = names.reduce((best, other) => (size(other) < size(best) ? other : best));
       const bucket = this.#buckets.get(name);
       if (bucket) bucket.add(item);
       else this.#buckets.set(name, new Set([item]));
@@ -18,7 +20,7 @@ export class SelectorIndex<T> {
   }
 
   delete(selector: PodSelector, item: T): void {
-    for (const name of bucketsOf(selector)) {
+    for (const name of bucketsOf(selector).flat()) {
       const bucket = this.#buckets.get(name);
       if (bucket?.delete(item) && bucket.size === 0) this.#buckets.delete(name);
     }
@@ -34,8 +36,10 @@ export class SelectorIndex<T> {
   }
 }
 
-function bucketsOf({ namespaces, namespaceSelector, selector }: PodSelector): readonly string[] {
-  const wanted = selector.requirements.find(({ key }) => selector.exact(key) !== undefined);
-  const label = wanted ? `${wanted.key}=${selector.exact(wanted.key)}` : '';
-  return (namespaceSelector ? [EVERYWHERE] : namespaces).map((namespace) => `${namespace}/${label}`);
+/** For each namespace, the buckets of which any would do. */
+function bucketsOf({ namespaces, namespaceSelector, selector }: PodSelector): readonly string[][] {
+  const wanted = selector.requirements.filter(({ key }) => selector.exact(key) !== undefined);
+  const labels = wanted.length > 0 ? wanted.map(({ key }) => `${key}=${selector.exact(key)}`) : [''];
+  const places = namespaceSelector ? [EVERYWHERE] : [...new Set(namespaces)];
+  return places.map((namespace) => labels.map((label) => `${namespace}/${label}`));
 }

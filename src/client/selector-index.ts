@@ -1,0 +1,37 @@
+import type { Labels } from '../api/labels.ts';
+import type { KubeObject } from '../api/resource.ts';
+import type { Informer } from './informer.ts';
+import { Tally } from './tally.ts';
+
+const INDEX = 'selector';
+
+/**
+ * Finds the objects of a pod's namespace whose labels to match the pod has, without asking each: selectors are many, but
+ * the combinations of keys in them few, and it takes one look-up for each of those. Objects for which `matchLabelsOf` gives
+ * undefined select nothing.
+ */
+export function indexBySelector<T extends KubeObject>(
+  informer: Informer<T>,
+  matchLabelsOf: (object: T) => Labels | undefined,
+): (pod: KubeObject) => T[] {
+  const keysOf = (object: T) => Object.keys(matchLabelsOf(object) ?? {});
+  const textOf = (object: T, labels: Labels) =>
+    keysOf(object).reduce((text, key) => `${text},${key}=${labels[key] ?? '!'}`, object.metadata.namespace ?? '');
+  const { store } = informer
+    .addTally(
+      INDEX,
+      () =>
+        new Tally(
+          ({ metadata }) => metadata.namespace ?? '',
+          (object) => keysOf(object).join(),
+        ),
+    )
+    .addIndex(INDEX, (object) => {
+      const labels = matchLabelsOf(object);
+      return labels ? [textOf(object, labels)] : [];
+    });
+  return ({ metadata: { namespace = '', labels = {} } }) =>
+    store.countIn(namespace) === 0
+      ? []
+      : store.alike(INDEX, namespace).flatMap(({ one }) => store.byIndex(INDEX, textOf(one, labels)));
+}

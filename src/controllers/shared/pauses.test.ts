@@ -1,0 +1,67 @@
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { endpoints, pods, resourcequotas, services } from '../../api/core/v1.gen.ts';
+import { endpointslices } from '../../api/discovery/v1.gen.ts';
+import { poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
+import { startDisruptionController } from '../disruption/disruption-controller.ts';
+import { startEndpointsController } from '../endpoints/endpoints-controller.ts';
+import { startEndpointSliceController } from '../endpointslice/endpointslice-controller.ts';
+import { startResourceQuotaController } from '../resourcequota/resource-quota-controller.ts';
+import { listingPause } from './pauses.ts';
+import { NAMESPACE, type TestCluster, testCluster } from './test-cluster.ts';
+
+let cluster: TestCluster;
+beforeEach(async () => {
+  cluster = await testCluster(
+    startEndpointsController,
+    startEndpointSliceController,
+    startDisruptionController,
+    startResourceQuotaController,
+  );
+});
+afterEach(() => cluster.stop());
+
+/** How many pods each of the four controllers tells of. */
+const counts = async () => [
+  (await cluster.get(endpoints, 'web')).subsets?.[0]?.addresses?.length,
+  (await cluster.list(endpointslices)).flatMap((slice) => slice.endpoints).filter((one) => one?.conditions?.ready)
+    .length,
+  (await cluster.get(poddisruptionbudgets, 'web')).status.currentHealthy,
+  Number((await cluster.get(resourcequotas, 'web')).status.used?.pods),
+];
+
+test('among many pods a lone change shows at once, and those on its heels together', async () => {
+  const api = cluster.client.resource(pods);
+  const labels = { app: 'web' };
+  await cluster.node('n');
+  for (let i = 0; i < 300; i++) {
+    const name = `p-${i}`;
+    await api.create(NAMESPACE, {
+      metadata: { name, labels },
+      spec: { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] },
+    });
+    const status = {
+      phase: 'Running',
+      podIPs: [{ ip: `10.244.${i >> 7}.${(i & 127) + 1}` }],
+      conditions: [{ type: 'Ready', status: 'True' }],
+    };
+    await api.patch(NAMESPACE, name, { type: 'merge', body: { status } }, { subresource: 'status' });
+  }
+  const metadata = { name: 'web' };
+  await cluster.create(services, { metadata, spec: { selector: labels, ports: [{ port: 80 }] } });
+  await cluster.create(poddisruptionbudgets, {
+    metadata,
+    spec: { selector: { matchLabels: labels }, minAvailable: 1 },
+  });
+  await cluster.create(resourcequotas, { metadata, spec: { hard: { pods: '999' } } });
+  await cluster.advance(1000);
+  await cluster.advance(1000);
+  expect(await counts()).toEqual([300, 300, 300, 300]);
+
+  for (let i = 0; i < 10; i++) {
+    await api.delete(NAMESPACE, `p-${i}`, { gracePeriodSeconds: 0 });
+    await cluster.quiet();
+    expect(await counts()).toEqual([299, 299, 299, 299]);
+  }
+  await cluster.advance(listingPause(300));
+  expect(await counts()).toEqual([290, 290, 290, 290]);
+});
