@@ -1,3 +1,4 @@
+/** A type as server-side apply sees it, and the steps that lead to the parts of its values. */
 import { nameStep, stepHash, valueStep } from './field-set.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from './model.ts';

@@ -1,3 +1,7 @@
+/**
+ * What server-side apply does with values of a type: which fields they have, how one is merged into another, and what is
+ * left when fields are taken away. The rules are those of sigs.k8s.io/structured-merge-diff.
+ */
 import { FieldSet, nameStep } from './field-set.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
 import {
