@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { FakeClock } from '../../utils/clock.ts';
 import { TestServer, testCertificate } from './test-server.ts';
 
 let server: TestServer;
@@ -9,8 +10,10 @@ beforeAll(async () => {
 });
 afterAll(() => server.stop());
 
-async function open(): Promise<{ socket: TLSSocket; until: (text: string | RegExp) => Promise<string> }> {
-  const options = { host: '127.0.0.1', port: server.port, ca: testCertificate().cert, ALPNProtocols: ['http/1.1'] };
+async function open({
+  port,
+} = server): Promise<{ socket: TLSSocket; until: (text: string | RegExp) => Promise<string> }> {
+  const options = { host: '127.0.0.1', port, ca: testCertificate().cert, ALPNProtocols: ['http/1.1'] };
   const socket = connect(options);
   socket.on('error', () => undefined);
   await once(socket, 'secureConnect');
@@ -43,6 +46,21 @@ test('an upgrade that does not wait for the answers before it comes after them',
   expect(heard.match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 200', 'HTTP/1.1 404', 'HTTP/1.1 101']);
   socket.destroy();
   expect((await server.http1('GET', '/version')).status).toBe(200);
+});
+
+test.each([
+  ['sends a body that nobody reads', 60_000, false],
+  ['does not hang up', 0, true],
+])('an upgrade that is refused frees its connection, though its client %s', async (_, length, staysOpen) => {
+  const narrow = await TestServer.start({ clock: new FakeClock(), limits: { connections: 1 } });
+  onTestFinished(() => narrow.stop());
+  const { socket, until } = await open(narrow);
+  socket.allowHalfOpen = staysOpen;
+  const upgrade = ['connection: upgrade', 'upgrade: SPDY/3.1', json, `content-length: ${length}`];
+  socket.write(head('POST', configMaps, ...upgrade) + 'x'.repeat(length));
+  await until(/HTTP\/1.1 \d+/);
+  await expect.poll(async () => (await narrow.http1('GET', '/version')).status, { timeout: 15_000 }).toBe(200);
+  socket.destroy();
 });
 
 test('who is answered before the body is sent may send all of it, and reads the answer', async () => {

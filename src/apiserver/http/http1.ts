@@ -62,7 +62,7 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
       // Never reused: what follows the request is no longer HTTP to this server.
       response.shouldKeepAlive = false;
       response.assignSocket(request.socket);
-      response.once('finish', () => socket.end());
+      response.once('finish', () => hangUp(socket));
       handle(new Http1Exchange(request, response, { upgrade: { socket, head } }));
     };
     // The client may have the last answer before this side knows that it has left, or not wait for it at all.
@@ -88,11 +88,16 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
       return;
     }
     const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request';
-    socket.end(`HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${status}`);
-    // A client that is still sending gets the time to read it: closing at once would reset the connection.
-    setTimeout(() => socket.destroy(), LINGER_MS).unref();
+    socket.write(`HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n${status}`);
+    hangUp(socket);
   });
   return server;
+}
+
+/** A client that is still sending gets the time to read its answer, and no more. Its own end comes behind what it sent. */
+function hangUp(socket: Duplex): void {
+  socket.end().resume();
+  setTimeout(() => socket.destroy(), LINGER_MS).unref();
 }
 
 class Http1Exchange implements Exchange {
