@@ -269,17 +269,8 @@ export class Core implements ApiCore {
     const write = this.#write(context, podTarget, options);
     const { subresource } = target;
     const { admission } = this.#registry;
-    if (!admission.idle('CREATE', target, context.user)) {
-      const request = {
-        operation: 'CREATE' as const,
-        context,
-        target,
-        object,
-        oldObject: undefined,
-        dryRun: write.dryRun,
-        options,
-        name: podTarget.name,
-      };
+    const request = this.#registry.admissionOf('CREATE', { ...write, target }, object, undefined, podTarget.name);
+    if (request) {
       await admission.mutate(request);
       await admission.validate(request);
     }

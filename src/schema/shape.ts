@@ -1,4 +1,5 @@
 /** A type as server-side apply sees it, and the steps that lead to the parts of its values. */
+import { getOrMake } from '../utils/get-or-make.ts';
 import { nameStep, stepHash, valueStep } from './field-set.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from './model.ts';
@@ -38,27 +39,15 @@ export interface Step {
 const MAX_STEPS = 4000;
 
 export const leaf: Shape = { kind: 'leaf' };
-export const deduced: Shape = { kind: 'deduced' };
+const deduced: Shape = { kind: 'deduced' };
 const shapes = new WeakMap<Field | ObjectSchema, Shape>();
 
 /** The shape of an object of its own. */
-export function shapeOf(schema: ObjectSchema): Shape {
-  let shape = shapes.get(schema);
-  if (!shape) {
-    shape = { kind: 'struct', schema, members: new Map() };
-    shapes.set(schema, shape);
-  }
-  return shape;
-}
+export const shapeOf = (schema: ObjectSchema): Shape =>
+  getOrMake(shapes, schema, (): Shape => ({ kind: 'struct', schema, members: new Map() }));
 
-function fieldShape(field: Field): Shape {
-  let shape = shapes.get(field);
-  if (!shape) {
-    shape = field.atomic ? leaf : nodeShape(field.schema, field);
-    shapes.set(field, shape);
-  }
-  return shape;
-}
+const fieldShape = (field: Field): Shape =>
+  getOrMake(shapes, field, () => (field.atomic ? leaf : nodeShape(field.schema, field)));
 
 function nodeShape(node: Schema, field?: Field): Shape {
   switch (node.node) {
@@ -103,17 +92,13 @@ function orderedKeys(names: readonly string[], items: Schema): Key[] {
   }));
 }
 
-/** The shape of a member; undefined where the schema does not have it. */
-export function memberShape(shape: Shape, name: string): Shape | undefined {
+/** Of a member of a struct or a map; deduced where the schema does not have it. */
+export function memberShape(shape: Shape, name: string): Shape {
   if (shape.kind === 'map') return shape.values;
-  if (shape.kind === 'deduced') return deduced;
-  if (shape.kind !== 'struct') return undefined;
-  const member = memberOf(shape, name);
-  if (member) return member.shape;
-  return shape.schema.preserveUnknown ? deduced : undefined;
+  return (shape.kind === 'struct' && memberOf(shape, name)?.shape) || deduced;
 }
 
-export function memberOf(shape: Shape & { kind: 'struct' }, name: string): Member | undefined {
+function memberOf(shape: Shape & { kind: 'struct' }, name: string): Member | undefined {
   const known = shape.members.get(name);
   if (known) return known;
   const field = shape.schema.fields.get(name);
@@ -130,7 +115,7 @@ function newMember(name: string, shape: Shape): Member {
 
 /** Of a struct or a map, whether or not the schema has it. */
 export const anyMember = (shape: Shape, name: string): Member =>
-  (shape.kind === 'struct' && memberOf(shape, name)) || newMember(name, shape.kind === 'map' ? shape.values : deduced);
+  (shape.kind === 'struct' && memberOf(shape, name)) || newMember(name, memberShape(shape, name));
 
 export const isNamed = (shape: Shape, name: string) => shape.kind === 'struct' && shape.schema.fields.has(name);
 

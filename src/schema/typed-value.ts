@@ -5,7 +5,7 @@
 import { FieldSet, nameStep } from './field-set.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
 import {
-  deduced,
+  anyMember,
   isBareList,
   isBareObject,
   isList,
@@ -14,7 +14,6 @@ import {
   type ListShape,
   leaf,
   listOf,
-  memberOf,
   memberShape,
   type Shape,
   stepIn,
@@ -46,10 +45,9 @@ export function fieldSetOf(shape: Shape, value: unknown): FieldSet {
       for (const name of Object.keys(value)) {
         const item = value[name];
         if (item === undefined) continue;
-        const member = shape.kind === 'struct' ? memberOf(shape, name) : undefined;
+        const member = anyMember(shape, name);
         const bare = item === null || (isJsonObject(item) && Object.keys(item).length === 0);
-        const below = member?.shape ?? (shape.kind === 'map' ? shape.values : deduced);
-        add(member?.text ?? nameStep(name), fieldSetOf(below, item), bare || !member);
+        add(member.text, fieldSetOf(member.shape, item), bare || !isNamed(shape, name));
       }
   }
   return FieldSet.of(false, steps, sets);
@@ -86,7 +84,7 @@ export function mergeValues(shape: Shape, live: unknown, config: unknown): unkno
   for (const name of Object.keys(left)) {
     const value = left[name];
     const applied = value === undefined ? undefined : getOwn(right, name);
-    const merged = applied === undefined ? value : mergeValues(memberShape(shape, name) ?? deduced, value, applied);
+    const merged = applied === undefined ? value : mergeValues(memberShape(shape, name), value, applied);
     if (merged !== value || value === undefined) changed = true;
     if (merged !== undefined) setOwn(out, name, merged);
   }
@@ -151,14 +149,14 @@ export function removeFields(shape: Shape, value: unknown, set: FieldSet): unkno
   for (const name of Object.keys(value)) {
     if (value[name] === undefined) continue;
     const below = set.at(nameStep(name));
-    if (!below.member) setOwn(out, name, without(below, memberShape(shape, name) ?? deduced, value[name]));
+    if (!below.member) setOwn(out, name, without(below, memberShape(shape, name), value[name]));
   }
   return Object.keys(out).length > 0 ? out : null;
 }
 
 /** The shape that a step leads to. */
 function shapeAt(shape: Shape, step: string): Shape {
-  if (step.startsWith('f:')) return memberShape(shape, step.slice(2)) ?? deduced;
+  if (step.startsWith('f:')) return memberShape(shape, step.slice(2));
   return shape.kind === 'keyed' ? shape.items : leaf;
 }
 

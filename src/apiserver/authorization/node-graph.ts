@@ -28,7 +28,8 @@ const key = (resource: string, namespace: string, name: string): string => `${re
 
 /**
  * What is related to which node: pods to theirs, and through them what they name; volumes through the claims that pods
- * use; secrets of volumes; attachments and resource slices. Kept so that no question needs more than a few look-ups.
+ * use; secrets of volumes; attachments and resource slices. A question takes a few look-ups, but for a node's first after
+ * its pods have changed.
  */
 export class NodeGraph {
   readonly #pods = new Map<string, PlacedPod>();

@@ -164,7 +164,7 @@ export class KmsProvider implements Provider {
       const all = problems.length === 1 ? problems[0] : `[${problems.join(', ')}]`;
       return `kmsv2 Provider ${name} is not healthy, error: ${all}`;
     } catch (error) {
-      return `failed to perform status section of the healthz check for KMS Provider ${name}, error: ${wordsOf(error)}`;
+      return `failed to perform status section of the healthz check for KMS Provider ${name}, error: ${messageOf(error)}`;
     }
   }
 
@@ -189,7 +189,7 @@ export class KmsProvider implements Provider {
       this.#seed = { cipher, wrapped, expires };
       return undefined;
     } catch (error) {
-      return `failed to rotate DEK: failed to encrypt DEK, error: ${wordsOf(error)}`;
+      return `failed to rotate DEK: failed to encrypt DEK, error: ${messageOf(error)}`;
     }
   }
 
@@ -206,7 +206,7 @@ export class KmsProvider implements Provider {
       },
       (error: unknown) => {
         this.#ciphers.delete(key);
-        throw new Error(`failed to decrypt DEK, error: ${wordsOf(error)}`);
+        throw new Error(`failed to decrypt DEK, error: ${messageOf(error)}`);
       },
     );
     this.#metrics.missed();
@@ -279,8 +279,6 @@ function hashOf(keyId: string): string {
 }
 
 const rfc3339 = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z');
-
-const wordsOf = (error: unknown): string => messageOf(error);
 
 /** https://kubernetes.io/docs/reference/instrumentation/metrics/ */
 class KmsMetrics {

@@ -70,7 +70,7 @@ export function generateName(base: string, random: () => number): string {
 }
 
 /**
- * Node's are in lower case already, but V8 keeps them as the tree of pieces that they were made of: eight times the
- * memory, and slow as keys of maps. This gives a plain string.
+ * Node's are in lower case already, but V8 keeps them as the tree of pieces that they were made of: larger, and
+ * slow as keys of maps. This gives a plain string.
  */
 export const newUid = (): string => randomUUID().toLowerCase();

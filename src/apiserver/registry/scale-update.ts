@@ -26,7 +26,7 @@ export async function updateScale(
   write: Write,
   make: (current: KubeObject) => Mutable<KubeObject> | Promise<Mutable<KubeObject>>,
 ): Promise<{ stored: Stored; created: boolean }> {
-  const { context, target } = write;
+  const { target } = write;
   const { tracking, ...untracked } = write;
   const paths = scalePathsOf(target);
   const { admission } = registry;
@@ -38,16 +38,8 @@ export async function updateScale(
       const before = ownedScaleOf(parent, paths, target.resource.custom !== undefined);
       const object = await make(before);
       if (tracking) trackScale(before, object, { ...tracking, now: registry.clock.now() });
-      if (!admission.idle('UPDATE', target, write.context.user)) {
-        const request = {
-          operation: 'UPDATE' as const,
-          context,
-          target,
-          object,
-          oldObject: before,
-          dryRun: write.dryRun,
-          options: write.options,
-        };
+      const request = registry.admissionOf('UPDATE', write, object, before, target.name);
+      if (request) {
         await admission.mutate(request);
         await admission.validate(request);
       }

@@ -37,7 +37,6 @@ export function startDisruptionController(context: ControllerContext): Controlle
   function observe(queue: WorkQueue): (() => void)[] {
     const wake = (budget: PodDisruptionBudget) => queue.add(keyOf(budget));
     const wakeFor = (pod: Pod) => {
-      if (budgets.store.size === 0) return;
       const covering = mayCover(pod).filter(({ spec }) => labelSelector(spec.selector).matches(pod.metadata.labels));
       for (const budget of covering) wake(budget);
       const [first, second] = covering;

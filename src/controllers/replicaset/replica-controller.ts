@@ -190,6 +190,7 @@ class ReplicaController<T extends KubeObject> {
     const siblings = controlledBy(this.sets, { metadata: owner }).filter(
       ({ metadata }) => metadata.namespace === set.metadata.namespace,
     );
+    // Not flatMap, which copies thousands of pods one by one.
     return siblings.reduce<Pod[]>((all, other) => all.concat(controlledBy(this.pods, other)), []);
   }
 
