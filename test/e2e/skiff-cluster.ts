@@ -26,7 +26,7 @@ export class SkiffCluster {
   /** `name` makes the namespace's name; at most nine characters. */
   static async create(name: string): Promise<SkiffCluster> {
     const home = mkdtempSync(join(tmpdir(), `skiff-e2e-${name}-`));
-    return new SkiffCluster(await NetworkNamespace.create(`skiff-${name}`), home);
+    return new SkiffCluster(await NetworkNamespace.create(`skiff-${name}-${process.pid}`), home);
   }
 
   skiff(...args: string[]): Promise<CommandResult> {
