@@ -1,0 +1,10 @@
+/** Whether a system call failed with one of these codes ("ENOENT"). */
+export const isErrno = (error: unknown, ...codes: readonly string[]): boolean =>
+  error instanceof Error && 'code' in error && codes.includes(String(error.code));
+
+/** For `.catch()`: turns these codes into `undefined` and rethrows anything else. */
+export const ignoreErrno =
+  (...codes: readonly string[]) =>
+  (error: unknown): undefined => {
+    if (!isErrno(error, ...codes)) throw error;
+  };
