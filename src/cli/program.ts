@@ -2,6 +2,7 @@ import { Command, CommanderError } from 'commander';
 import { messageOf } from '../utils/message-of.ts';
 import { agentCommand } from './commands/agent.ts';
 import { certsCommand } from './commands/certs.ts';
+import { addCompletionCommands } from './commands/completion.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { explainCommand } from './commands/explain.ts';
 import { imageCommand } from './commands/image.ts';
@@ -11,17 +12,15 @@ import { schedulerCommand } from './commands/scheduler.ts';
 import { serverCommand } from './commands/server.ts';
 import { simulateCommand } from './commands/simulate.ts';
 import { tokenCommand } from './commands/token.ts';
-import { versionCommand } from './commands/version.ts';
+import { versionCommand, versionLine } from './commands/version.ts';
 import { UsageError } from './usage-error.ts';
 
-/** Exit codes: 0 done, 1 failed, 2 wrong use, 78 a configuration that no retry mends (EX_CONFIG of sysexits.h). */
-export async function run(argv: readonly string[]): Promise<void> {
-  // Readers may have enough of the output (`skiff up | head -1`); what was asked for is done all the same.
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error;
-  });
+export function createProgram(): Command {
   const program = new Command('skiff')
     .description('A Kubernetes cluster in one program.')
+    .version(versionLine, '-V, --version', 'Print the version')
+    // Options after a command's name belong to that command.
+    .enablePositionalOptions()
     .addHelpText(
       'after',
       `
@@ -29,11 +28,9 @@ First steps:
   skiff up                                  start a cluster on this machine
   kubectl get nodes                         kubectl uses it: the context is called "skiff"
   kubectl create deployment web --image=IMAGE
-  skiff image load FILE                     bring an image along where there is no registry
+  skiff image load FILE                     load an image archive, without a registry
   skiff down                                stop it; everything is kept for the next "skiff up"`,
-    )
-    .showHelpAfterError('Run with --help to see what is possible.')
-    .exitOverride();
+    );
   for (const command of [
     upCommand(),
     downCommand(),
@@ -51,10 +48,29 @@ First steps:
     envtestCommand(),
     versionCommand(),
   ]) {
-    program.addCommand(command.exitOverride());
+    program.addCommand(command);
   }
+  addCompletionCommands(program);
+  throwOnUsageErrors(program);
+  return program;
+}
+
+/** Commander would exit with 1 by itself, and does not pass these settings on to added commands. */
+function throwOnUsageErrors(command: Command): void {
+  command.exitOverride().configureOutput({
+    outputError: (text, write) => write(`${text.trim().replaceAll('\n', ' ')} (see --help)\n`),
+  });
+  command.commands.forEach(throwOnUsageErrors);
+}
+
+/** Exit codes: 0 done, 1 failed, 2 usage error, 78 permanent configuration error (EX_CONFIG of sysexits.h). */
+export async function run(argv: readonly string[]): Promise<void> {
+  // A closed pipe (`skiff up | head -1`) must not interrupt the command.
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error;
+  });
   try {
-    await program.parseAsync([...argv]);
+    await createProgram().parseAsync([...argv]);
   } catch (error) {
     if (error instanceof CommanderError) {
       process.exitCode = error.exitCode === 0 ? 0 : 2;

@@ -1,8 +1,8 @@
 import { Command } from 'commander';
 import { kubernetesVersion, skiffVersion } from '../../utils/version.ts';
 
+export const versionLine = `skiff ${skiffVersion}, speaks Kubernetes ${kubernetesVersion}, runs on Node ${process.version}`;
+
 export function versionCommand(): Command {
-  return new Command('version').description('print the version').action(() => {
-    console.log(`skiff ${skiffVersion}, speaks Kubernetes ${kubernetesVersion}, runs on Node ${process.version}`);
-  });
+  return new Command('version').description('Print the version').action(() => console.log(versionLine));
 }

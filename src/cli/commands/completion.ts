@@ -1,0 +1,25 @@
+import { Argument, type Command } from 'commander';
+import { complete, completionScripts } from '../completion.ts';
+
+/** Adds `completion`, and the hidden command that its scripts call. */
+export function addCompletionCommands(program: Command): void {
+  program
+    .command('completion')
+    .description('Print a shell completion script')
+    .addArgument(new Argument('<shell>', 'Shell to complete for').choices(Object.keys(completionScripts)))
+    .addHelpText(
+      'after',
+      `
+Examples:
+  source <(skiff completion bash)      in ~/.bashrc
+  source <(skiff completion zsh)       in ~/.zshrc, after compinit
+  skiff completion fish | source       in ~/.config/fish/config.fish`,
+    )
+    .action((shell: keyof typeof completionScripts) => console.log(completionScripts[shell]));
+  program
+    .command('__complete', { hidden: true })
+    .argument('[words...]')
+    .action((words: string[]) => {
+      for (const candidate of complete(program, words)) console.log(candidate);
+    });
+}
