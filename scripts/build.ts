@@ -3,6 +3,7 @@ import { chmodSync, readdirSync, rmSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { nodeVersionGuard } from './node-version-guard.ts';
 
 const require = createRequire(import.meta.url);
 
@@ -57,7 +58,13 @@ await build({
 });
 
 const modules = { ...common, format: 'esm', plugins: [lazyBuiltins] } satisfies BuildOptions;
-await build({ ...modules, entryPoints: ['src/cli/launcher.ts'], outfile: 'dist/skiff.mjs' });
+await build({
+  ...modules,
+  entryPoints: ['src/cli/launcher.ts'],
+  outfile: 'dist/skiff.mjs',
+  target: 'node12.22',
+  banner: { js: nodeVersionGuard('console.error(message); process.exit(1);') },
+});
 const { metafile } = await build({
   ...modules,
   entryPoints: {
@@ -72,7 +79,8 @@ const { metafile } = await build({
   metafile: true,
   // Packages in CommonJS call require().
   banner: {
-    js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
+    js: `${nodeVersionGuard('throw new Error(message);')}
+import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);`,
   },
 });
 const made = new Set(Object.keys(metafile.outputs).map((file) => basename(file)));

@@ -18,9 +18,13 @@ const { script, save } = compileCached(
 );
 // scripts/build.ts wraps the bundle in this function.
 const load: (require: NodeJS.Require, url: string) => typeof import('./program.ts') = script.runInThisContext();
-await load(createRequire(import.meta.url), import.meta.url).run(process.argv);
+// No top-level await: an old Node must be able to parse this file to reach the version check.
+void load(createRequire(import.meta.url), import.meta.url)
+  .run(process.argv)
+  .then(saveCodeCache);
 
-if (save && !process.exitCode) {
+function saveCodeCache(): void {
+  if (!save || process.exitCode) return;
   process.once('exit', save);
   setTimeout(() => {
     process.off('exit', save);
