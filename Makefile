@@ -1,7 +1,7 @@
 # Two commands are all the set-up there is: `make up` and `make test`.
 NODE := node_modules/.bin/node
 
-.PHONY: up down test check install build bench clean
+.PHONY: up down test test-long check install install-test build bench clean
 
 up: install ## a one-node cluster on this machine, and a kubectl context for it
 	@./skiff up
@@ -9,8 +9,11 @@ up: install ## a one-node cluster on this machine, and a kubectl context for it
 down: ## stop it
 	@./skiff down
 
-test: install ## everything that can be checked here; ends with "N passed, N failed, N skipped"
+test: install-test ## everything that can be checked here; ends with "N passed, N failed, N skipped"
 	@$(NODE) scripts/test.ts
+
+test-long: install-test ## the suites that are too slow for CI
+	@$(NODE) scripts/test.ts --long
 
 check: install ## types, lint and the import rule only
 	@$(NODE) scripts/check.ts
@@ -24,5 +27,8 @@ bench: build
 install:
 	@sh scripts/install.sh
 
+install-test:
+	@sh scripts/install.sh test
+
 clean:
-	rm -rf dist node_modules
+	rm -rf dist node_modules .tools

@@ -1,8 +1,10 @@
 #!/bin/sh
 # Installs what Skiff needs and is not here yet: npm packages, and as root on Debian the packages for real containers.
+# With the argument "test" it also installs the programs that tests run.
 set -eu
 cd "$(dirname "$0")/.."
 
+purpose=${1:-run}
 missing=""
 need() { # need FILE-OR-COMMAND PACKAGE
   case $1 in
@@ -17,19 +19,35 @@ need nft nftables
 need ip iproute2
 need /usr/lib/cni/ptp containernetworking-plugins
 need iptables iptables
+need conntrack conntrack
 need /bin/busybox busybox-static
+if [ "$purpose" = test ]; then
+  need etcd etcd-server
+  need etcdctl etcd-client
+  need docker-registry docker-registry
+  need skopeo skopeo
+  need zstd zstd
+  need curl curl
+  need systemd-analyze systemd
+fi
 
 if [ -n "$missing" ]; then
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
     echo "Installing Debian packages:$missing"
+    log=$(mktemp)
     export DEBIAN_FRONTEND=noninteractive
     # shellcheck disable=SC2086 # a list of words on purpose
-    apt-get install -y -qq --no-install-recommends $missing >/tmp/skiff-apt.$$ 2>&1 || {
-      apt-get update -qq && apt-get install -y -qq --no-install-recommends $missing >/tmp/skiff-apt.$$ 2>&1
-    } || { cat /tmp/skiff-apt.$$ >&2; rm -f /tmp/skiff-apt.$$; exit 1; }
-    rm -f /tmp/skiff-apt.$$
+    apt-get install -y -qq --no-install-recommends $missing >"$log" 2>&1 || {
+      apt-get update -qq && apt-get install -y -qq --no-install-recommends $missing >"$log" 2>&1
+    } || { cat "$log" >&2; rm -f "$log"; exit 1; }
+    rm -f "$log"
+    # Debian starts these as services, the registry on every address. Tests run their own instances.
+    if [ -d /run/systemd/system ]; then
+      case $missing in *etcd-server*) systemctl disable --now etcd ;; esac
+      case $missing in *docker-registry*) systemctl disable --now docker-registry ;; esac
+    fi
   else
-    echo "Missing for real containers (install as root on Debian):$missing. The control plane and simulated nodes work without: ./skiff server, npm test."
+    echo "Missing packages (install as root on Debian):$missing. The control plane and simulated nodes work without: ./skiff server, npm test."
     command -v npm >/dev/null 2>&1 || { echo "npm is needed for everything: install Node.js 22.12 or newer with npm." >&2; exit 1; }
   fi
 fi
@@ -39,4 +57,18 @@ if [ ! -f "$stamp" ] || [ package-lock.json -nt "$stamp" ]; then
   echo "Installing npm packages"
   npm ci --no-audit --no-fund --loglevel=error
   touch "$stamp"
+fi
+
+# Debian 12 has no Helm, and its kubectl (1.20) is too old.
+if [ "$purpose" = test ]; then
+  PATH=$PWD/.tools/bin:$PATH
+  minor=$("${KUBECTL:-kubectl}" version --client -o json 2>/dev/null | sed -n 's/.*"minor": *"\([0-9]*\).*/\1/p')
+  if [ "${minor:-0}" -lt 32 ] || ! "${HELM:-helm}" version --short 2>/dev/null | grep -q '^v4\.'; then
+    if conda=$(command -v micromamba || command -v mamba || command -v conda); then
+      echo "Installing kubectl and Helm into .tools"
+      "$conda" create -q -y -p "$PWD/.tools" --override-channels -c conda-forge 'kubernetes-client>=1.32' 'kubernetes-helm=4'
+    else
+      echo "Some tests need kubectl 1.32 or newer and Helm 4: put them on PATH, or install micromamba and run this again."
+    fi
+  fi
 fi

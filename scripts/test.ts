@@ -1,9 +1,11 @@
 // Everything that can be checked on this machine: types, lint, the import rule, unit tests, the build, and the
 // end-to-end tests. Ends with the line "N passed, N failed, N skipped"; exits 1 when anything failed.
+// With --long it runs the suites in test/long instead of the unit and end-to-end tests.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
+import { missingTestTools } from '../test/e2e/requirements.ts';
 import { check } from './check.ts';
 
 const root = new URL('..', import.meta.url).pathname;
@@ -51,12 +53,20 @@ function vitest(name: string, config: string): void {
   total.failed += failed === 0 && status !== 0 ? 1 : failed;
 }
 
+// Where scripts/install.sh puts kubectl and Helm.
+process.env.PATH = [join(root, '.tools', 'bin'), process.env.PATH].join(delimiter);
+
 try {
+  // Tests skip without their tools, which in CI would hide them for good.
+  if (process.env.CI) for (const reason of missingTestTools()) count(`test prerequisite: ${reason}`, false);
   const failed = check();
   for (const name of ['types', 'lint', 'import rule']) count(name, !failed.includes(name));
   count('build', spawnSync(process.execPath, ['scripts/build.ts'], { cwd: root, stdio: 'inherit' }).status === 0);
-  vitest('unit', 'vitest.config.ts');
-  vitest('e2e', 'vitest.e2e.config.ts');
+  if (process.argv.includes('--long')) vitest('long', 'vitest.long.config.ts');
+  else {
+    vitest('unit', 'vitest.config.ts');
+    vitest('e2e', 'vitest.e2e.config.ts');
+  }
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }

@@ -1,14 +1,10 @@
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { busyboxImageName } from './busybox-image.ts';
-import { whyNoContainers, whyNoKubectl } from './requirements.ts';
+import { helmProgram, whyNoContainers, whyNoHelm, whyNoKubectl } from './requirements.ts';
 import { SkiffCluster } from './skiff-cluster.ts';
 
-const helmProgram = process.env.HELM ?? 'helm';
-const whyNoHelm = () =>
-  spawnSync(helmProgram, ['version']).status === 0 ? undefined : 'no helm (variable HELM or PATH)';
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm();
 if (reason) console.log(`end-to-end tests of Helm are skipped: ${reason}`);
 

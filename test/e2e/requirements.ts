@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { missingPackages } from '../../src/cluster/preflight.ts';
+import { findProgram } from '../../src/utils/find-program.ts';
 
 /** Why real containers cannot run here, in one line; undefined where they can. */
 export function whyNoContainers(): string | undefined {
@@ -20,4 +21,32 @@ export function whyNoKubectl(): string | undefined {
   if (status !== 0) return 'no kubectl';
   const minor = /"minor":\s*"(\d+)/.exec(stdout)?.[1];
   return Number(minor) >= 32 ? undefined : `kubectl 1.${minor} is older than 1.32`;
+}
+
+/** The Helm that tests run: the one of the variable HELM, else the one on PATH. */
+export const helmProgram = process.env.HELM ?? 'helm';
+
+export function whyNoHelm(): string | undefined {
+  const { stdout } = spawnSync(helmProgram, ['version', '--short'], { encoding: 'utf8' });
+  return stdout?.startsWith('v4.') ? undefined : 'no Helm 4 (variable HELM or PATH)';
+}
+
+/** The release whose data directory every later version must open. */
+export const releaseCommit = 'dfa2ba8';
+
+export function whyNoRelease(): string | undefined {
+  const { status } = spawnSync('git', ['cat-file', '-e', releaseCommit], { cwd: import.meta.dirname });
+  return status === 0 ? undefined : `commit ${releaseCommit} is not in this clone (git fetch --unshallow)`;
+}
+
+/** Every reason for which tests would skip on this machine. */
+export function missingTestTools(): string[] {
+  const programs = ['etcd', 'etcdctl', 'docker-registry', 'skopeo', 'zstd', 'curl', 'systemd-analyze'];
+  return [
+    whyNoContainers(),
+    whyNoKubectl(),
+    whyNoHelm(),
+    whyNoRelease(),
+    ...programs.filter((name) => !findProgram(name)).map((name) => `no ${name}`),
+  ].filter((reason) => reason !== undefined);
 }
