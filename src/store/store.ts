@@ -70,6 +70,10 @@ export interface PutOperation {
   readonly key: string;
   /** Where there is `decoded`, it may be made when it is read: a driver that can do without leaves it alone. */
   readonly value: Buffer;
+  /** The approximate length of a lazy `value`, for a driver that does not read it. */
+  readonly estimatedBytes?: number;
+  /** A longer value fails the transaction with `ValueTooLargeError`. A driver may have a lower limit of its own. */
+  readonly maxBytes?: number;
   /** The key's modRevision must be this (0: the key must not exist); absent: whatever it is. */
   readonly expect?: number;
   /** The key is deleted, by a revision of its own, so many seconds after this write. */
@@ -149,6 +153,16 @@ export class FutureRevisionError extends Error {
  */
 export class StoreUnavailableError extends Error {
   override name = 'StoreUnavailableError';
+}
+
+/** A value exceeds a size limit. Nothing of the transaction was written, and a retry fails again. */
+export class ValueTooLargeError extends Error {
+  override name = 'ValueTooLargeError';
+
+  /** `limit` completes the phrase "which exceeds ...". */
+  constructor(bytes: number, limit: string) {
+    super(`the object needs ${bytes} bytes of storage, which exceeds ${limit}`);
+  }
 }
 
 /** The end of the range of all keys that start with `prefix`. */
