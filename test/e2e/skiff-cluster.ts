@@ -7,7 +7,7 @@ import { busyboxImage } from './busybox-image.ts';
 import { type CommandResult, NetworkNamespace } from './network-namespace.ts';
 import { kubectlProgram } from './requirements.ts';
 
-const root = new URL('../..', import.meta.url).pathname;
+export const checkoutCommand = join(import.meta.dirname, '..', '..', 'skiff');
 
 /** A whole Skiff cluster, made by `skiff up` in a network namespace of its own, as a user would make it. */
 export class SkiffCluster {
@@ -15,6 +15,8 @@ export class SkiffCluster {
   readonly dataDir: string;
   readonly home: string;
   readonly env: NodeJS.ProcessEnv;
+  /** The skiff command to run: this checkout's, unless a test sets an installed or older one. */
+  command = checkoutCommand;
 
   private constructor(namespace: NetworkNamespace, home: string) {
     this.namespace = namespace;
@@ -23,14 +25,14 @@ export class SkiffCluster {
     this.env = { ...process.env, HOME: home, KUBECONFIG: join(home, '.kube', 'config') };
   }
 
-  /** `name` makes the namespace's name; at most nine characters. */
+  /** `name` goes into the names of the network namespace and the home directory. */
   static async create(name: string): Promise<SkiffCluster> {
     const home = mkdtempSync(join(tmpdir(), `skiff-e2e-${name}-`));
     return new SkiffCluster(await NetworkNamespace.create(`skiff-${name}-${process.pid}`), home);
   }
 
   skiff(...args: string[]): Promise<CommandResult> {
-    return this.namespace.run(join(root, 'skiff'), [...args, '--data-dir', this.dataDir], { env: this.env });
+    return this.namespace.run(this.command, [...args, '--data-dir', this.dataDir], { env: this.env });
   }
 
   /** Starts the cluster and loads the busybox image. Throws with the command's own words where it fails. */

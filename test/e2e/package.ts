@@ -1,0 +1,44 @@
+import { execFile } from 'node:child_process';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { releaseCommit } from './requirements.ts';
+
+const run = promisify(execFile);
+const root = join(import.meta.dirname, '..', '..');
+
+/** PATH with the Node that runs the tests first: the system's may be too old for the installed command. */
+export const pathWithNode = [dirname(process.execPath), process.env.PATH].join(delimiter);
+
+/** Runs npm in `cwd` and returns its output. */
+export async function npm(cwd: string, ...args: string[]): Promise<string> {
+  const env = { ...process.env, PATH: pathWithNode };
+  return (await run('npm', ['--no-audit', '--no-fund', '--no-update-notifier', ...args], { cwd, env })).stdout.trim();
+}
+
+/** Runs `npm pack` and returns the tarball. Works on a copy below `dir`, since other tests run from this dist folder. */
+export async function packTarball(dir: string): Promise<string> {
+  const source = join(dir, 'source');
+  const inputs = ['src', 'scripts', 'package.json', 'tsconfig.json', 'tsconfig.types.json', 'LICENSE', 'README.md'];
+  for (const name of inputs) cpSync(join(root, name), join(source, name), { recursive: true });
+  symlinkSync(join(root, 'node_modules'), join(source, 'node_modules'));
+  return join(dir, await npm(source, 'pack', '--silent', '--pack-destination', dir));
+}
+
+/** Installs the tarball into a new project and returns the path of the command. */
+export async function installTarball(tarball: string, project: string): Promise<string> {
+  mkdirSync(project, { recursive: true });
+  writeFileSync(join(project, 'package.json'), '{"type":"module"}');
+  // The locked versions are in npm's cache, so the install needs no network.
+  cpSync(join(root, 'package-lock.json'), join(project, 'package-lock.json'));
+  await npm(project, 'install', '--offline', tarball);
+  return join(project, 'node_modules', '.bin', 'skiff');
+}
+
+/** Checks the last release out into `dir` and returns the path of its command, which builds on first use. */
+export async function checkOutRelease(dir: string): Promise<string> {
+  mkdirSync(dir, { recursive: true });
+  await run('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', releaseCommit, dir], { cwd: root });
+  symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'));
+  return join(dir, 'skiff');
+}
