@@ -2,6 +2,8 @@ import { rmSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
 import { createLogger } from '../utils/log.ts';
 import { removeFromUserKubeconfig } from './connect.ts';
+import { findOwnership } from './host/ownership.ts';
+import { removeDataDir } from './host/remove-data-dir.ts';
 import { withLock } from './lock.ts';
 import { tearDownNode } from './node-teardown.ts';
 import { type ClusterPaths, clusterPaths } from './paths.ts';
@@ -36,8 +38,9 @@ export async function reset(options: StopOptions & { readonly confirmed: boolean
     return;
   }
   const forgotten = await withCluster(options, async (paths, settings) => {
+    const ownership = findOwnership(paths);
     await stop(paths, settings, progress);
-    await progress.step('Data', async () => rmSync(paths.dataDir, { recursive: true, force: true }));
+    if (ownership) await progress.step('Data', () => removeDataDir(ownership));
     try {
       removeFromUserKubeconfig(paths.instance);
     } catch (error) {

@@ -51,7 +51,7 @@ function startTimeOf(pid: number): string | undefined {
   }
 }
 
-function recordOf(pid: number): ProcessRecord | undefined {
+export function recordOf(pid: number): ProcessRecord | undefined {
   const startTime = startTimeOf(pid);
   return startTime === undefined ? undefined : { pid, startTime };
 }

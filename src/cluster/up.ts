@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { leases } from '../api/coordination/v1.gen.ts';
 import { type Node, nodes } from '../api/core/v1.gen.ts';
@@ -6,6 +6,7 @@ import { isNotFound } from '../api/errors.ts';
 import type { Client } from '../client/client.ts';
 import { addToUserKubeconfig, connect, isInUserKubeconfig, userKubeconfigFile } from './connect.ts';
 import { ensureDefaultStorageClass } from './default-storage.ts';
+import { claimDataDir } from './host/ownership.ts';
 import { withLock } from './lock.ts';
 import { type ClusterPaths, clusterPaths } from './paths.ts';
 import { checkNode, checkPort } from './preflight.ts';
@@ -37,9 +38,10 @@ export const stopMs = 10_000;
  */
 export async function up(options: UpOptions): Promise<void> {
   checkNode();
+  process.umask(0o022);
   const paths = clusterPaths(options.dataDir);
   for (;;) {
-    mkdirSync(paths.dataDir, { recursive: true, mode: 0o700 });
+    claimDataDir(paths, 'up', 'server', 'agent');
     // Not there any more where a reset went ahead: once more, then.
     if (await withLock(paths.dataDir, options.progress, () => start(paths, options))) return;
   }

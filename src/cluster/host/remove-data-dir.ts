@@ -1,0 +1,37 @@
+import { chmodSync, existsSync, readdirSync, rmSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { removeTree, StillMountedError } from '../../utils/remove-tree.ts';
+import { removeIfEmpty, unlessErrno } from './files.ts';
+import { type FoundEntry, matchesLayout } from './layout.ts';
+import { isOwned, scanByRecord } from './ownership.ts';
+import { type OwnershipRecord, ownershipFileName } from './ownership-record.ts';
+
+/** Deletes what Skiff created in a data directory. Returns the top-level names that remain. */
+export async function removeDataDir(record: OwnershipRecord): Promise<string[]> {
+  const { dataDir } = record;
+  const restoreMode = (name: string, path: string) => {
+    const original = record.modes.find((entry) => entry.name === name);
+    if (original) unlessErrno(['EPERM', 'EROFS'], () => chmodSync(path, original.mode));
+  };
+  for (const entry of scanByRecord(record)) {
+    if (entry.name === ownershipFileName) continue;
+    if (isOwned(record, entry)) await removeEntry(entry);
+    else if (matchesLayout(entry)) restoreMode(entry.name, entry.path);
+  }
+  // Last, so that an interrupted reset can be repeated.
+  rmSync(join(dataDir, ownershipFileName), { force: true });
+  restoreMode('.', dataDir);
+  if (!record.preexisting.includes('.')) [dataDir, ...record.createdParents].every(removeIfEmpty);
+  return existsSync(dataDir) ? readdirSync(dataDir).sort() : [];
+}
+
+/** Skiff's own mounts are gone by now. Any other mount stays, with its content. */
+async function removeEntry({ layout, path }: FoundEntry): Promise<void> {
+  if (layout?.kind === 'directory') removeIfEmpty(path);
+  else if (layout?.kind === 'file') unlessErrno(['ENOENT', 'EBUSY'], () => unlinkSync(path));
+  else {
+    await removeTree(path).catch((error: unknown) => {
+      if (!(error instanceof StillMountedError)) throw error;
+    });
+  }
+}
