@@ -320,7 +320,7 @@ export function createSecurity(options: SecurityOptions): Security {
         settings: admission,
         authorizer,
         quotaWriter,
-        serviceAccount: { suffix: () => randomSuffix(random), projectServiceCa: options.projectServiceCa },
+        serviceAccount: { suffix: () => randomSuffix(random) },
         resources: () => core?.resources,
         makeNamespace,
         clock,

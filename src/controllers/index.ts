@@ -36,7 +36,8 @@ import { startReplicaSetController } from './replicaset/replicaset-controller.ts
 import { startReplicationController } from './replicationcontroller/replication-controller.ts';
 import { startResourceClaimController } from './resourceclaim/resource-claim-controller.ts';
 import { startResourceQuotaController } from './resourcequota/resource-quota-controller.ts';
-import { startRootCaPublisher, startServiceCaPublisher } from './rootca/root-ca-publisher.ts';
+import { startLegacyServiceCaPublisher } from './rootca/legacy-service-ca.ts';
+import { startRootCaPublisher } from './rootca/root-ca-publisher.ts';
 import { startServiceAccountController } from './serviceaccount/serviceaccount-controller.ts';
 import { startServiceAccountTokensController } from './serviceaccount/tokens-controller.ts';
 import { startIpRepairController } from './servicecidrs/ip-repair-controller.ts';
@@ -74,7 +75,7 @@ export const controllers: readonly ControllerDescriptor[] = [
   { name: 'serviceaccount-token-controller', start: startServiceAccountTokensController },
   { name: 'legacy-serviceaccount-token-cleaner-controller', start: startLegacyTokenCleanerController },
   { name: 'root-ca-certificate-publisher-controller', start: startRootCaPublisher },
-  { name: 'service-ca-certificate-publisher-controller', start: startServiceCaPublisher },
+  { name: 'service-ca-certificate-publisher-controller', start: startLegacyServiceCaPublisher },
   { name: 'node-ipam-controller', start: startNodeIpamController },
   { name: 'node-lifecycle-controller', start: startNodeLifecycleController },
   { name: 'ttl-controller', start: startTtlController },

@@ -97,8 +97,8 @@ describe('NamespaceLifecycle', () => {
 });
 
 describe('ServiceAccount', () => {
-  const plugin = (found: ServiceAccount | undefined, projectServiceCa = false) => [
-    serviceAccount(readersOf({ serviceAccount: () => found }), { suffix: () => 'abcde', projectServiceCa }),
+  const plugin = (found: ServiceAccount | undefined) => [
+    serviceAccount(readersOf({ serviceAccount: () => found }), { suffix: () => 'abcde' }),
   ];
   test('mounts the token', async () => {
     const { object } = await runPlugins(plugin(account({ imagePullSecrets: [{ name: 'pull' }] })), pod());
@@ -398,7 +398,6 @@ describe.skipIf(!existsSync(parity))('recorded answers (need ../shared/parity)',
     const plugins = [
       serviceAccount(readersOf({ serviceAccount: () => account() }), {
         suffix: () => '<suffix>',
-        projectServiceCa: true,
       }),
     ];
     const { object } = await runPlugins(plugins, { resource: 'pods', kind: 'Pod', object: step?.body });

@@ -12,12 +12,6 @@ const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 const podTokenSeconds = 3607;
 
 export interface ServiceAccountPluginOptions {
-  /**
-   * Projects the config map "openshift-service-ca.crt" beside the cluster's CA, as the recorded v1.36 answers have it.
-   * Pods then start only where something publishes that config map in every namespace. Default false: Kubernetes' own
-   * three sources.
-   */
-  readonly projectServiceCa?: boolean;
   /** The characters after "kube-api-access-". */
   readonly suffix: () => string;
 }
@@ -31,7 +25,7 @@ export function serviceAccount(
   options: ServiceAccountPluginOptions,
 ): AdmissionPlugin {
   // What all pods have is one value, which nobody changes.
-  const projected = deepFreeze({ sources: tokenSources(options), defaultMode: 0o644 });
+  const projected = deepFreeze({ sources: tokenSources(), defaultMode: 0o644 });
   return {
     name: 'ServiceAccount',
     repeatable: true,
@@ -183,7 +177,7 @@ function mountToken(
   spec.volumes = [...volumes, { name, projected }];
 }
 
-function tokenSources({ projectServiceCa }: ServiceAccountPluginOptions): Mutable<VolumeProjection>[] {
+function tokenSources(): Mutable<VolumeProjection>[] {
   return [
     { serviceAccountToken: { expirationSeconds: podTokenSeconds, path: 'token' } },
     { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
@@ -192,12 +186,5 @@ function tokenSources({ projectServiceCa }: ServiceAccountPluginOptions): Mutabl
         items: [{ path: 'namespace', fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } }],
       },
     },
-    ...(projectServiceCa
-      ? [
-          {
-            configMap: { name: 'openshift-service-ca.crt', items: [{ key: 'service-ca.crt', path: 'service-ca.crt' }] },
-          },
-        ]
-      : []),
   ];
 }

@@ -1,7 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { clusterrolebindings, clusterroles, rolebindings } from '../../api/rbac/v1.gen.ts';
 import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts';
 import { apiVersionOf } from '../../api/resource.ts';
+import { controllerRules, events, on } from './cluster-role-rules.ts';
 import { type BootstrapClient, ensureBootstrap } from './ensure.ts';
 import { bootstrapObjects } from './objects.ts';
 
@@ -67,7 +69,7 @@ describe('ensureBootstrap', () => {
   });
 
   test('makes all once, namespaces first, and then nothing', async () => {
-    expect(writes).toHaveLength(181);
+    expect(writes).toHaveLength(179);
     expect(writes.slice(0, 4)).toEqual(
       ['default', 'kube-system', 'kube-public', 'kube-node-lease'].map((n) => `create namespaces//${n}`),
     );
@@ -162,5 +164,49 @@ describe('ensureBootstrap', () => {
       'delete clusterrolebindings//system:monitoring',
       'update flowschemas//probes',
     ]);
+  });
+
+  describe('after an upgrade from 0.1.0', () => {
+    const name = 'system:controller:service-ca-cert-publisher';
+    const metadata = {
+      name,
+      labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' },
+      annotations: { 'rbac.authorization.kubernetes.io/autoupdate': 'true' },
+    };
+    const roleRef = { kind: 'ClusterRole', name };
+    const subjects = [{ kind: 'ServiceAccount', name: 'service-ca-cert-publisher', namespace: 'kube-system' }];
+    const rules = [on('create update', 'core', 'configmaps'), events];
+    const roles = client.resource(clusterroles);
+    const bindings = client.resource(clusterrolebindings);
+    const remaining = () => [...stored.keys()].filter((path) => path.endsWith(name));
+    beforeEach(async () => {
+      await roles.create('', { metadata, rules });
+      await bindings.create('', { metadata, roleRef, subjects });
+    });
+
+    test('removes the service CA publisher role and binding', async () => {
+      await ensureBootstrap(client);
+      expect(remaining()).toEqual([]);
+    });
+
+    test.each<[string, () => Promise<unknown>]>([
+      ['created the role', () => roles.create('', { metadata: { name }, rules })],
+      ['edited the role', () => roles.create('', { metadata, rules: [events] })],
+      ['edited the binding', () => bindings.create('', { metadata, roleRef, subjects: [{ kind: 'User', name: 'a' }] })],
+      ['bound the role', () => client.resource(rolebindings).create('a', { metadata: { name: 'mine' }, roleRef })],
+    ])('keeps both if a user %s', async (_, change) => {
+      await change();
+      await ensureBootstrap(client);
+      expect(remaining()).toHaveLength(2);
+    });
+
+    test("removes the endpointslices/restricted rule and keeps a user's rules", async () => {
+      const role = 'system:controller:endpointslice-controller';
+      const kept = [...(controllerRules['endpointslice-controller'] ?? []), on('get', 'core', 'secrets')];
+      const restricted = on('create', 'discovery.k8s.io', 'endpointslices/restricted');
+      await roles.create('', { metadata: { ...metadata, name: role }, rules: [restricted, ...kept] });
+      await ensureBootstrap(client);
+      expect(stored.get(`clusterroles//${role}`)).toMatchObject({ rules: kept });
+    });
   });
 });

@@ -118,7 +118,6 @@ export const controllerRules: Readonly<Record<string, readonly PolicyRule[]>> = 
     on(read, 'core', 'nodes pods services'),
     on('update', 'core', 'services/finalizers'),
     on('create delete get list update watch', 'discovery.k8s.io', 'endpointslices'),
-    on('create', 'discovery.k8s.io', 'endpointslices/restricted'),
     events,
   ],
   'endpointslicemirroring-controller': [
@@ -126,7 +125,6 @@ export const controllerRules: Readonly<Record<string, readonly PolicyRule[]>> = 
     on('update', 'core', 'services/finalizers'),
     on('update', 'core', 'endpoints/finalizers'),
     on('create delete get list update watch', 'discovery.k8s.io', 'endpointslices'),
-    on('create', 'discovery.k8s.io', 'endpointslices/restricted'),
     events,
   ],
   'ephemeral-volume-controller': [
@@ -232,7 +230,6 @@ export const controllerRules: Readonly<Record<string, readonly PolicyRule[]>> = 
     on(read, 'storage.k8s.io', 'csidrivers'),
   ],
   'service-account-controller': [on('create', 'core', 'serviceaccounts'), events],
-  'service-ca-cert-publisher': [on('create update', 'core', 'configmaps'), events],
   'service-cidrs-controller': [
     on('get list patch update watch', 'networking.k8s.io', 'servicecidrs'),
     on('patch update', 'networking.k8s.io', 'servicecidrs/finalizers'),

@@ -7,6 +7,7 @@ import { deepEqual } from '../../schema/equal.ts';
 import { uncovered } from '../authorization/rules.ts';
 import { ensureFlowControl } from './flow-control.ts';
 import { type BootstrapObjects, bootstrapObjects } from './objects.ts';
+import { removeRetiredRbac } from './retired.ts';
 
 /** The part of a client that bootstrap needs; `Client` of src/client is one. */
 export interface BootstrapClient {
@@ -39,6 +40,7 @@ export async function ensureBootstrap(client: BootstrapClient, gates?: FeatureGa
       live.metadata.labels?.['kube-aggregator.kubernetes.io/automanaged'] ? repairSpec(live, wanted) : undefined,
     ),
   ]);
+  await removeRetiredRbac(client);
 }
 
 /** What to write instead of a live object: undefined leaves it, 'replace' deletes it first (a roleRef cannot change). */
