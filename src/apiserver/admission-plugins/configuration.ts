@@ -1,9 +1,11 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { isJsonObject } from '../../schema/json.ts';
+import { parseYamlFile } from '../../schema/yaml/file.ts';
+import { YamlError } from '../../schema/yaml/parse.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { readTextFile } from '../../utils/text-file.ts';
 import { type ConfigKind, configKind } from '../config-file/kinds.ts';
-import { ConfigError, decodeConfig, decodeConfigValue, readTextFile } from '../config-file/read.ts';
-import { parseYaml, YamlError } from '../http/yaml.ts';
+import { ConfigError, decodeConfig, decodeConfigValue } from '../config-file/read.ts';
 
 const flag = '--admission-control-config-file';
 
@@ -94,7 +96,7 @@ function legacyValue(text: string, path: string): unknown {
 function yaml(path: string, text: string): unknown {
   return attempt(path, () => {
     try {
-      const { value, repeated } = parseYaml(text);
+      const { value, repeated } = parseYamlFile(text);
       if (repeated.length > 0) throw new ConfigError(repeated.join(', '));
       return value;
     } catch (error) {

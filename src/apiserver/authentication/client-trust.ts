@@ -1,7 +1,7 @@
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
-import { readTextFile } from '../config-file/read.ts';
+import { readTextFile } from '../../utils/text-file.ts';
 import { type WatchedFile, watchFile } from '../config-file/watch.ts';
 import { Authorities } from './authorities.ts';
 import { FrontProxies, type RequestHeaders, standardRequestHeaders } from './front-proxy.ts';

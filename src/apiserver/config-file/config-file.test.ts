@@ -5,8 +5,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
+import { MAX_FILE_BYTES } from '../../utils/text-file.ts';
 import { configKind } from './kinds.ts';
-import { decodeConfig, largestFile, readConfigFile } from './read.ts';
+import { decodeConfig, readConfigFile } from './read.ts';
 import { reloadConfig } from './reload.ts';
 import { watchFile } from './watch.ts';
 
@@ -46,7 +47,7 @@ describe('decodeConfig', () => {
     ['an unknown field', text('posts:', '- nme: a'), 'strict decoding error: unknown field "posts[0].nme"'],
     ['a name twice', text('posts: []', 'posts: []'), 'line 4: key "posts" already set in map'],
     ['another type', text('posts:', '- name: 5'), 'json: cannot unmarshal number into Go struct field Post.posts.name'],
-    ['no YAML', text('posts: ['), 'error converting YAML to JSON: yaml: line'],
+    ['no YAML', text('posts: ['), 'line 3: invalid YAML: did not find expected node content'],
   ])('refuses %s', (_what, given, words) => {
     expect(() => decodeConfig(given, fences)).toThrow(words);
   });
@@ -60,7 +61,7 @@ it('names flag and file, and reads no more than it should', () => {
   expect(() => readConfigFile(path, fences, '--fence')).toThrow(
     `--fence: ${path}: strict decoding error: unknown field "pots"`,
   );
-  writeFileSync(path, '#'.repeat(largestFile + 1));
+  writeFileSync(path, '#'.repeat(MAX_FILE_BYTES + 1));
   expect(() => readConfigFile(path, fences, '--fence')).toThrow('has more than 4194304 bytes');
 });
 

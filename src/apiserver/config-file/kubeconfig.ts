@@ -1,8 +1,9 @@
 import { dirname, resolve } from 'node:path';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { parseYamlFile } from '../../schema/yaml/file.ts';
+import { YamlError } from '../../schema/yaml/parse.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { parseYaml, YamlError } from '../http/yaml.ts';
-import { readTextFile } from './read.ts';
+import { readTextFile } from '../../utils/text-file.ts';
 
 /** What a webhook that the API server asks is shown. */
 export interface KubeconfigUser {
@@ -122,7 +123,7 @@ type Wrong = (why: string) => ConfigurationError;
 
 function parsed(source: string, wrong: Wrong): JsonObject {
   try {
-    const { value } = parseYaml(source);
+    const { value } = parseYamlFile(source);
     if (isJsonObject(value)) return value;
   } catch (error) {
     if (error instanceof YamlError) throw wrong(error.message);

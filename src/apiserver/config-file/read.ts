@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { DecodeError, decodeKind } from '../../schema/decode.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
+import { parseYamlFile } from '../../schema/yaml/file.ts';
+import { YamlError } from '../../schema/yaml/parse.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { parseYaml, YamlError } from '../http/yaml.ts';
+import { readTextFile } from '../../utils/text-file.ts';
 import { strictError } from '../registry/body.ts';
 import type { ConfigKind } from './kinds.ts';
 
-/** Larger files are refused; those of big installations have some ten kilobytes. Bytes. */
-export const largestFile = 4 * 1024 * 1024;
+export { fileProblem, readTextFile } from '../../utils/text-file.ts';
 
 /** A configuration file that has been read. */
 export interface ConfigFile<T> {
@@ -17,45 +17,6 @@ export interface ConfigFile<T> {
   /** As the file has it. */
   readonly apiVersion: string;
   readonly text: string;
-}
-
-/**
- * The text of a file that `flag` ("--audit-policy-file") names. Throws a ConfigurationError, which names both, where it
- * cannot be read, is no regular file, or has more than `largestFile` bytes.
- */
-export function readTextFile(path: string, flag: string): string {
-  try {
-    return readBounded(path);
-  } catch (error) {
-    throw new ConfigurationError(`${flag}: ${fileProblem(path, error)}`);
-  }
-}
-
-/** The same for who has no flag to name: throws whatever the system says. */
-export function readBounded(path: string): string {
-  const file = openSync(path, 'r');
-  try {
-    const stat = fstatSync(file);
-    if (stat.isDirectory()) throw new Error('is a directory');
-    const buffer = Buffer.allocUnsafe(largestFile + 1);
-    let length = 0;
-    for (;;) {
-      const read = readSync(file, buffer, length, buffer.length - length, null);
-      length += read;
-      if (read === 0) return buffer.toString('utf8', 0, length);
-      if (length > largestFile) throw new Error(`has more than ${largestFile} bytes`);
-    }
-  } finally {
-    closeSync(file);
-  }
-}
-
-/** Why a file cannot be read, and what to do, in words that begin with its name. */
-export function fileProblem(path: string, error: unknown): string {
-  const { code, message } = error as NodeJS.ErrnoException;
-  if (code === 'ENOENT') return `${path} is not there: make it, or correct the path`;
-  if (code === 'EACCES') return `${path} may not be read by this user: change its owner or mode`;
-  return `${path} ${code === undefined ? message : `cannot be read: ${message}`}`;
 }
 
 /**
@@ -84,7 +45,7 @@ export class ConfigError extends Error {
 export function decodeConfig<T extends object>(text: string, kind: ConfigKind<T>): ConfigFile<T> {
   if (text.trim() === '') throw new ConfigError('empty config data');
   try {
-    const { value, repeated } = parseYaml(text);
+    const { value, repeated } = parseYamlFile(text);
     return { ...decodeConfigValue(value, kind, repeated), text };
   } catch (error) {
     if (error instanceof YamlError) throw new ConfigError(error.message);

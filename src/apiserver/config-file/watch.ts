@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type FSWatcher, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { Clock, Timer } from '../../utils/clock.ts';
-import { readBounded } from './read.ts';
+import { readBounded } from '../../utils/text-file.ts';
 
 /** However little the system tells of changes, the file is looked at so often. Milliseconds, kube-apiserver's. */
 const POLL = 60_000;

@@ -3,7 +3,7 @@ import type { SecureVersion } from 'node:tls';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
-import { readBounded, readTextFile } from '../config-file/read.ts';
+import { readBounded, readTextFile } from '../../utils/text-file.ts';
 import { type WatchedFile, watchFile } from '../config-file/watch.ts';
 import type { NamedServingPair, ServerTls, ServingPair } from './tls-options.ts';
 

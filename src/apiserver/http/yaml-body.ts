@@ -3,7 +3,8 @@ import { Worker } from 'node:worker_threads';
 import { errors } from '../../api/errors.ts';
 import { DepthError, MAX_DEPTH, nestsDeeper, parseJson } from '../../schema/json.ts';
 import { mayHaveDuplicates } from '../../schema/strict.ts';
-import { type ParsedYaml, parseYaml, YamlError } from './yaml.ts';
+import { type ParsedYaml, parseYaml, YamlError } from '../../schema/yaml/parse.ts';
+import { detectEncoding } from '../../utils/text-file.ts';
 import type { YamlAnswer } from './yaml-worker.ts';
 
 /** Texts up to this many characters are read at once, if they do not nest: that takes less than 40 ms. */
@@ -21,6 +22,16 @@ const program = new URL(import.meta.url.endsWith('.ts') ? './yaml-worker.ts' : '
 
 let waiting = 0;
 let last: Promise<unknown> = Promise.resolve();
+
+/** The text of a YAML body: UTF-8, or UTF-16 with a byte order mark. Throws YamlError for invalid bytes. */
+export function decodeYamlBody(bytes: Buffer): string {
+  const encoding = detectEncoding(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    throw new YamlError(`error converting YAML to JSON: yaml: invalid ${encoding.toUpperCase()} sequence`);
+  }
+}
 
 /**
  * The value of a body in YAML. Nearly all of them are JSON, which is YAML too and read a hundred times faster. The rest

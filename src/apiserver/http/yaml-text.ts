@@ -1,9 +1,9 @@
 import { stringify } from 'yaml';
-import { compareKeys, yamlKey, yamlScalar } from './yaml-scalar.ts';
+import { compareKeys, yamlKey, yamlScalar } from '../../schema/yaml/scalar.ts';
 
 /**
  * Plain values as YAML the way sigs.k8s.io/yaml writes it: keys sorted, sequences not indented, no anchors, text as
- * yaml-scalar.ts says. The YAML library, which is thirty times slower, has what is left: fractions and long keys.
+ * schema/yaml/scalar.ts says. The YAML library, which is thirty times slower, has what is left: fractions and long keys.
  */
 export function yamlText(value: unknown): string {
   if (isEmptyOrScalar(value)) return scalarDocument(value);

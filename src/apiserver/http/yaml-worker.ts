@@ -1,5 +1,5 @@
 import { isMainThread, parentPort, workerData } from 'node:worker_threads';
-import { parseYaml, YamlError } from './yaml.ts';
+import { parseYaml, YamlError } from '../../schema/yaml/parse.ts';
 
 /** What the worker answers: JSON, or why the text is none. */
 export type YamlAnswer = { readonly json: string; readonly repeated: readonly string[] } | { readonly error: string };

@@ -1,10 +1,11 @@
 import { resolve } from 'node:path';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
-import { ConfigError, fileProblem, readBounded } from '../../apiserver/config-file/read.ts';
+import { ConfigError } from '../../apiserver/config-file/read.ts';
 import { isExtended } from '../../apiserver/validation/resources.ts';
 import { checkQualifiedName, type Found } from '../../apiserver/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { fileProblem, readBounded } from '../../utils/text-file.ts';
 import type { Extender } from './configuration.ts';
 import { readDuration } from './plugin-args.ts';
 

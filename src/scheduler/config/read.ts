@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { ConfigError, decodeConfig, readTextFile } from '../../apiserver/config-file/read.ts';
+import { ConfigError, decodeConfig } from '../../apiserver/config-file/read.ts';
 import type { Found } from '../../apiserver/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
@@ -7,6 +7,7 @@ import { isJsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
+import { readTextFile } from '../../utils/text-file.ts';
 import { loadPluginModule } from '../plugin-modules/load.ts';
 import { type PluginFactory, registry } from '../registry.ts';
 import {

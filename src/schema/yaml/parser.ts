@@ -1,4 +1,4 @@
-import { type Token, type TokenType, YamlProblem, YamlScanner } from './yaml-scanner.ts';
+import { type Token, type TokenType, YamlProblem, YamlScanner } from './scanner.ts';
 
 interface NodeBase {
   /** Of its first character, from 0. */

@@ -1,6 +1,6 @@
-import { YamlParser } from './yaml-parser.ts';
-import { YamlProblem } from './yaml-scanner.ts';
-import { NoJsonError, YamlValues } from './yaml-values.ts';
+import { YamlParser } from './parser.ts';
+import { YamlProblem } from './scanner.ts';
+import { NoJsonError, YamlValues } from './values.ts';
 
 /** Text is not YAML, or not what JSON can say; the message is kube-apiserver's. */
 export class YamlError extends Error {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseYaml } from './yaml.ts';
+import { parseYaml } from './parse.ts';
 
 it.each(['loop: &l\n  me: *l\n', '&a [1, &b [*a]]', 'a: &l {b: [&m {c: *l}]}'])('%j contains itself', (text) => {
   expect(() => parseYaml(text)).toThrow(/^error converting YAML to JSON: yaml: anchor '[al]' value contains itself$/);

@@ -1,8 +1,8 @@
-import { isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
-import { quote } from '../../schema/quote.ts';
-import type { MappingNode, ScalarNode, YamlNode } from './yaml-parser.ts';
-import { isTime } from './yaml-scalar.ts';
-import { YamlProblem } from './yaml-scanner.ts';
+import { isJsonObject, type JsonObject, setOwn } from '../json.ts';
+import { quote } from '../quote.ts';
+import type { MappingNode, ScalarNode, YamlNode } from './parser.ts';
+import { isTime } from './scalar.ts';
+import { YamlProblem } from './scanner.ts';
 
 /** A value that YAML has and JSON has not. */
 export class NoJsonError extends Error {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseYaml } from './yaml.ts';
+import { parseYaml } from './parse.ts';
 
 // What a v1.36 API server makes of each text.
 test.each<[string, unknown]>([

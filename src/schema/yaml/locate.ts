@@ -1,0 +1,54 @@
+/** Line numbers (from 1) for error messages about a file. Parsed values carry no positions, so these parse it again. */
+import { isMap, isNode, isScalar, isSeq, parseDocument, visit } from 'yaml';
+
+const parse = (text: string) => parseDocument(text, { version: '1.1', uniqueKeys: false, prettyErrors: false });
+const startOf = (node: unknown): number | undefined => (isNode(node) ? node.range?.[0] : undefined);
+
+function firstLine(text: string, offsets: readonly (number | undefined)[]): number | undefined {
+  const offset = offsets.find((one) => one !== undefined);
+  return offset === undefined ? undefined : text.trimEnd().slice(0, offset).split('\n').length;
+}
+
+export function lineOfSyntaxError(text: string): number | undefined {
+  const document = parse(text);
+  const offsets = [
+    /[^\P{Cc}\t\r\n\u0085]/u.exec(text)?.index,
+    document.errors.find(({ code }) => code !== 'MULTIPLE_DOCS')?.pos[0],
+  ];
+  visit(document, {
+    Alias(_, alias) {
+      if (!alias.resolve(document)) offsets.push(startOf(alias));
+    },
+    Pair(_, { key }) {
+      if (!isScalar(key) || key.value === null) offsets.push(startOf(key));
+    },
+  });
+  return firstLine(text, [...offsets, document.warnings[0]?.pos[0]]);
+}
+
+/** The line of the first key or value that matches. */
+export function lineOfScalar(text: string, matches: (source: string) => boolean): number | undefined {
+  const offsets: (number | undefined)[] = [];
+  visit(parse(text), {
+    Scalar(_, node) {
+      if (matches(node.source ?? '')) offsets.push(startOf(node));
+    },
+  });
+  return firstLine(text, offsets);
+}
+
+/** The line of a field: "rules[0].level", or "rules.level" as Go names it, unless that is ambiguous. */
+export function lineOfField(text: string, path: string): number | undefined {
+  const offsets: (number | undefined)[] = [];
+  const walk = (node: unknown, at: string): void => {
+    if (isSeq(node)) for (const [i, item] of node.items.entries()) walk(item, `${at}[${i}]`);
+    if (!isMap(node)) return;
+    for (const { key, value } of node.items) {
+      const field = at === '' ? String(key) : `${at}.${String(key)}`;
+      if (field === path || field.replace(/\[\d+\]/g, '') === path) offsets.push(startOf(key));
+      else walk(value, field);
+    }
+  };
+  walk(parse(text).contents, '');
+  return offsets.length === 1 ? firstLine(text, offsets) : undefined;
+}
