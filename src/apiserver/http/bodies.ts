@@ -8,14 +8,14 @@ import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import { ProtobufError } from '../../schema/protobuf.ts';
 import { quote } from '../../schema/quote.ts';
 import { mayHaveDuplicates, strictProblems } from '../../schema/strict.ts';
+import { YamlError } from '../../schema/yaml/parse.ts';
 import { turns } from '../../utils/turns.ts';
 import type { Body, DeleteParameters, PatchBody, PatchType } from '../core.ts';
 import { metaComplaint, parseComplaint, unrecognized } from '../registry/unrecognized.ts';
 import { BodyTooLargeError, type Exchange } from './exchange.ts';
 import { bodyMediaType, type MediaType, unsupportedByRoute } from './negotiate.ts';
 import { decodeProtobuf } from './protobuf.ts';
-import { YamlError } from './yaml.ts';
-import { readYaml, readYamlStrictly } from './yaml-body.ts';
+import { decodeYamlBody, readYaml, readYamlStrictly } from './yaml-body.ts';
 
 /** Reads a request's body; throws 413 past the limit (bytes). */
 export async function readBody(exchange: Exchange, limit: number): Promise<Buffer> {
@@ -67,7 +67,7 @@ async function valueBody(bytes: Buffer, mediaType: MediaType, kind: string): Pro
   let repeated: readonly string[] = [];
   try {
     if (mediaType === 'application/yaml') {
-      const read = await readYamlStrictly(bytes.toString());
+      const read = await readYamlStrictly(decodeYamlBody(bytes));
       object = read.value;
       repeated = read.repeated;
     } else object = decodeProtobuf(bytes);
@@ -113,11 +113,10 @@ export async function readPatch(
 ): Promise<PatchBody> {
   const bytes = await readBody(exchange, limit);
   const began = performance.now();
-  const text = bytes.toString();
   const refused = (why: string): PatchBody => ({ type, value: undefined, refusal: errors.badRequest(why) });
   if (type === 'apply') {
     try {
-      const { value, repeated } = await readYamlStrictly(text);
+      const { value, repeated } = await readYamlStrictly(decodeYamlBody(bytes));
       if (turns.over(began)) await turns.take();
       return { type, value: applied(value), repeated };
     } catch (error) {
@@ -126,6 +125,7 @@ export async function readPatch(
     }
   }
   try {
+    const text = bytes.toString();
     const value = parseJson(text);
     const source = type === 'strategic' ? undefined : text;
     if (lenient) return { type, value, text: source };
@@ -202,7 +202,7 @@ async function plainValue(bytes: Buffer, mediaType: MediaType): Promise<unknown>
       case 'application/json':
         return parseJson(bytes.toString());
       case 'application/yaml':
-        return await readYaml(bytes.toString());
+        return await readYaml(decodeYamlBody(bytes));
       case 'application/vnd.kubernetes.protobuf':
         return decodeProtobuf(bytes);
     }
