@@ -1,83 +1,39 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { nodes, type Pod, pods, type Secret, secrets, type Taint } from '../api/core/v1.gen.ts';
-import { isConflict, isNotFound } from '../api/errors.ts';
-import type { Client } from '../client/client.ts';
+import { nodes, type Pod, pods } from '../api/core/v1.gen.ts';
 import { Informer } from '../client/informer.ts';
 import { createEventRecorder } from '../client/recorder.ts';
-import type { Clock } from '../utils/clock.ts';
-import type { Logger } from '../utils/log.ts';
 import type { Refusal } from './allocation/admission.ts';
 import { Checkpoints } from './allocation/checkpoints.ts';
 import { AllocationManager } from './allocation/manager.ts';
+import { createBackend } from './backend.ts';
 import { KeyedBackoff } from './backoff.ts';
 import { PodCgroups } from './cgroups.ts';
-import { snapshotterFor } from './containerd/config.ts';
-import { type Containerd, startContainerd } from './containerd/containerd.ts';
+import { connectRuntime } from './containerd/connect.ts';
+import type { Containerd } from './containerd/containerd.ts';
 import { CriClient } from './cri/client.ts';
 import { drainRuntime } from './drain.ts';
 import { EvictionManager } from './eviction/manager.ts';
 import { measurePods } from './eviction/usage.ts';
 import { GarbageCollector } from './gc.ts';
-import { rpcMessage } from './grpc.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
-import { ensurePauseImage } from './images/load.ts';
 import { ImageManager } from './images/manager.ts';
+import { pullSecrets } from './images/pull-secrets.ts';
 import { machineResources, observations } from './node/machine.ts';
 import { NodeAgent } from './node/node-agent.ts';
+import type { KubeletOptions } from './options.ts';
 import { podUid } from './pods/pod.ts';
 import { StatusManager } from './pods/status-manager.ts';
-import { PodWorker, type WorkerContext } from './pods/worker.ts';
+import type { WorkerContext } from './pods/worker.ts';
+import { PodWorkers } from './pods/workers.ts';
 import { ProbeManager, runProbe } from './probes/manager.ts';
 import { RuntimeCache } from './runtime/cache.ts';
 import { Executor } from './runtime/executor.ts';
 import { resizePod } from './runtime/resizer.ts';
-import type { RuntimePod } from './runtime/state.ts';
-import type { ContainerRef, KubeletBackend, StartStreamsServer } from './server/types.ts';
+import type { KubeletBackend } from './server/types.ts';
 import { systemMounter } from './volumes/mounter.ts';
-import type { ResolveEnv, VolumeManager } from './volumes/types.ts';
 
-export interface KubeletOptions {
-  /** Speaks for the node (system:node:NAME). */
-  readonly client: Client;
-  readonly nodeName: string;
-  /** Addresses of the node, the first for InternalIP and hostIP. */
-  readonly nodeIPs: readonly string[];
-  readonly nodeLabels?: Readonly<Record<string, string>>;
-  readonly nodeTaints?: readonly Taint[];
-  /** Default 110. */
-  readonly maxPods?: number;
-  /** A runtime that runs already (path of its socket), or what is needed to start one. */
-  readonly runtime:
-    | { readonly socket: string }
-    | {
-        /** DATA_DIR/containerd */
-        readonly dataDir: string;
-        /** For sockets: /run/skiff/... */
-        readonly runDir: string;
-        readonly cniBinDir: string;
-        readonly cniConfDir: string;
-      };
-  /** DATA_DIR/kubelet: `pods/<uid>/...`. */
-  readonly rootDir: string;
-  /** Logs of containers: `<logDir>/<namespace>_<pod>_<uid>/<container>/<n>.log`. */
-  readonly logDir: string;
-  /** Control group above all pods' groups: "/skiff". */
-  readonly cgroupRoot: string;
-  readonly volumes: VolumeManager;
-  readonly resolveEnv: ResolveEnv;
-  /** Starts the HTTPS server for logs and streams; its port goes into the Node. */
-  readonly startServer?: StartStreamsServer;
-  /** Addresses of the cluster's DNS service. */
-  readonly clusterDns: readonly string[];
-  /** "cluster.local" */
-  readonly clusterDomain: string;
-  /** Default /etc/resolv.conf. */
-  readonly resolvConf?: string;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly random?: () => number;
-}
+export type { KubeletOptions };
 
 export interface Kubelet {
   readonly backend: KubeletBackend;
@@ -85,6 +41,8 @@ export interface Kubelet {
   readonly containerd: Containerd | undefined;
   /** Where the runtime listens, for `loadImage`. */
   readonly socket: string;
+  /** The node's addresses changed: updates the Node, pod statuses and probes. */
+  setNodeIPs(nodeIPs: readonly string[]): void;
   /** Lets go of everything; containers and containerd run on. */
   stop(): Promise<void>;
   /** Ends every pod that the runtime has of this node and takes its remains away; the API is not told. Call after `stop`. */
@@ -94,24 +52,19 @@ export interface Kubelet {
 const KUBELET_PORT = 10250;
 const CRASH_BACKOFF = 10_000;
 const LONGEST_CRASH_BACKOFF = 300_000;
-const NETWORK_LOOK = 1_000;
 
 /**
  * The node agent. Resolves when containerd answers, the pods that run have been taken over, and the node is being
  * registered; rejects with an Error for people when there is no runtime.
  */
 export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
-  const { client, clock, nodeIPs, nodeName, rootDir, logDir, resolveEnv, volumes, random = Math.random } = options;
+  const { client, clock, nodeName, rootDir, logDir, resolveEnv, volumes, random = Math.random } = options;
   const log = options.log.child({ component: 'kubelet' });
+  let { nodeIPs } = options;
   const podsDir = join(rootDir, 'pods');
   for (const dir of [podsDir, logDir]) await mkdir(dir, { recursive: true, mode: 0o750 });
 
-  const containerd =
-    'dataDir' in options.runtime ? await startContainerd({ ...options.runtime, clock, log }) : undefined;
-  const socket = 'socket' in options.runtime ? options.runtime.socket : (containerd?.socket ?? '');
-  const cri = new CriClient(socket);
-  const version = await criReady(cri, clock);
-  if ('dataDir' in options.runtime) await ensurePauseImage(cri, { socket, dataDir: options.runtime.dataDir });
+  const { containerd, socket, cri, version, snapshotter } = await connectRuntime(options.runtime, clock, log);
 
   const machine = machineResources(rootDir);
   const cgroups = new PodCgroups(options.cgroupRoot, log);
@@ -127,21 +80,17 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     { fieldSelector: `metadata.name=${nodeName}` },
     { clock, log, random },
   );
-  const workers = new Map<string, PodWorker>();
-  const listeners = new Map<string, Set<() => void>>();
-  const wake = (uid: string) => {
-    workers.get(uid)?.wake();
-    for (const listener of listeners.get(uid) ?? []) listener();
-  };
+  const workers = new PodWorkers();
+  const wake = (uid: string) => workers.wake(uid);
   const cache = new RuntimeCache({ cri, clock, log, onChange: wake });
   const statuses = new StatusManager(client, clock, log);
   const probes = new ProbeManager({ run: runProbe(cri), recorder, clock, random, onChange: wake });
-  const images = new ImageManager({ cri, recorder, clock, pullSecrets: (pod) => pullSecrets(pod) });
+  const images = new ImageManager({ cri, recorder, clock, pullSecrets: (pod) => pullSecrets(client, recorder, pod) });
   const imageVolumes = new ImageVolumes({
     cri,
     images,
     mounter: systemMounter,
-    snapshotter: 'dataDir' in options.runtime ? snapshotterFor(options.runtime.dataDir) : 'overlayfs',
+    snapshotter,
     podsDir,
   });
   const unmount = async (uid: string) => {
@@ -163,34 +112,12 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       logDir,
     },
     podsDir,
-    hostIPs: nodeIPs,
+    hostIPs: () => nodeIPs,
     memoryCapacity: machine.memoryBytes,
     cgroupPath: (pod) => cgroups.path(pod),
   });
 
-  const backend: KubeletBackend = {
-    nodeName,
-    cri,
-    logDir,
-    podsDir,
-    pods: () => [...workers.values()].map((w) => statuses.current(w.pod)),
-    pod: (namespace, name) => {
-      const pod = informer.store.get(namespace, name);
-      return pod && statuses.current(pod);
-    },
-    container: (pod, name, previous) => containerRef(pod, cache.get(podUid(pod)), name, previous ?? false),
-    sandbox: (pod) => cache.get(podUid(pod))?.sandboxes.find((s) => s.ready)?.id,
-    usage: (pod, container) => cgroups.usage(() => clock.now(), pod, container),
-    processOf: (pod, container) => cgroups.processOf(pod, container),
-    onPodChange(uid, changed) {
-      const set = listeners.get(uid) ?? new Set();
-      listeners.set(uid, set.add(changed));
-      return () => {
-        set.delete(changed);
-        if (set.size === 0 && listeners.get(uid) === set) listeners.delete(uid);
-      };
-    },
-  };
+  const backend = createBackend({ nodeName, cri, logDir, podsDir, workers, informer, statuses, cache, cgroups, clock });
   const server = await options.startServer?.(backend);
 
   const imageDir = 'dataDir' in options.runtime ? options.runtime.dataDir : rootDir;
@@ -201,7 +128,11 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     node: { kind: 'Node', name: nodeName, uid: nodeName },
     observe: () => observations(rootDir, imageDir),
     measure: (pods, disk) => measurePods({ cri, podsDir, logDir }, pods, disk),
-    pods: () => [...workers.values()].filter((w) => w.evictable).map((w) => allocation.allocated(w.pod)),
+    pods: () =>
+      workers
+        .list()
+        .filter((w) => w.evictable)
+        .map((w) => allocation.allocated(w.pod)),
     evict: (pod, message, disruption) => workers.get(podUid(pod))?.evict(message, disruption),
     isPresent: (uid) => workers.get(uid)?.active ?? false,
     reclaimDisk: () => garbage.reclaim(),
@@ -216,7 +147,9 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     node: {
       nodeName,
       hostname: nodeName,
-      addresses: nodeIPs,
+      get addresses() {
+        return nodeIPs;
+      },
       labels: options.nodeLabels ?? {},
       taints: options.nodeTaints ?? [],
       port: server?.port ?? KUBELET_PORT,
@@ -224,9 +157,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       machine,
       runtimeVersion: version,
     },
-    onNetworkChange: () => {
-      for (const worker of workers.values()) worker.wake();
-    },
+    onNetworkChange: () => workers.wakeAll(),
   });
   const checkpoints = new Checkpoints(podsDir, log);
   const allocation = new AllocationManager({
@@ -234,7 +165,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     recorder,
     checkpoints,
     restored: await checkpoints.load(),
-    activePods: () => [...workers.values()].filter((w) => w.active).map((w) => statuses.current(w.pod)),
+    activePods: () => workers.activePods().map((pod) => statuses.current(pod)),
     node: () => ownNode.store.get('', nodeName),
     pressure: (pod) => eviction.refuses(pod),
     onChange: wake,
@@ -265,12 +196,11 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     recorder,
     clock,
     log,
-    hostIPs: nodeIPs,
+    hostIPs: () => nodeIPs,
     networkError: () => agent.networkError(),
-    deletePod,
     onGone: (uid) => {
       images.forget(uid);
-      workers.delete(uid);
+      workers.forget(uid);
     },
   };
   const garbage = new GarbageCollector({
@@ -282,25 +212,11 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     node: agent.reference(),
     imageDir,
     imageVolumes: () =>
-      [...workers.values()]
-        .filter((w) => w.active)
-        .flatMap(({ pod }) => (pod.spec.volumes ?? []).map((v) => v.image?.reference))
+      workers
+        .activePods()
+        .flatMap((pod) => (pod.spec.volumes ?? []).map((v) => v.image?.reference))
         .filter((reference) => reference !== undefined),
   });
-
-  function track(pod: Pod): void {
-    const uid = podUid(pod);
-    const worker = workers.get(uid);
-    volumes.update(pod);
-    if (worker) {
-      allocation.update(pod);
-      worker.update(pod);
-      return;
-    }
-    const created = new PodWorker(context, pod);
-    workers.set(uid, created);
-    created.wake();
-  }
 
   async function admit(pod: Pod, runs: boolean): Promise<Refusal | undefined> {
     await ownNode.hasSynced;
@@ -311,59 +227,11 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     return allocation.admit(pod, await client.resource(nodes).get('', nodeName));
   }
 
-  async function deletePod(pod: Pod): Promise<void> {
-    const { namespace = '', name, uid = '' } = pod.metadata;
-    try {
-      await client.resource(pods).delete(namespace, name, { gracePeriodSeconds: 0, preconditions: { uid } });
-    } catch (error) {
-      if (!isNotFound(error) && !isConflict(error)) throw error;
-    }
-  }
-
-  async function pullSecrets(pod: Pod): Promise<Secret[]> {
-    const found: Secret[] = [];
-    const missing: string[] = [];
-    for (const { name = '' } of pod.spec.imagePullSecrets ?? []) {
-      try {
-        found.push(await client.resource(secrets).get(pod.metadata.namespace ?? '', name));
-      } catch {
-        missing.push(name);
-      }
-    }
-    if (missing.length) {
-      const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`;
-      recorder.event(pod, 'Warning', 'FailedToRetrieveImagePullSecret', message);
-    }
-    return found;
-  }
-
-  /** What earlier agents left behind of pods that the server does not know (any more). */
-  async function adoptOrphans(): Promise<void> {
-    for (const runtime of cache.pods()) {
-      if (workers.has(runtime.uid)) continue;
-      log.info({ pod: `${runtime.namespace}/${runtime.name}` }, 'removing what is left of a pod that is no more');
-      const worker = new PodWorker(context, orphanPod(runtime));
-      workers.set(runtime.uid, worker);
-      worker.remove();
-    }
-    for (const uid of await volumes.mountedPods()) if (!workers.has(uid)) await unmount(uid);
-    for (const uid of await cgroups.pods()) if (!workers.has(uid)) await cgroups.remove(uid);
-  }
-
   await cache.start();
   const registered = agent.start();
-  informer.addHandler({
-    onAdd: track,
-    onUpdate: (before, pod) => {
-      // A pod of the same name made anew between two looks: the old one is gone.
-      if (before.metadata.uid !== pod.metadata.uid) workers.get(podUid(before))?.remove();
-      track(pod);
-    },
-    onDelete: (pod) => workers.get(podUid(pod))?.remove(),
-  });
   ownNode.start();
   informer.start();
-  informer.hasSynced.then(adoptOrphans).catch((error: unknown) => {
+  workers.follow(informer, context).catch((error: unknown) => {
     if (!stopped) log.error({ err: error }, 'cannot clean up after an earlier agent');
   });
   garbage.start();
@@ -374,6 +242,10 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     backend,
     containerd,
     socket,
+    setNodeIPs(changed) {
+      nodeIPs = changed;
+      workers.wakeAll();
+    },
     async stop() {
       if (stopped) return;
       stopped = true;
@@ -385,7 +257,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       eviction.stop();
       probes.stop();
       cache.stop();
-      await Promise.all([...workers.values()].map((worker) => worker.stop()));
+      await Promise.all(workers.list().map((worker) => worker.stop()));
       statuses.stop();
       await server?.stop();
       await volumes.stop();
@@ -404,63 +276,5 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       for (const uid of await volumes.mountedPods()) await volumes.unmount(uid);
       await cgroups.tearDown();
     },
-  };
-}
-
-/** Waits until the runtime answers; resolves with "containerd://1.6.20". */
-async function criReady(cri: CriClient, clock: Clock): Promise<string> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      const { runtimeName, runtimeVersion } = await cri.version();
-      return `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`;
-    } catch (error) {
-      if (attempt === 30)
-        throw new Error(`the container runtime at ${cri.endpoint} does not answer: ${rpcMessage(error)}`);
-      await clock.sleep(NETWORK_LOOK);
-    }
-  }
-}
-
-function containerRef(
-  pod: Pod,
-  runtime: RuntimePod | undefined,
-  name: string,
-  previous: boolean,
-): ContainerRef | undefined {
-  const found = runtime?.containers.filter((c) => c.name === name)[previous ? 1 : 0];
-  if (!found) return undefined;
-  const { initContainers = [], containers, ephemeralContainers = [] } = pod.spec;
-  const spec = [...initContainers, ...containers, ...ephemeralContainers].find((c) => c.name === name);
-  const states = {
-    created: 'CONTAINER_CREATED',
-    running: 'CONTAINER_RUNNING',
-    exited: 'CONTAINER_EXITED',
-    unknown: 'CONTAINER_UNKNOWN',
-  } as const;
-  return {
-    id: found.id,
-    state: states[found.state],
-    logPath: found.logPath,
-    restartCount: found.restartCount,
-    tty: spec?.tty ?? false,
-    stdin: spec?.stdin ?? false,
-  };
-}
-
-/** As much of a pod as the runtime's labels tell. */
-function orphanPod(runtime: RuntimePod): Pod {
-  const names = [...new Set(runtime.containers.map((c) => c.name))];
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: {
-      name: runtime.name,
-      namespace: runtime.namespace,
-      uid: runtime.uid,
-      resourceVersion: '',
-      creationTimestamp: '',
-    },
-    spec: { containers: names.map((name) => ({ name, resources: {} })) },
-    status: {},
   };
 }

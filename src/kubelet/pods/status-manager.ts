@@ -84,6 +84,17 @@ export class StatusManager {
     await this.#entries.get(uid)?.writing;
   }
 
+  /** Deletes the pod from the API server, after its final status. Nothing of it may be left on the node. */
+  async deletePod(pod: Pod): Promise<void> {
+    const { namespace = '', name, uid = '' } = pod.metadata;
+    await this.flush(uid);
+    try {
+      await this.#client.resource(pods).delete(namespace, name, { gracePeriodSeconds: 0, preconditions: { uid } });
+    } catch (error) {
+      if (!isNotFound(error) && !isConflict(error)) throw error;
+    }
+  }
+
   forget(uid: string): void {
     this.#entries.delete(uid);
   }

@@ -46,11 +46,9 @@ export interface WorkerContext {
   readonly recorder: EventRecorder;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly hostIPs: readonly string[];
+  readonly hostIPs: () => readonly string[];
   /** Why pods cannot have a network; undefined: they can. */
   readonly networkError: () => string | undefined;
-  /** Tells the server that nothing of the pod is left on the node (DELETE, no grace, with the uid). */
-  readonly deletePod: (pod: Pod) => Promise<void>;
   /** Nothing of the pod is left here, and the server does not know it either. */
   readonly onGone: (uid: string) => void;
 }
@@ -469,10 +467,7 @@ export class PodWorker {
       onGone(this.#uid);
       return undefined;
     }
-    if (pod.metadata.deletionTimestamp) {
-      await statuses.flush(this.#uid);
-      await this.#context.deletePod(pod);
-    }
+    if (pod.metadata.deletionTimestamp) await statuses.deletePod(pod);
     return undefined;
   }
 
@@ -485,7 +480,7 @@ export class PodWorker {
       waiting: this.#waiting,
       started: (id) => (runtime && hasStartupProbe(pod, runtime, id) ? (probes.startup(id) ?? false) : undefined),
       ready: (id) => probes.readiness(id),
-      hostIPs,
+      hostIPs: hostIPs(),
       terminal: this.#stage === 'terminated',
       ...(this.#failed && { failed: this.#failed }),
       rejected: this.#rejected,
@@ -504,7 +499,7 @@ export class PodWorker {
   }
 
   #podIPs(runtime: RuntimePod | undefined): readonly string[] {
-    return this.#pod.spec.hostNetwork ? this.#context.hostIPs : (runtime?.sandboxes[0]?.ips ?? []);
+    return this.#pod.spec.hostNetwork ? this.#context.hostIPs() : (runtime?.sandboxes[0]?.ips ?? []);
   }
 
   #untilDeadline(pod: Pod): number | undefined {

@@ -45,7 +45,7 @@ export interface ExecutorOptions {
   readonly settings: SandboxSettings;
   /** `<podsDir>/<uid>`: hosts file and termination messages; volumes are beside them. */
   readonly podsDir: string;
-  readonly hostIPs: readonly string[];
+  readonly hostIPs: () => readonly string[];
   readonly memoryCapacity: number;
   readonly cgroupPath: (pod: Pod) => string;
 }
@@ -96,7 +96,7 @@ export class Executor {
 
     let config: Parameters<CriClient['createContainer']>[1];
     try {
-      const env = await resolveEnv(pod, container.name, { podIPs, hostIPs });
+      const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs() });
       const { mounts, devices } = await volumes.mountsFor(container.name, env);
       const directory = join(this.#options.podsDir, podUid(pod));
       const hosts = join(directory, 'etc-hosts');
@@ -206,7 +206,7 @@ export class Executor {
   /** Stops every running container, sidecars last and in reverse order, then the sandboxes. */
   async killPod(pod: Pod, runtime: RuntimePod, override?: number): Promise<void> {
     const { cri, hostIPs } = this.#options;
-    const podIPs = pod.spec.hostNetwork ? hostIPs : (runtime.sandboxes[0]?.ips ?? []);
+    const podIPs = pod.spec.hostNetwork ? hostIPs() : (runtime.sandboxes[0]?.ips ?? []);
     const running = runtime.containers.filter((c) => c.state === 'running' || c.state === 'unknown');
     const sidecars = (pod.spec.initContainers ?? []).map((c) => c.name).reverse();
     const end = (c: RuntimeContainer) =>

@@ -1,0 +1,39 @@
+import type { Taint } from '../api/core/v1.gen.ts';
+import type { Client } from '../client/client.ts';
+import type { Clock } from '../utils/clock.ts';
+import type { Logger } from '../utils/log.ts';
+import type { RuntimeOptions } from './containerd/connect.ts';
+import type { StartStreamsServer } from './server/types.ts';
+import type { ResolveEnv, VolumeManager } from './volumes/types.ts';
+
+export interface KubeletOptions {
+  /** Speaks for the node (system:node:NAME). */
+  readonly client: Client;
+  readonly nodeName: string;
+  /** Addresses of the node, the first for InternalIP and hostIP. */
+  readonly nodeIPs: readonly string[];
+  readonly nodeLabels?: Readonly<Record<string, string>>;
+  readonly nodeTaints?: readonly Taint[];
+  /** Default 110. */
+  readonly maxPods?: number;
+  readonly runtime: RuntimeOptions;
+  /** DATA_DIR/kubelet: `pods/<uid>/...`. */
+  readonly rootDir: string;
+  /** Logs of containers: `<logDir>/<namespace>_<pod>_<uid>/<container>/<n>.log`. */
+  readonly logDir: string;
+  /** Control group above all pods' groups: "/skiff". */
+  readonly cgroupRoot: string;
+  readonly volumes: VolumeManager;
+  readonly resolveEnv: ResolveEnv;
+  /** Starts the HTTPS server for logs and streams; its port goes into the Node. */
+  readonly startServer?: StartStreamsServer;
+  /** Addresses of the cluster's DNS service. */
+  readonly clusterDns: readonly string[];
+  /** "cluster.local" */
+  readonly clusterDomain: string;
+  /** Default /etc/resolv.conf. */
+  readonly resolvConf?: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly random?: () => number;
+}

@@ -1,0 +1,104 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import type { Informer } from '../../client/informer.ts';
+import type { RuntimePod } from '../runtime/state.ts';
+import { podUid } from './pod.ts';
+import { PodWorker, type WorkerContext } from './worker.ts';
+
+/** The workers of the node's pods, by pod UID. */
+export class PodWorkers {
+  readonly #workers = new Map<string, PodWorker>();
+  readonly #listeners = new Map<string, Set<() => void>>();
+
+  get(uid: string): PodWorker | undefined {
+    return this.#workers.get(uid);
+  }
+
+  list(): PodWorker[] {
+    return [...this.#workers.values()];
+  }
+
+  /** Pods that use the node's resources, or may soon. */
+  activePods(): Pod[] {
+    return this.list().flatMap((worker) => (worker.active ? worker.pod : []));
+  }
+
+  forget(uid: string): void {
+    this.#workers.delete(uid);
+  }
+
+  wake(uid: string): void {
+    this.get(uid)?.wake();
+    for (const listener of this.#listeners.get(uid) ?? []) listener();
+  }
+
+  wakeAll(): void {
+    for (const worker of this.list()) worker.wake();
+  }
+
+  /** Calls `changed` whenever the pod is woken; returns the function that unsubscribes. */
+  onChange(uid: string, changed: () => void): () => void {
+    const set = this.#listeners.get(uid) ?? new Set();
+    this.#listeners.set(uid, set.add(changed));
+    return () => {
+      set.delete(changed);
+      if (set.size === 0 && this.#listeners.get(uid) === set) this.#listeners.delete(uid);
+    };
+  }
+
+  /** Keeps a worker for each pod of the informer. Resolves when orphaned pods have been dealt with. */
+  async follow(informer: Informer<Pod>, context: WorkerContext): Promise<void> {
+    informer.addHandler({
+      onAdd: (pod) => this.#track(pod, context),
+      onUpdate: (before, pod) => {
+        if (podUid(before) !== podUid(pod)) this.get(podUid(before))?.remove();
+        this.#track(pod, context);
+      },
+      onDelete: (pod) => this.get(podUid(pod))?.remove(),
+    });
+    await informer.hasSynced;
+    await this.#removeOrphans(context);
+  }
+
+  #track(pod: Pod, context: WorkerContext): void {
+    const worker = this.get(podUid(pod));
+    context.volumes.update(pod);
+    if (worker) context.allocation.update(pod);
+    (worker ?? this.#add(pod, context)).update(pod);
+  }
+
+  #add(pod: Pod, context: WorkerContext): PodWorker {
+    const worker = new PodWorker(context, pod);
+    this.#workers.set(podUid(pod), worker);
+    return worker;
+  }
+
+  /** Pods deleted while the agent was down. Each gets a worker, which retries until the cleanup succeeds. */
+  async #removeOrphans(context: WorkerContext): Promise<void> {
+    const { cache, cgroups, log, volumes } = context;
+    const uids = [...cache.pods().map(({ uid }) => uid), ...(await volumes.mountedPods()), ...(await cgroups.pods())];
+    for (const uid of uids) {
+      if (this.get(uid)) continue;
+      const runtime = cache.get(uid) ?? { uid, namespace: '', name: '', sandboxes: [], containers: [] };
+      log.info({ uid }, 'removing an orphaned pod');
+      this.#add(orphanPod(runtime), context).remove();
+    }
+  }
+}
+
+/** As much of a pod as the runtime's labels tell. */
+function orphanPod(runtime: RuntimePod): Pod {
+  const names = [...new Set(runtime.containers.map((c) => c.name))];
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: runtime.name,
+      namespace: runtime.namespace,
+      uid: runtime.uid,
+      resourceVersion: '',
+      creationTimestamp: '',
+    },
+    spec: { containers: names.map((name) => ({ name, resources: {} })) },
+    status: {},
+  };
+}
