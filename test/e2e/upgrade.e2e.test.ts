@@ -1,0 +1,119 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { busyboxImageName } from './busybox-image.ts';
+import { checkOutRelease } from './package.ts';
+import { whyNoContainers, whyNoKubectl, whyNoRelease } from './requirements.ts';
+import { checkoutCommand, eventually, SkiffCluster } from './skiff-cluster.ts';
+import { runOnePod, startWeb } from './web.ts';
+
+const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease();
+if (reason) console.log(`the upgrade test is skipped: ${reason}`);
+
+const password = 'correct-horse-battery-staple';
+const workload = (kind: string, name: string, container = '') => `
+apiVersion: apps/v1
+kind: ${kind}
+metadata: {name: ${name}}
+spec:
+  selector: {matchLabels: {app: ${name}}}
+  template:
+    metadata: {labels: {app: ${name}}}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers: [{name: main, image: "${busyboxImageName}", command: [sleep, "9999"], ${container}}]`;
+const manifests = `
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {plural: widgets, kind: Widget}
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+---${workload('DaemonSet', 'daemon')}
+---${workload('StatefulSet', 'db', 'envFrom: [{secretRef: {name: db}}], volumeMounts: [{name: data, mountPath: /data}]')}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Mi}}}
+`;
+
+describe.skipIf(reason !== undefined)('a data directory written by the last release', () => {
+  let cluster: SkiffCluster;
+  let before: unknown[];
+  let oldKubeconfig: string;
+
+  const inDatabase = (script: string) => cluster.kubectl(['exec', 'db-0', '--', 'sh', '-c', script]);
+  /** Everything but status and bookkeeping, which a restart changes. */
+  async function storedObjects() {
+    const kinds = 'deploy,rs,ds,sts,controllerrevisions,pods,svc,secrets,sa,pvc,pv,sc,crd,widgets';
+    const objects = [];
+    for (const { metadata, status, ...rest } of JSON.parse(await cluster.kubectl(['get', kinds, '-ojson'])).items)
+      objects.push({ ...rest, metadata: { ...metadata, resourceVersion: undefined } });
+    return objects;
+  }
+
+  beforeAll(async () => {
+    cluster = await SkiffCluster.create('upgrade');
+    cluster.command = await checkOutRelease(join(cluster.home, 'release'));
+    const encryption = join(cluster.home, 'encryption.yaml');
+    writeFileSync(
+      encryption,
+      `apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secret: "${randomBytes(32).toString('base64')}"}]}}]}]`,
+    );
+    await cluster.up('--server-flag', `encryption-provider-config=${encryption}`);
+    await cluster.kubectl(['create', 'secret', 'generic', 'db', `--from-literal=PASSWORD=${password}`]);
+    await cluster.kubectl(['apply', '-f', '-'], manifests);
+    await startWeb(cluster);
+    await cluster.apply({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'w' }, spec: { size: 3 } });
+    for (const name of ['ds/daemon', 'sts/db']) await cluster.kubectl(['rollout', 'status', name, '--timeout=90s']);
+    await inDatabase('echo precious > /data/rows');
+    before = await storedObjects();
+    oldKubeconfig = join(cluster.home, 'old.kubeconfig');
+    writeFileSync(oldKubeconfig, readFileSync(join(cluster.dataDir, 'admin.kubeconfig')));
+
+    // The package is replaced while the cluster runs, so the new version has to stop the old one.
+    cluster.command = checkoutCommand;
+    expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
+    expect(await cluster.leftovers()).toEqual([]);
+    expect(await cluster.skiff('up')).toMatchObject({ code: 0 });
+  }, 300_000);
+  afterAll(() => cluster?.remove());
+
+  it('runs its pods, with their volume, Secret, Service and loaded image', async () => {
+    expect(JSON.stringify(before)).toContain('openshift-service-ca.crt');
+    expect(await eventually(() => inDatabase('cat /data/rows; echo $PASSWORD'))).toBe(`precious\n${password}\n`);
+    expect(await eventually(() => inDatabase('timeout 5 wget -qO- http://web/'))).toMatch(/^web-/);
+    await eventually(() => cluster.kubectl(['exec', 'ds/daemon', '--', 'true']));
+    await cluster.kubectl(['wait', '--for=condition=Ready', 'pods', '--all', '--timeout=90s']);
+    await runOnePod(cluster, 'new');
+  });
+
+  it('keeps every object and rolls no workload', async () => {
+    expect(await storedObjects()).toEqual(before);
+  });
+
+  it('accepts the old credentials', async () => {
+    expect(await cluster.kubectl(['--kubeconfig', oldKubeconfig, 'get', 'nodes', '-oname'])).toBe('node/node-a\n');
+  });
+
+  it('keeps Secrets encrypted on disk', () => {
+    const files = readdirSync(join(cluster.dataDir, 'db'), { recursive: true, withFileTypes: true });
+    const bytes = Buffer.concat(files.filter((f) => f.isFile()).map((f) => readFileSync(join(f.parentPath, f.name))));
+    expect(bytes.includes('k8s:enc:aescbc:v1:one')).toBe(true);
+    expect(bytes.includes(btoa(password))).toBe(false);
+  });
+
+  it('is reset without an ownership record from its creator', async () => {
+    expect(await cluster.skiff('reset', '--yes')).toMatchObject({ code: 0 });
+    expect(await cluster.leftovers()).toEqual([]);
+    expect(existsSync(cluster.dataDir) ? readdirSync(cluster.dataDir) : []).toEqual([]);
+  });
+});
