@@ -46,3 +46,16 @@ export function withDefaultTag(text: string): string {
   const { tag, digest } = parseImageName(text);
   return tag || digest ? text : `${text}:latest`;
 }
+
+/** The name under which a runtime stores an image: "app" is "docker.io/library/app:latest". A digest replaces a tag. */
+export function fullImageName(text: string): string {
+  const { domain, path, tag = 'latest', digest } = parseImageName(text);
+  return `${domain}/${path}${digest ? `@${digest}` : `:${tag}`}`;
+}
+
+/** An image name without tag and digest. */
+export const repositoryOf = (name: string): string => name.replace(/@.*$/, '').replace(/:[^:/]*$/, '');
+
+/** Maps Docker Hub's aliases to "docker.io". */
+export const canonicalRegistry = (host: string): string =>
+  host.replace(/^(index|registry-1)\.docker\.io$/, 'docker.io');
