@@ -11,8 +11,9 @@ export const busyboxImageName = 'docker.io/library/busybox:1.36';
 /**
  * Makes an image of the installed static busybox (Debian: busybox-static), for machines that reach no registry.
  * Answers with the path of an OCI archive in a new directory under /tmp; the caller removes that directory.
+ * `marker` becomes the environment variable MARKER, and so changes the image ID.
  */
-export async function busyboxImage(name = busyboxImageName): Promise<string> {
+export async function busyboxImage(name = busyboxImageName, marker?: string): Promise<string> {
   const program = '/bin/busybox';
   const applets = execFileSync(program, ['--list'], { encoding: 'utf8' }).trim().split('\n');
   const text = (data: string) => Buffer.from(data);
@@ -37,7 +38,7 @@ export async function busyboxImage(name = busyboxImageName): Promise<string> {
     name,
     architecture: hostMachine(),
     cmd: ['sh'],
-    env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'],
+    env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', ...(marker ? [`MARKER=${marker}`] : [])],
     files,
   });
   const file = join(mkdtempSync(join(tmpdir(), 'skiff-busybox-')), 'busybox.tar');
