@@ -106,7 +106,6 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     authorization: options.authorization ?? authorizationOfModes(options.authorizationMode ?? 'Node,RBAC'),
     admission: options.admission,
     features,
-    projectServiceCa: true,
   });
   let objects: ObjectReader | undefined;
   const well = () => undefined;
