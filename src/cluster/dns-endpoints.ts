@@ -9,6 +9,7 @@ import type { Clock } from '../utils/clock.ts';
 import { addressInRange } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 
+export const clusterDomain = 'cluster.local';
 export const dnsPort = 53;
 
 /** Where a node's name server listens: on the first address of its pod range, which pods and other nodes reach. */

@@ -13,10 +13,7 @@ export function checkRange(cidr: string, flag: string): void {
   }
 }
 
-/** Whether two ranges share an address: then one holds the other's first. */
-export function overlap(a: string, b: string): boolean {
-  return rangeContains(a, b.split('/')[0] ?? '') || rangeContains(b, a.split('/')[0] ?? '');
-}
+export { overlap } from '../network/range-conflicts.ts';
 
 /** What --load-balancer-ip-range says. Throws where it makes no sense, or takes addresses of the cluster's other ranges. */
 export function readLoadBalancerAddresses(flag: string, others: readonly string[]): LoadBalancerAddresses {

@@ -18,3 +18,6 @@ export function kernelNames(clusterId = ''): KernelNames {
     ? { table: 'skiff', device: 'skiff0' }
     : { table: `skiff-${clusterId}`, device: `skiff-${clusterId}` };
 }
+
+/** Conntrack mark bits of the cluster's own connections. Two bits, so that a VPN's mark is unlikely to contain them. */
+export const CLUSTER_TRAFFIC_MARK = '0x10001000';

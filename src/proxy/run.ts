@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { searchPath } from '../utils/find-program.ts';
 
 /** A program of the system said no, or is not there. `message` has the program and its first lines of complaint. */
 export class CommandError extends Error {
@@ -21,13 +22,15 @@ const OUTPUT_LIMIT = 64 << 20;
 const COMPLAINT_LIMIT = 4096;
 const TIME_LIMIT_MS = 60_000;
 
+/** The environment for system programs: a PATH with the sbin directories, and untranslated messages. */
+export const systemEnv = (): NodeJS.ProcessEnv => ({ PATH: searchPath(), LC_ALL: 'C' });
+
 export const run: Run = (command, args, input) =>
   new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
       timeout: TIME_LIMIT_MS,
-      // A user's own path often lacks the folders of system programs.
-      env: { PATH: `${process.env.PATH ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`, LC_ALL: 'C' },
+      env: systemEnv(),
     });
     const output: Buffer[] = [];
     let size = 0;

@@ -1,0 +1,99 @@
+import { CLUSTER_TRAFFIC_MARK } from '../../proxy/names.ts';
+import type { Run } from '../../proxy/run.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import {
+  type ChainChange,
+  FILTER_HOOK,
+  type FirewallChain,
+  parseIptablesChains,
+  parseNftChains,
+  planAcceptRules,
+  ruleComment,
+} from './chains.ts';
+import { applyIptables, deletion, type IptablesProgram, listIptables } from './iptables.ts';
+
+/** A table of the host's firewall that can drop IPv4 packets. */
+export interface FirewallTable {
+  /** "iptables-legacy", "nftables table inet filter" */
+  readonly name: string;
+  readonly chains: readonly FirewallChain[];
+  apply(changes: readonly ChainChange[], owner: string): Promise<void>;
+}
+
+/** Skiff's tables, and those of iptables that hold no default denial and that a native rule could make unreadable. */
+const SKIPPED_TABLES = /^ip (skiff(-[a-z0-9]+)?|mangle|raw|security)$/;
+
+export async function readFirewall(run: Run): Promise<FirewallTable[]> {
+  const tables = await readLegacyFirewall(run);
+  for (const block of (await run('nft', ['list', 'chains'])).split(/^table /m)) {
+    const name = /^((?:ip|inet) [\w./-]+) \{/.exec(block)?.[1];
+    if (!name || SKIPPED_TABLES.test(name) || !FILTER_HOOK.test(block)) continue;
+    // iptables refuses to read a table with native rules, so its own table is changed through it.
+    const isIptables = name === 'ip filter' && /^\tchain (INPUT|FORWARD|OUTPUT) /m.test(block);
+    tables.push((isIptables && (await readIptables(run, 'iptables-nft'))) || (await readNftables(run, name)));
+  }
+  return tables;
+}
+
+export async function readLegacyFirewall(run: Run): Promise<FirewallTable[]> {
+  const table = await readIptables(run, 'iptables-legacy');
+  return table ? [table] : [];
+}
+
+/**
+ * Adds or removes the cluster's accept rules. An accept in Skiff's own table cannot overrule a drop in another, so the
+ * proxy marks the cluster's connections and each denying chain gets one rule for that mark.
+ */
+export async function syncAcceptRules(
+  tables: readonly FirewallTable[],
+  owner: string,
+  state: 'present' | 'absent',
+): Promise<void> {
+  const failures: string[] = [];
+  for (const table of tables) {
+    const changes = planAcceptRules(table.chains, owner, state === 'present');
+    if (changes.length === 0) continue;
+    await table.apply(changes, owner).catch((error: unknown) => failures.push(`${table.name}: ${messageOf(error)}`));
+  }
+  if (failures.length > 0) throw new Error(`cannot update the host firewall: ${failures.join('; ')}`);
+}
+
+async function readIptables(run: Run, program: IptablesProgram): Promise<FirewallTable | undefined> {
+  const listing = await listIptables(run, program, 'filter');
+  if (!listing?.length) return undefined;
+  const match = `-m connmark --mark ${CLUSTER_TRAFFIC_MARK}/${CLUSTER_TRAFFIC_MARK}`;
+  return {
+    name: program,
+    chains: parseIptablesChains(listing),
+    apply(changes, owner) {
+      const commands = changes.flatMap(({ chain, insertAt, remove }) => {
+        const deletions = remove.map(({ id }) => deletion(id));
+        if (insertAt === undefined) return deletions;
+        const number = chain.rules.slice(0, insertAt).filter((rule) => !remove.includes(rule)).length + 1;
+        const where = insertAt === chain.rules.length ? `-A ${chain.name}` : `-I ${chain.name} ${number}`;
+        return [...deletions, `${where} ${match} -m comment --comment "${ruleComment(owner)}" -j ACCEPT`];
+      });
+      return applyIptables(run, program, 'filter', commands);
+    },
+  };
+}
+
+async function readNftables(run: Run, table: string): Promise<FirewallTable> {
+  const match = `ct mark and ${CLUSTER_TRAFFIC_MARK} == ${CLUSTER_TRAFFIC_MARK}`;
+  return {
+    name: `nftables table ${table}`,
+    chains: parseNftChains(await run('nft', ['--handle', '--terse', 'list', 'table', ...table.split(' ')])),
+    async apply(changes, owner) {
+      const commands = changes.flatMap(({ chain, insertAt, remove }) => {
+        const deletions = remove.map(({ id }) => `delete rule ${table} ${chain.name} handle ${id}`);
+        if (insertAt === undefined) return deletions;
+        const next = chain.rules[insertAt];
+        const where = next
+          ? `insert rule ${table} ${chain.name} position ${next.id}`
+          : `add rule ${table} ${chain.name}`;
+        return [...deletions, `${where} ${match} accept comment "${ruleComment(owner)}"`];
+      });
+      await run('nft', ['-f', '-'], `${commands.join('\n')}\n`);
+    },
+  };
+}
