@@ -11,7 +11,7 @@ async function setUp() {
   const clock = new FakeClock();
   const { client } = await memoryServer({ clock, namespaces: ['kube-system'] });
   const told: string[] = [];
-  const candidate = (identity: string, through: Client = client) =>
+  const candidate = (identity: string, through: Client = client, random = 0) =>
     new LeaderElector({
       client: through,
       namespace: 'kube-system',
@@ -19,7 +19,7 @@ async function setUp() {
       identity,
       clock,
       log: silent,
-      random: () => 0,
+      random: () => random,
       onStartedLeading: () => told.push(`${identity} leads`),
       onStoppedLeading: () => told.push(`${identity} stops`),
     });
@@ -100,4 +100,31 @@ test('a lease from a clock that is far ahead is waited for by the own clock', as
   await clock.advance(4_000);
   expect(told).toEqual(['a leads']);
   await a.stop();
+});
+
+test.each([0, 0.5, 0.99])('a takeover comes 15 to 17 s after the last renewal (jitter %d)', async (jitter) => {
+  const { clock, client, told, candidate } = await setUp();
+  const broken = new Breakable(client);
+  const b = candidate('b', client, jitter);
+  void candidate('a', broken).run();
+  await clock.advance(1_900);
+  void b.run();
+  await clock.advance(8_100);
+  broken.broken = true;
+  await clock.advance(14_999);
+  expect(told).toEqual(['a leads', 'a stops']);
+  await clock.advance(2_001);
+  expect(told).toContain('b leads');
+  await b.stop();
+});
+
+test('a leader that finds another holder stops at once', async () => {
+  const { clock, client, told, candidate } = await setUp();
+  void candidate('a').run();
+  await settle();
+  await client
+    .resource(leases)
+    .patch('kube-system', 'lock', { type: 'merge', body: { spec: { holderIdentity: 'b' } } });
+  await clock.advance(2_000);
+  expect(told).toEqual(['a leads', 'a stops']);
 });

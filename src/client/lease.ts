@@ -2,7 +2,9 @@ import { type Lease, type LeaseSpec, leases } from '../api/coordination/v1.gen.t
 import { isAlreadyExists, isConflict, isNotFound } from '../api/errors.ts';
 import { formatMicroTime } from '../schema/time.ts';
 import type { Clock } from '../utils/clock.ts';
+import { within } from '../utils/hedge.ts';
 import type { Logger } from '../utils/log.ts';
+import { untilAborted } from '../utils/until-aborted.ts';
 import type { Client } from './client.ts';
 
 export interface LeaderElectionOptions {
@@ -28,7 +30,7 @@ export interface LeaderElectionOptions {
   onNewLeader?(identity: string): void;
 }
 
-/** Candidates wait up to so many retry periods longer. */
+/** client-go's jitter factor for the retry period. */
 export const JITTER = 1.2;
 
 /**
@@ -84,7 +86,10 @@ export class LeaderElector {
     const { signal } = this.#abort;
     while (!(await this.#attempt())) {
       if (signal.aborted) return;
-      await clock.sleep(retryPeriodMs * (1 + random() * JITTER), signal);
+      // Polling at least once a period, and again at the expiry, bounds a takeover to the duration plus one period.
+      const poll = retryPeriodMs / (1 + random() * JITTER);
+      const untilExpiry = this.#expiry - clock.now();
+      await clock.sleep(untilExpiry > 0 ? Math.min(poll, untilExpiry) : poll, signal);
       if (signal.aborted) return;
     }
     const leading = new AbortController();
@@ -94,12 +99,14 @@ export class LeaderElector {
     while (!signal.aborted) {
       await clock.sleep(retryPeriodMs, signal);
       if (signal.aborted) break;
-      const left = renewed + renewDeadlineMs - clock.now();
+      const began = clock.now();
+      const left = renewed + renewDeadlineMs - began;
+      if (left <= 0) break;
       // A server that does not answer must not keep us from noticing that the time is up.
-      const attempt = this.#attempt();
-      const ok = left > 0 && (await Promise.race([attempt, clock.sleep(left, signal).then(() => false)]));
-      if (ok) renewed = clock.now();
-      else if (clock.now() - renewed >= renewDeadlineMs) break;
+      const ok = await within(clock, left, untilAborted(this.#attempt(), signal)).catch(() => false);
+      // Others may have seen the renewal long before its response arrived here.
+      if (ok) renewed = began;
+      else if (!this.isLeader || clock.now() - renewed >= renewDeadlineMs) break;
     }
     leading.abort();
     log.info({ lease: name }, 'stopped leading');
@@ -142,9 +149,9 @@ export class LeaderElector {
       return true;
     }
     if (current.metadata.resourceVersion !== this.#observed?.metadata.resourceVersion) this.#observe(current);
-    const { holderIdentity = '', leaseDurationSeconds = 0, leaseTransitions = 0, acquireTime } = current.spec;
+    const { holderIdentity = '', leaseTransitions = 0, acquireTime } = current.spec;
     const mine = holderIdentity === identity;
-    if (!mine && holderIdentity !== '' && this.#observedAt + leaseDurationSeconds * 1000 > now) return false;
+    if (!mine && holderIdentity !== '' && this.#expiry > now) return false;
     const spec: LeaseSpec = {
       ...current.spec,
       ...claim,
@@ -153,6 +160,10 @@ export class LeaderElector {
     };
     this.#observe(await resource.update({ ...current, spec }));
     return true;
+  }
+
+  get #expiry(): number {
+    return this.#observedAt + (this.#observed?.spec.leaseDurationSeconds ?? 0) * 1000;
   }
 
   #observe(lease: Lease): void {
