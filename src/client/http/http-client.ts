@@ -15,8 +15,8 @@ import type {
   WriteOptions,
 } from '../client.ts';
 import type { ClientConfig } from './config.ts';
+import { ConnectionPool } from './connection-pool.ts';
 import { listQuery, query, resourcePath, watchQuery, writeQuery } from './paths.ts';
-import { Sessions } from './sessions.ts';
 import { Transport } from './transport.ts';
 import { runWatch } from './watch.ts';
 
@@ -24,6 +24,8 @@ export interface HttpClientOptions {
   readonly config: ClientConfig;
   readonly userAgent: string;
   readonly clock: Clock;
+  /** URLs of the cluster's other API servers, used when the current one is unreachable or not ready. */
+  readonly fallbackServers?: () => readonly string[];
 }
 
 const METADATA_ONLY = ';as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
@@ -38,14 +40,14 @@ const PATCH_TYPES = {
 
 /** A Client over HTTP/2. Connections are made when first needed and remade when they break. */
 export function createHttpClient(options: HttpClientOptions): Client {
-  const sessions = new Sessions(options.config, options.clock);
-  const transport = new Transport(sessions, options.config, options.clock);
+  const pool = new ConnectionPool(options.config, options.clock, options.fallbackServers);
+  const transport = new Transport(pool, options.config, options.clock);
   const clientFor = (userAgent: string): Client => ({
     resource: (type) => new HttpResourceClient(type, transport, userAgent),
     as: clientFor,
     raw: (path, signal) => transport.request({ method: 'GET', path, userAgent, signal }),
     async close() {
-      sessions.close();
+      pool.close();
     },
   });
   return clientFor(options.userAgent);

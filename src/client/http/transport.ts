@@ -4,7 +4,7 @@ import type { Status } from '../../api/meta/v1.gen.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { NoAnswerError } from '../no-answer-error.ts';
 import type { ClientConfig } from './config.ts';
-import type { Sessions } from './sessions.ts';
+import { ConnectionLostError, type ConnectionPool } from './connection-pool.ts';
 
 export interface RequestOptions {
   readonly method: string;
@@ -25,12 +25,12 @@ const RETRIES = 10;
 
 /** Sends requests, and sends them again where that is safe and asked for. */
 export class Transport {
-  readonly #sessions: Sessions;
+  readonly #pool: ConnectionPool;
   readonly #config: ClientConfig;
   readonly #clock: Clock;
 
-  constructor(sessions: Sessions, config: ClientConfig, clock: Clock) {
-    this.#sessions = sessions;
+  constructor(pool: ConnectionPool, config: ClientConfig, clock: Clock) {
+    this.#pool = pool;
     this.#config = config;
     this.#clock = clock;
   }
@@ -87,11 +87,10 @@ export class Transport {
     const token = typeof this.#config.token === 'function' ? await this.#config.token() : this.#config.token;
     const bytes = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
     signal?.throwIfAborted();
-    const prefix = new URL(this.#config.server).pathname.replace(/\/$/, '');
-    const stream = await this.#sessions.request(
+    const stream = await this.#pool.request(
       {
         ':method': method,
-        ':path': prefix + path,
+        ':path': path,
         accept: options.accept ?? 'application/json',
         'user-agent': options.userAgent,
         ...(token && { authorization: `Bearer ${token}` }),
@@ -182,6 +181,7 @@ function isReset(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const code = 'code' in error ? error.code : undefined;
   return (
+    error instanceof ConnectionLostError ||
     code === 'ECONNRESET' ||
     code === 'ERR_HTTP2_STREAM_ERROR' ||
     code === 'ERR_HTTP2_SESSION_ERROR' ||

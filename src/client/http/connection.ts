@@ -1,0 +1,120 @@
+import http2 from 'node:http2';
+import net from 'node:net';
+import tls from 'node:tls';
+import type { ClientConfig } from './config.ts';
+
+/** Watches hold their streams open, so a connection counts as full well before the usual limit of 250 streams. */
+const MAX_STREAMS = 200;
+/** The default window of 64 kB would have every large list wait for round trips. */
+const WINDOW_BYTES = 16 << 20;
+
+/** One HTTP/2 connection to an API server. It keeps the process alive only while it has open requests. */
+export class Connection {
+  /** A snapshot: the client's configuration may get new certificates later. */
+  readonly config: ClientConfig;
+  readonly connected: Promise<void>;
+  readonly #socket: net.Socket;
+  readonly #session: http2.ClientHttp2Session;
+  readonly #pathPrefix: string;
+  #streams = 0;
+  #draining = false;
+
+  constructor(config: ClientConfig) {
+    this.config = config;
+    const url = new URL(config.server);
+    this.#pathPrefix = url.pathname.replace(/\/$/, '');
+    this.#socket = openSocket(url, config);
+    const session = http2.connect(url, { createConnection: () => this.#socket });
+    this.#session = session;
+    session.once('goaway', () => this.drain());
+    this.connected = new Promise((resolve, reject) => {
+      session.on('error', reject);
+      session.once('close', () => reject(new Error(`the connection to ${config.server} was closed`)));
+      session.once('connect', () => {
+        if (session.destroyed) return;
+        session.setLocalWindowSize(WINDOW_BYTES);
+        resolve();
+      });
+    });
+  }
+
+  get closed(): boolean {
+    return this.#session.destroyed;
+  }
+
+  get idle(): boolean {
+    return this.#streams === 0;
+  }
+
+  get acceptsRequests(): boolean {
+    return !this.#draining && !this.closed && this.#streams < MAX_STREAMS;
+  }
+
+  get bytesRead(): number {
+    return this.#socket.bytesRead;
+  }
+
+  request(headers: http2.OutgoingHttpHeaders, endStream: boolean): http2.ClientHttp2Stream {
+    const stream = this.#session.request({ ...headers, ':path': this.#pathPrefix + headers[':path'] }, { endStream });
+    this.#streams++;
+    this.#session.ref();
+    return stream.once('close', () => {
+      if (--this.#streams > 0 || this.closed) return;
+      if (this.#draining) this.#session.close();
+      this.#session.unref();
+    });
+  }
+
+  /** Whether the server acknowledges a PING frame. Hangs as long as the server does. */
+  ping(): Promise<boolean> {
+    if (this.closed) return Promise.resolve(false);
+    return new Promise((resolve) => this.#session.ping((error) => resolve(!error)));
+  }
+
+  /** Whether /readyz reports no failure. A server that denies the request counts as ready. */
+  ready(): Promise<boolean> {
+    if (this.closed || this.#session.closed) return Promise.resolve(false);
+    return new Promise((resolve) => {
+      this.request({ ':path': '/readyz' }, true)
+        .once('response', (headers) => resolve(Number(headers[':status']) < 500))
+        .on('error', () => resolve(false))
+        .once('close', () => resolve(false))
+        .resume();
+    });
+  }
+
+  unref(): void {
+    if (this.idle && !this.closed) this.#session.unref();
+  }
+
+  /** Takes no new requests, and closes after the open ones. */
+  drain(): void {
+    this.#draining = true;
+    if (this.idle) this.#session.close();
+  }
+
+  destroy(error?: Error): void {
+    this.#session.destroy(error);
+    // The session alone would wait for an unreachable peer to take its last bytes.
+    this.#socket.destroy();
+  }
+}
+
+function openSocket(url: URL, { ca, cert, key, serverName, insecureSkipTlsVerify }: ClientConfig): net.Socket {
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  if (url.protocol === 'http:') return net.connect({ host, port: Number(url.port || 80) });
+  if (url.protocol !== 'https:') throw new Error(`${url.href} is not a URL like https://10.0.0.1:6443`);
+  const name = serverName || host;
+  return tls.connect({
+    host,
+    port: Number(url.port || 443),
+    ALPNProtocols: ['h2'],
+    ...(ca && { ca }),
+    ...(cert && { cert }),
+    ...(key && { key }),
+    ...(insecureSkipTlsVerify && { rejectUnauthorized: false }),
+    // RFC 6066 forbids an IP address in SNI (Node warns with DEP0123), but the certificate must still match it.
+    ...(!net.isIP(name) && { servername: name }),
+    checkServerIdentity: (_, certificate) => tls.checkServerIdentity(name, certificate),
+  });
+}
