@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { nodes, type Pod, pods } from '../api/core/v1.gen.ts';
 import { Informer } from '../client/informer.ts';
 import { createEventRecorder } from '../client/recorder.ts';
+import { messageOf } from '../utils/message-of.ts';
 import type { Refusal } from './allocation/admission.ts';
 import { Checkpoints } from './allocation/checkpoints.ts';
 import { AllocationManager } from './allocation/manager.ts';
@@ -32,6 +33,7 @@ import { Executor } from './runtime/executor.ts';
 import { resizePod } from './runtime/resizer.ts';
 import type { KubeletBackend } from './server/types.ts';
 import { systemMounter } from './volumes/mounter.ts';
+import { ensureSharedMount } from './volumes/shared-mount.ts';
 
 export type { KubeletOptions };
 
@@ -63,6 +65,9 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   let { nodeIPs } = options;
   const podsDir = join(rootDir, 'pods');
   for (const dir of [podsDir, logDir]) await mkdir(dir, { recursive: true, mode: 0o750 });
+  await ensureSharedMount(rootDir).catch((error: unknown) =>
+    log.warn(`mount propagation is unavailable: ${messageOf(error)}`),
+  );
 
   const { containerd, socket, cri, version, snapshotter } = await connectRuntime(options.runtime, clock, log);
 
@@ -274,6 +279,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
         own.close();
       }
       for (const uid of await volumes.mountedPods()) await volumes.unmount(uid);
+      await systemMounter.unmount(rootDir);
       await cgroups.tearDown();
     },
   };

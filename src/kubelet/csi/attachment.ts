@@ -61,6 +61,16 @@ export class Attachments {
     if (this.#inUse.has(name) === isUsed) return this.#writing;
     if (isUsed) this.#inUse.add(name);
     else this.#inUse.delete(name);
+    return this.#write();
+  }
+
+  /** Restores status.volumesInUse if the Node was overwritten or re-created: the volumes could be detached otherwise. */
+  async repair({ metadata, status }: Node): Promise<void> {
+    if (metadata.name !== this.#nodeName) return;
+    if ([...this.#inUse].some((name) => !status.volumesInUse?.includes(name))) await this.#write();
+  }
+
+  #write(): Promise<void> {
     const write = async () => {
       const body = { status: { volumesInUse: [...this.#inUse].sort() } };
       await this.#client.resource(nodes).patch('', this.#nodeName, { type: 'merge', body }, { subresource: 'status' });

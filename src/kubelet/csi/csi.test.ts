@@ -191,6 +191,15 @@ describe('a persistent volume', () => {
     expect(await manager.mountedPods()).toEqual([]);
   });
 
+  it('adds the group of its gid annotation', async () => {
+    await announce({ attachRequired: false });
+    await persistent();
+    await register();
+    const body = { metadata: { annotations: { 'pv.beta.kubernetes.io/gid': '1234' } } };
+    await fixture.client.resource(persistentvolumes).patch('', 'pv', { type: 'merge', body });
+    expect((await manager.mount(pod('a'), never, async () => '')).groups).toEqual([1234]);
+  });
+
   it('is mounted once it is attached, with what its attacher says', async () => {
     await persistent();
     const driver = await register();
@@ -209,6 +218,8 @@ describe('a persistent volume', () => {
     await api.patch('', 'node', { type: 'merge', body }, { subresource: 'status' });
     await mounted;
     expect(driver.calls[0]?.request.publishContext).toEqual({ device: '/dev/sdx' });
+    await api.patch('', 'node', { type: 'merge', body: { status: { volumesInUse: null } } }, { subresource: 'status' });
+    await eventually(async () => expect((await api.get('', 'node')).status.volumesInUse).toEqual([volumeName]));
     await manager.unmount('a');
     expect((await api.get('', 'node')).status.volumesInUse ?? []).toEqual([]);
   });

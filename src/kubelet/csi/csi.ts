@@ -34,9 +34,13 @@ export async function startCsi(options: CsiOptions): Promise<{ readonly volumes:
   const inUse = (await new VolumeRecords(paths).all()).filter(({ attachmentID }) => attachmentID);
   const attachments = new Attachments({ client, nodes, nodeName, clock, inUse });
   await drivers.start();
+  const repair = (seen: Node) =>
+    void attachments.repair(seen).catch((error: unknown) => log.warn({ err: error }, 'cannot update volumesInUse'));
+  const removeHandler = nodes.addHandler({ onAdd: repair, onUpdate: (_, seen) => repair(seen) });
   return {
     volumes: new CsiVolumes({ client, nodeName, drivers, attachments, paths, recorder, mounter, clock }),
     async stop() {
+      removeHandler();
       await drivers.stop();
       await recorder.stop();
     },

@@ -47,6 +47,7 @@ it('a driver that knows groups is told the pod’s', () => {
 it.each([
   ['a disk with a file system', {}, undefined, true],
   ['a volume whose file system nobody knows', { fsType: '' }, undefined, false],
+  ['ReadWriteOncePod', { accessModes: ['ReadWriteOncePod'] }, undefined, true],
   ['what several nodes write to', { accessModes: ['ReadWriteMany'] }, undefined, false],
   ['what the driver says has owners', { fsType: '', accessModes: ['ReadWriteMany'] }, 'File', true],
   ['what the driver says has none', {}, 'None', false],
@@ -64,6 +65,7 @@ it('gives tokens for the audiences that a driver names, where it wants them', as
       token: `${audience || 'server'}-${seconds}`,
       expires: Date.parse('2026-01-01T01:00:00Z'),
       refreshAt: 0,
+      fetchedAt: 0,
     }),
   };
   const tokenRequests = [{ audience: '' }, { audience: 'vault', expirationSeconds: 600 }];

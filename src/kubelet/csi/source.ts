@@ -96,6 +96,7 @@ export function takesGroup(
 ): boolean {
   if (isBlock || readOnly) return false;
   const policy = driver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
-  if (policy === 'ReadWriteOnceWithFSType') return fsType !== '' && accessModes.includes('ReadWriteOnce');
+  if (policy === 'ReadWriteOnceWithFSType')
+    return fsType !== '' && accessModes.some((mode) => mode === 'ReadWriteOnce' || mode === 'ReadWriteOncePod');
   return policy === 'File';
 }

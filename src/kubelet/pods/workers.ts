@@ -4,6 +4,9 @@ import type { RuntimePod } from '../runtime/state.ts';
 import { podUid } from './pod.ts';
 import { PodWorker, type WorkerContext } from './worker.ts';
 
+/** Anything else in the pods directory, such as lost+found, is not the kubelet's. */
+const POD_UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
 /** The workers of the node's pods, by pod UID. */
 export class PodWorkers {
   readonly #workers = new Map<string, PodWorker>();
@@ -77,7 +80,7 @@ export class PodWorkers {
     const { cache, cgroups, log, volumes } = context;
     const uids = [...cache.pods().map(({ uid }) => uid), ...(await volumes.mountedPods()), ...(await cgroups.pods())];
     for (const uid of uids) {
-      if (this.get(uid)) continue;
+      if (this.get(uid) || !POD_UID.test(uid)) continue;
       const runtime = cache.get(uid) ?? { uid, namespace: '', name: '', sandboxes: [], containers: [] };
       log.info({ uid }, 'removing an orphaned pod');
       this.#add(orphanPod(runtime), context).remove();

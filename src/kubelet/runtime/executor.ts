@@ -6,6 +6,7 @@ import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { removeTree } from '../../utils/remove-tree.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
 import type { PodSandboxConfig } from '../cri/types.ts';
@@ -241,13 +242,8 @@ export class Executor {
       await cri.stopPodSandbox(sandbox.id).catch(ignoreNotFound);
       await cri.removePodSandbox(sandbox.id).catch(ignoreNotFound);
     }
-    await rm(join(settings.logDir, `${runtime.namespace}_${runtime.name}_${runtime.uid}`), {
-      recursive: true,
-      force: true,
-    });
-    for (const part of ['etc-hosts', 'containers']) {
-      await rm(join(podsDir, runtime.uid, part), { recursive: true, force: true });
-    }
+    await removeTree(join(settings.logDir, `${runtime.namespace}_${runtime.name}_${runtime.uid}`));
+    for (const part of ['etc-hosts', 'containers']) await removeTree(join(podsDir, runtime.uid, part));
   }
 
   #sandboxConfig(pod: Pod, attempt: number): Promise<PodSandboxConfig> {

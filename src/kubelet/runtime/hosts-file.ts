@@ -1,5 +1,6 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { chmod, readFile, writeFile } from 'node:fs/promises';
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { hasContent } from './has-content.ts';
 
 /** The hostname inside the pod, and its domain where it has one. */
 export function podHostname(pod: Pod, clusterDomain: string): { hostname: string; domain: string } {
@@ -41,7 +42,9 @@ export async function writeHostsFile(
       aliases,
     ].join('\n');
   }
-  await writeFile(file, text, { mode: 0o644 });
+  // Running containers have the file mounted, and would find it empty while it is rewritten.
+  if (!(await hasContent(file, text))) await writeFile(file, text);
+  await chmod(file, 0o644);
 }
 
 function hostAliases(pod: Pod): string {

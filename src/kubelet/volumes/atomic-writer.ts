@@ -14,6 +14,8 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { removeTree } from '../../utils/remove-tree.ts';
+import { makeDirectories } from '../make-directories.ts';
 
 /** One file of a volume. */
 export interface FileProjection {
@@ -61,7 +63,7 @@ export async function writeAtomically(
     await chmod(fresh, 0o755);
     for (const [path, file] of payload) {
       const target = join(fresh, path);
-      await mkdir(dirname(target), { recursive: true, mode: 0o755 });
+      await makeDirectories(dirname(target), 0o755);
       await writeFile(target, file.data, { mode: 0o600, flag: 'wx' });
       await chmod(target, file.mode);
       if (file.owner !== undefined) await chown(target, file.owner, -1);
@@ -71,7 +73,7 @@ export async function writeAtomically(
     await symlink(name, join(dir, NEW_DATA));
     await rename(join(dir, NEW_DATA), join(dir, DATA));
   } catch (error) {
-    await rm(fresh, { recursive: true, force: true });
+    await removeTree(fresh);
     throw error;
   }
   await linkNames(dir, payload);
@@ -133,7 +135,7 @@ async function removeOthers(dir: string, payload: Payload, current: string): Pro
   for (const entry of await readdir(dir, { withFileTypes: true })) {
     const path = join(dir, entry.name);
     if (entry.name === DATA || entry.name === current) continue;
-    if (entry.name.startsWith('..')) await rm(path, { recursive: true, force: true });
+    if (entry.name.startsWith('..')) await removeTree(path);
     else if (entry.isSymbolicLink() && !names.has(entry.name)) {
       // Only what this writer has made: somebody may have put something else here.
       if ((await readlink(path)).startsWith(`${DATA}/`)) await unlink(path);

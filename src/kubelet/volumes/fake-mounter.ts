@@ -1,5 +1,6 @@
 /** For tests: a mounter that only remembers, so that no root is needed and nothing is left mounted. */
 import { readlink } from 'node:fs/promises';
+import { isWithin } from '../../utils/mount-table.ts';
 import type { Mounter } from './mounter.ts';
 
 export interface FakeMounter extends Mounter {
@@ -7,11 +8,11 @@ export interface FakeMounter extends Mounter {
 }
 
 export function fakeMounter(): FakeMounter {
-  const points: string[] = [];
+  let points: string[] = [];
   const log: string[] = [];
   return {
     log,
-    mountsBelow: async (dir) => points.filter((point) => point === dir || point.startsWith(`${dir}/`)),
+    mountsBelow: async (dir) => points.filter((point) => isWithin(dir, point)),
     async tmpfs(target, size) {
       points.push(target);
       log.push(`tmpfs ${size}`);
@@ -25,9 +26,7 @@ export function fakeMounter(): FakeMounter {
       log.push(`${type} ${source} ${options.join()}`);
     },
     async unmount(target) {
-      const at = points.lastIndexOf(target);
-      if (at < 0) throw new Error(`${target} is not mounted`);
-      points.splice(at, 1);
+      points = points.filter((point) => !isWithin(target, point));
     },
   };
 }

@@ -1,11 +1,15 @@
-import { mkdir, open, stat } from 'node:fs/promises';
+import { appendFile, chmod, stat } from 'node:fs/promises';
 import type { HostPathVolumeSource } from '../../api/core/v1.gen.ts';
+import { makeDirectories } from '../make-directories.ts';
 
 /** Makes or checks what a hostPath volume points at. https://kubernetes.io/docs/concepts/storage/volumes/#hostpath */
 export async function checkHostPath({ path, type = '' }: HostPathVolumeSource): Promise<void> {
   if (type === '') return;
-  if (type === 'DirectoryOrCreate' && !(await look(path))) await mkdir(path, { recursive: true, mode: 0o755 });
-  if (type === 'FileOrCreate' && !(await look(path))) await (await open(path, 'a', 0o644)).close();
+  if (type === 'DirectoryOrCreate' && !(await look(path))) await makeDirectories(path, 0o755);
+  if (type === 'FileOrCreate' && !(await look(path))) {
+    await appendFile(path, '');
+    await chmod(path, 0o644);
+  }
   const found = await look(path);
   const wrong = (what: string) => new Error(`hostPath type check failed: ${path} is not ${what}`);
   switch (type) {

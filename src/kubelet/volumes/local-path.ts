@@ -1,4 +1,4 @@
-import { chmod, mkdir, rm } from 'node:fs/promises';
+import { chmod, lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
@@ -9,6 +9,7 @@ import { WorkQueue } from '../../client/work-queue.ts';
 import { orderAnnotation, ordersOf } from '../../controllers/localpath/orders.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { removeTree } from '../../utils/remove-tree.ts';
 import type { Mounter } from './mounter.ts';
 
 /** Where a node keeps volumes that are directories. */
@@ -32,6 +33,7 @@ export function localPathStorage(dir: string, mounter: Pick<Mounter, 'mountsBelo
     async create(volume) {
       const path = pathOf(volume);
       await mkdir(path, { recursive: true });
+      if ((await lstat(path)).isSymbolicLink()) throw new Error(`cannot create volume ${path}: it is a symlink`);
       // Whichever user a container runs as may write.
       await chmod(path, 0o777);
       return path;
@@ -40,7 +42,7 @@ export function localPathStorage(dir: string, mounter: Pick<Mounter, 'mountsBelo
       const path = pathOf(volume);
       const mounts = await mounter.mountsBelow(path);
       if (mounts.length > 0) throw new Error(`cannot delete ${path}: still mounted: ${mounts.join(', ')}`);
-      await rm(path, { recursive: true, force: true });
+      await removeTree(path);
     },
   };
 }

@@ -1,6 +1,7 @@
-import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chmod, chown, lchown, realpath, stat } from 'node:fs/promises';
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { ignoreErrno } from '../../utils/errno.ts';
+import { childNames, childPath, type PinnedFile, withPinned } from '../../utils/pinned-file.ts';
 
 const READ_WRITE = 0o660;
 const READ_ONLY = 0o440;
@@ -9,23 +10,29 @@ const SEARCH = 0o110;
 
 /**
  * Gives everything in a directory to a group, so that processes of the pod's fsGroup can read (and write) it, and
- * what they make there is the group's too.
+ * what they make there is the group's too. Other pods may be writing: no symlink is followed and no mount entered.
  * https://kubernetes.io/docs/tasks/configure-pod-container/security-context/#set-the-security-context-for-a-pod
  */
 export async function setGroup(path: string, group: number, readOnly: boolean): Promise<void> {
-  const { uid, mode } = await lstat(path);
-  await lchown(path, uid, group);
-  if ((mode & 0o170000) === 0o120000) return; // a link has no mode of its own
-  const isDirectory = (mode & 0o170000) === 0o040000;
-  const mask = (readOnly ? READ_ONLY : READ_WRITE) | (isDirectory ? SET_GID | SEARCH : 0);
-  await chmod(path, (mode & 0o7777) | mask);
-  if (!isDirectory) return;
-  for (const name of await readdir(path)) await setGroup(join(path, name), group, readOnly);
+  const visit = async (file: PinnedFile): Promise<void> => {
+    const isDirectory = file.stats.isDirectory();
+    const mask = (readOnly ? READ_ONLY : READ_WRITE) | (isDirectory ? SET_GID | SEARCH : 0);
+    await chown(file.path, -1, group);
+    await chmod(file.path, (file.stats.mode & 0o7777) | mask);
+    for (const name of isDirectory ? await childNames(file) : []) {
+      const at = childPath(file, name);
+      await withPinned(at, async (child) => {
+        if (child.stats.isSymbolicLink()) await lchown(at, -1, group);
+        else if (child.mountId === file.mountId) await visit(child);
+      }).catch(ignoreErrno('ENOENT'));
+    }
+  };
+  await withPinned(await realpath(path), visit);
 }
 
 /** Whether the top of a volume is as `setGroup` leaves it: enough to know for fsGroupChangePolicy OnRootMismatch. */
 export async function hasGroup(path: string, group: number, readOnly: boolean): Promise<boolean> {
-  const { gid, mode } = await lstat(path);
+  const { gid, mode } = await stat(path);
   const mask = (readOnly ? READ_ONLY : READ_WRITE) | SET_GID | SEARCH;
   return gid === group && (mode & mask) === mask;
 }

@@ -48,6 +48,7 @@ export interface SetUpOptions extends PayloadSources {
 }
 
 const PERMISSIONS = 0o777;
+const STICKY = 0o1000;
 const SET_UP = 'MountVolume.SetUp';
 
 /** Sets up volumes one by one. Level-triggered: what is as it should be is left as it is. */
@@ -125,12 +126,19 @@ export class VolumeSetUp {
   async #persistent(pod: Pod, volume: Volume, signal: AbortSignal, isMounted: boolean): Promise<MountedVolume> {
     const { claim, persistent } = await boundVolume(this.#options.client, pod, volume, isMounted);
     const { name, annotations } = persistent.metadata;
-    const { hostPath, local, volumeMode } = persistent.spec;
-    const readOnly = volume.persistentVolumeClaim?.readOnly ?? false;
-    const csi = persistentSource(persistent, claim, readOnly);
-    if (csi) return this.#csi(pod, volume, csi, signal);
-    const group = /^\d+$/.exec(annotations?.['pv.beta.kubernetes.io/gid'] ?? '')?.[0];
-    const extra = { readOnly, isBlock: volumeMode === 'Block', ...(group !== undefined && { group: Number(group) }) };
+    const { hostPath, local, mountOptions = [], volumeMode } = persistent.spec;
+    const isClaimReadOnly = volume.persistentVolumeClaim?.readOnly ?? false;
+    const gid = annotations?.['pv.beta.kubernetes.io/gid'] ?? '';
+    const group = /^\d+$/.test(gid) ? Number(gid) : undefined;
+    const csi = persistentSource(persistent, claim, isClaimReadOnly);
+    if (csi) return { ...(await this.#csi(pod, volume, csi, signal)), group };
+    const readOnly = isClaimReadOnly || mountOptions.includes('ro');
+    const extra = { readOnly, isBlock: volumeMode === 'Block', group };
+    const unsupported = mountOptions.filter((option) => !['ro', 'rw', 'defaults'].includes(option));
+    if ((hostPath ?? local) && unsupported.length > 0) {
+      const why = `mountOptions [${unsupported.join(' ')}] are not supported on local and hostPath volumes; remove them from the PersistentVolume and set them on the host's mount`;
+      throw new VolumeError(SET_UP, name, new Error(why));
+    }
     if (hostPath) {
       await checkHostPath(hostPath).catch((error: unknown) => {
         throw new VolumeError(SET_UP, name, error);
@@ -138,10 +146,15 @@ export class VolumeSetUp {
       return { ...mounted(hostPath.path), ...extra };
     }
     if (!local) throw noPlugin(volume.name);
-    if (!(await stat(local.path).catch(() => undefined))) {
+    const found = await stat(local.path).catch(() => undefined);
+    if (!found) {
       throw new Error(
         `MountVolume.NewMounter initialization failed for volume ${quote(name)} : path ${quote(local.path)} does not exist`,
       );
+    }
+    if (!extra.isBlock && found.isBlockDevice()) {
+      const why = `${local.path} is a block device, which this node neither formats nor mounts; mount it on the host and use that directory, or set volumeMode: Block`;
+      throw new VolumeError(SET_UP, name, new Error(why));
     }
     if (!extra.isBlock && !readOnly) {
       await giveToPod(pod, local.path).catch((error: unknown) => {
@@ -168,7 +181,7 @@ export class VolumeSetUp {
     await mkdir(join(dir, '..'), { recursive: true, mode: 0o750 });
     await mkdir(dir, { recursive: true, mode: PERMISSIONS });
     if (memory && !isMounted) await mounter.tmpfs(dir, this.#memorySize(pod, sizeLimit));
-    await chmod(dir, PERMISSIONS);
+    await chmod(dir, memory ? STICKY | PERMISSIONS : PERMISSIONS);
     await giveToPod(pod, dir);
     await mkdir(ready, { recursive: true, mode: 0o750 });
     await writeFile(join(ready, 'ready'), '', { mode: 0o640 });

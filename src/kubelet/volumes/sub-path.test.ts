@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { fakeMounter } from './fake-mounter.ts';
-import { parseMountInfo } from './mounter.ts';
 import { bindWithin, makeDirectoryWithin } from './sub-path.ts';
 
 let dir: string;
@@ -87,10 +86,10 @@ describe('a mount of a sub-path', () => {
     const mounter = fakeMounter();
     const swapping = {
       ...mounter,
-      async mountsBelow(path: string) {
+      async unmount(path: string) {
         await rm(join(volume, 'inside'), { recursive: true, force: true });
         await symlink('../outside', join(volume, 'inside')).catch(() => {});
-        return mounter.mountsBelow(path);
+        return mounter.unmount(path);
       },
     };
     await bindWithin(swapping, volume, 'inside', target);
@@ -98,13 +97,4 @@ describe('a mount of a sub-path', () => {
     // What was looked at, though it has been removed, and not where the link leads.
     expect(mounter.log).toEqual([`bind ${volume}/inside (deleted)`]);
   });
-});
-
-it('reads the kernel’s list of mounts', () => {
-  const text = [
-    '25 1 254:0 / / rw,relatime shared:1 - ext4 /dev/root rw',
-    '90 25 0:50 / /tmp/with\\040space\\134 rw - tmpfs tmpfs rw,size=4k',
-    '',
-  ].join('\n');
-  expect(parseMountInfo(text)).toEqual(['/', '/tmp/with space\\']);
 });

@@ -1,10 +1,10 @@
 import { constants } from 'node:fs';
-import { chmod, type FileHandle, mkdir, open, realpath, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, type FileHandle, mkdir, open, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
+import { isWithin } from '../../utils/mount-table.ts';
+import { O_PATH } from '../../utils/pinned-file.ts';
+import { removeTree } from '../../utils/remove-tree.ts';
 import type { Mounter } from './mounter.ts';
-
-/** Linux's O_PATH: a handle that only names a file; Node has no constant for it. */
-const O_PATH = 0o10000000;
 
 /**
  * Makes the directory `path` of a volume unless something is there. A volume's contents are the pod's, so links are
@@ -47,21 +47,17 @@ export async function bindWithin(mounter: Mounter, volume: string, path: string,
   if (!isWithin(base, real)) throw new Error(`path ${real} is outside of allowed base ${base}`);
   const handle = await openWithin(base, relative(base, real));
   try {
-    // Of an earlier start of the container.
-    for (const old of [...(await mounter.mountsBelow(target))].reverse()) await mounter.unmount(old);
+    // A restarted container finds its old target, which is the volume's own file for as long as it is mounted.
+    await mounter.unmount(target);
+    await removeTree(target);
     const isDirectory = (await handle.stat()).isDirectory();
-    const there = await stat(target).catch(() => undefined);
-    if (there && there.isDirectory() !== isDirectory) await rm(target, { recursive: true });
     await mkdir(isDirectory ? target : dirname(target), { recursive: true, mode: 0o750 });
-    if (!isDirectory) await writeFile(target, '', { mode: 0o640 });
+    if (!isDirectory) await writeFile(target, '', { mode: 0o640, flag: 'wx' });
     await mounter.bind(`/proc/${process.pid}/fd/${handle.fd}`, target);
   } finally {
     await handle.close();
   }
 }
-
-const isWithin = (base: string, path: string): boolean =>
-  path === base || path.startsWith(base === sep ? sep : `${base}${sep}`);
 
 /** Opens a path step by step, none of which may be a link. */
 async function openWithin(base: string, path: string): Promise<FileHandle> {

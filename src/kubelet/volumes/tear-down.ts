@@ -1,5 +1,6 @@
-import { readdir, rm, rmdir } from 'node:fs/promises';
+import { readdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { removeTree, StillMountedError } from '../../utils/remove-tree.ts';
 import type { Mounter } from './mounter.ts';
 
 /**
@@ -7,20 +8,15 @@ import type { Mounter } from './mounter.ts';
  * be a directory of the node or of other pods, so that nothing is removed while there is one.
  */
 export async function tearDown(mounter: Mounter, podDir: string, everything: boolean): Promise<void> {
-  await unmountBelow(mounter, podDir);
+  await mounter.unmount(podDir);
   const left = await mounter.mountsBelow(podDir);
-  if (left.length > 0) throw new Error(`cannot remove ${podDir}: still mounted: ${left.join(', ')}`);
+  if (left.length > 0) throw new StillMountedError(podDir, left);
   const parts = everything ? [''] : ['volumes', 'volume-subpaths', 'plugins'];
-  for (const part of parts) await rm(join(podDir, part), { recursive: true, force: true });
+  for (const part of parts) await removeTree(join(podDir, part));
   await rmdir(podDir).catch((error: NodeJS.ErrnoException) => {
     // Termination messages of containers may be there until the containers are gone.
     if (error.code !== 'ENOENT' && error.code !== 'ENOTEMPTY') throw error;
   });
-}
-
-/** In reverse, since what was mounted later may be on what was mounted earlier. */
-export async function unmountBelow(mounter: Mounter, dir: string): Promise<void> {
-  for (const point of [...(await mounter.mountsBelow(dir))].reverse()) await mounter.unmount(point);
 }
 
 /** The pods that have a directory. */

@@ -16,6 +16,7 @@ interface Issued {
   /** Milliseconds since the epoch, as is `refreshAt`: when to ask again. */
   readonly expires: number;
   readonly refreshAt: number;
+  readonly fetchedAt: number;
 }
 
 /**
@@ -40,7 +41,8 @@ export class ServiceAccountTokens {
     const key = JSON.stringify([audience, expirationSeconds]);
     const known = this.#issued.get(uid)?.get(key);
     const now = this.#clock.now();
-    if (known && now < known.refreshAt) return known;
+    // After the clock is set back, the token is not valid yet.
+    if (known && now >= known.fetchedAt && now < known.refreshAt) return known;
     try {
       const answer = await this.#client
         .resource(serviceaccounts)
@@ -77,6 +79,6 @@ export class ServiceAccountTokens {
     const jitter = this.#random() * JITTER;
     const due = expires - life + Math.min(life * USED, LONGEST_USE) - jitter;
     // Where the server's clock is far from ours it would be due at once, over and over.
-    return { token, expires, refreshAt: Math.max(due, now + RETRY) };
+    return { token, expires, fetchedAt: now, refreshAt: Math.max(due, now + RETRY) };
   }
 }

@@ -50,6 +50,8 @@ export interface VolumeManager {
    * files of a pod that has run since before the agent are taken over.
    */
   update(pod: Pod): void;
+  /** Brings all projected files up to date now, because their timers cannot be trusted after a clock jump. */
+  refresh(): void;
   /** Takes all volumes of a pod down and removes its directory; of an unknown pod: nothing. */
   unmount(podUid: string): Promise<void>;
   /** The uids of pods that have something left on disk (for cleaning up after a restart). */

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -414,6 +415,7 @@ describe('an empty directory', () => {
     if (!container) throw new Error('no container');
     await mount({ ...of, spec: { ...of.spec, containers: [{ ...container, resources }] } });
     expect(mounter.log).toEqual([`tmpfs ${size}`]);
+    expect(await mode(volumeDir('empty-dir'))).toBe('1777');
   });
 
   it.runIf(root)('is the group’s where the pod has one', async () => {
@@ -490,6 +492,23 @@ describe('a claim', () => {
     await writeFile(join(podsDir, 'disk', 'keep'), '');
     await manager.unmount('uid-1');
     expect(await readdir(join(podsDir, 'disk'))).toEqual(['keep']);
+  });
+
+  it('is read-only with the mount option ro', async () => {
+    await create({ local: { path: podsDir }, mountOptions: ['ro'] });
+    expect((await (await mount(claimed)).mountsFor('main', none)).mounts[0]?.readonly).toBe(true);
+  });
+
+  it.each(['local', 'hostPath'])('fails on mount options that a %s volume would ignore', async (kind) => {
+    await create({ [kind]: { path: podsDir }, mountOptions: ['rw', 'noexec'] });
+    await expect(mount(claimed)).rejects.toThrow('mountOptions [noexec] are not supported');
+  });
+
+  it.runIf(root)('fails on a block device in Filesystem mode', async () => {
+    const path = join(podsDir, 'device');
+    execFileSync('mknod', [path, 'b', '0', '0']);
+    await create({ local: { path, fsType: 'ext4' } });
+    await expect(mount(claimed)).rejects.toThrow('neither formats nor mounts');
   });
 
   it('leads to a device', async () => {

@@ -14,7 +14,7 @@ import { type Mounter, systemMounter } from './mounter.ts';
 import { ObjectCache } from './object-cache.ts';
 import { isLive, mayBeCsi, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
-import { podsOnDisk, tearDown, unmountBelow } from './tear-down.ts';
+import { podsOnDisk, tearDown } from './tear-down.ts';
 import { ServiceAccountTokens } from './tokens.ts';
 import type { MountImage, PodVolumes, VolumeManager } from './types.ts';
 
@@ -155,9 +155,13 @@ class NodeVolumes implements VolumeManager {
     await state?.work;
     const podDir = join(this.#podsDir, podUid);
     // Parts of volumes are mounted on top of them.
-    await unmountBelow(this.#mounter, join(podDir, 'volume-subpaths'));
+    await this.#mounter.unmount(join(podDir, 'volume-subpaths'));
     await this.#csi?.unmount(podUid);
     await tearDown(this.#mounter, podDir, state === undefined);
+  }
+
+  refresh(): void {
+    for (const uid of this.#pods.keys()) this.#refreshSoon(uid);
   }
 
   mountedPods(): Promise<readonly string[]> {
