@@ -34,8 +34,8 @@ const common = {
   bundle: true,
   platform: 'node',
   target: 'node22',
-  // Carries a native part that stays where npm put it.
-  external: ['lmdb'],
+  // Their native parts stay where npm put them.
+  external: ['lmdb', 'koffi'],
   sourcemap: 'linked',
   minifySyntax: true,
   legalComments: 'none',
