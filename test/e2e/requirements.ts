@@ -39,14 +39,15 @@ export function whyNoRelease(): string | undefined {
   return status === 0 ? undefined : `commit ${releaseCommit} is not in this clone (git fetch --unshallow)`;
 }
 
+export function whyNoProgram(...names: string[]): string | undefined {
+  const missing = names.filter((name) => !findProgram(name));
+  return missing.length ? `no ${missing.join(', ')}` : undefined;
+}
+
 /** Every reason for which tests would skip on this machine. */
 export function missingTestTools(): string[] {
   const programs = ['etcd', 'etcdctl', 'docker-registry', 'skopeo', 'zstd', 'curl', 'systemd-analyze'];
-  return [
-    whyNoContainers(),
-    whyNoKubectl(),
-    whyNoHelm(),
-    whyNoRelease(),
-    ...programs.filter((name) => !findProgram(name)).map((name) => `no ${name}`),
-  ].filter((reason) => reason !== undefined);
+  return [whyNoContainers(), whyNoKubectl(), whyNoHelm(), whyNoRelease(), whyNoProgram(...programs)].filter(
+    (reason) => reason !== undefined,
+  );
 }
