@@ -75,8 +75,6 @@ export interface SecurityOptions {
   readonly serviceAccountKey: string;
   /** Default: what is on by itself. */
   readonly features?: Features;
-  /** See the ServiceAccount plugin; default false. */
-  readonly projectServiceCa?: boolean;
   /** In [0, 1); names the token volumes. */
   readonly random: () => number;
 }
