@@ -17,6 +17,6 @@ export function legacyNumber({ metadata }: KubeObject, annotation: string, prefi
   }
 }
 
-export function setLegacyNumber({ metadata }: Mutable<KubeObject>, annotation: string, value: number): void {
+export function setLegacyNumber({ metadata }: Mutable<KubeObject>, annotation: string, value: number | bigint): void {
   metadata.annotations = { ...metadata.annotations, [annotation]: String(value) };
 }

@@ -1,5 +1,7 @@
 /** Devices as selectors see them, and whether one matches. */
+
 import type { Device, DeviceAttribute } from '../api/resource/v1.gen.ts';
+import { comparable } from '../schema/int64.ts';
 import { parseQuantity } from '../schema/quantity.ts';
 import { CelQuantity, parseSemver } from './numbers.ts';
 import type { Program } from './program.ts';
@@ -31,7 +33,8 @@ function byDomain(entries: readonly (readonly [string, Value])[], driver: string
 }
 
 function attributeValue({ int, bool, string, version }: DeviceAttribute): Value {
-  if (version === undefined) return int ?? bool ?? string ?? new CelError('unsupported attribute value');
+  if (version === undefined && int !== undefined) return comparable(int);
+  if (version === undefined) return bool ?? string ?? new CelError('unsupported attribute value');
   const semver = parseSemver(version);
   return semver instanceof CelError ? new CelError(`parse semantic version: ${semver.message}`) : semver;
 }

@@ -1,4 +1,5 @@
 /** Objects of the API as values, without a schema: nothing is converted before an expression asks for it. */
+import { LargeInt } from '../schema/int64.ts';
 import { CelDouble, CelList, CelMap, type Value } from './values.ts';
 
 /** The value of anything JSON can say: whole numbers are ints, all others doubles. */
@@ -12,6 +13,7 @@ export function fromJson(json: unknown): Value {
       return Number.isInteger(json) ? json : new CelDouble(json);
     case 'object':
       if (json === null) return null;
+      if (json instanceof LargeInt) return json.exact;
       // typeof has said that it is an object, and of JSON there is no other.
       return Array.isArray(json) ? new JsonList(json) : new JsonMap(json as Readonly<Record<string, unknown>>);
     default:

@@ -19,6 +19,7 @@ type Json = any;
 export interface Reply {
   readonly status: number;
   readonly body: Json;
+  readonly bytes: Buffer;
   /** Of the Warning headers. */
   readonly warnings: readonly string[];
 }
@@ -77,7 +78,8 @@ export async function startApiServer({ tokens, settings, auditor }: TestApiServe
   const ask: TestApiServer['ask'] = (method, path, body, headers = {}) =>
     new Promise((resolve, reject) => {
       const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
-      const text = body === undefined || typeof body === 'string' ? body : JSON.stringify(body);
+      const text =
+        body === undefined || typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
       // Node leaves it out for a DELETE.
       const length = text === undefined ? {} : { 'content-length': Buffer.byteLength(text) };
       const sent = request(
@@ -85,10 +87,11 @@ export async function startApiServer({ tokens, settings, auditor }: TestApiServe
         async (answer) => {
           const chunks: Buffer[] = [];
           for await (const chunk of answer) chunks.push(chunk as Buffer);
-          const answered = Buffer.concat(chunks).toString();
+          const bytes = Buffer.concat(chunks);
+          const answered = bytes.toString();
           const isJson = String(answer.headers['content-type']).startsWith('application/json');
           const warnings = answer.headersDistinct.warning ?? [];
-          resolve({ status: answer.statusCode ?? 0, body: isJson ? JSON.parse(answered) : answered, warnings });
+          resolve({ status: answer.statusCode ?? 0, body: isJson ? JSON.parse(answered) : answered, bytes, warnings });
         },
       );
       sent.on('error', reject);

@@ -3,6 +3,7 @@
  * type, elements of associative lists that are there twice. The rules and words are those of
  * sigs.k8s.io/structured-merge-diff, which looks at the types that JSON tells apart, not at formats and ranges.
  */
+import { LargeInt } from './int64.ts';
 import { DepthError, getOwn, isJsonObject as isAnyObject, type JsonObject, MAX_DEPTH } from './json.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from './model.ts';
 import { quote } from './quote.ts';
@@ -136,6 +137,7 @@ function keyedStep(items: Schema, keys: readonly string[], item: unknown): strin
 const scalarText = (value: unknown): string => (typeof value === 'string' ? quote(value) : JSON.stringify(value));
 
 function scalarProblem(type: ScalarType, value: unknown): string | undefined {
+  if (value instanceof LargeInt) return scalarProblem(type, Number(value));
   if (untyped.has(type)) {
     return typeof value === 'object' ? `expected any scalar, got &{${goText(value)}}` : undefined;
   }

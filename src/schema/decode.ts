@@ -14,6 +14,7 @@ import { embeddedName } from './embedded.ts';
 import { noteGivenEmpty } from './given-empty.ts';
 import { typeOfField } from './go-aliases.ts';
 import { describe, goType, kindOf } from './go-words.ts';
+import { LargeInt } from './int64.ts';
 import { cloneJson, DepthError, inKeyOrder, isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
 import type { Field, ObjectSchema, ScalarSchema, ScalarType, Schema } from './model.ts';
 import { canonicalQuantity } from './quantity.ts';
@@ -366,19 +367,20 @@ function decodeNode(node: Node, value: unknown, context: Context, owner: Plan | 
         return value || 0;
       break;
     case INT64:
-      if (typeof value === 'number' && Number.isInteger(value) && value >= -(2 ** 63) && value < 2 ** 63)
-        return value || 0;
+      if (typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < 2 ** 63) return value || 0;
+      if (value instanceof LargeInt) return value;
       break;
     case DOUBLE:
       if (typeof value === 'number') return value;
+      if (value instanceof LargeInt) return Number(value);
       // See float-literals.ts.
       if (typeof value === 'symbol') return Number(value.description);
       break;
     case OBJECT: {
-      if (typeof value !== 'object' || Array.isArray(value)) break;
+      if (!isJsonObject(value)) break;
       if (context.depth++ > MAX_DEPTH) throw new DepthError();
       if (name !== '') context.path.push(name);
-      const out = node.plan.decode(value as JsonObject, context); // not null, by the caller; not an array
+      const out = node.plan.decode(value, context);
       if (name !== '') context.path.pop();
       context.depth--;
       return out;
@@ -387,8 +389,8 @@ function decodeNode(node: Node, value: unknown, context: Context, owner: Plan | 
       if (!Array.isArray(value)) break;
       return decodeList(node, value, context, owner, name);
     case MAP:
-      if (typeof value !== 'object' || Array.isArray(value)) break;
-      return decodeMap(node, value as JsonObject, context, owner, name); // as for OBJECT
+      if (!isJsonObject(value)) break;
+      return decodeMap(node, value, context, owner, name);
     default:
       return decodeSpecial(node, value, context, owner, name);
   }

@@ -1,9 +1,13 @@
+import { isJsonNumber, LargeInt } from './int64.ts';
+
 /**
  * Whether two plain JSON values are the same: objects by their keys in any order, a property that is undefined being
  * absent. Values in canonical form (as `decode` makes them) are equal exactly when Kubernetes holds them equal.
  */
 export function deepEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
+  // A float such as 2^60 is written as an integer, and read back as a LargeInt with those digits.
+  if (a instanceof LargeInt || b instanceof LargeInt) return isJsonNumber(a) && isJsonNumber(b) && `${a}` === `${b}`;
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
   if (Array.isArray(a)) {
     if (!Array.isArray(b) || a.length !== b.length) return false;

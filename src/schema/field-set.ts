@@ -3,7 +3,7 @@
  * ('k:{"name":"a"}'), values of sets ('v:"x"') and positions ("i:0"). A path is in the set when its node is a member.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
-import { isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
+import { isJsonObject, type JsonObject, MAX_DEPTH, parseExactJson, setOwn } from './json.ts';
 import { quote } from './quote.ts';
 
 /**
@@ -340,7 +340,7 @@ function canonicalStep(step: string): string | undefined {
     case 'v:': {
       let value: unknown;
       try {
-        value = JSON.parse(rest);
+        value = parseExactJson(rest);
       } catch {
         return undefined;
       }
@@ -365,7 +365,7 @@ function stepText(step: string): string {
   if (step.startsWith('f:')) return `.${rest}`;
   if (step.startsWith('i:')) return `[${rest}]`;
   const text = (value: unknown) => (typeof value === 'string' ? quote(value) : JSON.stringify(value));
-  const value: unknown = JSON.parse(rest); // steps are made by the functions above
+  const value: unknown = parseExactJson(rest); // steps are made by the functions above
   if (!step.startsWith('k:') || !isJsonObject(value)) return `[=${text(value)}]`;
   return `[${Object.entries(value)
     .map(([key, item]) => `${key}=${text(item)}`)

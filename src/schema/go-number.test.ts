@@ -1,13 +1,14 @@
 import { expect, it } from 'vitest';
 import { parseInt64 } from './go-number.ts';
+import { int64 } from './int64.ts';
 
 it.each<[string, number | string]>([
   ['+007', 7],
-  ['-9223372036854775808', -(2 ** 63)],
+  ['-9223372036854775808', int64(-(2n ** 63n))],
   ['9223372036854775808', 'strconv.ParseInt: parsing "9223372036854775808": value out of range'],
   ['', 'strconv.ParseInt: parsing "": invalid syntax'],
   ['1.0', 'strconv.ParseInt: parsing "1.0": invalid syntax'],
 ])('parseInt64(%j)', (text, expected) => {
-  if (typeof expected === 'number') expect(parseInt64(text)).toBe(expected);
+  if (typeof expected !== 'string') expect(parseInt64(text)).toBe(expected);
   else expect(() => parseInt64(text)).toThrow(expected);
 });

@@ -1,10 +1,12 @@
 /** Numbers as Go sees them: JSON's whole numbers are of 64 bits, all others floating. */
+import { int64, type JsonNumber, LargeInt } from './int64.ts';
 import { quote } from './quote.ts';
 
 const TWO_63 = 2 ** 63;
 
 /** Whether Go reads the number as an int64. */
-export const isInt64 = (value: number): boolean => Number.isInteger(value) && value >= -TWO_63 && value < TWO_63;
+export const isInt64 = (value: JsonNumber): boolean =>
+  value instanceof LargeInt || (Number.isInteger(value) && value >= -TWO_63 && value < TWO_63);
 
 /** Go's strconv.ParseInt of a decimal number, or its Atoi; throws an Error with its words. */
 export function parseInt64(text: string, name: 'ParseInt' | 'Atoi' = 'ParseInt'): number {
@@ -12,7 +14,7 @@ export function parseInt64(text: string, name: 'ParseInt' | 'Atoi' = 'ParseInt')
   if (!/^[+-]?[0-9]+$/.test(text)) throw wrong('invalid syntax');
   const value = BigInt(text);
   if (BigInt.asIntN(64, value) !== value) throw wrong('value out of range');
-  return Number(value);
+  return int64(value);
 }
 
 const MAX_JSON_INTEGER = 2 ** 53 - 1;

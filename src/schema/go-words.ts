@@ -1,4 +1,5 @@
 // How Go's decoders name what they got and what they wanted.
+import { LargeInt } from './int64.ts';
 import type { ScalarType, Schema } from './model.ts';
 
 /** JSON's word for a value, as Go's errors say it. */
@@ -6,12 +7,13 @@ export function kindOf(value: unknown): string {
   if (Array.isArray(value)) return 'array';
   if (typeof value === 'boolean') return 'bool';
   // See float-literals.ts.
-  return typeof value === 'symbol' ? 'number' : typeof value;
+  return typeof value === 'symbol' || value instanceof LargeInt ? 'number' : typeof value;
 }
 
 /** The same with the number where it does not fit an integer's `type`. */
 export function describe(value: unknown, type: string): string {
   if (typeof value === 'symbol' && /^int(32|64)$/.test(type)) return `number ${value.description}`;
+  if (value instanceof LargeInt && type === 'int32') return `number ${value}`;
   if (typeof value === 'number' && /^int(32|64)$/.test(type)) {
     return `number ${Number.isInteger(value) ? BigInt(value) : value}`;
   }

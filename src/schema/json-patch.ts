@@ -2,8 +2,9 @@
  * JSON patch, RFC 6902, with the liberties that kube-apiserver's library takes: negative indices count from the end,
  * `replace` adds a missing member, `test` holds for a missing member and null, and `copy` of one makes null.
  */
+
 import { deepEqual } from './equal.ts';
-import { cloneJson, DepthError, getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
+import { cloneJson, DepthError, getOwn, isJsonContainer, isJsonObject, type JsonObject, setOwn } from './json.ts';
 import { goJsonKind, PatchError } from './patch-error.ts';
 
 const MAX_OPERATIONS = 10_000;
@@ -118,7 +119,7 @@ class Document {
 
   #replace(path: string, value: unknown): void {
     if (path === '') {
-      if (typeof value !== 'object' || value === null) throw refuse('replace operation value must be object or array');
+      if (!isJsonContainer(value)) throw refuse('replace operation value must be object or array');
       this.root = value;
       return;
     }

@@ -1,5 +1,7 @@
 /** Plain JSON objects and what keeps them safe to copy: own keys only, `__proto__` as data, bounded depth. */
 
+import { fromBigInt, LargeInt } from './int64.ts';
+
 export type JsonObject = { [key: string]: unknown };
 
 /** How deep a value from a client may nest; deeper ones are refused rather than walked. */
@@ -23,9 +25,48 @@ const half = /\\u[dD][89a-fA-F]/;
 /** JSON.parse for texts of strangers. Throws SyntaxError or DepthError. */
 export function parseJson(text: string): unknown {
   if (text.length > SHALLOW_TEXT && nestsDeeper(text, MAX_TEXT_DEPTH)) throw new DepthError();
-  if (!text.includes('\\u') || !half.test(text)) return JSON.parse(text);
+  if (!text.includes('\\u') || !half.test(text)) return parseExactJson(text);
   // No UTF-8 has half letters: Go puts U+FFFD in their place.
-  return JSON.parse(text, (_, value: unknown) => (typeof value === 'string' ? value.toWellFormed() : value));
+  return parseWith(text, (key, value, context) =>
+    typeof value === 'string' ? value.toWellFormed() : reviveInt64(key, value, context),
+  );
+}
+
+/** JSON.parse that keeps int64 values exact. Use it for any text that holds API objects. */
+export const parseExactJson = (text: string): unknown =>
+  mayHaveLargeInt(text) ? parseWith(text, reviveInt64) : JSON.parse(text);
+
+type Reviver = (key: string, value: unknown, context?: { source?: string }) => unknown;
+
+function parseWith(text: string, reviver: Reviver): unknown {
+  try {
+    return JSON.parse(text, reviver);
+  } catch (error) {
+    // With a reviver, JSON.parse recurses.
+    throw error instanceof RangeError ? new DepthError() : error;
+  }
+}
+
+export const reviveInt64: Reviver = (_, value, context) => {
+  if (typeof value !== 'number' || Number.isSafeInteger(value)) return value;
+  const source = context?.source ?? '';
+  return /^-?\d{16,19}$/.test(source) ? fromBigInt(BigInt(source)) : value;
+};
+
+/** Digits of 2^53. */
+const LARGE_DIGITS = 16;
+const isDigit = (code: number): boolean => code >= 0x30 && code <= 0x39;
+
+/** A reviver is slow. A run of 16 digits covers one of every 16 positions, so only those are probed. */
+function mayHaveLargeInt(text: string): boolean {
+  for (let i = LARGE_DIGITS - 1; i < text.length; i += LARGE_DIGITS) {
+    if (!isDigit(text.charCodeAt(i))) continue;
+    let start = i;
+    while (start > 0 && isDigit(text.charCodeAt(start - 1))) start--;
+    while (i + 1 < text.length && isDigit(text.charCodeAt(i + 1))) i++;
+    if (i - start + 1 >= LARGE_DIGITS && /^[\s,\]}]?$/.test(text.charAt(i + 1))) return true;
+  }
+  return false;
 }
 
 /** Nearly all texts have too few brackets, wherever they stand, to be deep: finding those takes a tenth of the time. */
@@ -53,8 +94,11 @@ export function nestsDeeper(text: string, most: number): boolean {
   return false;
 }
 
-export const isJsonObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+/** An object or an array. `typeof` alone would take a LargeInt for one. */
+export const isJsonContainer = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !(value instanceof LargeInt);
+
+export const isJsonObject = (value: unknown): value is JsonObject => isJsonContainer(value) && !Array.isArray(value);
 
 /** Sets a property that may have any name a client chose: `__proto__` becomes a key like any other. */
 export function setOwn(target: JsonObject, key: string, value: unknown): void {
@@ -70,7 +114,7 @@ export function getOwn(target: JsonObject, key: string): unknown {
 
 /** A deep copy of a JSON value; undefined properties are left out. Throws DepthError. */
 export function cloneJson(value: unknown, depth = 0): unknown {
-  if (typeof value !== 'object' || value === null) return value;
+  if (!isJsonContainer(value)) return value;
   if (depth > MAX_DEPTH) throw new DepthError();
   if (Array.isArray(value)) return value.map((v) => cloneJson(v, depth + 1));
   const out: JsonObject = {};

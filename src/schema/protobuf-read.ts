@@ -1,5 +1,5 @@
 import { formatDuration } from './duration.ts';
-import { isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
+import { isJsonObject, type JsonObject, MAX_DEPTH, parseExactJson, setOwn } from './json.ts';
 import type { ObjectSchema, ProtoField, ScalarSchema, Schema } from './model.ts';
 import { ProtobufError, ProtoReader } from './protobuf-wire.ts';
 import { formatInstant, formatMicroInstant, type Instant } from './time.ts';
@@ -193,7 +193,7 @@ function readUnion(node: ScalarSchema, reader: ProtoReader, depth: number): unkn
 
 function parseJson(raw: Buffer): unknown {
   try {
-    return JSON.parse(raw.toString('utf8')) as unknown;
+    return parseExactJson(raw.toString('utf8'));
   } catch {
     throw new ProtobufError('a raw extension is not JSON');
   }

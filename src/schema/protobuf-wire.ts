@@ -1,3 +1,5 @@
+import { int64 } from './int64.ts';
+
 /** The wire format of protobuf: tags, varints and lengths. https://protobuf.dev/programming-guides/encoding/ */
 
 export class ProtobufError extends Error {
@@ -171,7 +173,7 @@ export class ProtoReader {
       this.#at++;
       return byte;
     }
-    return Number(BigInt.asIntN(64, this.rawVarint()));
+    return int64(BigInt.asIntN(64, this.rawVarint()));
   }
 
   #expect(wire: number): void {
@@ -183,7 +185,7 @@ export class ProtoReader {
     return this.rawVarint();
   }
 
-  /** A signed integer as a number; beyond 2^53 it is the nearest one. */
+  /** A signed 64-bit integer. */
   integer(): number {
     this.#expect(0);
     return this.rawInteger();

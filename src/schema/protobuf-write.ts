@@ -1,5 +1,8 @@
 // Messages are written from the end to the beginning, so that the length of each is known when its header is due.
+
 import { parseDuration } from './duration.ts';
+import { goJson } from './go-text.ts';
+import { LargeInt } from './int64.ts';
 import { getOwn, isJsonObject, type JsonObject, MAX_DEPTH } from './json.ts';
 import type { ObjectSchema, ProtoField, ScalarSchema, Schema } from './model.ts';
 import { ProtobufError, type ProtoWriter } from './protobuf-wire.ts';
@@ -110,7 +113,7 @@ function writeScalar(node: ScalarSchema, tag: number, value: unknown, writer: Pr
       return;
     case 'int32':
     case 'int64':
-      writer.varint(tag, number(value));
+      writer.varint(tag, value instanceof LargeInt ? value.exact : number(value));
       return;
     case 'double':
       writer.double(tag, number(value));
@@ -139,6 +142,9 @@ function writeScalar(node: ScalarSchema, tag: number, value: unknown, writer: Pr
       writer.varint(1, typeof value === 'string' ? 1 : 0);
       break;
     case 'RawExtension':
+      // Clients compare these bytes with what Go's encoder makes.
+      writer.bytes(1, Buffer.from(goJson(value)));
+      break;
     case 'FieldsV1':
     case 'JSON':
       writer.bytes(1, Buffer.from(JSON.stringify(value)));

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { model } from '../api/model.ts';
 import { decode, decodeKind } from './decode.ts';
+import { parseJson } from './json.ts';
 import {
   decodeProto,
   decodeProtoMessage,
@@ -54,7 +55,7 @@ describe('values survive', () => {
 
   it('any JSON where any is allowed', () => {
     // Written and read once: JSON.stringify makes 0 of -0.
-    const values = fc.jsonValue().map((value): unknown => JSON.parse(JSON.stringify(value)));
+    const values = fc.jsonValue().map((value): unknown => parseJson(JSON.stringify(value)));
     fc.assert(
       fc.property(values, (data) => {
         roundTrip('apps/v1.ControllerRevision', { data });

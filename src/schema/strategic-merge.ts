@@ -5,7 +5,9 @@
  * Directives: `$patch` (replace, delete, merge) in objects and in elements of merged lists, `$retainKeys`,
  * `$deleteFromPrimitiveList/FIELD`, `$setElementOrder/FIELD`.
  */
+
 import { goText } from './go-text.ts';
+import { LargeInt } from './int64.ts';
 import { DepthError, isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
 import type { Field, ObjectSchema, Schema } from './model.ts';
 import { notAnObject, PatchError } from './patch-error.ts';
@@ -368,6 +370,7 @@ function ranks(list: readonly unknown[], mergeKey: string): Map<unknown, number>
 function goKind(value: unknown): string {
   if (Array.isArray(value)) return '[]interface {}';
   if (isJsonObject(value)) return 'map[string]interface {}';
+  if (value instanceof LargeInt) return 'int64';
   if (typeof value === 'number') return Number.isInteger(value) ? 'int64' : 'float64';
   return typeof value === 'boolean' ? 'bool' : value === null || value === undefined ? '%!s(<nil>)' : typeof value;
 }

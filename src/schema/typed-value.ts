@@ -2,8 +2,9 @@
  * What server-side apply does with values of a type: which fields they have, how one is merged into another, and what is
  * left when fields are taken away. The rules are those of sigs.k8s.io/structured-merge-diff.
  */
+
 import { FieldSet, nameStep } from './field-set.ts';
-import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
+import { getOwn, isJsonContainer, isJsonObject, type JsonObject, setOwn } from './json.ts';
 import {
   anyMember,
   isBareList,
@@ -144,7 +145,7 @@ export function removeFields(shape: Shape, value: unknown, set: FieldSet): unkno
     return list.length > 0 ? list : null;
   }
   // An atomic value cannot lose a part: it goes whole.
-  if (shape.kind === 'leaf' || !isJsonObject(value)) return typeof value === 'object' ? null : value;
+  if (shape.kind === 'leaf' || !isJsonObject(value)) return isJsonContainer(value) ? null : value;
   const out: JsonObject = {};
   for (const name of Object.keys(value)) {
     if (value[name] === undefined) continue;

@@ -2,6 +2,7 @@ import type { Namespace, Pod, Toleration } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { qosClass } from '../../api/pod-qos.ts';
 import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
+import { parseExactJson } from '../../schema/json.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
 import { configKind } from '../config-file/kinds.ts';
@@ -91,7 +92,7 @@ function listOf({ metadata }: Namespace, key: string): readonly Toleration[] | u
   if (text === '') return [];
   let value: unknown;
   try {
-    value = JSON.parse(text);
+    value = parseExactJson(text);
   } catch {
     throw errors.unknown(jsonSyntaxError(Buffer.from(text)) ?? 'unexpected end of JSON input');
   }

@@ -1,7 +1,7 @@
 import type { Status } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import { formatDuration } from '../../schema/duration.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { AuthorizerDecision } from '../admission.ts';
 import {
@@ -242,8 +242,8 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
   /** On one line, and without managed fields where the policy says so. */
   #shown(json: string): string {
     const text = json.trimEnd();
-    if (!this.#policy.omitManagedFields) return text.includes('\n') ? JSON.stringify(JSON.parse(text)) : text;
-    const value: unknown = JSON.parse(text);
+    if (!this.#policy.omitManagedFields) return text.includes('\n') ? JSON.stringify(parseExactJson(text)) : text;
+    const value: unknown = parseExactJson(text);
     if (isJsonObject(value)) {
       withoutManagedFields(value);
       for (const item of listOf(value.items)) withoutManagedFields(item);

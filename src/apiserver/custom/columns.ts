@@ -2,6 +2,7 @@ import type { CustomResourceColumnDefinition } from '../../api/apiextensions/v1.
 import type { KubeObject } from '../../api/resource.ts';
 import { formatNumber } from '../../schema/go-number.ts';
 import { goJson } from '../../schema/go-text.ts';
+import { LargeInt } from '../../schema/int64.ts';
 import type { ColumnData } from '../../schema/model.ts';
 import { canonicalTime } from '../../schema/time.ts';
 import { since, UNKNOWN } from '../strategies/cells.ts';
@@ -46,6 +47,7 @@ export function columnsOf(given: readonly CustomResourceColumnDefinition[]): Col
 function cell(type: string, [value, ...others]: readonly unknown[], now: number): unknown {
   if (value === undefined && others.length === 0) return null;
   if (type === 'string') return text(value);
+  if (value instanceof LargeInt) return type === 'integer' || type === 'number' ? value : null;
   switch (typeof value) {
     case 'number':
       return type === 'integer' ? Math.trunc(value) : type === 'number' ? value : null;

@@ -1,3 +1,5 @@
+import { compareInt64, fromBigInt, isJsonNumber, LargeInt } from '../../schema/int64.ts';
+
 /**
  * JSONPath as definitions use it for columns: `.status.conditions[?(@.type=="Ready")].status`. Fields, quoted fields,
  * positions, slices, wildcards and filters; what else Kubernetes' kubectl knows is refused when a definition is made.
@@ -122,10 +124,13 @@ function filterStep(match: RegExpExecArray): Step | undefined {
 
 function literal(text: string | undefined): unknown {
   if (text === 'true' || text === 'false') return text === 'true';
+  if (text !== undefined && /^-?\d+$/.test(text)) return fromBigInt(BigInt(text));
   return text !== undefined && text !== '' && Number.isFinite(Number(text)) ? Number(text) : text;
 }
 
 function compare(a: unknown, operator: string, b: unknown): boolean {
+  if ((a instanceof LargeInt || b instanceof LargeInt) && isJsonNumber(a) && isJsonNumber(b))
+    return compare(Number(a) - Number(b) || compareInt64(a, b), operator, 0);
   if (operator === '==') return a === b;
   if (operator === '!=') return a !== b;
   if ((typeof a !== 'number' || typeof b !== 'number') && (typeof a !== 'string' || typeof b !== 'string'))

@@ -1,4 +1,5 @@
 import { goText } from '../../schema/go-text.ts';
+import { LargeInt } from '../../schema/int64.ts';
 import { isJsonObject } from '../../schema/json.ts';
 
 /** What is at a path of field names: a value, nothing, or why it cannot be read, in Kubernetes' words. */
@@ -19,6 +20,7 @@ export function nestedInteger(object: object, path: readonly string[]): Nested<n
   const found = nestedField(object, path);
   if ('why' in found) return found;
   const { value } = found;
+  if (value instanceof LargeInt) return { value: Number(value) };
   if (value === undefined || (typeof value === 'number' && Number.isInteger(value))) return { value };
   return { why: wrong(path, value, 'int64') };
 }
@@ -37,6 +39,7 @@ const wrong = (path: readonly string[], value: unknown, expected: string): strin
 function goType(value: unknown): string {
   if (value === null) return '<nil>';
   if (Array.isArray(value)) return '[]interface {}';
+  if (value instanceof LargeInt) return 'int64';
   if (typeof value === 'number') return Number.isInteger(value) ? 'int64' : 'float64';
   return typeof value === 'boolean' ? 'bool' : typeof value === 'object' ? 'map[string]interface {}' : 'string';
 }

@@ -1,4 +1,5 @@
 import { apiVersionOf } from '../../api/resource.ts';
+import { parseExactJson } from '../../schema/json.ts';
 import type { Stored, StoredList } from '../core.ts';
 import { isCustom, itemJson, listKindOf, listMeta, partialMetadata } from './encode.ts';
 import { PIECE_BYTES } from './join.ts';
@@ -81,16 +82,16 @@ function* json(
 }
 
 const indented = (text: string, by: string): string =>
-  JSON.stringify(JSON.parse(text), null, 2).replaceAll('\n', `\n${by}`);
+  JSON.stringify(parseExactJson(text), null, 2).replaceAll('\n', `\n${by}`);
 
 function* yaml({ fields, more = [], array, length, nullable, item }: LongDocument): Generator<string, void> {
   const sorted = [...fields, ...more, [array, undefined] as const].sort(([a], [b]) => (a < b ? -1 : 1));
   for (const [name, value] of sorted) {
-    if (value !== undefined) yield yamlText({ [name]: JSON.parse(value) });
+    if (value !== undefined) yield yamlText({ [name]: parseExactJson(value) });
     else if (length === 0) yield `${name}: ${nullable ? 'null' : '[]'}\n`;
     else {
       yield `${name}:\n`;
-      for (let i = 0; i < length; i++) yield yamlText([JSON.parse(item(i))]);
+      for (let i = 0; i < length; i++) yield yamlText([parseExactJson(item(i))]);
     }
   }
 }

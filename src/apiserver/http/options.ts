@@ -79,7 +79,7 @@ function integerParameter(query: URLSearchParams, name: string): number | undefi
   const text = query.get(name);
   if (text === null) return undefined;
   try {
-    return parseInt64(text);
+    return Number(parseInt64(text));
   } catch (error) {
     throw errors.badRequest((error as Error).message);
   }

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { errors } from '../../api/errors.ts';
-import { DepthError, MAX_DEPTH, nestsDeeper, parseJson } from '../../schema/json.ts';
+import { DepthError, MAX_DEPTH, nestsDeeper, parseExactJson, parseJson } from '../../schema/json.ts';
 import { mayHaveDuplicates } from '../../schema/strict.ts';
 import { type ParsedYaml, parseYaml, YamlError } from '../../schema/yaml/parse.ts';
 import { detectEncoding } from '../../utils/text-file.ts';
@@ -85,7 +85,7 @@ async function readBeside(text: string): Promise<ParsedYaml> {
   try {
     const [answer]: [YamlAnswer] = (await once(worker, 'message', { signal: AbortSignal.timeout(LONGEST) })) as never;
     if ('error' in answer) throw new YamlError(answer.error);
-    return { value: JSON.parse(answer.json), repeated: answer.repeated };
+    return { value: parseExactJson(answer.json), repeated: answer.repeated };
   } catch (error) {
     if (error instanceof YamlError) throw error;
     throw tooMuch();

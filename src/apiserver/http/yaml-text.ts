@@ -1,4 +1,6 @@
 import { stringify } from 'yaml';
+import { LargeInt } from '../../schema/int64.ts';
+import { isJsonContainer } from '../../schema/json.ts';
 import { compareKeys, yamlKey, yamlScalar } from '../../schema/yaml/scalar.ts';
 
 /**
@@ -24,7 +26,7 @@ const options = {
 const scalarDocument = (value: unknown): string => stringify(value, options);
 
 const isEmptyOrScalar = (value: unknown): boolean => {
-  if (typeof value !== 'object' || value === null) return true;
+  if (!isJsonContainer(value)) return true;
   if (Array.isArray(value)) return value.length === 0;
   for (const _ in value) return false;
   return true;
@@ -64,7 +66,16 @@ function block(value: object, indent: string, out: string[]): void {
 }
 
 /** Any name that a client chose, `__proto__` too. */
-const pair = (key: string, value: unknown): string => stringify(Object.fromEntries([[key, value]]), options);
+const pair = (key: string, value: unknown): string =>
+  stringify(Object.fromEntries([[key, withBigInts(value)]]), options);
+
+/** The library writes a bigint with all its digits. */
+function withBigInts(value: unknown): unknown {
+  if (value instanceof LargeInt) return value.exact;
+  if (!isJsonContainer(value)) return value;
+  if (Array.isArray(value)) return value.map(withBigInts);
+  return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withBigInts(item)]));
+}
 
 /** The lines of `text`, all but the first and the empty ones, further to the right. */
 function shifted(text: string, indent: string): string {
@@ -100,7 +111,7 @@ function scalar(value: unknown, indent: string, before: number): string | undefi
     case 'string':
       return text(value, indent.length + before, indent.length + 2);
     case 'object':
-      if (value === null) return 'null';
+      if (value === null || value instanceof LargeInt) return String(value);
       if (isEmptyOrScalar(value)) return Array.isArray(value) ? '[]' : '{}';
       return undefined;
     default:

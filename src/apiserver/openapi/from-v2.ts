@@ -1,4 +1,5 @@
 /** Documents of OpenAPI v3 made out of those of v2, for extension servers that have no others. */
+import { isJsonObject } from '../../schema/json.ts';
 import type { Json } from './definitions.ts';
 
 const METHODS = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch'];
@@ -6,8 +7,7 @@ const OPERATION = ['description', 'externalDocs', 'tags', 'summary', 'deprecated
 const PARAMETER = ['name', 'description', 'in', 'required', 'allowEmptyValue'];
 const SIMPLE = ['type', 'format', 'uniqueItems'];
 
-const isObject = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+const isObject = (value: unknown): value is Json => isJsonObject(value);
 const strings = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
 const list = (value: unknown): Json[] => (Array.isArray(value) ? value.filter(isObject) : []);

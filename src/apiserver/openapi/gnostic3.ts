@@ -1,3 +1,4 @@
+import { isJsonNumber } from '../../schema/int64.ts';
 import { ProtoWriter } from '../../schema/protobuf-wire.ts';
 import type { Json } from './definitions.ts';
 import { any, each, entries, entry, flag, message, named, text, type Write, wrapped } from './gnostic-wire.ts';
@@ -10,7 +11,7 @@ import { any, each, entries, entry, flag, message, named, text, type Write, wrap
 /** A default is a number, a flag or a text; of an object there is nothing but that there is one. */
 const defaultValue: Write = (writer, tag, value) => {
   const end = writer.length;
-  if (typeof value === 'number') writer.double(1, value);
+  if (isJsonNumber(value)) writer.double(1, Number(value));
   else if (typeof value === 'boolean') writer.varint(2, value ? 1 : 0);
   else if (typeof value === 'string') writer.string(3, value);
   writer.message(tag, end);

@@ -1,5 +1,7 @@
 /** What documents of OpenAPI v2 that extension servers have add to this server's own. */
+
 import { deepEqual } from '../../schema/equal.ts';
+import { isJsonContainer } from '../../schema/json.ts';
 import type { Json } from './definitions.ts';
 
 const DEFINITION = '#/definitions/';
@@ -96,7 +98,7 @@ const sameDefinition = (a: unknown, b: unknown): boolean => deepEqual(withoutWor
 /** A schema without its descriptions; `top` without the kinds that it is. */
 function withoutWords(value: unknown, top = false): unknown {
   if (Array.isArray(value)) return value.map((one) => withoutWords(one));
-  if (typeof value !== 'object' || value === null) return value;
+  if (!isJsonContainer(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
       // A property of this name has a schema, not a text.
@@ -118,7 +120,7 @@ function withKinds(definition: Json, other: Json): Json {
 
 function renamed(value: unknown, refs: ReadonlyMap<string, string>): unknown {
   if (Array.isArray(value)) return value.map((one) => renamed(one, refs));
-  if (typeof value !== 'object' || value === null) return value;
+  if (!isJsonContainer(value)) return value;
   return Object.fromEntries(
     Object.entries(value).map(([key, one]) => {
       const to = key === '$ref' && typeof one === 'string' ? refs.get(one) : undefined;

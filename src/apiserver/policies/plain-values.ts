@@ -16,6 +16,7 @@ import {
   valueType,
 } from '../../cel/values.ts';
 import { GoValue } from '../../schema/configuration-problems.ts';
+import { fromBigInt } from '../../schema/int64.ts';
 import { type JsonObject, setOwn } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { formatMicroTime, formatTime } from '../../schema/time.ts';
@@ -107,8 +108,8 @@ function innerValue(value: Value): unknown {
   if (value === null) return NULL;
   const simple = simpleValue(value);
   if (simple !== undefined) return simple;
-  if (typeof value === 'bigint') return Number(value);
-  if (value instanceof CelUint) return Number(value.value);
+  if (typeof value === 'bigint') return fromBigInt(value);
+  if (value instanceof CelUint) return fromBigInt(value.value);
   if (value instanceof CelOptional && value.value !== undefined) return innerValue(value.value);
   if (value instanceof CelDuration) return new GoValue(display(value), String(value.nanoseconds));
   if (value instanceof Uint8Array) {

@@ -4,6 +4,7 @@ import { labelSelector, labelSet, type Selector, SelectorError } from '../../api
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
+import { isJsonObject } from '../../schema/json.ts';
 import { legacyNumber, ROLLBACK_TO } from '../legacy-annotations.ts';
 import { checkLabelSelector } from './label-selector.ts';
 import { checkEndless, checkEndlessPodTemplate, checkPodTemplate } from './pod-spec.ts';
@@ -287,7 +288,7 @@ export function validateControllerRevision({ data, revision }: ControllerRevisio
   checkNonNegative(revision, Path.root, 'revision', found);
   const at = Path.of('data');
   if (data === undefined || data === null) found.push(fieldErrors.required(at, 'data is mandatory'));
-  else if (typeof data !== 'object' || Array.isArray(data)) {
+  else if (!isJsonObject(data)) {
     found.push(fieldErrors.required(at, 'data must be a valid JSON object'));
   }
   return found;

@@ -1,9 +1,11 @@
 /** Rules that claims, classes and slices of devices share. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
+
 import { dns1123LabelProblems, dns1123SubdomainProblems, labelValueProblems } from '../../api/names.ts';
 import type { Device, DeviceConfiguration, DeviceSelector } from '../../api/resource/v1.gen.ts';
 import { compileDeviceSelector } from '../../cel/devices.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
+import { isJsonObject } from '../../schema/json.ts';
 import { addAll, checkQualifiedName, type Found } from './values.ts';
 
 export const MAX_SELECTORS = 32;
@@ -168,7 +170,7 @@ export function checkRaw(value: unknown, max: number, path: Path, found: Found):
     return;
   }
   if (Buffer.byteLength(JSON.stringify(value)) > max) found.push(fieldErrors.tooLong(path, max));
-  else if (typeof value !== 'object' || Array.isArray(value)) {
+  else if (!isJsonObject(value)) {
     found.push(fieldErrors.invalid(path, '<value omitted>', 'must be a valid JSON object'));
   }
 }

@@ -1,4 +1,5 @@
 import { asGiven, givenEmptyCopier } from '../../schema/given-empty.ts';
+import { isJsonContainer } from '../../schema/json.ts';
 import { goTypes } from './go-types.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -25,7 +26,7 @@ function fieldsOf(type: string): readonly GoField[] {
   return fields;
 }
 
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
+const isFields = (value: unknown): value is Fields => isJsonContainer(value);
 
 /** A value of one of Kubernetes' types (see go-types.ts) as Go's encoding/json would write it: all fields, Go's names. */
 export function goValue(type: string, value: unknown): Readonly<Record<string, unknown>> {

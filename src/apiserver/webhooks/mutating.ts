@@ -2,7 +2,7 @@ import type { MutatingWebhook } from '../../api/admissionregistration/v1.gen.ts'
 import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { cloneJson, isJsonObject } from '../../schema/json.ts';
+import { cloneJson, isJsonObject, parseExactJson } from '../../schema/json.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import { goJsonKind } from '../../schema/patch-error.ts';
 import { quote } from '../../schema/quote.ts';
@@ -142,7 +142,7 @@ function operationsOf(webhook: string, { patch }: Answer): readonly unknown[] {
     new CallFailed(webhook, `received undecodable patch in webhook response: ${why}`, 503);
   let value: unknown;
   try {
-    value = JSON.parse(patch);
+    value = parseExactJson(patch);
   } catch {
     throw undecodable(jsonSyntaxError(Buffer.from(patch)) ?? 'unexpected end of JSON input');
   }

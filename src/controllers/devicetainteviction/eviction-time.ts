@@ -1,10 +1,11 @@
 import type { DeviceTaint, DeviceToleration, ResourceClaim, ResourceSlice } from '../../api/resource/v1.gen.ts';
 import { tolerates } from '../../api/tolerations.ts';
+import { maxInt64 } from '../../schema/int64.ts';
 import { timeToMs } from '../../schema/time.ts';
 
 /** The slices of a driver's pool that count: those of its newest generation. */
 export function currentSlices(pool: readonly ResourceSlice[]): readonly ResourceSlice[] {
-  const newest = Math.max(...pool.map(({ spec }) => spec.pool.generation));
+  const newest = pool.map(({ spec }) => spec.pool.generation).reduce(maxInt64, 0);
   return pool.filter(({ spec }) => spec.pool.generation === newest);
 }
 

@@ -1,4 +1,5 @@
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
+import { sorted } from '../../apiserver/validation/go-value.ts';
 
 /** Letters and digits that make no words (apimachinery's rand.SafeEncodeString). */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
@@ -25,9 +26,5 @@ function safeEncode(text: string): string {
 
 /** JSON with sorted keys. */
 export function stable(value: unknown): string {
-  return JSON.stringify(value, (_, inner: unknown) =>
-    typeof inner === 'object' && inner !== null && !Array.isArray(inner)
-      ? Object.fromEntries(Object.entries(inner).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : inner,
-  );
+  return JSON.stringify(sorted(value));
 }

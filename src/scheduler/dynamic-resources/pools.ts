@@ -1,6 +1,7 @@
 import type { Node, NodeSelector } from '../../api/core/v1.gen.ts';
 import { compileNodeSelector, type NodeMatcher } from '../../api/node-affinity.ts';
 import type { CounterSet, Device, ResourceSlice } from '../../api/resource/v1.gen.ts';
+import { maxInt64 } from '../../schema/int64.ts';
 import { deviceName } from './allocated-devices.ts';
 
 /** A device that a driver offers, with where it is. */
@@ -184,7 +185,7 @@ interface Contents {
 }
 
 function readSlices(pool: Pool, all: readonly ResourceSlice[]): Contents {
-  const newest = Math.max(...all.map(({ spec }) => spec.pool.generation));
+  const newest = all.map(({ spec }) => spec.pool.generation).reduce(maxInt64, 0);
   const slices = all
     .filter(({ spec }) => spec.pool.generation === newest)
     .sort((a, b) => compare(a.metadata.name, b.metadata.name));

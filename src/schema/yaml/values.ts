@@ -1,3 +1,4 @@
+import { fromBigInt } from '../int64.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../json.ts';
 import { quote } from '../quote.ts';
 import type { MappingNode, ScalarNode, YamlNode } from './parser.ts';
@@ -139,7 +140,8 @@ export class YamlValues {
     this.#spend();
     switch (node.node) {
       case 'scalar': {
-        const { value } = this.#scalar(node);
+        const { value, exact } = this.#scalar(node);
+        if (exact !== undefined) return fromBigInt(exact);
         if (typeof value === 'number' && !Number.isFinite(value))
           throw new NoJsonError(`json: unsupported value: ${goNumber(value)}`);
         return value;

@@ -2,8 +2,9 @@
  * Which part of an object's old value is the same thing as a part of the new one: what did not change need not be valid.
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/4008-crd-ratcheting
  */
+
 import { deepEqual } from '../../../schema/equal.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { isJsonContainer, isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { memberOf, type Structural } from './structural.ts';
 
 /** The elements of a list by the keys that tell them apart; the first of those that have the same. */
@@ -35,7 +36,7 @@ export class KeyedList {
     let key = '';
     for (const name of this.#keys) {
       const value = Object.hasOwn(item, name) ? item[name] : undefined;
-      if (value === undefined || typeof value === 'object') return undefined;
+      if (value === undefined || value === null || isJsonContainer(value)) return undefined;
       key += `${JSON.stringify(value)},`;
     }
     return key;

@@ -1,23 +1,26 @@
 /** Bounds and factors of numbers. */
+
 import { formatFloat, formatNumber, isInt64, isWhole } from '../../../schema/go-number.ts';
+import { comparable, type JsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { invalid, type Outcome, unplaced } from './outcome.ts';
 import type { JsonSchema } from './structural.ts';
 
 const MAX_FLOAT32 = 3.4028235677973366e38;
 
-export function numberCheck(schema: JsonSchema): ((value: number, path: string, out: Outcome) => void) | undefined {
+export function numberCheck(schema: JsonSchema): ((value: JsonNumber, path: string, out: Outcome) => void) | undefined {
   const { minimum, maximum, multipleOf, exclusiveMinimum, exclusiveMaximum } = schema;
   const range = rangeOf(schema);
   const bounded = minimum !== undefined || maximum !== undefined || multipleOf !== undefined;
   if (!bounded && !range) return undefined;
   return (value, path, out) => {
     /** Whether a number of the schema is one of its type; if not that is told with each value. */
-    const fits = (number: number, what: string): boolean => {
+    const fits = (number: JsonNumber, what: string): boolean => {
       if (!range || range.holds(number)) return true;
       out.add(unplaced(`${what} value must be of type ${range.words} in ${path}`));
       return false;
     };
     fits(value, 'Checked');
+    const exact = comparable(value);
     const whole = isInt64(value);
     /** The limit as it is compared: a whole number with whole numbers. */
     const limitOf = (limit: number, what: string): { at: number; text: () => string } =>
@@ -33,34 +36,39 @@ export function numberCheck(schema: JsonSchema): ((value: number, path: string, 
     }
     if (minimum !== undefined) {
       const { at, text } = limitOf(minimum, 'Minimum boundary');
-      if (exclusiveMinimum ? value <= at : value < at) {
+      if (exclusiveMinimum ? exact <= at : exact < at) {
         complain(`greater than ${exclusiveMinimum ? '' : 'or equal to '}${text()}`);
       }
     }
     if (maximum !== undefined) {
       const { at, text } = limitOf(maximum, 'Maximum boundary');
-      if (exclusiveMaximum ? value >= at : value > at) {
+      if (exclusiveMaximum ? exact >= at : exact > at) {
         complain(`less than ${exclusiveMaximum ? '' : 'or equal to '}${text()}`);
       }
     }
   };
 }
 
-function isMultiple(value: number, factor: number): boolean {
+function isMultiple(value: JsonNumber, factor: number): boolean {
+  if (value instanceof LargeInt)
+    return Number.isInteger(factor) ? value.exact % BigInt(factor) === 0n : isMultiple(Number(value), factor);
   if (isInt64(value) && Number.isInteger(factor)) return value % factor === 0;
   return isWhole(factor < 1 ? (1 / factor) * value : value / factor);
 }
 
 /** The numbers that a type and format have; undefined of those that have all. */
-function rangeOf(schema: JsonSchema): { holds: (value: number) => boolean; words: string } | undefined {
+function rangeOf(schema: JsonSchema): { holds: (value: JsonNumber) => boolean; words: string } | undefined {
   if (schema['x-kubernetes-int-or-string']) return undefined;
   if (schema.type === 'integer') {
     if (schema.format === 'int32') {
-      return { holds: (v) => Number.isInteger(v) && Math.abs(v + 0.5) < 2 ** 31, words: 'integer with format int32' };
+      return {
+        holds: (v) => Number.isInteger(v) && Math.abs(Number(v) + 0.5) < 2 ** 31,
+        words: 'integer with format int32',
+      };
     }
     const words = schema.format === 'int64' ? 'integer with format int64' : 'integer (default format)';
     return { holds: isInt64, words };
   }
   if (schema.type !== 'number' || schema.format !== 'float') return undefined;
-  return { holds: (v) => Math.abs(v) < MAX_FLOAT32, words: 'number with format float' };
+  return { holds: (v) => Math.abs(Number(v)) < MAX_FLOAT32, words: 'number with format float' };
 }

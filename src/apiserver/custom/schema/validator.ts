@@ -2,11 +2,13 @@
  * Holds values against schemas, as OpenAPI means them and in the words of Kubernetes' validator. A schema is compiled
  * into checks once; checking a value that is good allocates next to nothing.
  */
+
 import { compileRegExp } from '../../../cel/regexp.ts';
 import { CelError } from '../../../cel/values.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { fieldErrors } from '../../../schema/field-error.ts';
 import { isInt64, isWhole } from '../../../schema/go-number.ts';
+import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { quote } from '../../../schema/quote.ts';
 import { sorted } from '../../validation/go-value.ts';
@@ -40,7 +42,7 @@ export function compileCheck(schema: JsonSchema): Check {
     if (typeof value === 'string') {
       out.matches += 1;
       string?.(value, path, out);
-    } else if (typeof value === 'number') {
+    } else if (isJsonNumber(value)) {
       out.matches += 2;
       number?.(value, path, out);
     } else if (Array.isArray(value)) {
@@ -74,8 +76,12 @@ const jsonType = (value: unknown): { readonly type: string; readonly format: str
     case 'boolean':
       return { type: 'boolean', format: '' };
     case 'number':
-      return isInt64(value) ? { type: 'integer', format: 'int64' } : { type: 'number', format: 'float64' };
+      // The lowest int64 is a LargeInt; the number -2^63 was rounded from below the range.
+      return isInt64(value) && value !== -(2 ** 63)
+        ? { type: 'integer', format: 'int64' }
+        : { type: 'number', format: 'float64' };
     default:
+      if (value instanceof LargeInt) return { type: 'integer', format: 'int64' };
       return { type: Array.isArray(value) ? 'array' : 'object', format: '' };
   }
 };

@@ -1,4 +1,5 @@
 /** Values of objects as expressions see them: read out of plain JSON when an expression asks, as the schema says. */
+
 import { escapeProperty, fieldCalled } from '../../../cel/object-types.ts';
 import { toTimestamp } from '../../../cel/time.ts';
 import {
@@ -15,6 +16,7 @@ import {
 } from '../../../cel/values.ts';
 import { parseDuration } from '../../../schema/duration.ts';
 import { isInt64 } from '../../../schema/go-number.ts';
+import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { type Structural, withTypeAndMetadata } from './structural.ts';
 
@@ -23,6 +25,7 @@ export function toValue(value: unknown, node: Structural): Value {
   if (value === null || value === undefined) {
     return node.nullable ? null : new CelError('invalid data, got null for schema with nullable=false');
   }
+  if (value instanceof LargeInt && (node.intOrString || node.type === 'integer')) return value.exact;
   if (node.intOrString) {
     if (typeof value === 'string' || (typeof value === 'number' && isInt64(value))) return value;
     return new CelError('invalid data, expected XIntOrString value to be either a string or integer');
@@ -38,7 +41,7 @@ export function toValue(value: unknown, node: Structural): Value {
     case 'string':
       return typeof value === 'string' ? textValue(value, node.schema.format) : wrong(`string, got ${goType(value)}`);
     case 'number':
-      return typeof value === 'number' ? new CelDouble(value) : wrong(`float, got ${goType(value)}`);
+      return isJsonNumber(value) ? new CelDouble(Number(value)) : wrong(`float, got ${goType(value)}`);
     case 'integer':
       if (typeof value === 'number' && isInt64(value)) return Number.isSafeInteger(value) ? value : BigInt(value);
       return wrong(`int, got ${goType(value)}`);
@@ -54,7 +57,7 @@ export function toValue(value: unknown, node: Structural): Value {
 const wrong = (expected: string): CelError => new CelError(`invalid data, expected ${expected}`);
 
 function goType(value: unknown): string {
-  if (typeof value === 'number') return isInt64(value) ? 'int64' : 'float64';
+  if (isJsonNumber(value)) return isInt64(value) ? 'int64' : 'float64';
   if (typeof value === 'boolean') return 'bool';
   if (typeof value === 'string') return 'string';
   return Array.isArray(value) ? '[]interface {}' : 'map[string]interface {}';

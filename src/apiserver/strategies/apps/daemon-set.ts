@@ -1,6 +1,7 @@
 import type { DaemonSet } from '../../../api/apps/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { deepEqual } from '../../../schema/equal.ts';
+import { maxInt64, toBigInt } from '../../../schema/int64.ts';
 import { legacyNumber, setLegacyNumber, TEMPLATE_GENERATION } from '../../legacy-annotations.ts';
 import { validateDaemonSet, validateDaemonSetStatusUpdate, validateDaemonSetUpdate } from '../../validation/apps.ts';
 import { age, containersCells, labelsCell, selectorCell } from '../cells.ts';
@@ -36,7 +37,7 @@ export const daemonSet = define<DaemonSet>({
   },
   prepareForCreate: (daemonSet, context) => {
     daemonSet.metadata.generation = 1;
-    setLegacyNumber(daemonSet, TEMPLATE_GENERATION, Math.max(1, templateGeneration(daemonSet)));
+    setLegacyNumber(daemonSet, TEMPLATE_GENERATION, maxInt64(1, templateGeneration(daemonSet)));
     dropDisabledTemplateFields(daemonSet.spec.template, undefined, context);
     daemonSet.status = { currentNumberScheduled: 0, numberMisscheduled: 0, desiredNumberScheduled: 0, numberReady: 0 };
   },
@@ -46,7 +47,11 @@ export const daemonSet = define<DaemonSet>({
     dropDisabledTemplateFields(daemonSet.spec.template, old.spec.template, context);
     updateSpec<DaemonSet>(daemonSet, old);
     const same = deepEqual(daemonSet.spec.template, old.spec.template);
-    setLegacyNumber(daemonSet, TEMPLATE_GENERATION, templateGeneration(old) + (same ? 0 : 1));
+    setLegacyNumber(
+      daemonSet,
+      TEMPLATE_GENERATION,
+      BigInt.asIntN(64, toBigInt(templateGeneration(old)) + (same ? 0n : 1n)),
+    );
   },
   subresources: {
     status: { prepareForUpdate: updateDaemonSetStatus, validateUpdate: validateDaemonSetStatusUpdate },
