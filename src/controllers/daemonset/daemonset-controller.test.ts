@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { controllerrevisions, type DaemonSet, daemonsets } from '../../api/apps/v1.gen.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
+import { int64 } from '../../schema/int64.ts';
 import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startDaemonSetController } from './daemonset-controller.ts';
 import { targetNode } from './placement.ts';
@@ -163,4 +164,27 @@ test('failed pods are replaced, more and more slowly', async () => {
   await cluster.advance(600);
   await cluster.reap();
   expect((await cluster.list(pods))[0]?.metadata.uid).not.toBe(second?.metadata.uid);
+});
+
+test('writes ControllerRevision data with sorted keys', async () => {
+  await cluster.create(daemonsets, agent());
+  const [revision] = await cluster.list(controllerrevisions);
+  expect(JSON.stringify(revision?.data)).toContain(
+    '{"spec":{"template":{"$patch":"replace","metadata":{"labels":{"app":"agent"}},"spec":{"containers":[{"image":"v1",',
+  );
+});
+
+test('reuses a revision with unsorted keys, as 0.1.0 wrote them, and counts on from above 2^53', async () => {
+  const { spec } = await cluster.client.resource(daemonsets).create(NAMESPACE, agent(), { dryRun: true });
+  await cluster.create(controllerrevisions, {
+    metadata: { name: 'agent-old', labels: { app: 'agent', 'controller-revision-hash': 'old' } },
+    data: { spec: { template: { ...spec.template, $patch: 'replace' } } },
+    revision: int64(9007199254740992n),
+  });
+  await cluster.create(daemonsets, agent());
+  const hashes = (await cluster.list(pods)).map(({ metadata }) => metadata.labels?.['controller-revision-hash']);
+  expect(hashes).toEqual(['old', 'old', 'old']);
+  await change({ template: template('v2') });
+  const numbers = (await cluster.list(controllerrevisions)).map(({ revision }) => `${revision}`);
+  expect(numbers.sort()).toEqual(['9007199254740992', '9007199254740993']);
 });

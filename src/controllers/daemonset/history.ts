@@ -3,8 +3,16 @@ import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
+import { compareInt64 } from '../../schema/int64.ts';
 import { claim } from '../shared/controller-ref.ts';
-import { createRevision, deleteRevision, holdsTemplate, REVISION_LABEL } from '../shared/revisions.ts';
+import {
+  byRevision,
+  createRevision,
+  deleteRevision,
+  holdsTemplate,
+  nextRevision,
+  REVISION_LABEL,
+} from '../shared/revisions.ts';
 
 export interface History {
   readonly current: ControllerRevision;
@@ -29,11 +37,11 @@ export async function syncHistory(
   });
   const same = all.filter((revision) => holdsTemplate(revision, set));
   const old = all.filter((revision) => !same.includes(revision));
-  const number = old.reduce((highest, { revision }) => Math.max(highest, revision), 0) + 1;
-  const [first, ...others] = same.sort((a, b) => b.revision - a.revision);
+  const number = nextRevision(old);
+  const [first, ...others] = same.sort((a, b) => byRevision(b, a));
   if (!first) return { current: await createRevision(client, daemonsets, set, number, REVISION_LABEL), old };
   if (others.length > 0) await merge(client, first, others, daemonPods);
-  if (first.revision >= number) return { current: first, old };
+  if (compareInt64(first.revision, number) >= 0) return { current: first, old };
   return { current: await client.resource(controllerrevisions).update({ ...first, revision: number }), old };
 }
 
@@ -63,7 +71,7 @@ export async function cleanUpHistory(
   let excess = old.length - (set.spec.revisionHistoryLimit ?? 10);
   if (excess <= 0) return;
   const live = new Set(daemonPods.map((pod) => pod.metadata.labels?.[REVISION_LABEL]));
-  for (const revision of [...old].sort((a, b) => a.revision - b.revision)) {
+  for (const revision of [...old].sort(byRevision)) {
     if (excess <= 0) return;
     if (live.has(hashOf(revision))) continue;
     await deleteRevision(client, revision);

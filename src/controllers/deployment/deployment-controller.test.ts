@@ -291,3 +291,16 @@ test('pods on their way out are counted as terminatingReplicas', async () => {
   await cluster.reap();
   expect((await now()).status.terminatingReplicas).toBe(0);
 });
+
+test('counts and rolls back revisions above 2^53 exactly', async () => {
+  const revision = async (which: string) => (await setOf(which))?.metadata.annotations?.[REVISION];
+  await cluster.create(replicasets, {
+    metadata: { name: 'adopted', labels: { app: 'web' }, annotations: { [REVISION]: '3546343826724305832' } },
+    spec: { replicas: 0, selector: { matchLabels: { app: 'web' } }, template: template('v0') },
+  });
+  await cluster.create(deployments, web());
+  expect(await revision('v1')).toBe('3546343826724305833');
+  const annotations = { [ROLLBACK]: '3546343826724305832' };
+  await cluster.update(deployments, 'web', (d) => ({ ...d, metadata: { ...d.metadata, annotations } }));
+  expect(await revision('v0')).toBe('3546343826724305834');
+});

@@ -130,7 +130,7 @@ export class DeploymentSync {
   }
 
   /** What follows from another template is for the next pass. */
-  async #rollBack(revision: number): Promise<void> {
+  async #rollBack(revision: bigint): Promise<void> {
     const { client, recorder } = this.#dependencies;
     await this.#syncCurrent();
     if (!this.#generations.current) await this.#createCurrent();

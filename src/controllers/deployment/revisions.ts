@@ -52,14 +52,15 @@ function withoutHash(template: PodTemplateSpec): PodTemplateSpec {
 /** Whether an annotation is about one object, and is not handed on between a Deployment and its ReplicaSets. */
 export const isOwnAnnotation = (name: string): boolean => own.has(name);
 
-/** A ReplicaSet's revision; 0 where it has none. */
-export function revisionOf(set: ReplicaSet): number {
-  const text = set.metadata.annotations?.[REVISION] ?? '';
-  return /^[0-9]+$/.test(text) ? Number(text) : 0;
-}
+const parseRevision = (text = ''): bigint => (/^\+?[0-9]{1,19}$/.test(text) ? BigInt(text) : 0n);
 
-export const nextRevision = (old: readonly ReplicaSet[]): number =>
-  old.reduce((highest, set) => Math.max(highest, revisionOf(set)), 0) + 1;
+/** A ReplicaSet's revision, an int64; 0 where it has none. */
+export const revisionOf = (set: ReplicaSet): bigint => parseRevision(set.metadata.annotations?.[REVISION]);
+
+export const revisionsNewestFirst = (sets: readonly ReplicaSet[]): bigint[] =>
+  sets.map(revisionOf).sort((a, b) => Number(b - a));
+
+export const nextRevision = (old: readonly ReplicaSet[]): bigint => (revisionsNewestFirst(old)[0] ?? 0n) + 1n;
 
 /**
  * The annotations that the current ReplicaSet is to have: the Deployment's own, and the revision, which moves up when
@@ -68,7 +69,7 @@ export const nextRevision = (old: readonly ReplicaSet[]): number =>
 export function annotationsFor(
   deployment: Deployment,
   present: Readonly<Record<string, string>>,
-  revision: number,
+  revision: bigint,
 ): Record<string, string> {
   const annotations = { ...present };
   let changed = false;
@@ -78,11 +79,11 @@ export function annotationsFor(
     changed = true;
   }
   const before = present[REVISION];
-  if (before === undefined || Number(before) < revision) {
+  if (before === undefined || parseRevision(before) < revision) {
     annotations[REVISION] = String(revision);
     changed = true;
   }
-  if (before !== undefined && changed && Number(before) < revision) {
+  if (before !== undefined && changed && parseRevision(before) < revision) {
     const history = [...(present[REVISION_HISTORY]?.split(',').filter(Boolean) ?? []), before];
     while (history.join(',').length > LONGEST_HISTORY) history.shift();
     annotations[REVISION_HISTORY] = history.join(',');
@@ -98,7 +99,7 @@ export function expendable(deployment: Deployment, old: readonly ReplicaSet[]): 
   const excess = alive.length - limit;
   if (excess <= 0) return [];
   return alive
-    .sort((a, b) => revisionOf(a) - revisionOf(b) || byCreation(a, b))
+    .sort((a, b) => Number(revisionOf(a) - revisionOf(b)) || byCreation(a, b))
     .slice(0, excess)
     .filter(
       (set) =>

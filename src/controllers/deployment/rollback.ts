@@ -1,12 +1,20 @@
 import type { Deployment, ReplicaSet } from '../../api/apps/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
-import { type Generations, HASH_LABEL, isOwnAnnotation, ROLLBACK, revisionOf, sameTemplate } from './revisions.ts';
+import {
+  type Generations,
+  HASH_LABEL,
+  isOwnAnnotation,
+  ROLLBACK,
+  revisionOf,
+  revisionsNewestFirst,
+  sameTemplate,
+} from './revisions.ts';
 import { allOf } from './scaling.ts';
 
 /** The revision that a Deployment is asked to go back to; undefined where there is none, or nothing that can be read. */
-export function requestedRevision({ metadata }: Deployment): number | undefined {
+export function requestedRevision({ metadata }: Deployment): bigint | undefined {
   const text = metadata.annotations?.[ROLLBACK] ?? '';
-  return /^[+-]?\d+$/.test(text) ? Number(text) : undefined;
+  return /^[+-]?\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
 export interface Rollback {
@@ -18,13 +26,13 @@ export interface Rollback {
 }
 
 /** What a request for a rollback comes to; whatever that is, the request is done with. */
-export function rollBack(deployment: Deployment, generations: Generations, revision: number): Rollback {
+export function rollBack(deployment: Deployment, generations: Generations, revision: bigint): Rollback {
   const sets = allOf(generations);
   const wanted = revision || lastRevision(sets);
-  const set = wanted === 0 ? undefined : sets.find((other) => revisionOf(other) === wanted);
+  const set = wanted === 0n ? undefined : sets.find((other) => revisionOf(other) === wanted);
   const name = quote(deployment.metadata.name);
   if (!set) {
-    const message = wanted === 0 ? 'Unable to find last revision.' : 'Unable to find the revision to rollback to.';
+    const message = wanted === 0n ? 'Unable to find last revision.' : 'Unable to find the revision to rollback to.';
     const reason = 'DeploymentRollbackRevisionNotFound';
     return { deployment: withoutRequest(deployment), type: 'Warning', reason, message };
   }
@@ -38,8 +46,8 @@ export function rollBack(deployment: Deployment, generations: Generations, revis
 }
 
 /** The second highest. */
-function lastRevision(sets: readonly ReplicaSet[]): number {
-  return sets.map(revisionOf).sort((a, b) => b - a)[1] ?? 0;
+function lastRevision(sets: readonly ReplicaSet[]): bigint {
+  return revisionsNewestFirst(sets)[1] ?? 0n;
 }
 
 function withoutRequest(deployment: Deployment): Deployment {

@@ -2,8 +2,10 @@ import { type ControllerRevision, controllerrevisions } from '../../api/apps/v1.
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import { sorted } from '../../apiserver/validation/go-value.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
+import { compareInt64, int64, maxInt64, toBigInt } from '../../schema/int64.ts';
 import { controllerOf, newControllerRef } from './controller-ref.ts';
 import { templateHash } from './hash.ts';
 
@@ -24,6 +26,12 @@ const templatePatch = ({ spec }: Versioned): object => ({
 /** Whether a revision keeps the owner's present template. */
 export const holdsTemplate = (revision: ControllerRevision, owner: Versioned): boolean =>
   deepEqual(revision.data, templatePatch(owner));
+
+export const byRevision = (a: ControllerRevision, b: ControllerRevision): number =>
+  compareInt64(a.revision, b.revision);
+
+export const nextRevision = (revisions: readonly ControllerRevision[]): number =>
+  int64(toBigInt(revisions.map(({ revision }) => revision).reduce(maxInt64, 0)) + 1n);
 
 /** The template that a revision keeps. */
 export function templateOf(revision: ControllerRevision): PodTemplateSpec {
@@ -57,7 +65,8 @@ export async function createRevision<T extends Versioned>(
         ...(annotations && { annotations }),
         ownerReferences: [newControllerRef(owner)],
       },
-      data: templatePatch(owner),
+      // kubectl compares these bytes with a Go map's JSON, whose keys are sorted.
+      data: sorted(templatePatch(owner)),
       revision,
     });
   } catch (error) {

@@ -4,7 +4,7 @@ import { labelSelector } from '../../api/labels.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import { claim } from '../shared/controller-ref.ts';
-import { createRevision, deleteRevision, holdsTemplate } from '../shared/revisions.ts';
+import { byRevision, createRevision, deleteRevision, holdsTemplate, nextRevision } from '../shared/revisions.ts';
 import { revisionOf } from './identity.ts';
 
 const HASH_LABEL = 'controller.kubernetes.io/hash';
@@ -27,7 +27,7 @@ export async function syncRevisions(
 ): Promise<Revisions | undefined> {
   const selector = labelSelector(set.spec.selector);
   const known = await claim({ client, objects: revisions, owner: set, owners: statefulsets, selector });
-  known.sort((a, b) => a.revision - b.revision);
+  known.sort(byRevision);
   const same = known.findLast((revision) => holdsTemplate(revision, set));
   const update = set.metadata.deletionTimestamp ? (same ?? known.at(-1)) : await latest(client, set, known, same);
   if (!update) return undefined;
@@ -42,7 +42,7 @@ async function latest(
   same: ControllerRevision | undefined,
 ): Promise<ControllerRevision> {
   const last = known.at(-1);
-  const revision = (last?.revision ?? 0) + 1;
+  const revision = nextRevision(known);
   if (!same) return createRevision(client, statefulsets, set, revision, HASH_LABEL);
   return same === last ? same : client.resource(controllerrevisions).update({ ...same, revision });
 }
