@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { ApiError } from '../api/errors.ts';
 import { parseApiVersion } from '../api/resource.ts';
 import { deepEqual } from '../schema/equal.ts';
-import { isJsonObject } from '../schema/json.ts';
+import { isJsonObject, parseExactJson } from '../schema/json.ts';
 import type { Model } from '../schema/resolve.ts';
 import type {
   Change,
@@ -56,7 +56,7 @@ export async function withStoredDefaults(store: Store, resources: Resources, has
 }
 
 function decodeRecord(value: Buffer): ModelRecord | undefined {
-  const parsed: unknown = JSON.parse(value.toString());
+  const parsed: unknown = parseExactJson(value.toString());
   if (!isJsonObject(parsed)) return undefined;
   const { hash, since } = parsed;
   return typeof hash === 'string' && typeof since === 'number' ? { hash, since } : undefined;
@@ -119,7 +119,7 @@ class UpgradedStore extends StoreView {
     const served = this.#keys.of(found.key);
     // Custom resources are fitted to their definitions when they are shown.
     if (!served || served.custom) return found;
-    const object: unknown = JSON.parse(found.value.toString());
+    const object: unknown = parseExactJson(found.value.toString());
     if (!isJsonObject(object)) return found;
     const { group = '', version = '' } = parseApiVersion(String(object.apiVersion)) ?? {};
     const written = this.#resources.find(group, version, served.data.resource);

@@ -74,3 +74,22 @@ describe('a new version has the text it would have without an old one', () => {
     }
   });
 });
+
+test('int64 values stay exact when an object is read from the store', async () => {
+  const value = Buffer.from('{"kind":"A","metadata":{"name":"a","uid":"u"},"size":9007199254740993}');
+  const store = new MemoryStore();
+  await store.txn([
+    new EntryPut(
+      Entry.ofSections('/a', object(), () => [value]),
+      0,
+    ),
+  ]);
+  const { items } = await store.range('/', '0');
+  const objects = items.map((item) => Entry.fromStore({ ...item, value, decoded: undefined }).object);
+  expect(JSON.stringify(objects)).toContain('"size":9007199254740993');
+});
+
+test("a ControllerRevision's data is escaped as Go escapes it", () => {
+  const revision = { ...object(), kind: 'ControllerRevision', data: { command: 'a && b' } };
+  expect(Entry.forWrite('/a', revision).value.toString()).toContain('"a \\u0026\\u0026 b"');
+});

@@ -1,5 +1,6 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
+import { parseExactJson } from '../../schema/json.ts';
 import type { KeyValue, PutOperation } from '../../store/store.ts';
 import { Slab } from '../../utils/slab.ts';
 import type { Stored } from '../core.ts';
@@ -181,7 +182,7 @@ export class Entry implements Stored {
     let object = this.#parsed;
     if (!object) {
       // The bytes are this server's own: what it wrote, it decoded before.
-      object = deepFreeze(JSON.parse(this.json.toString()) as KubeObject);
+      object = deepFreeze(parseExactJson(this.json.toString()) as KubeObject);
       this.#object = new WeakRef(object);
     }
     return object;

@@ -1,6 +1,7 @@
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import { FieldSet } from '../../schema/field-set.ts';
+import { goJson } from '../../schema/go-text.ts';
 import { isJsonObject } from '../../schema/json.ts';
 
 /** JSON as it is stored: without the resourceVersion, which the revision of the write is. */
@@ -72,7 +73,9 @@ const membersOf = (object: KubeObject, names: readonly string[]): string[] =>
   );
 
 function membersText(object: KubeObject, names: readonly string[]): string {
+  // kubectl compares a ControllerRevision's data byte by byte with Go's JSON, which escapes <, > and &.
+  const encode: (value: unknown) => string = object.kind === 'ControllerRevision' ? goJson : JSON.stringify;
   let text = '';
-  for (const name of names) text += `,${JSON.stringify(name)}:${JSON.stringify(Reflect.get(object, name))}`;
+  for (const name of names) text += `,${JSON.stringify(name)}:${encode(Reflect.get(object, name))}`;
   return text;
 }

@@ -1,5 +1,6 @@
 import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject } from '../../api/resource.ts';
+import { parseExactJson } from '../../schema/json.ts';
 import { storedForm as typedForm } from '../../schema/stored-form.ts';
 import { objectEnd } from '../cache/json-bytes.ts';
 import type { ServedResource, Stored, StoredList } from '../core.ts';
@@ -109,6 +110,6 @@ export function listMeta(list: StoredList, whole = false): string {
 
 /** JSON bytes turned into what people read. As Go's encoder writes it, JSON ends in a newline only where it is not indented. */
 export function render(json: Buffer, rep: Representation): Buffer {
-  if (rep.mediaType === 'application/yaml') return Buffer.from(yamlText(JSON.parse(json.toString())));
-  return rep.pretty ? Buffer.from(JSON.stringify(JSON.parse(json.toString()), null, 2)) : json;
+  if (rep.mediaType === 'application/yaml') return Buffer.from(yamlText(parseExactJson(json.toString())));
+  return rep.pretty ? Buffer.from(JSON.stringify(parseExactJson(json.toString()), null, 2)) : json;
 }
