@@ -22,6 +22,9 @@ const LINGER_MS = 1000;
 /** A body that is no longer is handed over at once; so much of a request's may still come where it is answered early. */
 const SHORT = 256 * 1024;
 
+/** A buffer costs far more than a byte, so a body sent in tiny chunks is merged as it arrives. */
+const MAX_LOOSE_CHUNKS = 1024;
+
 const NOTHING = Buffer.alloc(0);
 
 /** Longest message that a client may send on a WebSocket, on which it has nothing to say. */
@@ -49,6 +52,7 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
     },
     (request, response) => serve(request, response, false),
   );
+  server.on('connection', parseThroughStream);
   // Who asks before sending a body is told to go on when the body is wanted.
   server.on('checkContinue', (request, response) => serve(request, response, true));
   server.on('upgrade', (request, socket, head) => {
@@ -94,9 +98,19 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
   return server;
 }
 
+/**
+ * Node's parser reads straight from the TLS layer, and is paused when a request arrives while the last response is still
+ * draining. TLS then delivers the records it has already read, and the parser fails with HPE_PAUSED. Adding a 'data'
+ * listener makes Node parse from the socket's stream instead, which buffers them.
+ */
+function parseThroughStream(socket: Duplex): void {
+  socket.once('data', () => undefined);
+}
+
 /** A client that is still sending gets the time to read its answer, and no more. Its own end comes behind what it sent. */
 function hangUp(socket: Duplex): void {
-  socket.end().resume();
+  // A paused parser throws when it is given data.
+  socket.removeAllListeners('data').end().resume();
   setTimeout(() => socket.destroy(), LINGER_MS).unref();
 }
 
@@ -196,6 +210,7 @@ class Http1Exchange implements Exchange {
       if (this.#continues) this.#response.writeContinue();
       this.#continues = false;
       const chunks: Buffer[] = [];
+      let merged = 0;
       let size = 0;
       const take = (chunk: Buffer) => {
         size += chunk.length;
@@ -205,10 +220,13 @@ class Http1Exchange implements Exchange {
           reject(new BodyTooLargeError());
         } else {
           chunks.push(chunk);
+          if (chunks.length - merged > MAX_LOOSE_CHUNKS) merged = chunks.push(Buffer.concat(chunks.splice(merged)));
         }
       };
       request.on('data', take);
-      request.once('end', () => resolve(chunks.length === 1 && chunks[0] ? chunks[0] : Buffer.concat(chunks, size)));
+      request.once('end', () =>
+        resolve(chunks.length === 1 && chunks[0] ? chunks[0] : Buffer.concat(chunks.splice(0), size)),
+      );
       request.once('error', () => reject(new ClientGoneError()));
       request.once('close', () => reject(new ClientGoneError()));
     });
@@ -300,6 +318,7 @@ class Http1Exchange implements Exchange {
 
   abort(): void {
     this.#response.destroy();
+    this.upgrade?.socket.destroy();
   }
 
   stream(status: number, headers: ResponseHeaders): ResponseStream {
