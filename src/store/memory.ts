@@ -1,5 +1,6 @@
 import { type Clock, realClock, type Timer } from '../utils/clock.ts';
 import { type Logger, silent } from '../utils/log.ts';
+import { SizedQueue } from '../utils/sized-queue.ts';
 import { SortedMap } from '../utils/sorted-map.ts';
 import { compareKeys } from './keys.ts';
 import { checkOperations } from './operations.ts';
@@ -22,12 +23,17 @@ import {
 import { Watchers } from './watchers.ts';
 
 const EMPTY = Buffer.alloc(0);
-/** Changes that can be read as the past, at least; what is older goes some at a time. */
-const HISTORY = 8192;
-const FORGOTTEN_AT_ONCE = 512;
+const MAX_HISTORY_CHANGES = 8192;
+/** Replaced and deleted values may take this much, or as much as the live values if that is more. */
+const MAX_HISTORY_BYTES = 32 * 1024 * 1024;
+
+const bytesOf = (put: PutOperation): number => put.estimatedBytes ?? put.value.length;
 
 /** What became of a key at a revision. */
 interface Version extends Omit<Change, 'previous'> {
+  readonly valueBytes: number;
+  /** The size of the replaced value, which compacting this version frees. */
+  readonly bytes: number;
   /** Cut off by compaction. */
   older: Version | undefined;
   readonly expiry: Timer | undefined;
@@ -64,7 +70,8 @@ export class MemoryStore implements Store {
   /** Keys in byte order. New ones are put there when a range is asked for, which those of most pods do not live to see. */
   readonly #ordered = new SortedMap<string>((a, b) => compareKeys(a, b) < 0);
   readonly #unordered = new Set<string>();
-  readonly #log: Version[] = [];
+  readonly #log = new SizedQueue<Version>();
+  #liveBytes = 0;
   #revision = 1;
   #compacted = 0;
   #closed = false;
@@ -81,7 +88,7 @@ export class MemoryStore implements Store {
           return store.#compacted;
         },
         changesAfter: (after) => ({
-          changes: store.#log.filter((c) => c.revision > after).map(changeOf),
+          changes: store.#log.tail((c) => c.revision > after).map(changeOf),
           upTo: store.#revision,
         }),
       },
@@ -120,7 +127,7 @@ export class MemoryStore implements Store {
   }
 
   async txn(operations: readonly Operation[]): Promise<TxnResult> {
-    checkOperations(operations);
+    checkOperations(operations, bytesOf);
     if (this.#closed) throw new StoreUnavailableError('the store is closed');
     const failed: FailedCondition[] = [];
     for (const operation of operations) {
@@ -140,8 +147,7 @@ export class MemoryStore implements Store {
     if (changes.length > 0) {
       this.#revision = revision;
       this.#watchers.deliver(changes, revision);
-      const oldest = this.#log[FORGOTTEN_AT_ONCE];
-      if (oldest && this.#log.length > HISTORY + FORGOTTEN_AT_ONCE) this.#forget(oldest.revision);
+      while (this.#log.first && this.#historyIsFull) this.#forget(this.#log.first.revision);
     }
     return { ok: true, revision: this.#revision };
   }
@@ -157,10 +163,14 @@ export class MemoryStore implements Store {
     this.#forget(revision);
   }
 
+  get #historyIsFull(): boolean {
+    return this.#log.length > MAX_HISTORY_CHANGES || this.#log.bytes > Math.max(MAX_HISTORY_BYTES, this.#liveBytes);
+  }
+
   #forget(revision: number): void {
     this.#compacted = revision;
-    const kept = this.#log.findIndex((version) => version.revision > revision);
-    for (const version of this.#log.splice(0, kept < 0 ? this.#log.length : kept)) {
+    for (let version = this.#log.first; version && version.revision <= revision; version = this.#log.first) {
+      this.#log.shift();
       const { key, current } = version;
       version.older = undefined;
       if (current || this.#newest.get(key) !== version) continue;
@@ -196,7 +206,9 @@ export class MemoryStore implements Store {
     const current = operation.type === 'put' ? new Written(operation, revision, previous) : undefined;
     const seconds = operation.type === 'put' ? operation.ttlSeconds : undefined;
     const expiry = seconds === undefined ? undefined : this.#expireAfter(seconds, key, revision);
-    const version: Version = { type, key, revision, current, older, expiry };
+    const valueBytes = operation.type === 'put' ? bytesOf(operation) : 0;
+    const version: Version = { type, key, revision, current, older, expiry, valueBytes, bytes: older?.valueBytes ?? 0 };
+    this.#liveBytes += valueBytes - version.bytes;
     this.#newest.set(key, version);
     this.#log.push(version);
     if (!older) this.#unordered.add(key);

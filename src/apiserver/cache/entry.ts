@@ -2,16 +2,14 @@ import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
 import { parseExactJson } from '../../schema/json.ts';
 import type { KeyValue, PutOperation } from '../../store/store.ts';
+import { jsonGrowth, jsonSize } from '../../utils/json-size.ts';
 import { Slab } from '../../utils/slab.ts';
 import type { Stored } from '../core.ts';
 import { canonicalMetadata } from '../registry/metadata.ts';
-import { objectEnd } from './json-bytes.ts';
+import { resourceVersionOffset } from './json-bytes.ts';
 import { changedSections } from './stored-text.ts';
 
-const METADATA = Buffer.from('"metadata":{');
 const VERSION = '"resourceVersion":"';
-const UID = Buffer.from('"uid":"');
-const [QUOTE = 0, BRACE = 0, COMMA = 0] = Buffer.from('"{,');
 /** For values until they are in the store. */
 const memory = new Slab();
 const noLabels: Readonly<Record<string, string>> = Object.freeze({});
@@ -39,6 +37,7 @@ export class Entry implements Stored {
   /** The object, and what makes its text, for as long as there is no JSON. */
   #held: KubeObject | undefined;
   #sections: (() => Sections) | undefined;
+  #estimatedBytes: number | undefined;
   /** What the store was given, until the write commits. */
   #value: Buffer | undefined;
   #object: WeakRef<KubeObject> | undefined;
@@ -68,17 +67,25 @@ export class Entry implements Stored {
    */
   static forWrite(key: string, object: Mutable<KubeObject>, before?: Entry): Entry {
     // One without bytes has none to copy, and would keep all earlier versions alive.
-    if (!before?.size) return Entry.ofSections(key, object, textOf(object));
+    if (!before?.size) {
+      return Entry.ofSections(key, object, textOf(object), before && before.bytes + jsonGrowth(before.object, object));
+    }
     return Entry.ofSections(key, object, () =>
       changedSections(object, before.#ends && before.#parsed).map((text, i) => text ?? before.#section(i)),
     );
   }
 
   /** The same of an object whose stored text is made in another way. */
-  static ofSections(key: string, object: Mutable<KubeObject>, sections: () => Sections): Entry {
+  static ofSections(
+    key: string,
+    object: Mutable<KubeObject>,
+    sections: () => Sections,
+    estimatedBytes?: number,
+  ): Entry {
     const entry = new Entry(key);
     entry.#held = object;
     entry.#sections = sections;
+    entry.#estimatedBytes = estimatedBytes;
     return entry;
   }
 
@@ -123,7 +130,7 @@ export class Entry implements Stored {
   }
 
   #splice(value: Buffer): Buffer {
-    const at = versionAt(value);
+    const at = resourceVersionOffset(value);
     const version = versionText(this.#revision);
     const json = Buffer.allocUnsafeSlow(value.length + version.length);
     json.set(value, version.length);
@@ -149,6 +156,13 @@ export class Entry implements Stored {
   /** Of the bytes that it has made so far. */
   get size(): number {
     return this.#json?.length ?? 0;
+  }
+
+  /** What the entry counts for in memory budgets: the length of its JSON, estimated until it is serialized. */
+  get bytes(): number {
+    if (this.#json) return this.#json.length;
+    this.#estimatedBytes ??= this.#origin?.bytes ?? jsonSize(this.#held);
+    return this.#estimatedBytes;
   }
 
   /** As it is stored: the JSON without the resourceVersion. */
@@ -230,12 +244,18 @@ export class EntryPut implements PutOperation {
   readonly decoded: Entry;
   readonly expect: number;
   readonly ttlSeconds: number | undefined;
+  readonly maxBytes: number | undefined;
 
-  constructor(entry: Entry, expect: number, ttlSeconds?: number) {
+  constructor(entry: Entry, expect: number, ttlSeconds?: number, maxBytes?: number) {
     this.key = entry.key;
     this.decoded = entry;
     this.expect = expect;
     this.ttlSeconds = ttlSeconds;
+    this.maxBytes = maxBytes;
+  }
+
+  get estimatedBytes(): number {
+    return this.decoded.bytes;
   }
 
   get value(): Buffer {
@@ -246,17 +266,3 @@ export class EntryPut implements PutOperation {
 const textOf = (object: KubeObject) => (): Sections => changedSections(object).map((text = '') => text);
 
 const versionText = (revision: number): string => `${VERSION}${revision}",`;
-
-/**
- * Where a resourceVersion belongs in stored bytes: behind the uid, as Kubernetes has it, before whatever follows; in
- * custom resources, whose fields are sorted, before the uid, which is the last.
- */
-function versionAt(value: Buffer): number {
-  const start = value.indexOf(METADATA) + METADATA.length;
-  const uid = value.indexOf(UID, start);
-  const end = uid < 0 ? -1 : value.indexOf(QUOTE, uid + UID.length) + 1;
-  // Names and namespaces have no braces: behind one this is another uid.
-  const inner = value.indexOf(BRACE, start);
-  if (end > 0 && value[end] === COMMA && (inner < 0 || inner > uid)) return end + 1;
-  return Math.max(start, value.lastIndexOf(UID, objectEnd(value, start - 1)));
-}

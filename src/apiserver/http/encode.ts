@@ -2,7 +2,7 @@ import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject } from '../../api/resource.ts';
 import { parseExactJson } from '../../schema/json.ts';
 import { storedForm as typedForm } from '../../schema/stored-form.ts';
-import { objectEnd } from '../cache/json-bytes.ts';
+import { metadataBytes, metadataOffset } from '../cache/json-bytes.ts';
 import type { ServedResource, Stored, StoredList } from '../core.ts';
 import { storedForm } from '../versions.ts';
 import { framedBodies } from './framed.ts';
@@ -18,23 +18,11 @@ export const NEWLINE = Buffer.from('\n');
 const COMMA = Buffer.from(',');
 const COMMA_OPEN = Buffer.from(',{');
 const LIST_END = Buffer.from(']}\n');
-const METADATA = Buffer.from('"metadata":');
 
 /** Built-in kinds leave out apiVersion and kind in lists, as Go's encoder does for them; custom resources do not. */
 export const isCustom = (resource: ServedResource): boolean => resource.custom !== undefined;
 
 export const listKindOf = ({ data }: ServedResource): string => data.listKind ?? `${data.kind}List`;
-
-/** Where the metadata of an object begins: at its `{`. Stored objects have kind and apiVersion before it and nothing else. */
-function metadataStart(json: Buffer): number {
-  return json.indexOf(METADATA) + METADATA.length;
-}
-
-/** The bytes of `metadata`, a view into the object's. */
-function metadataBytes(json: Buffer): Buffer {
-  const start = metadataStart(json);
-  return json.subarray(start, objectEnd(json, start));
-}
 
 /**
  * The metadata to show alone, where it is not that of the stored bytes: without annotations that stand for fields, and
@@ -63,7 +51,7 @@ export function partialMetadata(resource: ServedResource, stored: Stored, versio
 }
 
 /** What an item of a list says after its `{`, where it does not say its kind. */
-export const itemJson = (json: Buffer): Buffer => json.subarray(metadataStart(json) - METADATA.length);
+export const itemJson = (json: Buffer): Buffer => json.subarray(metadataOffset(json));
 
 /** A list of whole objects as the concatenation of their bytes: views of them, and what stands between. */
 export function listBody(list: StoredList): readonly Uint8Array[] {

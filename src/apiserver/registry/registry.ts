@@ -14,7 +14,8 @@ import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts'
 import type { JsonObject } from '../../schema/json.ts';
 import { storedForm, untypedForm } from '../../schema/stored-form.ts';
 import { formatTime } from '../../schema/time.ts';
-import type { Store } from '../../store/store.ts';
+import { tooLong } from '../../store/operations.ts';
+import { type Store, type TxnResult, ValueTooLargeError } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { turns } from '../../utils/turns.ts';
 import type { AdmissionOperation, AdmissionRequest } from '../admission.ts';
@@ -39,6 +40,7 @@ import {
   updatedMetadataProblems,
 } from './metadata-rules.ts';
 import { generateName, newUid } from './names.ts';
+import { maxStoredBytes, objectTooLarge } from './object-size.ts';
 import { resetFields } from './reset-fields.ts';
 
 export interface RegistryOptions {
@@ -295,6 +297,10 @@ export class Registry {
     const { storage, target } = write;
     const { name, namespace } = object.metadata;
     const key = old?.key ?? keyOf(storage, namespace ?? '', name);
+    if (tooLong(key)) {
+      const why = 'too long for a storage key: use a name of at most 1024 bytes';
+      throw this.#invalid(write, name, [fieldErrors.invalid(Path.of('metadata', 'name'), name, why)]);
+    }
     // Reading gives the defaults of the stored version, which another version's object may lack until then.
     if (!storage.custom && target.resource !== storage) storage.strategy.setDefaults?.(object);
     const toStorage = (object: Mutable<KubeObject>) => write.versions?.toStorage(object) ?? object;
@@ -313,8 +319,19 @@ export class Registry {
       const saved = formed(storage, converted, old?.object);
       if (old && same(saved, old.object) && !(await this.store.stale?.(key))) return old;
       const entry = Entry.forWrite(key, saved, old);
-      const put = new EntryPut(entry, old?.revision ?? 0, ttlSeconds);
-      const result = await this.store.txn(reservation ? [put, ...reservation.operations] : [put]);
+      const put = new EntryPut(entry, old?.revision ?? 0, ttlSeconds, maxStoredBytes(saved, old));
+      let result: TxnResult;
+      try {
+        result = await this.store.txn(reservation ? [put, ...reservation.operations] : [put]);
+      } catch (error) {
+        if (!(error instanceof ValueTooLargeError)) throw error;
+        // As in kube-apiserver, managedFields alone never make a write too large, except for server-side apply.
+        if (!write.tracking || !object.metadata.managedFields) throw objectTooLarge(error);
+        object.metadata = { ...object.metadata, managedFields: undefined };
+        const stored = await this.#put(write, object, old, reservation);
+        write.context.warn('metadata.managedFields was dropped: the object is too large to store with it');
+        return stored;
+      }
       if (result.ok) {
         entry.commit(result.revision);
         return entry;

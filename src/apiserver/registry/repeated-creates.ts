@@ -4,6 +4,7 @@ import { errors } from '../../api/errors.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
 import { formatTime } from '../../schema/time.ts';
+import { jsonSize } from '../../utils/json-size.ts';
 import { Entry, EntryPut, type Sections } from '../cache/entry.ts';
 import { changedSections, storedText } from '../cache/stored-text.ts';
 import type { RequestContext, Stored, Target } from '../core.ts';
@@ -40,7 +41,7 @@ async function insertNext(registry: Registry, write: Write, created: RepeatedCre
     }
     const { name, namespace } = object.metadata;
     const key = keyOf(storage, namespace ?? '', name);
-    const entry = Entry.ofSections(key, object, sections);
+    const entry = Entry.ofSections(key, object, sections, created.bytes);
     const result = await registry.store.txn([new EntryPut(entry, 0)]);
     if (result.ok) {
       entry.commit(result.revision);
@@ -102,12 +103,15 @@ export class RepeatedCreate {
   readonly #dependencies: Dependencies;
   #template: Template;
   readonly warnings: readonly string[];
+  /** The approximate size of each object. */
+  readonly bytes: number;
 
   private constructor(of: Circumstances, dependencies: Dependencies, object: KubeObject, warnings: readonly string[]) {
     this.#circumstances = of;
     this.#dependencies = dependencies;
     this.#template = templateOf(object, object.metadata.creationTimestamp);
     this.warnings = warnings;
+    this.bytes = jsonSize(object);
   }
 
   /** Undefined where the object has more that is its own: labels with its uid, conditions with the time. */
