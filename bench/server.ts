@@ -25,8 +25,8 @@ export class Server {
     this.#directory = directory;
   }
 
-  /** `users`: further lines of the token file. */
-  static async start(users = ''): Promise<Server> {
+  /** `users`: further lines of the token file. `flags`: further arguments of `skiff server`. */
+  static async start(users = '', flags: readonly string[] = []): Promise<Server> {
     if (!existsSync(PROGRAM)) throw new Error('dist/skiff.mjs is not built; run: npm run build');
     const directory = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'skiff-bench-'));
     const tokens = join(directory, 'tokens.csv');
@@ -47,6 +47,7 @@ export class Server {
         ...['--secure-port', String(port)],
         ...['--token-auth-file', tokens],
         ...['--log-level', 'warn'],
+        ...flags,
       ],
       { stdio: ['ignore', log, log] },
     );
@@ -120,5 +121,10 @@ function childrenOf(pid: number): number[] {
   );
 }
 
-export const residentBytes = (pid: number): number =>
-  Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024;
+const statusBytes = (pid: number, field: string): number =>
+  Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024;
+
+export const residentBytes = (pid: number): number => statusBytes(pid, 'VmRSS');
+
+/** Resident memory that no file backs, and which the kernel therefore cannot reclaim. */
+export const anonymousBytes = (pid: number): number => statusBytes(pid, 'RssAnon');

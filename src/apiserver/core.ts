@@ -160,6 +160,8 @@ export interface WatchParameters extends ListParameters {
 export type WatchEventType = 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK';
 
 export interface CoreWatchSink {
+  /** No event is delivered before the first `CoreWatch.resume`. */
+  readonly startsPaused?: boolean;
   /**
    * `stored` is shared by all watchers of the event. A DELETED event carries the last state with the resourceVersion
    * of the deletion. For BOOKMARK `stored` has only metadata. `previous`: what a MODIFIED object was before, as it is
@@ -171,6 +173,8 @@ export interface CoreWatchSink {
 }
 
 export interface CoreWatch {
+  /** The number of events that wait for `resume`, where it is known. */
+  readonly queued?: number;
   stop(): void;
   /**
    * A slow reader calls this to be sent nothing more until `resume`; events queue up to a bound, then the watch ends

@@ -4,6 +4,7 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ServedResource } from '../core.ts';
 import type { Entry } from './entry.ts';
+import { MAX_TOTAL_RING_BYTES, trimRings } from './event-ring.ts';
 import { WatchCache } from './watch-cache.ts';
 
 /** What a cache must know of a resource. */
@@ -31,6 +32,8 @@ export class WatchCaches {
   readonly #loading = new Map<string, { readonly changes: Change[]; readonly done: Promise<WatchCache> }>();
   readonly #waiting = new Set<{ readonly revision: number; readonly wake: () => void }>();
   #revision = 0;
+  /** An upper bound: rings of dropped caches count until the next trim. */
+  #ringBytes = 0;
   #started: Promise<void> | undefined;
   #handle: WatchHandle | undefined;
   #closed = false;
@@ -138,18 +141,29 @@ export class WatchCaches {
       const slash = key.indexOf('/', ROOT.length) + 1;
       const prefix = key.slice(0, slash);
       const cache = this.#caches.get(prefix);
-      if (cache) cache.apply(change);
+      if (cache) this.#apply(cache, change);
       else this.#seek(key, prefix, change);
       last = change.revision;
     }
     this.#advance(last);
   }
 
+  #apply(cache: WatchCache, change: Change): void {
+    const before = cache.ring.bytes;
+    cache.apply(change);
+    this.#ringBytes += cache.ring.bytes - before;
+    if (this.#ringBytes <= MAX_TOTAL_RING_BYTES) return;
+    const rings = Array.from(this.#caches.values(), ({ ring }) => ring);
+    // With slack, so that the next event does not sort the rings again.
+    this.#ringBytes = trimRings(rings, MAX_TOTAL_RING_BYTES * 0.9);
+  }
+
   /** A resource that is being read, or one whose prefix has two steps ("/registry/services/specs/"). */
   #seek(key: string, prefix: string, change: Change): void {
     if (this.#loading.size > 0) this.#loading.get(prefix)?.changes.push(change);
     const longer = key.slice(0, key.indexOf('/', prefix.length) + 1);
-    this.#caches.get(longer)?.apply(change);
+    const cache = this.#caches.get(longer);
+    if (cache) this.#apply(cache, change);
     if (this.#loading.size > 0) this.#loading.get(longer)?.changes.push(change);
   }
 
@@ -182,6 +196,7 @@ export class WatchCaches {
       content,
     );
     for (const change of changes) cache.apply(change);
+    this.#ringBytes += cache.ring.bytes;
     this.#caches.set(resource.prefix, cache);
     return cache;
   }

@@ -5,6 +5,9 @@ import { CacheEvent } from './event.ts';
 import type { WatchCache } from './watch-cache.ts';
 import type { Watcher } from './watcher.ts';
 
+/** How much of the store's history one watch copies at a time. A revision is never split. */
+const MAX_BATCH_BYTES = 2 * 1024 * 1024;
+
 export interface HistoryOptions {
   readonly store: Store;
   readonly cache: WatchCache;
@@ -61,17 +64,25 @@ export class History {
     const { cache, watcher } = this.#options;
     handle.stop();
     const events: CacheEvent[] = [];
+    let reached = revision;
+    let bytes = 0;
     for (const { key, revision, current, previous } of changes) {
+      if (bytes >= MAX_BATCH_BYTES && revision !== events.at(-1)?.revision) {
+        reached = revision - 1;
+        break;
+      }
       if (!current && !previous) {
         watcher.end(this.#tooOld(revision));
         return;
       }
       const cached = cache.get(key);
       const entry = current && (cached?.revision === revision ? cached : Entry.fromStore(current));
-      events.push(new CacheEvent(key, revision, entry, previous && Entry.fromStore(previous)));
+      const event = new CacheEvent(key, revision, entry, previous && Entry.fromStore(previous), entry?.bytes);
+      events.push(event);
+      bytes += event.bytes;
     }
     watcher.begin([], events);
-    watcher.advance(revision);
+    watcher.advance(reached);
     watcher.whenTaken(() => this.#goOn());
   }
 

@@ -1,6 +1,7 @@
 import { ApiError, errors } from '../../api/errors.ts';
 import { apiVersionOf, type KubeObject } from '../../api/resource.ts';
 import { CompactedError, type Store } from '../../store/store.ts';
+import { BacklogBudget } from '../../utils/backlog.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { turns } from '../../utils/turns.ts';
@@ -20,7 +21,7 @@ import { History } from './history.ts';
 import { listRevision, readRevision } from './resource-version.ts';
 import { compileSelection, type Selection } from './selection.ts';
 import type { WatchCache } from './watch-cache.ts';
-import { Watcher } from './watcher.ts';
+import { MAX_QUEUED_BYTES, Watcher } from './watcher.ts';
 
 /** How often a watch that allows bookmarks gets one. */
 const BOOKMARK_MS = 60_000;
@@ -59,6 +60,7 @@ export class Reader {
   readonly #log: Logger;
   readonly #random: () => number;
   readonly #bookmarked = new Set<Bookmarked>();
+  readonly #watchBudget = new BacklogBudget(MAX_QUEUED_BYTES);
   #bookmarkTimer: Timer | undefined;
 
   constructor(options: ReaderOptions) {
@@ -231,6 +233,7 @@ export class Reader {
       namespace: watched,
       prefix: start,
       sink,
+      budget: this.#watchBudget,
       after: fromNow ? now : revision,
       view,
       onEnd: () => {

@@ -1,7 +1,8 @@
 import { type Change, prefixEnd, type RangeResult } from '../../store/store.ts';
 import { SortedMap } from '../../utils/sorted-map.ts';
 import { Entry } from './entry.ts';
-import { CacheEvent, EventRing } from './event.ts';
+import { CacheEvent } from './event.ts';
+import { EventRing } from './event-ring.ts';
 import type { Watcher } from './watcher.ts';
 
 /** Watchers that an event with some property may concern, by that property's value. */
@@ -19,7 +20,7 @@ export class WatchCache {
   readonly #select: (entry: Entry) => Readonly<Record<string, string>>;
   readonly #entries = new SortedMap<Entry>();
   #listed: { readonly start: string; readonly end: string; readonly entries: WeakRef<readonly Entry[]> } | undefined;
-  readonly #ring: EventRing;
+  readonly ring: EventRing;
   readonly #loadedAt: number;
   /** Taken in since. */
   changes = 0;
@@ -38,7 +39,7 @@ export class WatchCache {
     this.#select = select;
     for (const kv of content.items) this.#entries.set(kv.key, Entry.fromStore(kv));
     this.#loadedAt = content.revision;
-    this.#ring = new EventRing(content.revision);
+    this.ring = new EventRing(content.revision);
   }
 
   /** The revision this cache was read at; what the store hands over up to it is already in. */
@@ -90,7 +91,7 @@ export class WatchCache {
 
   /** Events after the revision; undefined when the cache does not go back so far. */
   since(revision: number): readonly CacheEvent[] | undefined {
-    return this.#ring.after(revision);
+    return this.ring.after(revision);
   }
 
   /** Takes a change of the store in and shows it to the watchers. */
@@ -108,7 +109,7 @@ export class WatchCache {
       this.#entries.delete(change.key);
     }
     const event = new CacheEvent(change.key, change.revision, current, previous);
-    this.#ring.push(event);
+    this.ring.push(event);
     this.#show(event);
   }
 

@@ -1,3 +1,4 @@
+import { Backlog, type BacklogBudget, type BacklogItem } from '../../utils/backlog.ts';
 import type { CoreWatchSink, Stored, WatchEventType } from '../core.ts';
 import type { Entry } from './entry.ts';
 import type { CacheEvent } from './event.ts';
@@ -5,6 +6,8 @@ import type { Selection } from './selection.ts';
 
 /** Events that may wait for a reader that paused; the state a watch starts with is not counted. */
 export const MAX_QUEUED = 4096;
+/** For the queues of all watchers together. An event counts once, however many watchers wait for it. */
+export const MAX_QUEUED_BYTES = 24 * 1024 * 1024;
 
 export interface WatcherOptions {
   readonly selection: Selection;
@@ -13,6 +16,7 @@ export interface WatcherOptions {
   /** What the keys of the watched namespace, or of the whole resource, begin with. */
   readonly prefix: string;
   readonly sink: CoreWatchSink;
+  readonly budget: BacklogBudget;
   /** Events up to this revision are not sent. */
   readonly after: number;
   /** What the reader is to see of an entry: another version of the kind; absent for the entry itself. */
@@ -23,9 +27,10 @@ export interface WatcherOptions {
   readonly onFault: (error: unknown) => void;
 }
 
-interface Queued {
+interface Queued extends BacklogItem {
   readonly type: WatchEventType;
-  readonly stored: Stored;
+  /** Absent for an event after the end of the watch: it only accounts for the queued object that it replaced. */
+  readonly stored: Stored | undefined;
   readonly previous: Stored | undefined;
 }
 
@@ -39,11 +44,10 @@ export class Watcher {
   readonly selection: Selection;
   readonly #options: WatcherOptions;
   #after: number;
-  #paused = false;
+  #paused: boolean;
   #draining = false;
   #ended = false;
-  #queue: Queued[] = [];
-  #next = 0;
+  readonly #queue: Backlog<Queued>;
   /** Queued events that the watch started with; the bound does not count them. */
   #initial = 0;
   #onTaken: (() => void) | undefined;
@@ -55,6 +59,12 @@ export class Watcher {
     this.namespace = options.namespace;
     this.selection = options.selection;
     this.#after = options.after;
+    this.#paused = options.sink.startsPaused ?? false;
+    this.#queue = new Backlog(options.budget, () => this.stop());
+  }
+
+  get queued(): number {
+    return this.#queue.length;
   }
 
   /** The last revision this watch has seen. */
@@ -72,7 +82,7 @@ export class Watcher {
     this.#initial = Number.POSITIVE_INFINITY;
     for (const entry of entries) this.#send('ADDED', view ? view(entry) : entry);
     for (const event of events) this.deliver(event);
-    this.#initial = this.#queue.length - this.#next;
+    this.#initial = this.queued;
   }
 
   deliver(event: CacheEvent): void {
@@ -86,7 +96,7 @@ export class Watcher {
     const entry = is ? current : event.departed;
     if (entry) {
       const view = this.#options.view;
-      this.#send(is ? (was ? 'MODIFIED' : 'ADDED') : 'DELETED', view ? view(entry) : entry, previous);
+      this.#send(is ? (was ? 'MODIFIED' : 'ADDED') : 'DELETED', view ? view(entry) : entry, event);
     }
   }
 
@@ -97,7 +107,7 @@ export class Watcher {
 
   /** Calls back, once, when the reader has taken all there is and can take more: now, if it has. */
   whenTaken(call: () => void): void {
-    if (this.#paused || this.#draining || this.#next < this.#queue.length) this.#onTaken = call;
+    if (this.#paused || this.#draining || this.queued > 0) this.#onTaken = call;
     else if (!this.#ended) call();
   }
 
@@ -117,7 +127,7 @@ export class Watcher {
   /** Ends after what is queued was taken. */
   end(error?: Error): void {
     if (this.#ended || this.#ending) return;
-    if (this.#next < this.#queue.length || this.#draining) {
+    if (this.queued > 0 || this.#draining) {
       this.#ending = { error };
       return;
     }
@@ -129,37 +139,34 @@ export class Watcher {
     if (!this.#ended) this.#finish(undefined);
   }
 
-  #send(type: WatchEventType, stored: Stored, previous?: Stored): void {
-    if (this.#ending || this.#ended) return;
-    if (!this.#paused && !this.#draining && this.#next === this.#queue.length) {
-      this.#hand(type, stored, previous);
-      return;
+  #send(type: WatchEventType, stored: Stored, event?: CacheEvent): void {
+    if (this.#ended) return;
+    const previous = event?.previous;
+    if (!this.#paused && !this.#draining && this.queued === 0) this.#hand(type, stored, previous);
+    else if (this.queued - this.#initial >= MAX_QUEUED) this.stop();
+    else {
+      this.#queue.push({
+        type,
+        stored: this.#ending ? undefined : stored,
+        previous,
+        retains: event,
+        bytes: event?.bytes ?? 0,
+      });
     }
-    if (this.#queue.length - this.#next - this.#initial >= MAX_QUEUED) {
-      this.#finish(undefined);
-      return;
-    }
-    this.#queue.push({ type, stored, previous });
   }
 
   #drain(): void {
     if (this.#draining) return;
     this.#draining = true;
-    while (!this.#paused && !this.#ended && this.#next < this.#queue.length) {
-      const item = this.#queue[this.#next++] as Queued;
+    while (!this.#paused && this.queued > 0) {
+      const item = this.#queue.shift();
       if (this.#initial > 0) this.#initial--;
-      this.#hand(item.type, item.stored, item.previous);
+      if (item?.stored) this.#hand(item.type, item.stored, item.previous);
     }
     this.#draining = false;
-    if (this.#next === this.#queue.length) {
-      this.#queue = [];
-      this.#next = 0;
-      if (this.#ending && !this.#ended) this.#finish(this.#ending.error);
-      if (!this.#paused && !this.#ended) this.#taken();
-    } else if (this.#next > 1024) {
-      this.#queue = this.#queue.slice(this.#next);
-      this.#next = 0;
-    }
+    if (this.queued > 0 || this.#ended) return;
+    if (this.#ending) this.#finish(this.#ending.error);
+    else if (!this.#paused) this.#taken();
   }
 
   #taken(): void {
@@ -179,8 +186,7 @@ export class Watcher {
 
   #finish(error: Error | undefined): void {
     this.#ended = true;
-    this.#queue = [];
-    this.#next = 0;
+    this.#queue.clear();
     this.#options.onEnd(this);
     try {
       this.#options.sink.end(error);

@@ -3,9 +3,9 @@ import { Entry } from '../cache/entry.ts';
 import type { CoreWatch, CoreWatchSink, Stored, WatchEventType } from '../core.ts';
 import type { Versions } from '../versions.ts';
 
-/** Events converted in one call, and how many may wait before the watch is paused. */
+/** What is converted in one call. Further events wait in the watcher's queue, which is bounded. */
 const BATCH = 100;
-const MAX_WAITING = 1000;
+const BATCH_BYTES = 256 * 1024;
 
 interface Waiting {
   readonly type: WatchEventType;
@@ -18,18 +18,21 @@ interface Waiting {
  * that version: what an event is to the reader shows only there.
  */
 export class ConvertedSink implements CoreWatchSink {
+  readonly startsPaused = true;
   readonly #sink: CoreWatchSink;
   readonly #versions: Versions;
   readonly #select: ((shown: Stored) => boolean) | undefined;
   readonly #waiting: Waiting[] = [];
   #watch: CoreWatch | undefined;
-  #paused = false;
+  #waitingBytes = 0;
+  #readerPaused: boolean;
   #running = false;
   #over = false;
   #ending: { readonly error: Error | undefined } | undefined;
 
   constructor(sink: CoreWatchSink, versions: Versions, select: ((shown: Stored) => boolean) | undefined) {
     this.#sink = sink;
+    this.#readerPaused = sink.startsPaused ?? false;
     this.#versions = versions;
     this.#select = select;
   }
@@ -37,29 +40,31 @@ export class ConvertedSink implements CoreWatchSink {
   /** The watch as its reader holds it. */
   attach(watch: CoreWatch): CoreWatch {
     this.#watch = watch;
-    let held = false;
+    this.#resume();
     return {
       stop: () => {
         this.#over = true;
         watch.stop();
       },
       pause: () => {
-        held = true;
+        this.#readerPaused = true;
         watch.pause();
       },
       resume: () => {
-        held = false;
-        if (!this.#paused && !held) watch.resume();
+        this.#readerPaused = false;
+        this.#resume();
       },
     };
   }
 
+  #resume(): void {
+    if (!this.#readerPaused && !this.#running) this.#watch?.resume();
+  }
+
   event(type: WatchEventType, stored: Stored, previous?: Stored): void {
     this.#waiting.push({ type, stored, previous: this.#select && type === 'MODIFIED' ? previous : undefined });
-    if (this.#waiting.length >= MAX_WAITING && !this.#paused) {
-      this.#paused = true;
-      this.#watch?.pause();
-    }
+    this.#waitingBytes += stored.json.length;
+    if (this.#waiting.length >= BATCH || this.#waitingBytes >= BATCH_BYTES) this.#watch?.pause();
     if (!this.#running) void this.#run();
   }
 
@@ -70,19 +75,18 @@ export class ConvertedSink implements CoreWatchSink {
 
   async #run(): Promise<void> {
     this.#running = true;
+    // Events that are delivered in this turn join the batch.
+    await Promise.resolve();
     try {
       while (this.#waiting.length > 0 && !this.#over) {
-        const batch = this.#waiting.splice(0, BATCH);
+        const batch = this.#waiting.splice(0);
+        this.#waitingBytes = 0;
         const objects = batch.flatMap(({ type, stored, previous }) => {
           if (type === 'BOOKMARK') return [];
           return previous ? [stored, previous] : [stored];
         });
         await this.#versions.prepare?.(objects);
         for (const waiting of batch) if (!this.#over) this.#show(waiting);
-        if (this.#paused && this.#waiting.length < BATCH) {
-          this.#paused = false;
-          this.#watch?.resume();
-        }
       }
       if (this.#ending) this.#finish(this.#ending.error);
     } catch (error) {
@@ -91,6 +95,7 @@ export class ConvertedSink implements CoreWatchSink {
     } finally {
       this.#running = false;
     }
+    this.#resume();
   }
 
   #show({ type, stored, previous }: Waiting): void {

@@ -110,8 +110,11 @@ export interface Upgrade {
 
 /** An answer of which the length is not known, or too long to hold in memory. */
 export interface ResponseStream {
-  /** False when the reader is behind: write no more until `onDrain` (what was written is kept). */
-  write(chunk: Uint8Array): boolean;
+  /**
+   * False when the reader is behind: write no more until `onDrain` (what was written is kept). `partial`: the next chunk
+   * belongs to the same WebSocket message.
+   */
+  write(chunk: Uint8Array, partial?: boolean): boolean;
   /** Set by the writer; called when there is room again. */
   onDrain: (() => void) | undefined;
   end(): void;

@@ -1,4 +1,5 @@
 import { ApiError, errors } from '../../api/errors.ts';
+import { BacklogBudget } from '../../utils/backlog.ts';
 import { type Cell, type Distribution, exponential, labelText, Registry } from '../../utils/metrics.ts';
 import { turns } from '../../utils/turns.ts';
 import type {
@@ -14,6 +15,7 @@ import { commonHeaders, warningHeader } from './answer.ts';
 import { wholeBookmark } from './bookmark.ts';
 import { NEWLINE, partialMetadata } from './encode.ts';
 import type { ResponseStream } from './exchange.ts';
+import { FrameWriter, MAX_STALLED_BYTES } from './frame-writer.ts';
 import { PIECE_BYTES } from './join.ts';
 import type { Representation } from './negotiate.ts';
 import { Flow } from './pour.ts';
@@ -29,6 +31,7 @@ import { openStream, watchProtocols } from './websocket-stream.ts';
  */
 export class WatchFrames {
   readonly metrics: WatchMetrics;
+  readonly stalled = new BacklogBudget(MAX_STALLED_BYTES);
   readonly #last = new WeakMap<ServedResource, Map<Representation, LastFrame>>();
 
   constructor(registry = new Registry()) {
@@ -99,6 +102,8 @@ class LastFrame {
   #type: WatchEventType | undefined;
   #stored: Stored | undefined;
   #frame: Buffer = Buffer.alloc(0);
+  /** Watches that start at different times share the large frames of their initial events. */
+  readonly #largeAdded = new WeakMap<Stored, WeakRef<Buffer>>();
 
   constructor(resource: ServedResource, rep: Representation) {
     this.#resource = resource;
@@ -108,7 +113,9 @@ class LastFrame {
   frame(type: WatchEventType, stored: Stored): Buffer {
     if (stored !== this.#stored || type !== this.#type) {
       const shown = type === 'BOOKMARK' && this.#rep.as === '' ? wholeBookmark(this.#resource, stored) : stored;
-      this.#frame = eventFrame(this.#resource, this.#rep, type, shown);
+      const shared = type === 'ADDED' ? this.#largeAdded.get(stored)?.deref() : undefined;
+      this.#frame = shared ?? eventFrame(this.#resource, this.#rep, type, shown);
+      if (type === 'ADDED' && this.#frame.length > PIECE_BYTES) this.#largeAdded.set(stored, new WeakRef(this.#frame));
       this.#stored = stored;
       this.#type = type;
     }
@@ -148,8 +155,7 @@ export async function serveWatch(
 ): Promise<void> {
   const { exchange } = request;
   const { resource } = at;
-  // Events that come before the headers are out (the initial ones may, thousands of them) wait here, not yet encoded.
-  let early: (readonly [WatchEventType, Stored])[] | undefined = [];
+  /** Why the watch ended before the headers were sent. */
   let earlyError: Error | undefined;
   let stream: ResponseStream | undefined;
   let ended = false;
@@ -180,28 +186,36 @@ export async function serveWatch(
     return bytes;
   };
 
+  /** The initial events that are still queued. They are sent in slices, between which other requests are served. */
+  let initial = 0;
+  let sliceBytes = 0;
+  let full = false;
+  const flow = new Flow(exchange);
   const finish = () => {
     ended = true;
-    if (stream) stream.end();
+    stream?.end();
+    flow.open();
   };
   const sink: CoreWatchSink = {
+    startsPaused: true,
     event(type, stored) {
-      if (ended) return;
+      if (ended || !stream) return;
       // No event is a list: Kubernetes fails at the first one, and ends.
       if (rep.as === 'PartialObjectMetadataList') {
-        sink.end();
+        finish();
         session?.stop();
-      } else if (early) early.push([type, stored]);
-      else if (stream && !stream.write(frame(type, stored))) session?.pause();
+        return;
+      }
+      const bytes = frame(type, stored);
+      full = !stream.write(bytes);
+      if (initial > 0) initial--;
+      sliceBytes += bytes.length;
+      if (full || (initial > 0 && sliceBytes >= PIECE_BYTES)) session?.pause();
     },
     end(error) {
       if (ended) return;
-      if (early) {
-        earlyError = error;
-        ended = true;
-        return;
-      }
-      if (error) stream?.write(errorFrame(error, rep));
+      if (!stream) earlyError = error;
+      else if (error) stream.write(errorFrame(error, rep));
       finish();
     },
   };
@@ -223,42 +237,35 @@ export async function serveWatch(
   const mediaType = rep.mediaType === 'application/json' ? rep.mediaType : `${rep.mediaType};stream=watch`;
   const headers = commonHeaders(exchange, mediaType);
   if (request.warnings.length > 0) headers.warning = warningHeader(request.warnings);
-  stream = await openStream(exchange, headers, watchProtocols);
-  const flow = new Flow(exchange);
-  stream.onDrain = flow.open;
-  const waiting = early;
-  early = undefined;
+  const response = await openStream(exchange, headers, watchProtocols);
+  stream = new FrameWriter(exchange, response, services.frames.stalled, services.clock);
+  stream.onDrain = () => {
+    full = false;
+    if (initial > 0) flow.open();
+    else session?.resume();
+  };
   services.endless.add(finish);
   exchange.onClose(() => {
     ended = true;
     services.endless.delete(finish);
     session?.stop();
   });
-  const over = ended;
-  ended = false;
-  // What happens meanwhile waits behind them.
-  session?.pause();
-  let made = 0;
-  for (const [type, stored] of waiting) {
-    const bytes = frame(type, stored);
-    if (!stream.write(bytes)) await flow.opened();
-    if (exchange.closed || ended) return;
-    made += bytes.length;
-    if (made < PIECE_BYTES) continue;
-    made = 0;
-    await turns.take();
-  }
-  if (options.sendInitialEvents) {
-    const single = request.info.name !== '';
-    services.frames.metrics.listed(at, single, (performance.now() - began) / 1000);
-  }
-  if (over) {
+  if (ended) {
     if (earlyError) stream.write(errorFrame(earlyError, rep));
     finish();
     return;
   }
-  stream.onDrain = () => session?.resume();
+  initial = session?.queued ?? 0;
   session?.resume();
+  while (initial > 0) {
+    await (full && !ended ? flow.opened() : turns.take());
+    if (ended) return;
+    sliceBytes = 0;
+    session?.resume();
+  }
+  if (options.sendInitialEvents) {
+    services.frames.metrics.listed(at, request.info.name !== '', (performance.now() - began) / 1000);
+  }
 }
 
 function errorFrame(error: Error, rep: Representation): Buffer {

@@ -1,6 +1,7 @@
 import type { WebSocket } from 'ws';
 import { errors } from '../../api/errors.ts';
 import type { Exchange, ResponseHeaders, ResponseStream } from './exchange.ts';
+import { PIECE_BYTES } from './join.ts';
 
 /** What a message holds: text, bytes, or bytes in base64 for readers that know text only. */
 type Encoding = 'text' | 'binary' | 'base64';
@@ -17,9 +18,6 @@ export const byteProtocols: Subprotocols = new Map([
   ['binary.k8s.io', 'binary'],
   ['base64.binary.k8s.io', 'base64'],
 ]);
-
-/** Bytes that may wait for a reader who is behind. */
-const BEHIND = 1024 * 1024;
 
 /**
  * The way to answer piece by piece: a message a piece to those who come by WebSocket (browsers), a plain body to all
@@ -57,17 +55,17 @@ class WebSocketStream implements ResponseStream {
     socket.on('error', () => socket.terminate());
   }
 
-  write(chunk: Uint8Array): boolean {
+  write(chunk: Uint8Array, partial = false): boolean {
     const socket = this.#socket;
     if (socket.readyState !== socket.OPEN) return true;
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     const data = this.#encoding === 'base64' ? bytes.toString('base64') : bytes;
-    socket.send(data, { binary: this.#encoding === 'binary' }, () => {
-      if (!this.#behind || socket.bufferedAmount > BEHIND) return;
+    socket.send(data, { binary: this.#encoding === 'binary', fin: !partial }, () => {
+      if (!this.#behind || socket.bufferedAmount >= PIECE_BYTES) return;
       this.#behind = false;
       this.onDrain?.();
     });
-    this.#behind = socket.bufferedAmount > BEHIND;
+    this.#behind = socket.bufferedAmount >= PIECE_BYTES;
     return !this.#behind;
   }
 

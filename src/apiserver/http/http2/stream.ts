@@ -9,14 +9,11 @@ import {
   type ResponseStream,
 } from '../exchange.ts';
 import { blockOf, type FramedBlock } from '../framed.ts';
+import { PIECE_BYTES } from '../join.ts';
 import { type Http2Connection, STREAM_WINDOW } from './connection.ts';
 import { errorCode } from './frames.ts';
 import { fieldBound, writeField, writeStatus } from './hpack.ts';
 import type { RequestHead } from './request-headers.ts';
-
-/** Bytes that may wait in a stream before its writer is asked to pause, and when it is asked to go on. */
-const HIGH_WATER = 256 * 1024;
-const LOW_WATER = 64 * 1024;
 
 /**
  * How long a client that is answered before it has sent all of its body may go on. A reset that comes together with the
@@ -252,7 +249,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     this.queued += chunk.length;
     this.sent += chunk.length;
     this.#connection.pump(this);
-    if (this.queued < HIGH_WATER) return true;
+    if (this.queued < PIECE_BYTES) return true;
     this.#full = true;
     return false;
   }
@@ -338,7 +335,13 @@ export class Http2Stream implements Exchange, ResponseStream {
   }
 
   #taken(): void {
-    if (this.queued > 0) return;
+    if (this.queued > 0) {
+      if (this.#body) return;
+      // A reader that always lags a little never empties the queue.
+      this.#queue.splice(0, this.#head);
+      this.#head = 0;
+      return;
+    }
     this.#queue = [];
     this.#body = undefined;
     this.#head = 0;
@@ -352,7 +355,7 @@ export class Http2Stream implements Exchange, ResponseStream {
       this.#close();
       if (this.#receiving) this.#linger();
       else this.#connection.forget(this);
-    } else if (this.#full && this.queued < LOW_WATER) {
+    } else if (this.#full) {
       this.#full = false;
       this.onDrain?.();
     }

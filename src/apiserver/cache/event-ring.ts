@@ -1,0 +1,48 @@
+import { SizedQueue } from '../../utils/sized-queue.ts';
+import type { CacheEvent } from './event.ts';
+
+const MAX_RING_EVENTS = 4096;
+export const MAX_RING_BYTES = 8 * 1024 * 1024;
+/** For the rings of all resources together: a cluster may have thousands of custom resource definitions. */
+export const MAX_TOTAL_RING_BYTES = 32 * 1024 * 1024;
+
+/** The newest events of a resource, for watches that start in the recent past. Older ones come from the store. */
+export class EventRing {
+  readonly #events = new SizedQueue<CacheEvent>();
+  /** Every event after this revision is in the ring. */
+  #floor: number;
+
+  constructor(floor: number) {
+    this.#floor = floor;
+  }
+
+  get bytes(): number {
+    return this.#events.bytes;
+  }
+
+  push(event: CacheEvent): void {
+    this.#events.push(event);
+    this.trim(MAX_RING_BYTES);
+  }
+
+  trim(maxBytes: number): void {
+    while (this.#events.length > MAX_RING_EVENTS || this.bytes > maxBytes) {
+      this.#floor = this.#events.shift()?.revision ?? this.#floor;
+    }
+  }
+
+  /** Events after the revision, oldest first; undefined when some of them were dropped. */
+  after(revision: number): readonly CacheEvent[] | undefined {
+    return revision < this.#floor ? undefined : this.#events.tail((event) => event.revision > revision);
+  }
+}
+
+/** Trims the largest rings until all of them fit into `maxBytes`. Returns their total size. */
+export function trimRings(rings: readonly EventRing[], maxBytes: number): number {
+  let total = 0;
+  for (const [i, ring] of rings.toSorted((a, b) => a.bytes - b.bytes).entries()) {
+    ring.trim((maxBytes - total) / (rings.length - i));
+    total += ring.bytes;
+  }
+  return total;
+}
