@@ -2,19 +2,18 @@ import type { Command } from 'commander';
 import { parseMilliseconds } from '../usage-error.ts';
 import { listOption } from './values.ts';
 
-/** kube-apiserver's flags about etcd: EtcdFlags of the server. */
+/** kube-apiserver's etcd flags: the server's EtcdFlags. */
 export function addEtcdFlags(command: Command): Command {
   return command
-    .optionsGroup('etcd, for several API servers:')
-    .addOption(
-      listOption('--etcd-servers <urls>', 'keep the state there, between commas (none: in a file under --data-dir)'),
-    )
-    .option('--etcd-cafile <file>', 'PEM: who signs the certificates of the etcd servers')
-    .option('--etcd-certfile <file>', 'PEM: the certificate that etcd knows this server by')
-    .option('--etcd-keyfile <file>', 'PEM: its key')
+    .optionsGroup('etcd, for high availability:')
+    .addOption(listOption('--etcd-servers <urls>', 'comma-separated etcd members (default: the embedded store)'))
+    .option('--etcd-prefix <prefix>', 'prefix of all keys, so that clusters can share an etcd (/registry)')
+    .option('--etcd-cafile <file>', 'CA certificate that verifies the etcd members')
+    .option('--etcd-certfile <file>', 'client certificate for etcd')
+    .option('--etcd-keyfile <file>', 'key of the client certificate')
     .option(
       '--etcd-compaction-interval <duration>',
-      'how long history can be read; 0: somebody else compacts (5m0s)',
+      'how long history is kept; 0 disables compaction (5m0s)',
       parseMilliseconds,
     );
 }

@@ -1,6 +1,6 @@
-import type { Clock } from '../utils/clock.ts';
-import type { Logger } from '../utils/log.ts';
-import type { EtcdClient } from './etcd-rpc.ts';
+import type { Clock } from '../../utils/clock.ts';
+import type { Logger } from '../../utils/log.ts';
+import type { EtcdClient } from './client.ts';
 
 const KEY = Buffer.from('compact_rev_key');
 

@@ -1,5 +1,5 @@
-import type { Clock } from '../utils/clock.ts';
-import type { EtcdClient } from './etcd-rpc.ts';
+import type { Clock } from '../../utils/clock.ts';
+import type { EtcdClient } from './client.ts';
 
 /** A lease costs etcd more than a key: writes of about the same time share one, as those of kube-apiserver do. */
 const SHARED_MS = 60_000;
