@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { MethodDefinition } from '@grpc/proto-loader';
 import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { hedge, within } from '../../utils/hedge.ts';
@@ -9,6 +8,7 @@ import { StoreUnavailableError } from '../store.ts';
 import { NotProcessedError, UnansweredError } from './errors.ts';
 import { type EtcdTls, MemberConnection } from './member.ts';
 import {
+  type Method,
   type RangeRequest,
   type RangeResponse,
   type Response,
@@ -121,7 +121,7 @@ export class EtcdClient {
   }
 
   async #call<In, Out extends Response>(
-    method: MethodDefinition<In, Out>,
+    method: Method<In, Out>,
     request: In,
     { idempotent }: { readonly idempotent: boolean },
   ): Promise<Out> {

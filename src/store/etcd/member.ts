@@ -2,10 +2,9 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { Client, type ClientDuplexStream, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
-import type { MethodDefinition } from '@grpc/proto-loader';
 import { realClock } from '../../utils/clock.ts';
 import { NotProcessedError, toStoreError } from './errors.ts';
-import { type Response, rpc, type WatchRequest, type WatchResponse } from './proto.ts';
+import { type Method, type Response, rpc, type WatchRequest, type WatchResponse } from './proto.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000;
 const MAX_RESPONSE_BYTES = 64 << 20;
@@ -41,7 +40,7 @@ export class MemberConnection {
     return this.#closed.signal;
   }
 
-  call<In, Out extends Response>(method: MethodDefinition<In, Out>, request: In): Promise<Out> {
+  call<In, Out extends Response>(method: Method<In, Out>, request: In): Promise<Out> {
     return new Promise((resolve, reject) => {
       this.closed.throwIfAborted();
       const { path, requestSerialize, responseDeserialize } = method;

@@ -1,4 +1,4 @@
-import type { MethodDefinition, ServiceDefinition } from '@grpc/proto-loader';
+import type { ServiceDefinition } from '@grpc/proto-loader';
 import { loadProto } from '../../utils/proto.ts';
 
 /**
@@ -136,15 +136,20 @@ export interface Response {
   readonly header: Header;
 }
 
+export interface Method<In, Out> {
+  readonly path: string;
+  readonly requestSerialize: (request: In) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => Out;
+}
+
 const definitions = loadProto('etcdserverpb', proto);
 
-function method<In extends object, Out extends object>(service: string, name: string): MethodDefinition<In, Out> {
+function method<In extends object, Out extends object>(service: string, name: string): Method<In, Out> {
   // The loader has no types for messages; the interfaces above mirror the proto text.
   const found = (definitions[`etcdserverpb.${service}`] as ServiceDefinition)[name];
   if (!found) throw new Error(`the etcd proto has no method ${service}.${name}`);
   return {
     ...found,
-    requestDeserialize: (bytes) => found.requestDeserialize(bytes) as In,
     responseDeserialize: (bytes) => found.responseDeserialize(bytes) as Out,
   };
 }
