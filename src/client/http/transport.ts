@@ -1,6 +1,7 @@
 import http2 from 'node:http2';
 import { ApiError } from '../../api/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
+import { parseExactJson } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { NoAnswerError } from '../no-answer-error.ts';
 import type { ClientConfig } from './config.ts';
@@ -74,7 +75,7 @@ export class Transport {
       if (signal.aborted) throw signal.reason;
       if (status < 200 || status >= 300) throw toError(status, headers, bytes);
       const text = bytes.toString('utf8');
-      return String(headers['content-type'] ?? '').startsWith('application/json') ? JSON.parse(text) : text;
+      return String(headers['content-type'] ?? '').startsWith('application/json') ? parseExactJson(text) : text;
     } finally {
       timer.stop();
     }
@@ -134,7 +135,7 @@ function toError(code: number, headers: http2.IncomingHttpHeaders, bytes: Buffer
   const text = bytes.toString('utf8');
   const retryAfterSeconds = Number(headers['retry-after']);
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = parseExactJson(text);
     if (isStatus(value)) {
       const { details } = value;
       const retry = details?.retryAfterSeconds === undefined && retryAfterSeconds > 0;

@@ -1,6 +1,7 @@
 import http2 from 'node:http2';
 import { ApiError } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
+import { parseExactJson } from '../../schema/json.ts';
 import type { WatchHandler, WatchSession } from '../client.ts';
 import { LineSplitter } from './lines.ts';
 import { isStatus, type Transport } from './transport.ts';
@@ -78,7 +79,7 @@ export function runWatch<T extends KubeObject>(
 type Decoded = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR'; readonly object: unknown };
 
 function decode(bytes: Buffer): Decoded {
-  const value: unknown = JSON.parse(bytes.toString('utf8'));
+  const value: unknown = parseExactJson(bytes.toString('utf8'));
   if (typeof value === 'object' && value !== null && 'type' in value && 'object' in value) {
     const { type, object } = value;
     switch (type) {
