@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { parseKubeconfig } from '../client/http/kubeconfig.ts';
 import { buildKubeconfig, mergeKubeconfig, removeFromKubeconfig, updateKubeconfigFile } from './kubeconfig.ts';
 
 const entry = {
@@ -88,4 +89,15 @@ test('files are replaced whole, through links, for their owner only', () => {
   writeFileSync(path, 'kind: Pod');
   expect(() => updateKubeconfigFile(path, (text) => mergeKubeconfig(text, entry))).toThrow(`${path}: not a kubeconfig`);
   expect(readFileSync(path, 'utf8')).toBe('kind: Pod');
+});
+
+test.each([
+  ['kind: Config\n---\n', /\n---\n$/],
+  ['kind: Config\n---\n# spare\nkind: Other\n', /\n---\n# spare\nkind: Other\n$/],
+  ['# only a comment\n', /# only a comment/],
+  ['{"kind": "Config"}', /"current-context": "no"/],
+])('merges into %j and keeps the rest', (text, kept) => {
+  const merged = mergeKubeconfig(text, { ...entry, name: 'no' });
+  expect(parseKubeconfig(merged, { directory: '/' }).server).toBe(entry.server);
+  expect(merged).toMatch(kept);
 });

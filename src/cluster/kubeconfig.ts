@@ -1,6 +1,20 @@
-import { readFileSync, realpathSync } from 'node:fs';
-import { type Document, isMap, isSeq, parseDocument, stringify, type YAMLMap, type YAMLSeq } from 'yaml';
+import { realpathSync } from 'node:fs';
+import {
+  type Document,
+  isMap,
+  isScalar,
+  isSeq,
+  parseAllDocuments,
+  parseDocument,
+  stringify,
+  type YAMLMap,
+  type YAMLSeq,
+} from 'yaml';
+import { MAX_KUBECONFIG_BYTES } from '../client/http/kubeconfig.ts';
+import { parseYamlFile } from '../schema/yaml/file.ts';
+import { ConfigurationError } from '../utils/configuration-error.ts';
 import { messageOf } from '../utils/message-of.ts';
+import { fileProblem, hasInvalidBytes, INVALID_BYTES, readBounded } from '../utils/text-file.ts';
 import type { KeyPair } from '../utils/x509.ts';
 import { replaceFile } from './replace-file.ts';
 
@@ -55,15 +69,18 @@ function userOf(credentials: KubeconfigEntry['credentials']): Readonly<Record<st
 /** A kubeconfig file of one context, as YAML (https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/). */
 export function buildKubeconfig(entry: KubeconfigEntry): string {
   const { clusters, contexts, users } = parts(entry);
-  return stringify({
-    apiVersion: 'v1',
-    kind: 'Config',
-    clusters: [clusters],
-    contexts: [contexts],
-    'current-context': entry.name,
-    preferences: {},
-    users: [users],
-  });
+  return stringify(
+    {
+      apiVersion: 'v1',
+      kind: 'Config',
+      clusters: [clusters],
+      contexts: [contexts],
+      'current-context': entry.name,
+      preferences: {},
+      users: [users],
+    },
+    yamlOptions,
+  );
 }
 
 /**
@@ -73,7 +90,7 @@ export function buildKubeconfig(entry: KubeconfigEntry): string {
  */
 export function mergeKubeconfig(text: string, entry: KubeconfigEntry): string {
   if (text.trim() === '') return buildKubeconfig(entry);
-  const document = parseConfig(text);
+  const { document, print } = parseConfig(text);
   const namespace = entry.namespace ?? namespaceOf(document, entry.name);
   for (const [section, value] of Object.entries(parts({ ...entry, ...(namespace && { namespace }) }))) {
     const list = sectionOf(document, section);
@@ -84,13 +101,13 @@ export function mergeKubeconfig(text: string, entry: KubeconfigEntry): string {
     list.flow = false;
   }
   document.set('current-context', entry.name);
-  return document.toString({ lineWidth: 0 });
+  return print();
 }
 
 /** The inverse of `mergeKubeconfig`. Leaves no context current where the removed one was. */
 export function removeFromKubeconfig(text: string, name: string): string {
   if (text.trim() === '') return text;
-  const document = parseConfig(text);
+  const { document, print } = parseConfig(text);
   for (const section of ['clusters', 'contexts', 'users']) {
     const list = document.get(section);
     if (!isSeq(list)) continue;
@@ -98,18 +115,35 @@ export function removeFromKubeconfig(text: string, name: string): string {
     if (at >= 0) list.delete(at);
   }
   if (document.get('current-context') === name) document.set('current-context', '');
-  return document.toString({ lineWidth: 0 });
+  return print();
 }
 
-function parseConfig(text: string): Document {
-  const document = parseDocument(text);
+/** kubectl reads YAML 1.1, where a name like "no" needs quotes. */
+const yamlOptions = { compat: 'yaml-1.1', uniqueKeys: false } as const;
+
+/** The first document, which is all that kubectl reads, and a function that prints the file with the others kept. */
+function parseConfig(text: string): { document: Document; print: () => string } {
+  // Writing the text back would destroy those bytes.
+  if (hasInvalidBytes(text)) throw new Error(INVALID_BYTES);
+  try {
+    parseYamlFile(text);
+  } catch (error) {
+    throw new Error(`not a kubeconfig: ${messageOf(error)}`);
+  }
+  const [first, second] = parseAllDocuments(text, yamlOptions);
+  const document: Document = first ?? parseDocument(text, yamlOptions);
   const [error] = document.errors;
-  // The parser's message goes on with a picture of the place.
-  if (error) throw new Error(`not a kubeconfig: ${error.message.split('\n')[0]?.replace(/:$/, '')}`);
+  // The library's message quotes the source.
+  if (error) throw new Error(`not a kubeconfig: line ${error.linePos?.[0].line}: invalid YAML (${error.code})`);
+  if (document.contents === null || (isScalar(document.contents) && document.contents.value === null))
+    document.contents = document.createNode({ apiVersion: 'v1', kind: 'Config' });
   if (!isMap(document.contents)) throw new Error('not a kubeconfig: expected a mapping');
   const kind = document.get('kind');
   if (kind !== undefined && kind !== 'Config') throw new Error(`not a kubeconfig: kind is ${String(kind)}`);
-  return document;
+  const rest = second ? text.slice(first?.range[2]) : '';
+  // kubectl takes a file that starts with a brace for JSON.
+  if (/^\s*\{/.test(text)) return { document, print: () => `${JSON.stringify(document, null, 2)}\n${rest}` };
+  return { document, print: () => document.toString({ lineWidth: 0 }) + rest };
 }
 
 function sectionOf(document: Document, section: string): YAMLSeq {
@@ -138,15 +172,16 @@ export function updateKubeconfigFile(path: string, change: (text: string) => str
   try {
     // People keep ~/.kube/config as a link; replace what it points at.
     target = realpathSync(path);
-    text = readFileSync(target, 'utf8');
+    text = readBounded(target, MAX_KUBECONFIG_BYTES);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
+    if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT'))
+      throw new ConfigurationError(fileProblem(path, error));
   }
   let changed: string;
   try {
     changed = change(text);
   } catch (error) {
-    throw new Error(`${path}: ${messageOf(error)}`);
+    throw new ConfigurationError(`${path}: ${messageOf(error)}`);
   }
   if (text !== '' || changed !== '') replaceFile(target, changed);
 }

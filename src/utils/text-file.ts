@@ -58,6 +58,7 @@ export function readBounded(path: string, maxBytes = MAX_FILE_BYTES): string {
 
 /** Cause and remedy of a failed read, starting with the path. */
 export function fileProblem(path: string, error: unknown): string {
+  if (error instanceof ConfigurationError) return error.message;
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   if (code === 'ENOENT') return `${path} is not there: make it, or correct the path`;
   if (code === 'EACCES') return `${path} may not be read by this user: change its owner or mode`;

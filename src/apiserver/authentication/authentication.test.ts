@@ -15,7 +15,7 @@ import { splitServiceAccountUsername } from './users.ts';
 
 describe('token file', () => {
   test('users with and without groups', () => {
-    const file = new TokenFile('t1,jane,1,"devs,ops"\r\n\nt2,bob,2\n"a""b",carol,"",x\n', 'f');
+    const file = new TokenFile('t1,jane,1,"devs,ops"\r\n\nt2,bob,2\n"a""b",carol,"",x\n,,,\n \n"","",""\n', 'f');
     expect(file.authenticate('t1')).toEqual({ name: 'jane', uid: '1', groups: ['devs', 'ops'] });
     expect(file.authenticate('t2')).toEqual({ name: 'bob', uid: '2', groups: [] });
     expect(file.authenticate('a"b')).toEqual({ name: 'carol', groups: ['x'] });
@@ -27,6 +27,7 @@ describe('token file', () => {
     ['a,b,c\nx,y\n', "token file 'f' must have at least 3 columns (token, user name, user uid), found 2 in line 2"],
     [',b,c', 'empty token in line 1'],
     ['a,b,c\n\na,d,e', 'again in line 3'],
+    ['a,Jos\ufffd,c', 'line 1: invalid UTF-8'],
     ['a,b,"c', 'unclosed " in line 1'],
     ['a,b,"c"d', 'after a closing " in line 1'],
     ['a,b"b,c', 'bare " in line 1'],

@@ -1,4 +1,5 @@
 import { hash, randomBytes } from 'node:crypto';
+import { hasInvalidBytes, INVALID_BYTES } from '../../utils/text-file.ts';
 import type { UserInfo } from '../user.ts';
 
 /**
@@ -21,6 +22,7 @@ export class TokenFile {
         throw new Error(
           `token file '${path}' must have at least 3 columns (token, user name, user uid), found ${fields.length} in line ${line}`,
         );
+      if (fields.some(hasInvalidBytes)) throw new Error(`token file '${path}', line ${line}: ${INVALID_BYTES}`);
       if (token === '') throw new Error(`token file '${path}' has an empty token in line ${line}`);
       const digest = this.#digest(token);
       if (this.#users.has(digest)) throw new Error(`token file '${path}' has a token again in line ${line}`);
@@ -43,7 +45,7 @@ export class TokenFile {
   }
 }
 
-/** RFC 4180 with spaces kept; blank lines are skipped. */
+/** RFC 4180 with spaces kept; blank lines and a spreadsheet's empty rows (",,,") are skipped. */
 function* parseCsv(text: string, path: string): Generator<{ fields: string[]; line: number }> {
   let at = 0;
   let line = 1;
@@ -76,6 +78,6 @@ function* parseCsv(text: string, path: string): Generator<{ fields: string[]; li
     }
     at++;
     line += 1 + fields.reduce((n, f) => n + (f.split('\n').length - 1), 0);
-    if (fields.length > 1 || fields[0] !== '') yield { fields, line: start };
+    if (fields.some((one) => one.trim() !== '')) yield { fields, line: start };
   }
 }

@@ -1,6 +1,7 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
 import { isJsonObject, parseJson } from '../../schema/json.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { hasInvalidBytes, INVALID_BYTES } from '../../utils/text-file.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
 import { groups as wellKnown } from '../authentication/users.ts';
 import type { UserInfo } from '../user.ts';
@@ -36,9 +37,11 @@ export class AbacAuthorizer implements Authorizer, RuleResolver {
       const trimmed = line.trim();
       if (trimmed === '' || trimmed.startsWith('#')) continue;
       try {
+        if (hasInvalidBytes(trimmed)) throw new Error(INVALID_BYTES);
         policies.push(policyOf(parseJson(trimmed)));
       } catch (error) {
-        const why = messageOf(error);
+        // JSON.parse quotes the source.
+        const why = error instanceof SyntaxError ? 'invalid JSON: write one policy object per line' : messageOf(error);
         throw new Error(`error reading policy file ${path}, line ${i + 1}: ${why}`);
       }
     }

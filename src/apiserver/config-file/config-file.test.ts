@@ -47,6 +47,7 @@ describe('decodeConfig', () => {
     ['an unknown field', text('posts:', '- nme: a'), 'strict decoding error: unknown field "posts[0].nme"'],
     ['a name twice', text('posts: []', 'posts: []'), 'line 4: key "posts" already set in map'],
     ['another type', text('posts:', '- name: 5'), 'json: cannot unmarshal number into Go struct field Post.posts.name'],
+    ['a field name that holds a value', text('posts: [{secret:c2VjcmV0}]'), '"posts[0].secret:..." (line 3)'],
     ['no YAML', text('posts: ['), 'line 3: invalid YAML: did not find expected node content'],
   ])('refuses %s', (_what, given, words) => {
     expect(() => decodeConfig(given, fences)).toThrow(words);

@@ -3,6 +3,7 @@ import { DecodeError, decodeKind } from '../../schema/decode.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
+import { lineOfField } from '../../schema/yaml/locate.ts';
 import { YamlError } from '../../schema/yaml/parse.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { readTextFile } from '../../utils/text-file.ts';
@@ -46,7 +47,7 @@ export function decodeConfig<T extends object>(text: string, kind: ConfigKind<T>
   if (text.trim() === '') throw new ConfigError('empty config data');
   try {
     const { value, repeated } = parseYamlFile(text);
-    return { ...decodeConfigValue(value, kind, repeated), text };
+    return { ...decodeConfigValue(value, kind, repeated, text), text };
   } catch (error) {
     if (error instanceof YamlError) throw new ConfigError(error.message);
     throw error;
@@ -58,6 +59,7 @@ export function decodeConfigValue<T extends object>(
   value: unknown,
   kind: ConfigKind<T>,
   repeated: readonly string[] = [],
+  text = '',
 ): Omit<ConfigFile<T>, 'text'> {
   if (!isJsonObject(value)) throw new ConfigError("couldn't get version/kind: the text is not a mapping");
   const { apiVersion, kind: name } = value;
@@ -72,13 +74,25 @@ export function decodeConfigValue<T extends object>(
   }
   try {
     const { object, unknown } = decodeKind<T>(version.schema, { apiVersion, kind: name }, value, { defaults: true });
-    const problems = [...repeated, ...unknown.map((path) => `unknown field ${quote(path)}`)];
+    const problems = [
+      ...repeated,
+      ...unknown.map((path) => `unknown field ${quote(withoutValue(path))}${atLine(text, path)}`),
+    ];
     if (problems.length > 0) throw new ConfigError(strictError(problems));
     return { object, apiVersion };
   } catch (error) {
-    if (error instanceof DecodeError) throw new ConfigError(error.message);
-    throw error;
+    if (!(error instanceof DecodeError)) throw error;
+    const [, path = ''] = /Go struct field \w+\.(\S+)/.exec(error.message) ?? [];
+    throw new ConfigError(error.message + atLine(text, path));
   }
+}
+
+/** A missing space or colon, as in `{secret:c2VjcmV0}`, makes the value part of a field name. */
+const withoutValue = (path: string): string => path.replace(/(?<=[:\s]).+|[\w+/]{20,}=.*|(?<==).+/s, '...');
+
+function atLine(text: string, path: string): string {
+  const line = lineOfField(text, path);
+  return line === undefined ? '' : ` (line ${line})`;
 }
 
 /** As metrics tell of a configuration: "sha256:..." in hexadecimal; "" for none. */

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { readYaml, readYamlStrictly } from './yaml-body.ts';
+import { decodeYamlBody, readYaml, readYamlStrictly } from './yaml-body.ts';
 
 test('short texts, JSON, and flow collections', async () => {
   expect(await readYaml('a: [b, 1]\nc: yes')).toEqual({ a: ['b', 1], c: true });
@@ -50,4 +50,9 @@ test('names that a mapping has twice are told by line', async () => {
   });
   expect((await readYamlStrictly('{"a":1,"a":2}')).repeated).toEqual(['line 1: key "a" already set in map']);
   expect((await readYamlStrictly('{"a":1,"b":{"a":2}}')).repeated).toEqual([]);
+});
+
+test('a body may be UTF-16, and invalid bytes are refused', () => {
+  expect(decodeYamlBody(Buffer.from('\ufeffa: é', 'utf16le'))).toBe('a: é');
+  expect(() => decodeYamlBody(Buffer.from('a: é', 'latin1'))).toThrow('invalid UTF-8');
 });

@@ -58,3 +58,19 @@ test('what is missing or not supported is named', () => {
   expect(() => parseKubeconfig(text, { directory: '/', context: 'x' })).toThrow('there is no context "x"');
   expect(() => parseKubeconfig(text, { directory: '/', context: 'c' })).toThrow('"exec", which is not supported');
 });
+
+test.each([
+  ['token: "s3cret', 'line 8: invalid YAML: found unexpected end of stream'],
+  ['token: 123456', 'token must be a string: put its value in quotes'],
+  ['client-key: LS0tLS1CRUdJTiBFQyBQ', 'client-key must be a path: put inline content in client-key-data'],
+])('the error for %j quotes no secret', (field, message) => {
+  const broken = `current-context: a
+contexts: [{name: a, context: {cluster: a, user: a}}]
+clusters: [{name: a, cluster: {server: "https://127.0.0.1"}}]
+users:
+- name: a
+  user:
+    exec: null
+    ${field}`;
+  expect(() => parseKubeconfig(broken, { directory: '/' })).toThrow(new RegExp(`^kubeconfig: ${message}$`));
+});

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { readAdmissionFlags } from '../../apiserver/admission-plugins/flags.ts';
@@ -20,6 +19,7 @@ import { realClock } from '../../utils/clock.ts';
 import { addressInRange } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
+import { readBounded } from '../../utils/text-file.ts';
 import type { KeyPair } from '../../utils/x509.ts';
 import { ensureCertificates } from '../certificates.ts';
 import { createControlPlane } from '../control-plane.ts';
@@ -202,7 +202,7 @@ function certificatesOf(
 
 function existing(certFile: string, keyFile: string): KeyPair | undefined {
   try {
-    return { cert: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
+    return { cert: readBounded(certFile), key: readBounded(keyFile) };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
@@ -211,7 +211,7 @@ function existing(certFile: string, keyFile: string): KeyPair | undefined {
 
 function textOf(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return readBounded(file);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     throw new FlagError(code === 'ENOENT' ? `open ${file}: no such file or directory` : (error as Error).message);

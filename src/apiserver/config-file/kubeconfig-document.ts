@@ -1,0 +1,87 @@
+import { resolve } from 'node:path';
+import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { quote } from '../../schema/quote.ts';
+import { parseYamlFile } from '../../schema/yaml/file.ts';
+import { YamlError } from '../../schema/yaml/parse.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { decodeText, readTextFile } from '../../utils/text-file.ts';
+
+/** Token files are rotated in place, so they are read again after this long. */
+const TOKEN_AGE_MS = 60_000;
+
+/** A parsed kubeconfig, for API clients and webhooks alike. Methods throw a ConfigurationError that quotes no secret. */
+export class KubeconfigDocument {
+  readonly root: JsonObject;
+  readonly #source: string;
+  readonly #directory: string;
+
+  /** `source` starts each error message. Relative paths resolve against `directory`. */
+  constructor(text: string, source: string, directory: string) {
+    this.#source = source;
+    this.#directory = directory;
+    try {
+      const { value } = parseYamlFile(text);
+      if (!isJsonObject(value)) throw this.error('not a kubeconfig: expected a mapping');
+      this.root = value;
+    } catch (error) {
+      throw error instanceof YamlError ? this.error(error.message) : error;
+    }
+  }
+
+  error(cause: string): ConfigurationError {
+    return new ConfigurationError(`${this.#source}: ${cause}`);
+  }
+
+  /** Undefined for an absent or empty field. */
+  string(from: JsonObject, key: string): string | undefined {
+    const value = from[key] ?? '';
+    if (typeof value !== 'string') throw this.error(`${key} must be a string: put its value in quotes`);
+    return value || undefined;
+  }
+
+  entry(kind: 'context' | 'cluster' | 'user', name = ''): JsonObject {
+    const entries = this.root[`${kind}s`];
+    for (const entry of Array.isArray(entries) ? entries : []) {
+      const found = isJsonObject(entry) && entry.name === name && (entry[kind] ?? {});
+      if (isJsonObject(found)) return found;
+    }
+    throw this.error(`there is no ${kind} ${quote(name)}`);
+  }
+
+  /** The PEM text in `KEY-data`, or in the file that `KEY` names. */
+  pem(from: JsonObject, key: string): string | undefined {
+    const data = this.string(from, `${key}-data`);
+    if (data === undefined) {
+      const file = this.string(from, key);
+      return file && this.#read(key, file);
+    }
+    try {
+      return decodeText(Buffer.from(data, 'base64'));
+    } catch (error) {
+      throw this.error(`${key}-data is not PEM in base64: ${messageOf(error)}`);
+    }
+  }
+
+  /** The current content of a user's `tokenFile`, if it has one. */
+  tokenFile(user: JsonObject): (() => string) | undefined {
+    const file = this.string(user, 'tokenFile');
+    if (file === undefined) return undefined;
+    let token = '';
+    let readAt = Number.NEGATIVE_INFINITY;
+    return () => {
+      if (performance.now() - readAt > TOKEN_AGE_MS) {
+        token = this.#read('tokenFile', file).trim();
+        readAt = performance.now();
+      }
+      return token;
+    };
+  }
+
+  #read(key: string, file: string): string {
+    // A failed read would print the "path": PEM, PEM in base64, or a JWT.
+    if (/-----BEGIN|^LS0tLS1|^eyJ/.test(file))
+      throw this.error(`${key} must be a path: put inline content in ${key === 'tokenFile' ? 'token' : `${key}-data`}`);
+    return readTextFile(resolve(this.#directory, file), `${this.#source}: ${key}`);
+  }
+}
