@@ -25,6 +25,7 @@ import { startTtlAfterFinishedController } from './job/ttl-controller.ts';
 import { startLegacyTokenCleanerController } from './legacytokens/legacy-token-cleaner-controller.ts';
 import { startLegacyTokenTrackingController } from './legacytokens/legacy-token-tracking-controller.ts';
 import { startLocalPathProvisioner } from './localpath/local-path-provisioner.ts';
+import { startSimulatedStorageController } from './localpath/simulated-storage.ts';
 import { startNamespaceController } from './namespace/namespace-controller.ts';
 import { startNodeIpamController } from './nodeipam/node-ipam-controller.ts';
 import { startNodeLifecycleController } from './nodelifecycle/node-lifecycle-controller.ts';
@@ -98,6 +99,7 @@ export const controllers: readonly ControllerDescriptor[] = [
   { name: 'ephemeral-volume-controller', start: startEphemeralVolumeController },
   // Kubernetes leaves provisioning to others; a cluster of Skiff's own has storage on its nodes.
   { name: 'local-path-provisioner', start: startLocalPathProvisioner },
+  { name: 'simulated-storage-controller', start: startSimulatedStorageController },
   { name: 'persistentvolumeclaim-protection-controller', start: startPvcProtectionController },
   { name: 'persistentvolume-protection-controller', start: startPvProtectionController },
   { name: 'volumeattributesclass-protection-controller', start: startVacProtectionController },

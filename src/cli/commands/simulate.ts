@@ -10,6 +10,7 @@ interface SimulateFlags extends Pick<PodStages, 'startup' | 'run' | 'failureRate
   readonly seed?: number;
   readonly kubeconfig?: string;
   readonly dataDir: string;
+  readonly timeout: number;
   readonly nodes: number;
   readonly prefix: string;
   readonly capacity?: readonly string[];
@@ -43,6 +44,12 @@ export function simulateCommand(): Command {
       wholeNumber('a seed', 0, 2 ** 32),
     )
     .option('--kubeconfig <file>', "server and credentials; default: the administrator's in the data directory")
+    .option(
+      '--timeout <seconds>',
+      'how long to wait for a starting API server',
+      wholeNumber('a number of seconds', 0, 86_400),
+      30,
+    )
     .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir);
   for (const option of [
     new Option('--nodes <count>', 'how many nodes')
@@ -75,6 +82,7 @@ export function simulateCommand(): Command {
     await runSimulation(
       { ...simulation, seed: flags.seed ?? simulation.seed },
       flags.kubeconfig ?? clusterPaths(flags.dataDir).adminKubeconfig,
+      flags.timeout * 1000,
     );
   });
 }

@@ -1,0 +1,26 @@
+import { isAlreadyExists } from '../../api/errors.ts';
+import { storageclasses } from '../../api/storage/v1.gen.ts';
+import type { Client } from '../../client/client.ts';
+import { PROVISIONER } from './orders.ts';
+
+export const DEFAULT_CLASS = 'standard';
+
+/**
+ * Claims get directories on the nodes unless somebody has said otherwise: a cluster without any StorageClass is given one,
+ * under the name that it has in kind and minikube.
+ */
+export async function ensureDefaultStorageClass(client: Client): Promise<void> {
+  const classes = client.resource(storageclasses);
+  if ((await classes.list('', { limit: 1 })).items.length > 0) return;
+  try {
+    await classes.create('', {
+      metadata: { name: DEFAULT_CLASS, annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+      provisioner: PROVISIONER,
+      reclaimPolicy: 'Delete',
+      volumeBindingMode: 'WaitForFirstConsumer',
+      allowVolumeExpansion: true,
+    });
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+  }
+}
