@@ -25,16 +25,16 @@ import { startScheduler } from '../scheduler/scheduler.ts';
 import { MemoryStore } from '../store/memory.ts';
 import { type Clock, realClock } from '../utils/clock.ts';
 import { type Logger, silent } from '../utils/log.ts';
+import { waitFor } from './wait-for.ts';
 
-// What `client.resource` takes, and the types of what it gives.
-export * from '../api/apps/v1.gen.ts';
-export * from '../api/batch/v1.gen.ts';
-export * from '../api/core/v1.gen.ts';
-export type { KubeObject, ResourceType } from '../api/resource.ts';
+export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../api/errors.ts';
+export type { Draft, KubeList, KubeObject, ResourceType } from '../api/resource.ts';
 export type { Client } from '../client/client.ts';
 export { InformerFactory } from '../client/informer.ts';
 export type { Simulation } from '../kubelet/simulated/simulation.ts';
+export { int64, toBigInt } from '../schema/int64.ts';
 export { type Clock, FakeClock, realClock } from '../utils/clock.ts';
+export * from './api.ts';
 
 export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels'> {
   /** How many simulated nodes; default 1. */
@@ -69,13 +69,10 @@ export interface TestCluster {
   createNamespace(prefix?: string): Promise<string>;
   /** Deletes a namespace and everything in it, and waits until it is gone. */
   deleteNamespace(name: string): Promise<void>;
-  /** Asks again and again until there is an answer; rejects after `withinMs` (default 10 s, in real time). */
-  waitFor<T>(ask: () => Promise<T | undefined>, withinMs?: number): Promise<T>;
+  /** Polls until the result is not `false`, `null` or `undefined`; rejects after `withinMs` (default 10 s, real time). */
+  waitFor: typeof waitFor;
   stop(): Promise<void>;
 }
-
-/** Between two questions of `waitFor`. */
-const pauseMs = 5;
 
 /**
  * A whole cluster in this process: API server over a store in memory, all controllers, the scheduler, and simulated
@@ -194,15 +191,7 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
         return () => watch.stop();
       });
     },
-    async waitFor(ask, withinMs = 10_000) {
-      const deadline = realClock.now() + withinMs;
-      for (;;) {
-        const answer = await ask();
-        if (answer !== undefined) return answer;
-        if (realClock.now() > deadline) throw new Error(`not so within ${withinMs} ms: ${ask}`);
-        await new Promise((resolve) => setTimeout(resolve, pauseMs));
-      }
-    },
+    waitFor,
     async stop() {
       await nodes.stop();
       metrics.stop();
