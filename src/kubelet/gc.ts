@@ -3,13 +3,18 @@ import { basename, dirname, join } from 'node:path';
 import type { EventRecorder } from '../client/recorder.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import type { ImageStore } from './containerd/image-store.ts';
 import type { CriClient } from './cri/client.ts';
-import { pauseImage } from './pause/image.ts';
+import { isLoaded } from './images/loaded.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
 
 export interface GarbageOptions {
-  readonly cri: CriClient;
-  readonly cache: RuntimeCache;
+  readonly cri: Pick<
+    CriClient,
+    'imageStatus' | 'listImages' | 'removeImage' | 'removeContainer' | 'removePodSandbox' | 'reopenContainerLog'
+  >;
+  readonly imageStore: Pick<ImageStore, 'list'>;
+  readonly cache: Pick<RuntimeCache, 'pods' | 'refresh'>;
   readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
@@ -92,7 +97,7 @@ export class GarbageCollector {
     await this.collectImages(true);
   }
 
-  /** Removes images that no container uses, the longest unused first, once the disk is nearly full, or `all` of them. */
+  /** Removes unused images, least recently used first, once the disk is nearly full, or `all`. Loaded images stay. */
   async collectImages(all = false): Promise<void> {
     const { cri, cache, clock, imageDir, imageVolumes, log, node, recorder } = this.#options;
     const now = clock.now();
@@ -115,8 +120,9 @@ export class GarbageCollector {
     let toFree = all ? Number.MAX_SAFE_INTEGER : ((percent - LOW_PERCENT) * disk.blocks * disk.bsize) / 100;
     log.info({ percent, toFree }, 'the disk is nearly full, removing unused images');
     const age = (id: string) => this.#imagesSeen.get(id) ?? { since: now, lastUsed: now };
+    const records = await this.#options.imageStore.list();
     const candidates = images
-      .filter((i) => !i.pinned && !isUsed(i, used) && !i.repoTags.includes(pauseImage))
+      .filter((i) => !i.pinned && !isUsed(i, used) && !isLoaded(i, records))
       .filter((i) => now - age(i.id).since >= IMAGE_LEAST_AGE)
       .sort((a, b) => age(a.id).lastUsed - age(b.id).lastUsed || age(a.id).since - age(b.id).since);
     for (const image of candidates) {

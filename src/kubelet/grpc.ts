@@ -31,7 +31,7 @@ export function openChannel(socket: string): Client {
     'grpc.max_receive_message_length': 64 * 1024 * 1024,
     'grpc.initial_reconnect_backoff_ms': 100,
     'grpc.min_reconnect_backoff_ms': 100,
-    'grpc.max_reconnect_backoff_ms': 3_000,
+    'grpc.max_reconnect_backoff_ms': 1_000,
     'grpc.default_authority': 'localhost',
     'grpc.enable_retries': 0,
   });

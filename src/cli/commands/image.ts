@@ -1,16 +1,90 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
+import type { NodeImages } from '../../cluster/images.ts';
 import { defaultDataDir } from '../../cluster/paths.ts';
+import type { ImageSummary } from '../../kubelet/images/inventory.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { table } from '../table.ts';
+import { UsageError } from '../usage-error.ts';
+
+const dataDirOption = ['--data-dir <dir>', 'data directory of the node', defaultDataDir] as const;
 
 export function imageCommand(): Command {
-  const image = new Command('image').description('images of the node on this machine');
+  const image = new Command('image').description("load, list and remove the images of this machine's node");
   image
     .command('load')
-    .description('load an OCI or docker archive into the node, for machines without a registry')
-    .argument('<file>', 'the archive: from "docker save", "podman save", "skopeo copy ... oci-archive:"')
-    .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
-    .action(async (file: string, options: { dataDir: string }) => {
-      const { loadImageIntoCluster } = await import('../../cluster/images.ts');
-      for (const name of await loadImageIntoCluster(options.dataDir, file)) console.log(`Loaded ${name}`);
-    });
+    .description('load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
+    .argument('[file...]', 'archives from "docker save", "podman save" or skopeo; "-" or none reads standard input')
+    .option('--name <name:tag>', "load the archive's only image under this name")
+    .option(...dataDirOption)
+    .addHelpText('after', '\nExample:\n  docker save myapp:dev | sudo skiff image load -')
+    .action(load);
+  image
+    .command('ls')
+    .alias('list')
+    .description('list images')
+    .addOption(new Option('-o, --output <format>', 'output format').choices(['table', 'json']).default('table'))
+    .option(...dataDirOption)
+    .action(({ dataDir, output }: { dataDir: string; output: string }) =>
+      withImages(dataDir, async (images) => {
+        const list = await images.list();
+        console.log(output === 'json' ? JSON.stringify(list, null, 2) : imageTable(list));
+      }),
+    );
+  image
+    .command('rm')
+    .alias('remove')
+    .description('remove tags; an image is removed with its last tag')
+    .argument('<image...>', 'names or IDs')
+    .option('-f, --force', 'remove an image even if a pod uses it', false)
+    .option(...dataDirOption)
+    .action((references: string[], { dataDir, force }: { dataDir: string; force: boolean }) =>
+      forEachArgument(dataDir, references, async (images, reference) => {
+        for (const name of await images.remove(reference, force)) console.log(`Removed ${name}`);
+      }),
+    );
   return image;
+}
+
+async function load(given: string[], options: { dataDir: string; name?: string }): Promise<void> {
+  const files = new Set(given.length > 0 ? given : ['-']);
+  if (files.has('-') && process.stdin.isTTY) throw new UsageError('Name an archive, or pipe one to standard input.');
+  if (options.name !== undefined && files.size > 1) throw new UsageError('--name takes a single archive.');
+  await forEachArgument(options.dataDir, files, async (images, file) => {
+    const { names, skipped } = await images.load(file, options.name);
+    for (const name of names) console.log(`Loaded ${name}`);
+    for (const what of skipped) console.error(`Skipped ${what}`);
+    if (names.some((name) => name.endsWith(':latest'))) {
+      console.error('Note: pods pull ":latest" from a registry unless they set imagePullPolicy: IfNotPresent.');
+    }
+  });
+}
+
+/** Like rm(1): reports a failure, continues with the next argument, and exits 1. */
+function forEachArgument(
+  dataDir: string,
+  values: Iterable<string>,
+  act: (images: NodeImages, value: string) => Promise<void>,
+): Promise<void> {
+  return withImages(dataDir, async (images) => {
+    for (const value of values) {
+      await act(images, value).catch((error: unknown) => {
+        console.error(`skiff: ${messageOf(error)}`);
+        process.exitCode = 1;
+      });
+    }
+  });
+}
+
+async function withImages(dataDir: string, use: (images: NodeImages) => Promise<void>): Promise<void> {
+  const { withNodeImages } = await import('../../cluster/images.ts');
+  await withNodeImages(dataDir, use);
+}
+
+function imageTable(images: readonly ImageSummary[]): string {
+  const rows = images.flatMap(({ id, repoTags, repoDigests, sizeBytes, loaded }) => {
+    const size = sizeBytes < 1e6 ? `${Math.ceil(sizeBytes / 1e3)}kB` : `${(sizeBytes / 1e6).toFixed(1)}MB`;
+    const names = repoTags.length > 0 ? repoTags : [repoDigests[0] ?? '<none>'];
+    return names.map((name) => [name, id.replace('sha256:', '').slice(0, 12), size, loaded ? 'yes' : 'no']);
+  });
+  return table([['IMAGE', 'ID', 'SIZE', 'LOADED'], ...rows.sort()]);
 }

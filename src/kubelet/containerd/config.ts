@@ -1,93 +1,101 @@
-import { readFileSync, statfsSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { isAtLeast, type Version } from './programs.ts';
+import type { Snapshotter } from './snapshotter.ts';
 
 export interface ContainerdConfig {
+  readonly version: Version;
   /** Images, snapshots, metadata. */
   readonly root: string;
   /** What is lost at a reboot. */
   readonly state: string;
   readonly socket: string;
-  readonly runc: string;
+  /** Paths of runc-compatible OCI runtimes by RuntimeClass handler. `runc` is the default. */
+  readonly runtimes: Readonly<Record<string, string>>;
   readonly cniBinDir: string;
   readonly cniConfDir: string;
   readonly sandboxImage: string;
+  readonly snapshotter: Snapshotter;
+  /** certs.d directories. The first with an entry for a registry wins. */
+  readonly registryDirs: readonly string[];
+  /** Needs CAP_SYS_RESOURCE, which containers usually lack. */
+  readonly mayLowerOomScores: boolean;
 }
 
-const OVERLAYFS_MAGIC = 0x794c7630;
+const unusedPlugins = [
+  'io.containerd.internal.v1.opt',
+  'io.containerd.internal.v1.restart',
+  'io.containerd.internal.v1.tracing',
+  'io.containerd.tracing.processor.v1.otlp',
+  'io.containerd.nri.v1.nri',
+  'io.containerd.snapshotter.v1.aufs',
+  'io.containerd.snapshotter.v1.btrfs',
+  'io.containerd.snapshotter.v1.devmapper',
+  'io.containerd.snapshotter.v1.zfs',
+];
 
-/** The kernel does not stack overlays: inside a container whose root is one, layers are copied instead. */
-export function snapshotterFor(dir: string): 'overlayfs' | 'native' {
-  for (let path = dir; ; path = dirname(path)) {
-    try {
-      return statfsSync(path).type === OVERLAYFS_MAGIC ? 'native' : 'overlayfs';
-    } catch (error) {
-      if (path === dirname(path)) throw error;
-    }
-  }
-}
-
-/** Whether this process may lower how eagerly the kernel kills others: a bit (CAP_SYS_RESOURCE) that containers lack. */
-function mayLowerOomScores(): boolean {
-  const effective = /^CapEff:\s*([0-9a-f]+)$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
-  return (BigInt(`0x${effective ?? '0'}`) & (1n << 24n)) !== 0n;
+/** A TOML table; "" names the top level. JSON writes these values as TOML does. */
+export function tomlTable(
+  name: string,
+  values: Readonly<Record<string, string | number | boolean | readonly string[]>>,
+): string {
+  const lines = Object.entries(values).map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`);
+  return `${name && `\n[${name}]\n`}${lines.join('')}`;
 }
 
 /**
- * containerd's configuration (format 2, which 1.x and 2.x read) with the CRI plugin, cgroups of its own making and
- * everything inside the given directories. https://github.com/containerd/containerd/blob/main/docs/cri/config.md
+ * config.toml: format 2 for containerd 1.x, format 3 for 2.x, which splits the CRI plugin in three.
+ * https://github.com/containerd/containerd/blob/main/docs/cri/config.md
  */
 export function containerdConfig(config: ContainerdConfig): string {
-  const q = (text: string) => JSON.stringify(text); // TOML's basic strings are JSON's
-  const unrestricted = mayLowerOomScores();
-  const snapshotter = snapshotterFor(config.root);
-  const unused = [
-    'io.containerd.internal.v1.opt',
-    'io.containerd.internal.v1.restart',
-    'io.containerd.internal.v1.tracing',
-    'io.containerd.tracing.processor.v1.otlp',
-    'io.containerd.nri.v1.nri',
-    'io.containerd.snapshotter.v1.aufs',
-    'io.containerd.snapshotter.v1.btrfs',
-    'io.containerd.snapshotter.v1.devmapper',
-    'io.containerd.snapshotter.v1.zfs',
-  ];
-  return `version = 2
-root = ${q(config.root)}
-state = ${q(config.state)}
-oom_score = ${unrestricted ? -999 : 0}
-disabled_plugins = [${unused.map(q).join(', ')}]
-
-[grpc]
-  address = ${q(config.socket)}
-
-[plugins."io.containerd.grpc.v1.cri"]
-  sandbox_image = ${q(config.sandboxImage)}
-  stream_server_address = "127.0.0.1"
-  stream_server_port = "0"
-  max_container_log_line_size = 16384
-  netns_mounts_under_state_dir = true
-  tolerate_missing_hugetlb_controller = true
-  disable_hugetlb_controller = true
-  enable_unprivileged_ports = true
-  enable_unprivileged_icmp = true
-  restrict_oom_score_adj = ${!unrestricted}
-
-[plugins."io.containerd.grpc.v1.cri".containerd]
-  snapshotter = ${q(snapshotter)}
-  default_runtime_name = "runc"
-  discard_unpacked_layers = false
-
-[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
-  runtime_type = "io.containerd.runc.v2"
-
-[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
-  BinaryName = ${q(config.runc)}
-  Root = ${q(`${config.state}/runc`)}
-  SystemdCgroup = false
-
-[plugins."io.containerd.grpc.v1.cri".cni]
-  bin_dir = ${q(config.cniBinDir)}
-  conf_dir = ${q(config.cniConfDir)}
-  max_conf_num = 1
-`;
+  const { version, snapshotter, sandboxImage, cniBinDir, mayLowerOomScores } = config;
+  const split = isAtLeast(version, 2, 0);
+  const cri = 'plugins."io.containerd.grpc.v1.cri"';
+  const runtime = split ? 'plugins."io.containerd.cri.v1.runtime"' : cri;
+  const images = split ? 'plugins."io.containerd.cri.v1.images"' : cri;
+  const streaming = { stream_server_address: '127.0.0.1', stream_server_port: '0' };
+  const containers = {
+    max_container_log_line_size: 16384,
+    netns_mounts_under_state_dir: true,
+    tolerate_missing_hugetlb_controller: true,
+    disable_hugetlb_controller: true,
+    enable_unprivileged_ports: true,
+    enable_unprivileged_icmp: true,
+    restrict_oom_score_adj: !mayLowerOomScores,
+  };
+  const layers = { snapshotter, discard_unpacked_layers: false };
+  // From 2.1 on, pulls default to the transfer service, which unpacks for overlayfs only and reads a single certs.d.
+  const pulls = isAtLeast(version, 2, 1) && { use_local_image_pull: true };
+  const plugins = split
+    ? [
+        tomlTable(cri, streaming),
+        tomlTable(runtime, containers),
+        tomlTable(images, { ...layers, ...pulls }),
+        tomlTable(`${images}.pinned_images`, { sandbox: sandboxImage }),
+      ]
+    : [tomlTable(cri, { ...streaming, ...containers, sandbox_image: sandboxImage })];
+  return [
+    tomlTable('', {
+      version: split ? 3 : 2,
+      root: config.root,
+      state: config.state,
+      oom_score: mayLowerOomScores ? -999 : 0,
+      disabled_plugins: unusedPlugins,
+    }),
+    tomlTable('grpc', { address: config.socket }),
+    ...plugins,
+    tomlTable(`${images}.registry`, { config_path: config.registryDirs.join(':') }),
+    tomlTable(`${runtime}.containerd`, { default_runtime_name: 'runc', ...(!split && layers) }),
+    ...Object.entries(config.runtimes).flatMap(([handler, path]) => [
+      tomlTable(`${runtime}.containerd.runtimes.${handler}`, { runtime_type: 'io.containerd.runc.v2' }),
+      tomlTable(`${runtime}.containerd.runtimes.${handler}.options`, {
+        BinaryName: path,
+        Root: `${config.state}/${handler}`,
+        SystemdCgroup: false,
+      }),
+    ]),
+    tomlTable(`${runtime}.cni`, {
+      ...(isAtLeast(version, 2, 1) ? { bin_dirs: [cniBinDir] } : { bin_dir: cniBinDir }),
+      conf_dir: config.cniConfDir,
+      max_conf_num: 1,
+    }),
+  ].join('');
 }

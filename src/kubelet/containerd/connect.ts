@@ -1,34 +1,85 @@
+import { Readable } from 'node:stream';
 import type { Clock } from '../../utils/clock.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { CriClient } from '../cri/client.ts';
 import { rpcMessage } from '../grpc.ts';
-import { ensurePauseImage } from '../images/load.ts';
-import { snapshotterFor } from './config.ts';
-import { startContainerd } from './containerd.ts';
+import { hostMachine, packPauseImage, pauseImage } from '../pause/image.ts';
+import { type Containerd, type ContainerdOptions, startContainerd } from './containerd.ts';
+import { inspectRuntime, shareCniConfig, socketPath } from './external.ts';
+import { ImageStore } from './image-store.ts';
+import { configuredSnapshotter } from './snapshotter.ts';
+
+type ManagedOptions = Omit<ContainerdOptions, 'clock' | 'log'>;
+
+interface ExternalOptions extends Partial<Pick<ContainerdOptions, 'cniConfDir' | 'registries'>> {
+  /** A path or a unix:// URL. */
+  readonly socket: string;
+}
 
 /** The socket of a running CRI runtime, or what is needed to start containerd. */
-export type RuntimeOptions =
-  | { readonly socket: string }
-  | {
-      /** DATA_DIR/containerd */
-      readonly dataDir: string;
-      /** For sockets: /run/skiff/... */
-      readonly runDir: string;
-      readonly cniBinDir: string;
-      readonly cniConfDir: string;
-    };
+export type RuntimeOptions = ExternalOptions | ManagedOptions;
+
+export interface RuntimeConnection {
+  /** Set when Skiff runs containerd itself. */
+  readonly containerd: Containerd | undefined;
+  readonly socket: string;
+  readonly cri: CriClient;
+  readonly imageStore: ImageStore;
+  /** "containerd://1.6.20" */
+  readonly version: string;
+  readonly snapshotter: string;
+  /** The runtime and its containers keep running. */
+  close(): void;
+}
 
 const RETRY = 1_000;
 
 /** Starts or finds the container runtime and waits until it can run pods. */
-export async function connectRuntime(options: RuntimeOptions, clock: Clock, log: Logger) {
-  const containerd = 'dataDir' in options ? await startContainerd({ ...options, clock, log }) : undefined;
-  const socket = 'socket' in options ? options.socket : (containerd?.socket ?? '');
+export function connectRuntime(options: RuntimeOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
+  return 'dataDir' in options ? connectManaged(options, clock, log) : connectExternal(options, clock, log);
+}
+
+async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
+  const { dataDir } = options;
+  const containerd = await startContainerd({ ...options, clock, log });
+  const clients = await openClients(containerd.socket, clock);
+  if (!(await clients.cri.imageStatus(pauseImage))) {
+    const { importArchive } = await import('../images/load.ts');
+    await importArchive({ socket: containerd.socket, dataDir }, () => Readable.from(packPauseImage(hostMachine())));
+  }
+  const close = () => {
+    containerd.detach();
+    clients.close();
+  };
+  return { ...clients, containerd, snapshotter: await configuredSnapshotter(dataDir), close };
+}
+
+async function connectExternal(options: ExternalOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
+  const { registryMirror, insecureRegistry, registryCa } = options.registries ?? {};
+  if (registryMirror?.length || insecureRegistry?.length || registryCa?.length) {
+    throw new ConfigurationError(
+      'Registry flags cannot be combined with --container-runtime-endpoint: configure registries in that runtime.',
+    );
+  }
+  const clients = await openClients(socketPath(options.socket), clock);
+  const { cniConfDir, snapshotter } = await inspectRuntime(clients.socket);
+  const unshare = options.cniConfDir ? shareCniConfig(options.cniConfDir, cniConfDir, log) : undefined;
+  const close = () => {
+    unshare?.();
+    clients.close();
+  };
+  return { ...clients, containerd: undefined, snapshotter, close };
+}
+
+async function openClients(socket: string, clock: Clock) {
   const cri = new CriClient(socket);
-  const version = await criReady(cri, clock);
-  if ('dataDir' in options) await ensurePauseImage(cri, { socket, dataDir: options.dataDir });
-  const snapshotter = 'dataDir' in options ? snapshotterFor(options.dataDir) : 'overlayfs';
-  return { containerd, socket, cri, version, snapshotter };
+  const imageStore = new ImageStore(socket);
+  const close = () => {
+    cri.close();
+    imageStore.close();
+  };
+  return { socket, cri, imageStore, version: await criReady(cri, clock), close };
 }
 
 /** Waits until the runtime answers; resolves with "containerd://1.6.20". */

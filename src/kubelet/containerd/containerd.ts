@@ -1,16 +1,21 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync, readFileSync, readlinkSync } from 'node:fs';
-import { chmod, mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { closeSync, openSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { chmod, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../utils/clock.ts';
 import { allowCoreDumps } from '../../utils/core-dumps.ts';
+import { ignoreErrno } from '../../utils/errno.ts';
 import { findProgram, searchPath } from '../../utils/find-program.ts';
 import type { Logger } from '../../utils/log.ts';
 import { pauseImage } from '../pause/image.ts';
 import { containerdConfig } from './config.ts';
 import { killAll, leakedShims } from './processes.ts';
+import { requireProgram, versionOf } from './programs.ts';
+import { setUpRegistries } from './registries.ts';
+import type { RegistryFlags } from './registry-flags.ts';
+import { chooseSnapshotter } from './snapshotter.ts';
 
 export interface ContainerdOptions {
   /** For images, snapshots, configuration and log: DATA_DIR/containerd. */
@@ -19,6 +24,7 @@ export interface ContainerdOptions {
   readonly runDir: string;
   readonly cniBinDir: string;
   readonly cniConfDir: string;
+  readonly registries?: RegistryFlags;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -32,15 +38,6 @@ export interface Containerd {
   stop(): Promise<void>;
 }
 
-/** The path of an installed program, or an Error that says how to get it. */
-export function requireProgram(name: string, debianPackage: string): string {
-  const path = findProgram(name);
-  if (path !== undefined) return path;
-  throw new Error(
-    `${name} is not installed, and Skiff runs containers with it; install it (Debian, Ubuntu: apt-get install ${debianPackage}) and start again`,
-  );
-}
-
 const START_TIMEOUT = 30_000;
 const FIRST_BACKOFF = 500;
 const LONGEST_BACKOFF = 30_000;
@@ -50,8 +47,8 @@ const LOOK_EVERY = 1_000;
 
 /**
  * Starts the installed containerd with directories of its own, or adopts the one that an earlier agent left running
- * there; starts it again with backoff when it dies. Rejects when containerd or runc is not installed, or when it does
- * not come up.
+ * there with the same configuration; starts it again with backoff when it dies. Rejects when containerd or runc is not
+ * installed, or when it does not come up.
  */
 export async function startContainerd(options: ContainerdOptions): Promise<Containerd> {
   const supervisor = new Supervisor(options);
@@ -80,21 +77,31 @@ class Supervisor implements Containerd {
   }
 
   async start(): Promise<void> {
-    const { dataDir, runDir, cniBinDir, cniConfDir } = this.#options;
+    const { dataDir, runDir, cniBinDir, cniConfDir, registries = {}, log } = this.#options;
+    const crun = findProgram('crun');
     const runc = requireProgram('runc', 'runc');
     for (const dir of [dataDir, runDir]) await mkdir(dir, { recursive: true, mode: 0o711 });
     await mkdir(cniConfDir, { recursive: true, mode: 0o755 });
+    const [version, snapshotter] = await Promise.all([versionOf(this.#program), chooseSnapshotter(dataDir, log)]);
     const config = containerdConfig({
+      version,
+      snapshotter,
+      registryDirs: await setUpRegistries(registries, this.#options),
+      mayLowerOomScores: hasSysResourceCapability(),
       root: join(dataDir, 'root'),
       state: join(runDir, 'state'),
       socket: this.socket,
-      runc,
+      runtimes: { runc, ...(crun && { crun }) },
       cniBinDir,
       cniConfDir,
       sandboxImage: pauseImage,
     });
-    await writeFile(`${this.#config}.new`, config, { mode: 0o600 });
-    await rename(`${this.#config}.new`, this.#config);
+    if (config !== (await readFile(this.#config, 'utf8').catch(ignoreErrno('ENOENT')))) {
+      await writeFile(`${this.#config}.new`, config, { mode: 0o600 });
+      // containerd reads its configuration only at start. Containers keep running.
+      await this.#terminate();
+      await rename(`${this.#config}.new`, this.#config);
+    }
     const pid = this.#running();
     if (pid && (await answers(this.socket))) {
       this.#options.log.info({ pid, socket: this.socket }, 'found containerd running');
@@ -111,6 +118,10 @@ class Supervisor implements Containerd {
 
   async stop(): Promise<void> {
     this.#watched = false;
+    await this.#terminate();
+  }
+
+  async #terminate(): Promise<void> {
     const pid = this.#running();
     if (!pid) return;
     process.kill(pid, 'SIGTERM');
@@ -128,7 +139,10 @@ class Supervisor implements Containerd {
     try {
       const pid = Number(readFileSync(this.#pidFile, 'utf8'));
       if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
-      const ours = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').includes(this.#config);
+      const args = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+      // Earlier releases did not resolve symlinks in the data directory's path.
+      const config = args[args.indexOf('--config') + 1] ?? '';
+      const ours = config === this.#config || realpathSync(config) === realpathSync(this.#config);
       return ours && basename(readlinkSync(`/proc/${pid}/exe`)).startsWith('containerd') ? pid : undefined;
     } catch {
       return undefined;
@@ -200,6 +214,11 @@ class Supervisor implements Containerd {
       this.#launch().catch((error: unknown) => this.#died(String(error)));
     });
   }
+}
+
+function hasSysResourceCapability(): boolean {
+  const effective = /^CapEff:\s*([0-9a-f]+)$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
+  return (BigInt(`0x${effective ?? '0'}`) & (1n << 24n)) !== 0n;
 }
 
 /** Whether something accepts connections on a UNIX socket. */

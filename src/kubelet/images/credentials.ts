@@ -1,6 +1,13 @@
 import type { Secret } from '../../api/core/v1.gen.ts';
+import { isJsonObject } from '../../schema/json.ts';
 import type { AuthConfig } from '../cri/types.ts';
-import { parseImageName } from './name.ts';
+import { canonicalRegistry, parseImageName } from './name.ts';
+
+export interface Credential {
+  readonly secretUid: string;
+  /** Without serverAddress: containerd withholds credentials unless that is a URL with exactly the host it contacts. */
+  readonly auth: AuthConfig;
+}
 
 interface Entry {
   readonly server: string;
@@ -12,14 +19,13 @@ interface Entry {
  * are passed over, as the kubelet does.
  * https://kubernetes.io/docs/concepts/containers/images/#config-json
  */
-export function credentialsFor(image: string, secrets: readonly Secret[]): readonly AuthConfig[] {
+export function credentialsFor(image: string, secrets: readonly Secret[]): readonly Credential[] {
   const { domain, path } = parseImageName(image);
-  const target = `${domain}/${path}`;
+  const target = `${normalizeHost(domain)}/${path}`;
   return secrets
-    .flatMap(entries)
+    .flatMap((secret) => entries(secret).map((entry) => ({ ...entry, secretUid: secret.metadata.uid })))
     .filter((entry) => matches(entry.server, target))
-    .sort((a, b) => b.server.length - a.server.length)
-    .map((entry) => entry.auth);
+    .sort((a, b) => b.server.length - a.server.length);
 }
 
 function entries(secret: Secret): Entry[] {
@@ -36,8 +42,9 @@ function entries(secret: Secret): Entry[] {
 
 const decode = (base64: string): unknown => JSON.parse(Buffer.from(base64, 'base64').toString('utf8'));
 
+/** Case-insensitive, as Go decodes JSON. */
 function field(value: unknown, name: string): unknown {
-  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[name] : undefined;
+  return isJsonObject(value) ? Object.entries(value).find(([key]) => key.toLowerCase() === name)?.[1] : undefined;
 }
 
 function servers(value: unknown): Entry[] {
@@ -51,18 +58,11 @@ function servers(value: unknown): Entry[] {
     const auth = Buffer.from(text('auth'), 'base64').toString('utf8');
     const colon = auth.indexOf(':');
     if (colon > 0) [username, password] = [auth.slice(0, colon), auth.slice(colon + 1).replace(/\0+$/, '')];
-    if (!username && !text('identitytoken')) return [];
-    const address = normalize(server);
+    const identityToken = text('identitytoken');
+    if (!username && !identityToken) return [];
+    // containerd ignores the token when there is a user name, and "docker login" stores a placeholder name with it.
     return [
-      {
-        server: address,
-        auth: {
-          username,
-          password,
-          ...(text('identitytoken') && { identityToken: text('identitytoken') }),
-          serverAddress: server,
-        },
-      },
+      { server: normalize(server), auth: identityToken && !password ? { identityToken } : { username, password } },
     ];
   });
 }
@@ -72,11 +72,12 @@ function normalize(server: string): string {
   const bare = server.replace(/^https?:\/\//, '').replace(/\/+$/, '');
   const [host = '', ...path] = bare.split('/');
   if (path[0] === 'v1' || path[0] === 'v2') path.shift();
-  const name = host === 'index.docker.io' || host === 'registry-1.docker.io' ? 'docker.io' : host;
-  return [name, ...path].join('/');
+  return [normalizeHost(host), ...path].join('/');
 }
 
-/** Hosts may have `*` for parts of a name; paths match by whole components from the beginning. */
+const normalizeHost = (host: string): string => canonicalRegistry(host.toLowerCase().replace(/:443$/, ''));
+
+/** Hosts may have `*` within a label, but not for the port; paths match by whole components from the beginning. */
 function matches(server: string, image: string): boolean {
   const [host = '', ...path] = server.split('/');
   const [imageHost = '', ...imagePath] = image.split('/');
@@ -86,7 +87,7 @@ function matches(server: string, image: string): boolean {
   const sameHost = parts.every((part, i) => {
     if (!part.includes('*')) return part === imageParts[i];
     const pattern = part.split('*').map((s) => s.replace(/[\\^$.|?+()[\]{}]/g, '\\$&'));
-    return new RegExp(`^${pattern.join('.*')}$`).test(imageParts[i] ?? '');
+    return new RegExp(`^${pattern.join('[^:]*')}$`).test(imageParts[i] ?? '');
   });
   return sameHost && path.every((part, i) => part === imagePath[i]);
 }

@@ -41,7 +41,7 @@ describe('credentials', () => {
     type: 'kubernetes.io/dockerconfigjson',
     data: { '.dockerconfigjson': Buffer.from(JSON.stringify({ auths })).toString('base64') },
   });
-  const users = (image: string, auths: object) => credentialsFor(image, [secret(auths)]).map((a) => a.username);
+  const users = (image: string, auths: object) => credentialsFor(image, [secret(auths)]).map((a) => a.auth.username);
   const as = (user: string) => ({ auth: Buffer.from(`${user}:secret:word`).toString('base64') });
 
   it('are those of the registry, the most specific first', () => {
@@ -57,7 +57,31 @@ describe('credentials', () => {
 
   it('know the names of Docker Hub', () => {
     expect(users('busybox', { 'https://index.docker.io/v1/': as('me') })).toEqual(['me']);
-    expect(credentialsFor('busybox', [secret({ 'docker.io': as('me') })])[0]?.password).toBe('secret:word');
+    expect(credentialsFor('busybox', [secret({ 'docker.io': as('me') })])[0]?.auth.password).toBe('secret:word');
+  });
+
+  it.each([
+    ['localhost:5000', 'localhost:5000/app'],
+    ['127.0.0.1:5000', '127.0.0.1:5000/app'],
+    ['[fd00::1]:5000', '[fd00::1]:5000/app'],
+    ['http://registry.example:5000/', 'registry.example:5000/app'],
+    ['https://registry.example/v2/', 'registry.example/app'],
+    ['https://Registry.Example:443', 'registry.example/app'],
+    ['*.example:5000/team', 'registry.example:5000/team/app:1'],
+    ['registry-1.docker.io', 'registry-1.docker.io/team/app'],
+  ])('with key %s are sent for %s, without a server address', (key, image) => {
+    const found = credentialsFor(image, [secret({ [key]: { Username: 'u', Password: 'p' } })]);
+    expect(found.map(({ auth }) => auth)).toStrictEqual([{ username: 'u', password: 'p' }]);
+  });
+
+  it.each(['registry.example', 'registry.*', 'registry.example:5001', '*.*.example:5000'])(
+    'with key %s are not sent to another host or port',
+    (key) => expect(users('registry.example:5000/app', { [key]: as('me') })).toEqual([]),
+  );
+
+  it('send an identity token without the placeholder user name', () => {
+    const auths = { 'registry.example': { username: '<token>', identitytoken: 't' } };
+    expect(credentialsFor('registry.example/app', [secret(auths)])[0]?.auth).toStrictEqual({ identityToken: 't' });
   });
 
   it('of broken secrets are none', () => {
@@ -79,7 +103,7 @@ describe('pulling', () => {
   // Only passed through to the runtime, which here is made up.
   const sandbox = {} as PodSandboxConfig;
 
-  function set(present: boolean, pull: () => Promise<string>) {
+  function set(present: boolean, pull: () => Promise<string>, allowed = true) {
     const clock = new FakeClock();
     const told: string[] = [];
     const recorder = {
@@ -91,6 +115,7 @@ describe('pulling', () => {
       clock,
       recorder,
       pullSecrets: async () => [],
+      pullRecords: { allows: async () => allowed, record: (_name, _credential, run) => run() },
       cri: {
         imageStatus: async () => (there ? image : undefined),
         pullImage: async () => {
@@ -126,6 +151,15 @@ describe('pulling', () => {
     expect(await ensure('Never')).toBe(image);
     expect(pulls).toBe(0);
     await ensure('Always');
+    expect(pulls).toBe(1);
+  });
+
+  it('is required once per pod for a cached image that the pod may not use yet', async () => {
+    let pulls = 0;
+    const { ensure } = set(true, async () => String(++pulls), false);
+    expect(await ensure('Never')).toBe('ErrImageNeverPull');
+    expect(await ensure('IfNotPresent')).toBe(image);
+    expect(await ensure('IfNotPresent')).toBe(image);
     expect(pulls).toBe(1);
   });
 

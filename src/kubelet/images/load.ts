@@ -1,96 +1,94 @@
-import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { open, rm, stat, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { snapshotterFor } from '../containerd/config.ts';
-import { requireProgram } from '../containerd/containerd.ts';
-import type { CriClient } from '../cri/client.ts';
-import { hostMachine, packPauseImage, pauseImage } from '../pause/image.ts';
+import { createReadStream } from 'node:fs';
+import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { isErrno } from '../../utils/errno.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { ImageStore } from '../containerd/image-store.ts';
+import { CriClient } from '../cri/client.ts';
+import { hostMachine } from '../pause/image.ts';
+import { rewriteArchive } from './archive.ts';
+import { type StagedIndex, stageIndex } from './archive-index.ts';
+import { ctrImport, type ImportTarget } from './ctr-import.ts';
+import { LOADED_LABEL, STAGING_REPOSITORY } from './loaded.ts';
 
-/** Long enough for images of many gigabytes on a slow disk. */
-const IMPORT_TIMEOUT = 30 * 60_000;
-const MOST_OUTPUT = 64 * 1024;
+export interface LoadResult {
+  /** Fully qualified. */
+  readonly names: readonly string[];
+  readonly skipped: StagedIndex['skipped'];
+}
 
-/**
- * Loads an OCI or docker archive (`docker save`, `skopeo copy oci-archive:`; plain or gzipped) into the runtime, where
- * pods find its images by their names. Answers with those names. Rejects with an Error that says what is wrong with
- * the file.
- */
-export async function loadImage(containerd: { socket: string; dataDir: string }, file: string): Promise<string[]> {
-  const info = await stat(file).catch(() => undefined);
-  if (!info) throw new Error(`cannot load an image from ${file}: there is no such file`);
-  if (!info.isFile()) throw new Error(`cannot load an image from ${file}: it is not a file`);
-  await checkArchive(file);
-  const args = ['--address', containerd.socket, '--namespace', 'k8s.io', 'images', 'import'];
-  const { code, output } = await run(requireProgram('ctr', 'containerd'), [
-    ...args,
-    '--snapshotter',
-    snapshotterFor(containerd.dataDir),
-    file,
-  ]);
-  const names = [...output.matchAll(/^unpacking (\S+) \(sha256:[0-9a-f]+\)/gm)].map((m) => m[1] as string);
-  if (code !== 0) {
-    const why = /^ctr: (.*)$/m.exec(output)?.[1] ?? output.trim();
-    throw new Error(`cannot load an image from ${file}: ${explain(why)}`);
-  }
-  if (names.length === 0) {
-    throw new Error(
-      `cannot load an image from ${file}: it holds no named image for this machine; save it with its name and tag`,
+const CRI_SYNC_TIMEOUT = 30_000;
+const CRI_SYNC_INTERVAL = 10;
+
+/** Loads an OCI or docker archive (plain, gzip or zstd); "-" is standard input. `name` renames its only image. */
+export async function loadImage(target: ImportTarget, file: string, name?: string): Promise<LoadResult> {
+  try {
+    return await importArchive(target, () => (file === '-' ? process.stdin : createReadStream(file)), name);
+  } catch (error) {
+    throw new ConfigurationError(
+      `cannot load an image from ${file === '-' ? 'standard input' : file}: ${explain(error)}`,
     );
   }
-  return names;
 }
 
-function explain(why: string): string {
-  if (/no match for platform|not found.*platform|mismatched image rootfs/.test(why)) {
+/**
+ * ctr moves a tag before it has checked the layers. Images are therefore imported under temporary names and tagged once
+ * unpacked, so that a bad archive never replaces a working image.
+ */
+export async function importArchive(target: ImportTarget, open: () => Readable, name?: string): Promise<LoadResult> {
+  const prefix = `${STAGING_REPOSITORY}:${randomUUID()}-`;
+  const cri = new CriClient(target.socket);
+  const store = new ImageStore(target.socket);
+  const stagedRecords = async () => (await store.list()).filter((record) => record.name.startsWith(prefix));
+  let staged: StagedIndex = { files: new Map(), names: new Map(), skipped: [] };
+  const stage = (files: StagedIndex['files']) => {
+    staged = stageIndex(files, { prefix, name, architecture: hostMachine() });
+    return staged.files;
+  };
+  try {
+    await ctrImport(target, () => rewriteArchive(open(), stage));
+    const idOf = async (image: string) => (await cri.imageStatus(image))?.id;
+    const records = await stagedRecords();
+    for (const [final, temporary] of staged.names) {
+      const record = records.find((candidate) => candidate.name === temporary);
+      if (!record) throw new Error(`containerd did not import ${final}`);
+      await untilCriSynced(async () => (await idOf(temporary)) !== undefined);
+      await store.put({ name: final, target: record.target, labels: { [LOADED_LABEL]: record.target.digest } });
+      await untilCriSynced(async () => (await idOf(final)) === (await idOf(temporary)));
+    }
+    return { names: [...staged.names.keys()], skipped: staged.skipped };
+  } finally {
+    // Garbage collection removes whatever stays behind if this fails.
+    for (const record of await stagedRecords().catch(() => [])) {
+      await untilCriSynced(async () => {
+        await store.delete(record.name);
+        return !(await cri.imageStatus(record.name));
+      }).catch(() => {});
+    }
+    cri.close();
+    store.close();
+  }
+}
+
+/** The CRI plugin learns of changes to containerd's image store through events, a moment later. */
+export async function untilCriSynced(synced: () => Promise<boolean>): Promise<void> {
+  for (let waited = 0; !(await synced()); waited += CRI_SYNC_INTERVAL) {
+    if (waited > CRI_SYNC_TIMEOUT) throw new Error("containerd's CRI plugin did not pick up the change; see its log");
+    await sleep(CRI_SYNC_INTERVAL);
+  }
+}
+
+function explain(error: unknown): string {
+  if (isErrno(error, 'ENOENT'))
+    return 'there is no such file (for an image name: docker save NAME | skiff image load -)';
+  if (isErrno(error, 'EISDIR')) return 'it is not a file (for an OCI layout: tar -C DIR -c . | skiff image load -)';
+  const why = messageOf(error);
+  if (/no match for platform|not found.*platform|filtered out/.test(why)) {
     return `it holds no image for this machine's architecture (${why})`;
   }
-  if (/unrecognized image format/.test(why)) return 'it is neither an OCI nor a docker archive';
-  return why;
-}
-
-/** containerd's own words for a file of another kind say nothing to people. */
-async function checkArchive(file: string): Promise<void> {
-  const handle = await open(file);
-  try {
-    const head = Buffer.alloc(512);
-    const { bytesRead } = await handle.read(head, 0, head.length, 0);
-    const gzip = head[0] === 0x1f && head[1] === 0x8b;
-    const zstd = head.readUInt32LE(0) === 0xfd2fb528;
-    const tar = bytesRead === 512 && head.toString('latin1', 257, 262) === 'ustar';
-    if (!gzip && !zstd && !tar) {
-      throw new Error(
-        `cannot load an image from ${file}: it is not an archive (made by "docker save" or "skopeo copy ... oci-archive:")`,
-      );
-    }
-  } finally {
-    await handle.close();
-  }
-}
-
-/** Puts the pause image where sandboxes find it, unless it is there. */
-export async function ensurePauseImage(cri: CriClient, containerd: { socket: string; dataDir: string }): Promise<void> {
-  if (await cri.imageStatus(pauseImage)) return;
-  const file = join(tmpdir(), `skiff-pause-${randomUUID()}.tar`);
-  try {
-    await writeFile(file, packPauseImage(hostMachine()), { mode: 0o600, flag: 'wx' });
-    await loadImage(containerd, file);
-  } finally {
-    await rm(file, { force: true });
-  }
-}
-
-function run(program: string, args: readonly string[]): Promise<{ code: number | null; output: string }> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], timeout: IMPORT_TIMEOUT });
-    let output = '';
-    const take = (chunk: Buffer) => {
-      output = (output + chunk.toString()).slice(-MOST_OUTPUT);
-    };
-    child.stdout.on('data', take);
-    child.stderr.on('data', take);
-    child.once('error', reject);
-    child.once('close', (code) => resolve({ code, output }));
-  });
+  const damaged =
+    /unexpected (end|EOF)|invalid (tar|zstd)|wrong diff id|not found$/i.test(why) || isErrno(error, 'Z_DATA_ERROR');
+  return damaged ? `it is truncated or damaged (${why}); save or copy it again` : why;
 }

@@ -1,13 +1,15 @@
 import type { Pod, Secret } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { getOrMake } from '../../utils/get-or-make.ts';
 import { KeyedBackoff } from '../backoff.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Image, PodSandboxConfig } from '../cri/types.ts';
 import { rpcMessage } from '../grpc.ts';
 import { containerFieldPath, podUid } from '../pods/pod.ts';
-import { credentialsFor } from './credentials.ts';
+import { type Credential, credentialsFor } from './credentials.ts';
 import { withDefaultTag } from './name.ts';
+import type { PullRecords } from './pull-records.ts';
 
 /** The image of a container is not there. `reason` is that of the waiting state. */
 export class ImageError extends Error {
@@ -39,6 +41,7 @@ export interface ImageUser {
 
 export interface ImageManagerOptions {
   readonly cri: Pick<CriClient, 'imageStatus' | 'pullImage'>;
+  readonly pullRecords: Pick<PullRecords, 'allows' | 'record'>;
   readonly recorder: EventRecorder;
   readonly clock: Clock;
   /** The pod's imagePullSecrets that exist. */
@@ -55,6 +58,8 @@ export class ImageManager {
   readonly #options: ImageManagerOptions;
   readonly #backoff: KeyedBackoff;
   readonly #waiting: (() => void)[] = [];
+  /** Image IDs by pod UID. A container can restart even while its pull secret cannot be read. */
+  readonly #allowed = new Map<string, Set<string>>();
   #free: number;
 
   constructor(options: ImageManagerOptions) {
@@ -65,7 +70,8 @@ export class ImageManager {
 
   /** Pulls the image if the policy says so. Rejects with ImageError; tells events as it goes. */
   async ensure(pod: Pod, container: ImageUser, sandbox?: PodSandboxConfig): Promise<Image> {
-    const { cri, clock } = this.#options;
+    const { cri, clock, pullRecords, pullSecrets } = this.#options;
+    const allowed = getOrMake(this.#allowed, podUid(pod), () => new Set<string>());
     const name = container.image ?? '';
     const tell = (type: 'Normal' | 'Warning', reason: string, message: string) =>
       this.#tell(pod, container, type, reason, message);
@@ -79,16 +85,19 @@ export class ImageManager {
       tell('Warning', 'InspectFailed', message);
       throw new ImageError('InvalidImageName', message);
     }
+    const policy = container.imagePullPolicy ?? (image.endsWith(':latest') ? 'Always' : 'IfNotPresent');
+    const credentials = async () => credentialsFor(image, await pullSecrets(pod));
     let present: Image | undefined;
     try {
-      present = await cri.imageStatus(image);
+      present = policy === 'Always' ? undefined : await cri.imageStatus(image);
+      if (present && !allowed.has(present.id) && (await pullRecords.allows(present, credentials)))
+        allowed.add(present.id);
     } catch (error) {
       const message = `Failed to inspect image ${JSON.stringify(image)}: ${rpcMessage(error)}`;
       tell('Warning', 'InspectFailed', message);
       throw new ImageError('ImageInspectError', message);
     }
-    const policy = container.imagePullPolicy ?? (image.endsWith(':latest') ? 'Always' : 'IfNotPresent');
-    if (present && policy !== 'Always') {
+    if (present && allowed.has(present.id)) {
       const words = `Container image ${JSON.stringify(name)} already present on machine and can be accessed by the pod`;
       tell('Normal', 'Pulled', words);
       return present;
@@ -109,9 +118,8 @@ export class ImageManager {
     tell('Normal', 'Pulling', `Pulling image ${JSON.stringify(name)}`);
     const asked = clock.now();
     try {
-      const { pulled, started } = await this.#pull(pod, image, sandbox);
-      const found = await cri.imageStatus(pulled);
-      if (!found) throw new Error(`image ${JSON.stringify(image)} is gone after it was pulled`);
+      const { found, started } = await this.#pull(image, await credentials(), sandbox);
+      allowed.add(found.id);
       const took = `${goMilliseconds(clock.now() - started)} (${goMilliseconds(clock.now() - asked)} including waiting)`;
       tell(
         'Normal',
@@ -131,23 +139,28 @@ export class ImageManager {
 
   forget(uid: string): void {
     this.#backoff.forget(`${uid}_`);
+    this.#allowed.delete(uid);
   }
 
   async #pull(
-    pod: Pod,
     image: string,
+    credentials: readonly Credential[],
     sandbox: PodSandboxConfig | undefined,
-  ): Promise<{ pulled: string; started: number }> {
-    const { cri, clock, pullSecrets } = this.#options;
-    const credentials = credentialsFor(image, await pullSecrets(pod));
+  ): Promise<{ found: Image; started: number }> {
+    const { cri, clock, pullRecords } = this.#options;
+    const pull = async (credential: Credential | undefined) => {
+      const found = await cri.imageStatus(await cri.pullImage(image, credential?.auth, sandbox));
+      if (!found) throw new Error(`image ${JSON.stringify(image)} is gone after it was pulled`);
+      return found;
+    };
     if (this.#free > 0) this.#free--;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const started = clock.now();
     try {
       let failure: unknown;
-      for (const auth of credentials.length ? credentials : [undefined]) {
+      for (const credential of credentials.length ? credentials : [undefined]) {
         try {
-          return { pulled: await cri.pullImage(image, auth, sandbox), started };
+          return { found: await pullRecords.record(image, credential, () => pull(credential)), started };
         } catch (error) {
           failure = error;
         }

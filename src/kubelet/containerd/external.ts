@@ -1,0 +1,106 @@
+import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, watch } from 'node:fs';
+import { join } from 'node:path';
+import { isJsonObject } from '../../schema/json.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Logger } from '../../utils/log.ts';
+import { loadProto } from '../../utils/proto.ts';
+import { callUnary, methods, openChannel, RpcError } from '../grpc.ts';
+
+const proto = `
+service RuntimeService {
+  rpc Status(StatusRequest) returns (StatusResponse);
+  rpc RuntimeConfig(Empty) returns (RuntimeConfigResponse);
+}
+message Empty {}
+message StatusRequest { bool verbose = 1; }
+message StatusResponse { map<string, string> info = 2; }
+enum CgroupDriver { SYSTEMD = 0; CGROUPFS = 1; }
+message LinuxRuntimeConfiguration { CgroupDriver cgroup_driver = 1; }
+message RuntimeConfigResponse { LinuxRuntimeConfiguration linux = 1; }
+`;
+const CALL_TIMEOUT = 30_000;
+
+/** What Skiff needs to know about the runtime of --container-runtime-endpoint. */
+export interface ExternalSettings {
+  /** Undefined where the runtime does not report it. */
+  readonly cniConfDir: string | undefined;
+  readonly snapshotter: string;
+}
+
+export function socketPath(endpoint: string): string {
+  const path = endpoint.replace(/^unix:(\/\/)?/, '');
+  if (!/^\w+:\/\//.test(path)) return path;
+  throw new ConfigurationError(
+    `--container-runtime-endpoint ${endpoint}: expected unix:///PATH or the path of a socket`,
+  );
+}
+
+export async function inspectRuntime(socket: string): Promise<ExternalSettings> {
+  const channel = openChannel(socket);
+  const service = methods(loadProto('runtime.v1', proto), 'runtime.v1.RuntimeService');
+  const call = <R>(name: string, request: object) => callUnary<R>(channel, service, name, request, CALL_TIMEOUT);
+  try {
+    const { info } = await call<{ info: Record<string, string> }>('Status', { verbose: true });
+    const reported = await call<{ linux: { cgroupDriver: string } | null }>('RuntimeConfig', {}).catch(
+      (error: unknown) => {
+        if (error instanceof RpcError && error.code === 'Unimplemented') return undefined;
+        throw error;
+      },
+    );
+    return externalSettings(JSON.parse(info.config ?? '{}'), reported?.linux?.cgroupDriver);
+  } finally {
+    channel.close();
+  }
+}
+
+/** `config` is from CRI's verbose Status; `cgroupDriver` from RuntimeConfig, which containerd 1.x lacks. */
+export function externalSettings(config: unknown, cgroupDriver: string | undefined): ExternalSettings {
+  const at = (...path: string[]) =>
+    path.reduce<unknown>((value, key) => (isJsonObject(value) ? value[key] : undefined), config);
+  const text = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
+  const handler = text(at('containerd', 'defaultRuntimeName')) ?? 'runc';
+  if (cgroupDriver === 'SYSTEMD' || at('containerd', 'runtimes', handler, 'options', 'SystemdCgroup') === true) {
+    throw new ConfigurationError(
+      'The container runtime uses the systemd cgroup driver, and Skiff needs cgroupfs: set SystemdCgroup = false (CRI-O: cgroup_manager = "cgroupfs"), or leave out --container-runtime-endpoint.',
+    );
+  }
+  return { cniConfDir: text(at('cni', 'confDir')), snapshotter: text(at('containerd', 'snapshotter')) ?? 'overlayfs' };
+}
+
+/** Sorts last, so any network that the runtime's owner installs later takes precedence. */
+const SHARED_CONFIG = '99-skiff-agent.conflist';
+
+/**
+ * Keeps a copy of Skiff's CNI configuration where the runtime reads it, unless it has a network of its own. The returned
+ * function removes the copy.
+ */
+export function shareCniConfig(ownDir: string, runtimeDir: string | undefined, log: Logger): () => void {
+  if (runtimeDir === ownDir) return () => {};
+  if (runtimeDir === undefined || !existsSync(runtimeDir) || networksIn(runtimeDir).length > 0) {
+    log.warn(
+      `the runtime keeps its own CNI configuration; for Skiff's pod network, set its CNI directory to ${ownDir}`,
+    );
+    return () => {};
+  }
+  const copy = join(runtimeDir, SHARED_CONFIG);
+  const sync = () => {
+    try {
+      const [name] = networksIn(ownDir);
+      if (name === undefined) return;
+      copyFileSync(join(ownDir, name), `${copy}.new`);
+      renameSync(`${copy}.new`, copy);
+    } catch (error) {
+      log.error({ err: error, file: copy }, 'cannot copy the CNI configuration for the container runtime');
+    }
+  };
+  mkdirSync(ownDir, { recursive: true });
+  const watcher = watch(ownDir, { persistent: false }, sync).on('error', sync);
+  sync();
+  return () => {
+    watcher.close();
+    rmSync(copy, { force: true });
+  };
+}
+
+const networksIn = (dir: string): string[] =>
+  readdirSync(dir).filter((name) => name !== SHARED_CONFIG && /\.(conf|conflist|json)$/.test(name));

@@ -1,0 +1,74 @@
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { ImageStore } from '../containerd/image-store.ts';
+import type { CriClient } from '../cri/client.ts';
+import type { Image } from '../cri/types.ts';
+import { pauseImage } from '../pause/image.ts';
+import { labels } from '../runtime/labels.ts';
+import { untilCriSynced } from './load.ts';
+import { isLoaded, namesOf } from './loaded.ts';
+import { fullImageName } from './name.ts';
+
+export interface ImageClients {
+  readonly cri: CriClient;
+  readonly store: ImageStore;
+}
+
+export interface ImageSummary {
+  readonly id: string;
+  readonly repoTags: readonly string[];
+  readonly repoDigests: readonly string[];
+  readonly sizeBytes: number;
+  /** Loaded from an archive, and so never garbage collected. */
+  readonly loaded: boolean;
+}
+
+export async function listImages({ cri, store }: ImageClients): Promise<ImageSummary[]> {
+  const [images, records] = await Promise.all([cri.listImages(), store.list()]);
+  return images.map((image) => {
+    const { id, repoTags, repoDigests } = image;
+    return { id, repoTags, repoDigests, sizeBytes: Number(image.size), loaded: isLoaded(image, records) };
+  });
+}
+
+/**
+ * Removes a tag, and the image with its last tag; an ID or digest removes the image with all its tags. Returns what was
+ * removed. Without `force`, an image that a pod's container uses is refused.
+ */
+export async function removeImage({ cri, store }: ImageClients, reference: string, force: boolean): Promise<string[]> {
+  const refusal = (why: string) => new ConfigurationError(`cannot remove image ${reference}: ${why}`);
+  const images = await cri.listImages();
+  const name = qualified(reference);
+  const named = images.filter((image) => namesOf(image).includes(name));
+  const [image, ...others] = named.length > 0 ? named : images.filter((one) => hasIdPrefix(one, reference));
+  if (!image) throw refusal('it is not on this node; see "skiff image ls"');
+  if (others.length > 0) throw refusal('several IDs begin with it; give more digits');
+  if (image.repoTags.includes(pauseImage)) throw refusal('every pod sandbox needs it');
+  if (image.repoTags.length > 1 && image.repoTags.includes(name)) {
+    await store.delete(name);
+    await untilCriSynced(async () => !(await cri.imageStatus(name)));
+    return [name];
+  }
+  const user = (await cri.listContainers()).find(({ imageRef }) => [image.id, ...image.repoDigests].includes(imageRef));
+  if (user && !force) {
+    const pod = `${user.labels[labels.podNamespace]}/${user.labels[labels.podName]}`;
+    throw refusal(`pod ${pod} uses it; delete the pod first, or add --force`);
+  }
+  await cri.removeImage(image.id);
+  return image.repoTags.length > 0 ? [...image.repoTags] : [image.id];
+}
+
+function qualified(reference: string): string {
+  try {
+    return fullImageName(reference);
+  } catch {
+    return reference; // a full ID is not a valid name
+  }
+}
+
+/** Shorter prefixes would match mistyped names such as "db". */
+const MIN_ID_DIGITS = 6;
+
+function hasIdPrefix(image: Image, reference: string): boolean {
+  const digits = reference.replace(/^sha256:/, '');
+  return digits.length >= MIN_ID_DIGITS && image.id.startsWith(`sha256:${digits}`);
+}

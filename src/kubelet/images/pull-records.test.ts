@@ -1,0 +1,85 @@
+import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { silent } from '../../utils/log.ts';
+import type { ImageRecord } from '../containerd/image-store.ts';
+import type { Credential } from './credentials.ts';
+import { criImage, loadedRecord } from './fixtures.ts';
+import { PullRecords } from './pull-records.ts';
+
+const name = 'r.example/app:1';
+const image = criImage('sha256:1', name, 'r.example/app@sha256:a');
+const credential = (secretUid: string, password: string): Credential => ({
+  secretUid,
+  auth: { username: 'u', password },
+});
+const owner = credential('uid-1', 'first-password');
+
+let file: string;
+beforeEach(async () => {
+  file = join(await mkdtemp(join(tmpdir(), 'skiff-pulls-')), 'pulls.json');
+});
+afterEach(() => rm(dirname(file), { recursive: true }));
+
+const open = (...records: ImageRecord[]) =>
+  PullRecords.open({
+    file,
+    cri: { listImages: async () => [image] },
+    store: { list: async () => records },
+    log: silent,
+  });
+const allows = (records: PullRecords, ...credentials: Credential[]) => records.allows(image, async () => credentials);
+
+test('a private image needs the same Secret or the same credentials, also after a restart', async () => {
+  await (await open()).record(name, owner, async () => image);
+  const records = await open();
+  expect(await allows(records)).toBe(false);
+  expect(await allows(records, credential('uid-2', 'wrong'))).toBe(false);
+  expect(await allows(records, credential('uid-2', 'first-password'))).toBe(true);
+  expect(await allows(records, credential('uid-1', 'rotated'))).toBe(true);
+  expect(await readFile(file, 'utf8')).not.toContain('first-password');
+  expect((await stat(file)).mode & 0o777).toBe(0o600);
+});
+
+test('an anonymous pull makes an image public for good', async () => {
+  const records = await open();
+  for (const by of [owner, undefined, owner]) await records.record(name, by, async () => image);
+  expect(await allows(records)).toBe(true);
+});
+
+test('a loaded image stays usable after a pull with credentials', async () => {
+  const records = await open(loadedRecord(name));
+  await records.record(name, owner, async () => image);
+  expect(await allows(records)).toBe(true);
+});
+
+test('a failed pull grants nothing and restricts nothing', async () => {
+  const records = await open();
+  const failing = () => records.record(name, credential('uid-2', 'wrong'), () => Promise.reject(new Error('401')));
+  await expect(failing()).rejects.toThrow('401');
+  expect(await allows(await open())).toBe(true);
+  await records.record(name, owner, async () => image);
+  await expect(failing()).rejects.toThrow('401');
+  expect(await allows(records, credential('uid-2', 'wrong'))).toBe(false);
+});
+
+test('an image is private during its pull and after a crash in the middle of it', async () => {
+  const records = await open();
+  const seen: boolean[] = [];
+  await records.record(name, owner, async () => {
+    for (const stage of [criImage(image.id), criImage(image.id, name), image])
+      seen.push(await records.allows(stage, async () => []));
+    seen.push(await allows(await open()));
+    return image;
+  });
+  expect(seen).toEqual([false, false, false, false]);
+});
+
+test('damaged records fail closed until the next pull', async () => {
+  await writeFile(file, '{"gra');
+  const records = await open();
+  expect(await allows(records, owner)).toBe(false);
+  await records.record(name, owner, async () => image);
+  expect(await allows(records, owner)).toBe(true);
+});

@@ -1,0 +1,138 @@
+import { createHash } from 'node:crypto';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { isJsonObject } from '../../schema/json.ts';
+import { ignoreErrno } from '../../utils/errno.ts';
+import type { Logger } from '../../utils/log.ts';
+import type { ImageStore } from '../containerd/image-store.ts';
+import type { CriClient } from '../cri/client.ts';
+import type { Image } from '../cri/types.ts';
+import type { Credential } from './credentials.ts';
+import { hasLoadedLabel, isLoaded, namesOf } from './loaded.ts';
+import { fullImageName, repositoryOf } from './name.ts';
+
+export interface PullRecordsOptions {
+  readonly file: string;
+  readonly cri: Pick<CriClient, 'listImages'>;
+  readonly store: Pick<ImageStore, 'list'>;
+  readonly log: Logger;
+}
+
+interface State {
+  /** By image ID: ANYONE, or the UIDs of Secrets and hashes of credentials that have pulled it. */
+  readonly grants: Map<string, readonly string[]>;
+  /** Repositories with an authenticated pull under way, or interrupted by a crash. */
+  readonly intents: string[];
+}
+
+const ANYONE = 'anyone';
+const ALL_REPOSITORIES = '*';
+/** Per image. A pod whose grant was dropped authenticates again. */
+const MAX_GRANTS = 200;
+
+/**
+ * Remembers which credentials pulled each image, so that a pod without them cannot use the cached copy. The policy is
+ * the kubelet's default, NeverVerifyPreloadedImages. https://kep.k8s.io/2535
+ */
+export class PullRecords {
+  readonly #options: PullRecordsOptions;
+  readonly #state: State;
+  #saved: Promise<void> = Promise.resolve();
+
+  private constructor(options: PullRecordsOptions, state: State) {
+    this.#options = options;
+    this.#state = state;
+  }
+
+  static async open(options: PullRecordsOptions): Promise<PullRecords> {
+    const { file, cri, log } = options;
+    const text = await readFile(file, 'utf8').catch(ignoreErrno('ENOENT'));
+    const stored = text === undefined ? { grants: new Map(), intents: [] } : decode(text);
+    if (!stored)
+      log.warn({ file }, 'image pull records are damaged; pulled images will be verified with their registries');
+    const { grants, intents }: State = stored ?? { grants: new Map(), intents: [ALL_REPOSITORIES] };
+    // Whatever an interrupted pull may have left counts as private.
+    for (const image of intents.length > 0 ? await cri.listImages() : []) {
+      if (isIntended(image, intents) && !grants.has(image.id)) grants.set(image.id, []);
+    }
+    return new PullRecords(options, { grants, intents: [] });
+  }
+
+  /** Whether a pod may use a cached image without asking the registry. `credentials` is called for private ones only. */
+  async allows(image: Image, credentials: () => Promise<readonly Credential[]>): Promise<boolean> {
+    const grants = this.#state.grants.get(image.id);
+    const pulling = isIntended(image, this.#state.intents);
+    if (grants ? grants.includes(ANYONE) : !pulling) return true;
+    // During a pull an image briefly has a tag and no digest, like one that was loaded without a label.
+    if ((pulling ? hasLoadedLabel : isLoaded)(image, await this.#options.store.list())) return true;
+    return (await credentials()).flatMap(grantsOf).some((grant) => grants?.includes(grant));
+  }
+
+  /** Runs a pull and records its credential. The intent is on disk before the image can appear. */
+  async record(name: string, credential: Credential | undefined, pull: () => Promise<Image>): Promise<Image> {
+    const { grants, intents } = this.#state;
+    if (!credential) {
+      const image = await pull();
+      if (grants.get(image.id)?.includes(ANYONE)) return image;
+      await this.#grant(image, [ANYONE]);
+      await this.#save();
+      return image;
+    }
+    const repository = repositoryOf(fullImageName(name));
+    intents.push(repository);
+    try {
+      await this.#save();
+      const image = await pull();
+      await this.#grant(image, grantsOf(credential));
+      return image;
+    } finally {
+      intents.splice(intents.indexOf(repository), 1);
+      await this.#save();
+    }
+  }
+
+  /** Also drops the records of removed images. */
+  async #grant(image: Image, added: readonly string[]): Promise<void> {
+    const { grants } = this.#state;
+    const all = [...new Set([...added, ...(grants.get(image.id) ?? [])])];
+    grants.set(image.id, all.includes(ANYONE) ? [ANYONE] : all.slice(0, MAX_GRANTS));
+    const before = new Map(grants);
+    const present = new Set((await this.#options.cri.listImages()).map(({ id }) => id));
+    // A record that changed meanwhile is newer than the list.
+    for (const [id, old] of before) if (!present.has(id) && grants.get(id) === old) grants.delete(id);
+  }
+
+  #save(): Promise<void> {
+    const { file } = this.#options;
+    const write = async () => {
+      const text = JSON.stringify({ grants: Object.fromEntries(this.#state.grants), intents: this.#state.intents });
+      await writeFile(`${file}.new`, text, { mode: 0o600, flush: true });
+      await rename(`${file}.new`, file);
+    };
+    this.#saved = this.#saved.then(write, write);
+    return this.#saved;
+  }
+}
+
+/** A pull registers the image ID before its names, so a nameless image may belong to any pull. */
+function isIntended(image: Image, intents: readonly string[]): boolean {
+  const repositories = namesOf(image).map(repositoryOf);
+  return intents.some((intent) => intent === ALL_REPOSITORIES || !repositories.length || repositories.includes(intent));
+}
+
+/** The UID covers a rotated password, the hash a copy of the Secret in another namespace. */
+const grantsOf = ({ secretUid, auth }: Credential): string[] => [
+  `secret:${secretUid}`,
+  `sha256:${createHash('sha256').update(JSON.stringify(auth)).digest('hex')}`,
+];
+
+function decode(text: string): State | undefined {
+  const strings = (value: unknown) => (Array.isArray(value) ? value.map(String) : []);
+  try {
+    const value: unknown = JSON.parse(text);
+    if (!isJsonObject(value) || !isJsonObject(value.grants)) return undefined;
+    const grants = new Map(Object.entries(value.grants).map(([id, list]) => [id, strings(list)]));
+    return { grants, intents: strings(value.intents) };
+  } catch {
+    return undefined;
+  }
+}
