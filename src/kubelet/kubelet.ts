@@ -19,6 +19,7 @@ import { measurePods } from './eviction/usage.ts';
 import { GarbageCollector } from './gc.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
+import { PullRecords } from './images/pull-records.ts';
 import { pullSecrets } from './images/pull-secrets.ts';
 import { machineResources, observations } from './node/machine.ts';
 import { NodeAgent } from './node/node-agent.ts';
@@ -69,7 +70,8 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     log.warn(`mount propagation is unavailable: ${messageOf(error)}`),
   );
 
-  const { containerd, socket, cri, version, snapshotter } = await connectRuntime(options.runtime, clock, log);
+  const runtime = await connectRuntime(options.runtime, clock, log);
+  const { containerd, socket, cri, imageStore, version, snapshotter } = runtime;
 
   const machine = machineResources(rootDir);
   const cgroups = new PodCgroups(options.cgroupRoot, log);
@@ -90,7 +92,14 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const cache = new RuntimeCache({ cri, clock, log, onChange: wake });
   const statuses = new StatusManager(client, clock, log);
   const probes = new ProbeManager({ run: runProbe(cri), recorder, clock, random, onChange: wake });
-  const images = new ImageManager({ cri, recorder, clock, pullSecrets: (pod) => pullSecrets(client, recorder, pod) });
+  const pullRecords = await PullRecords.open({ file: join(rootDir, 'image-pulls.json'), cri, store: imageStore, log });
+  const images = new ImageManager({
+    cri,
+    pullRecords,
+    recorder,
+    clock,
+    pullSecrets: (pod) => pullSecrets(client, recorder, pod),
+  });
   const imageVolumes = new ImageVolumes({
     cri,
     images,
@@ -216,6 +225,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     recorder,
     node: agent.reference(),
     imageDir,
+    imageStore,
     imageVolumes: () =>
       workers
         .activePods()
@@ -268,8 +278,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       await volumes.stop();
       await recorder.stop();
       await registered;
-      containerd?.detach();
-      cri.close();
+      runtime.close();
     },
     async drainAll(graceSeconds) {
       const own = new CriClient(socket);
