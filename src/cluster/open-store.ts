@@ -3,18 +3,10 @@ import { join } from 'node:path';
 import { LmdbStore } from '../store/lmdb.ts';
 import type { Store } from '../store/store.ts';
 import type { Clock } from '../utils/clock.ts';
-import { ConfigurationError } from '../utils/configuration-error.ts';
 import type { Logger } from '../utils/log.ts';
+import { type EtcdFlags, openEtcd, usesEtcd } from './open-etcd.ts';
 
-/** kube-apiserver's flags of the same names. */
-export interface EtcdFlags {
-  readonly etcdServers?: readonly string[];
-  readonly etcdCafile?: string;
-  readonly etcdCertfile?: string;
-  readonly etcdKeyfile?: string;
-  /** Milliseconds. */
-  readonly etcdCompactionInterval?: number;
-}
+export type { EtcdFlags };
 
 export interface OpenedStore {
   readonly store: Store;
@@ -22,6 +14,8 @@ export interface OpenedStore {
   readonly shared: boolean;
   /** How much it takes, where that can be seen from here. */
   readonly bytes: () => number;
+  /** Resolves when etcd was restored and the store must be reopened. */
+  readonly invalidated?: Promise<Error>;
 }
 
 /** The embedded store, or etcd where the flags name its servers. `directory` is for the embedded one. */
@@ -30,30 +24,12 @@ export async function openStore(
   directory: string,
   options: { readonly clock: Clock; readonly log: Logger },
 ): Promise<OpenedStore> {
-  const { etcdServers: servers = [] } = flags;
-  if (servers.length === 0) {
+  if (!usesEtcd(flags)) {
     const store = await LmdbStore.open({ path: directory, ...options });
     return { store, shared: false, bytes: () => directoryBytes(directory) };
   }
-  for (const server of servers) {
-    if (!URL.canParse(server) || !/^https?:$/.test(new URL(server).protocol)) {
-      throw new ConfigurationError(`--etcd-servers: ${server} is no URL like https://10.0.0.1:2379`);
-    }
-  }
-  if (!flags.etcdCertfile !== !flags.etcdKeyfile) {
-    throw new ConfigurationError('--etcd-certfile and --etcd-keyfile go together');
-  }
-  // gRPC is loaded only where it is needed.
-  const { EtcdStore } = await import('../store/etcd.ts');
-  const store = await EtcdStore.open({
-    servers,
-    caFile: flags.etcdCafile,
-    certFile: flags.etcdCertfile,
-    keyFile: flags.etcdKeyfile,
-    historyMs: flags.etcdCompactionInterval,
-    ...options,
-  });
-  return { store, shared: true, bytes: () => 0 };
+  const store = await openEtcd(flags, options);
+  return { store, shared: true, bytes: () => 0, invalidated: store.invalidated };
 }
 
 /** Bytes of the files in a directory. */
