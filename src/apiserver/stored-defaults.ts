@@ -4,19 +4,8 @@ import { parseApiVersion } from '../api/resource.ts';
 import { deepEqual } from '../schema/equal.ts';
 import { isJsonObject, parseExactJson } from '../schema/json.ts';
 import type { Model } from '../schema/resolve.ts';
-import type {
-  Change,
-  KeyValue,
-  Operation,
-  RangeOptions,
-  RangeResult,
-  Store,
-  TxnResult,
-  WatchHandle,
-  WatchSink,
-} from '../store/store.ts';
-import { StoreView } from '../store/store-view.ts';
-import { turns } from '../utils/turns.ts';
+import { MappedStore } from '../store/mapped-store.ts';
+import type { KeyValue, Store } from '../store/store.ts';
 import { skiffVersion } from '../utils/version.ts';
 import { storedText } from './cache/stored-text.ts';
 import { KeyResources } from './key-resources.ts';
@@ -24,7 +13,7 @@ import { decodeAs, kindOf } from './registry/body.ts';
 import type { Resources } from './resource-table.ts';
 
 /** Beside the objects of the API: which model the newest of them were written with, and since when. */
-const KEY = '/skiff/model';
+export const MODEL_KEY = '/skiff/model';
 
 interface ModelRecord {
   /** Tells the model, with all its defaults. */
@@ -45,13 +34,13 @@ export function modelHash(model: Model): string {
  * is answered as it is.
  */
 export async function withStoredDefaults(store: Store, resources: Resources, hash: string): Promise<Store> {
-  const found = await store.get(KEY);
+  const found = await store.get(MODEL_KEY);
   const known = found && decodeRecord(found.value);
   if (known?.hash === hash) return known.since > 0 ? new UpgradedStore(store, resources, known.since) : store;
   const revision = await store.revision();
   const fresh = !known && (await store.range('/registry/', '/registry0', { limit: 1, countOnly: true })).count === 0;
   const record: ModelRecord = { hash, since: fresh ? 0 : revision };
-  await store.txn([{ type: 'put', key: KEY, value: Buffer.from(JSON.stringify(record)) }]);
+  await store.txn([{ type: 'put', key: MODEL_KEY, value: Buffer.from(JSON.stringify(record)) }]);
   return fresh ? store : new UpgradedStore(store, resources, revision);
 }
 
@@ -63,7 +52,7 @@ function decodeRecord(value: Buffer): ModelRecord | undefined {
 }
 
 /** Shows what was written up to a revision as the present model has it, under the revision that it has. */
-class UpgradedStore extends StoreView {
+class UpgradedStore extends MappedStore {
   readonly #resources: Resources;
   readonly #keys: KeyResources;
   readonly #since: number;
@@ -75,47 +64,8 @@ class UpgradedStore extends StoreView {
     this.#since = since;
   }
 
-  override async get(key: string, revision?: number): Promise<KeyValue | undefined> {
-    return this.#fitted(await this.store.get(key, revision));
-  }
-
-  override async range(start: string, end: string, options: RangeOptions = {}): Promise<RangeResult> {
-    const result = await this.store.range(start, end, options);
-    if (options.keysOnly || options.countOnly) return result;
-    const items: KeyValue[] = [];
-    let began = performance.now();
-    for (const item of result.items) {
-      items.push(this.#fitted(item) ?? item);
-      if (!turns.over(began)) continue;
-      await turns.take();
-      began = performance.now();
-    }
-    return { ...result, items };
-  }
-
-  override async txn(operations: readonly Operation[]): Promise<TxnResult> {
-    const result = await this.store.txn(operations);
-    if (result.ok) return result;
-    const failed = result.failed.map(({ key, current }) => ({ key, current: this.#fitted(current) }));
-    return { ...result, failed };
-  }
-
-  override watch(start: string, end: string, after: number, sink: WatchSink): WatchHandle {
-    if (after === 0 || after >= this.#since) return this.store.watch(start, end, after, sink);
-    return this.store.watch(start, end, after, {
-      changes: (changes) => sink.changes(changes.map((change) => this.#fittedChange(change))),
-      progress: (revision) => sink.progress?.(revision),
-      ended: (error) => sink.ended?.(error),
-    });
-  }
-
-  #fittedChange(change: Change): Change {
-    const { type, key, revision } = change;
-    return { type, key, revision, current: this.#fitted(change.current), previous: this.#fitted(change.previous) };
-  }
-
-  #fitted(found: KeyValue | undefined): KeyValue | undefined {
-    if (!found || found.modRevision > this.#since) return found;
+  protected map(found: KeyValue): KeyValue {
+    if (found.modRevision > this.#since) return found;
     const served = this.#keys.of(found.key);
     // Custom resources are fitted to their definitions when they are shown.
     if (!served || served.custom) return found;
