@@ -1,0 +1,51 @@
+import type { Clock, Timer } from './clock.ts';
+
+export const RECLAIM_INTERVAL_MS = 10_000;
+/** Less memory than this is not worth the work. */
+const MIN_BYTES = 32 * 1024 * 1024;
+/** The share of a core below which the process counts as idle. */
+const IDLE_LOAD = 0.1;
+/** CPU time between forced collections: at least this, and this multiple of what the last one took. */
+const MIN_WORK_MS = 500;
+const WORK_PER_COLLECTION = 20;
+
+export interface ProcessMemory {
+  residentBytes(): number;
+  /** The JavaScript heap and buffers. */
+  allocatedBytes(): number;
+  cpuMs(): number;
+  collectGarbage(): void;
+  /** Returns the allocator's free pages to the kernel. */
+  trim(): void;
+}
+
+/**
+ * Gives memory back after a burst of work. V8 collects garbage only while the program allocates, and glibc keeps freed
+ * buffers for reuse, so a process would otherwise stay at its peak size.
+ */
+export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer {
+  const baseline = memory.residentBytes();
+  let lastCpu = memory.cpuMs();
+  let collectAtCpu = lastCpu + MIN_WORK_MS;
+  let peak = 0;
+  let collected = false;
+
+  const tick = (): void => {
+    const allocated = memory.allocatedBytes();
+    // Buffers are freed in the background, so the trim comes an interval after a collection.
+    if (collected || peak - allocated > Math.max(MIN_BYTES, peak / 4)) {
+      memory.trim();
+      peak = 0;
+    }
+    peak = Math.max(peak, allocated);
+    const cpu = memory.cpuMs();
+    const idle = cpu - lastCpu < RECLAIM_INTERVAL_MS * IDLE_LOAD;
+    collected = idle && cpu >= collectAtCpu && memory.residentBytes() > baseline + MIN_BYTES;
+    if (collected) memory.collectGarbage();
+    lastCpu = memory.cpuMs();
+    if (collected) collectAtCpu = lastCpu + Math.max(MIN_WORK_MS, (lastCpu - cpu) * WORK_PER_COLLECTION);
+    timer = clock.after(RECLAIM_INTERVAL_MS, tick);
+  };
+  let timer = clock.after(RECLAIM_INTERVAL_MS, tick);
+  return { stop: () => timer.stop() };
+}

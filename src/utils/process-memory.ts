@@ -1,0 +1,51 @@
+import { createRequire } from 'node:module';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import type { Logger } from './log.ts';
+import type { ProcessMemory } from './memory-reclaimer.ts';
+import { messageOf } from './message-of.ts';
+
+let gc: (() => void) | undefined;
+
+/** Runs a full garbage collection, also in a process that was started without --expose-gc. */
+export function collectGarbage(): void {
+  if (!gc) {
+    setFlagsFromString('--expose-gc');
+    gc = runInNewContext('gc');
+  }
+  gc?.();
+}
+
+/** Node has no binding for malloc_trim(3). */
+function loadMallocTrim(log: Pick<Logger, 'info'>): (padding: number) => void {
+  try {
+    const koffi: typeof import('koffi') = createRequire(import.meta.url)('koffi');
+    return koffi.load('libc.so.6').func('int malloc_trim(size_t)');
+  } catch (error) {
+    log.info(
+      { error: messageOf(error) },
+      'malloc_trim needs glibc and the optional package koffi; freed memory may stay resident',
+    );
+    return () => undefined;
+  }
+}
+
+export function processMemory(log: Pick<Logger, 'info'>): ProcessMemory {
+  let mallocTrim: ((padding: number) => void) | undefined;
+  return {
+    residentBytes: process.memoryUsage.rss,
+    allocatedBytes() {
+      const { heapTotal, external } = process.memoryUsage();
+      return heapTotal + external;
+    },
+    cpuMs() {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1000;
+    },
+    collectGarbage,
+    trim() {
+      mallocTrim ??= loadMallocTrim(log);
+      mallocTrim(0);
+    },
+  };
+}
