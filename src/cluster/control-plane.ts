@@ -21,6 +21,7 @@ import type { Encryption } from '../apiserver/encryption/encryption.ts';
 import { defaultFeatures, type Features } from '../apiserver/features.ts';
 import type { Fairness, FairnessOptions } from '../apiserver/flowcontrol/fairness.ts';
 import { startFairness } from '../apiserver/flowcontrol/start.ts';
+import { KubeStorage } from '../apiserver/kube-storage/kube-storage.ts';
 import { meterAuthenticate, meterAuthorizer } from '../apiserver/metrics/access.ts';
 import { MeteredStore } from '../apiserver/metrics/metered-store.ts';
 import { buildResourceTable } from '../apiserver/resource-table.ts';
@@ -93,7 +94,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   const resources = buildResourceTable(model, strategies, features);
   const { encryption } = options;
   const readable = encryption ? new EncryptedStore(options.store, encryption.byKey(resources), log) : options.store;
-  const current = await withStoredDefaults(readable, resources, modelHash(model));
+  const current = await withStoredDefaults(new KubeStorage(readable, resources), resources, modelHash(model));
   const store = registry ? new MeteredStore(current, resources, registry) : current;
   const security = createSecurity({
     clock,

@@ -16,6 +16,7 @@ import { type LimitFlags, readLimitFlags } from '../apiserver/http/limit-flags.t
 import { createHttpServer } from '../apiserver/http/server.ts';
 import { readServingFlags, ServingFiles, type ServingFlags } from '../apiserver/http/serving-flags.ts';
 import type { ServerTls } from '../apiserver/http/tls-options.ts';
+import { checkStoredObjects } from '../apiserver/kube-storage/check.ts';
 import { NodePortRepair } from '../apiserver/registry/node-port-repair.ts';
 import { ServerAddresses } from '../apiserver/server-addresses.ts';
 import { ensureSharedAuthority } from '../apiserver/shared-authority.ts';
@@ -127,6 +128,10 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
   const advertise = options.advertiseAddress ?? primaryAddress();
   const opened = await openStore(options, paths.database, { clock, log: log.child({ component: 'store' }) });
   const { store, shared } = opened;
+  const registry = new Registry();
+  const encryption = await loadEncryption(options, { clock, log: log.child({ component: 'apiserver' }), registry });
+  // Before the first write to the store.
+  await checkStoredObjects(store, encryption);
   const certificateNames = {
     hostnames: [hostname(), ...options.tlsSan.filter((san) => !isAddress(san))],
     ips: [addressInRange(options.serviceClusterIpRange, 1), advertise, ...options.tlsSan.filter(isAddress)],
@@ -155,8 +160,6 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
     ...servingFiles.tls(keeper.current.serving, ownNames.dns),
     ca: trust.pem,
   });
-  const registry = new Registry();
-  const encryption = await loadEncryption(options, { clock, log: log.child({ component: 'apiserver' }), registry });
   const plane = await createControlPlane({
     store,
     registry,
