@@ -1,15 +1,20 @@
-// What gpus.yaml does. Outside this repository the import is 'skiff/testing'.
+// What gpus.yaml does.
 import { readFileSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseAllDocuments } from 'yaml';
 import {
+  deployments,
   deviceclasses,
+  type KubeObject,
+  type Pod,
+  pods,
+  type ResourceType,
   resourceclaims,
   resourceclaimtemplates,
   resourceslices,
-} from '../../src/api/resource/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
-import { deployments, type Pod, pods, startCluster, type TestCluster } from '../../src/testing/index.ts';
+  startCluster,
+  type TestCluster,
+} from 'skiff/testing';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 
 const types: readonly ResourceType[] = [deviceclasses, resourceslices, resourceclaimtemplates, deployments];
 
@@ -56,5 +61,5 @@ test('two of three trainers have a large GPU, and the third gets it when one of 
 
   // With their pods the claims go, and the GPUs are free.
   await cluster.client.resource(deployments).delete(namespace, 'trainer', { propagationPolicy: 'Foreground' });
-  await cluster.waitFor(async () => ((await inUse()).length === 0 ? true : undefined), 60_000);
+  await cluster.waitFor(async () => (await inUse()).length === 0, 60_000);
 });

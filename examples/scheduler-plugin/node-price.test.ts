@@ -1,7 +1,7 @@
-// Tests a plugin in a whole cluster. Outside this repository the import is 'skiff/testing'.
+// Tests a plugin in a whole cluster.
 import { join } from 'node:path';
+import { nodes, pods, startCluster, type TestCluster } from 'skiff/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { nodes, pods, startCluster, type TestCluster } from '../../src/testing/index.ts';
 
 let cluster: TestCluster;
 let namespace: string;

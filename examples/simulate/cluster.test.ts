@@ -1,6 +1,6 @@
 import { join } from 'node:path';
+import { FakeClock, nodes, pods, startCluster } from 'skiff/testing';
 import { expect, onTestFinished, test } from 'vitest';
-import { FakeClock, nodes, pods, startCluster } from '../../src/testing/index.ts';
 
 test('cluster.yaml: batch pods end, some of them badly; spot nodes go and return', async () => {
   const clock = new FakeClock();
@@ -15,7 +15,7 @@ test('cluster.yaml: batch pods end, some of them badly; spot nodes go and return
       .filter(({ spec }) => spec.taints?.some((taint) => taint.key === key))
       .map(({ metadata }) => metadata.name);
 
-  await waitFor(async () => (await count('spec.nodeName=')) === 0 || undefined, 60_000);
+  await waitFor(async () => (await count('spec.nodeName=')) === 0, 60_000);
   expect(await count('status.phase=Pending')).toBe(160);
   const inZone = await client.resource(nodes).list('', { labelSelector: 'topology.kubernetes.io/zone=b' });
   expect(inZone.items).toHaveLength(4);

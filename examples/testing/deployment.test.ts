@@ -1,6 +1,7 @@
-// How a test of your own uses a whole cluster. Outside this repository the import is 'skiff/testing'.
+// How a test of your own uses a whole cluster.
+
+import { deployments, pods, startCluster, type TestCluster } from 'skiff/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { deployments, pods, startCluster, type TestCluster } from '../../src/testing/index.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
