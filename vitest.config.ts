@@ -1,6 +1,8 @@
 import { defineConfig } from 'vitest/config';
 
 export default defineConfig({
+  // The examples import the package by name.
+  resolve: { alias: { 'skiff/testing': `${import.meta.dirname}/src/testing/index.ts` } },
   test: {
     include: ['src/**/*.test.ts', 'examples/**/*.test.ts', 'test/{attacks,scheduler-faults}/**/*.test.ts'],
     pool: 'threads',
