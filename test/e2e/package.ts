@@ -29,9 +29,9 @@ export async function packTarball(dir: string): Promise<string> {
 export async function installTarball(tarball: string, project: string): Promise<string> {
   mkdirSync(project, { recursive: true });
   writeFileSync(join(project, 'package.json'), '{"type":"module"}');
-  // The locked versions are in npm's cache, so the install needs no network.
+  // Pins the dependencies to the versions that are already in npm's cache.
   cpSync(join(root, 'package-lock.json'), join(project, 'package-lock.json'));
-  await npm(project, 'install', '--offline', tarball);
+  await npm(project, 'install', '--prefer-offline', tarball);
   return join(project, 'node_modules', '.bin', 'skiff');
 }
 
