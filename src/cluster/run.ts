@@ -1,6 +1,9 @@
+import { realClock } from '../utils/clock.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import { keepMemoryOutOfCoreDumps } from '../utils/core-dumps.ts';
 import { createLogger, type Logger } from '../utils/log.ts';
+import { startMemoryReclaimer } from '../utils/memory-reclaimer.ts';
+import { processMemory } from '../utils/process-memory.ts';
 import type { AgentOptions } from './agent.ts';
 import type { StandaloneSchedulerOptions } from './scheduler.ts';
 import type { ServerOptions } from './server.ts';
@@ -52,6 +55,7 @@ export async function runComponent(
     log.fatal({ err: error }, `cannot start: ${(error as Error).message}`);
     process.exit(error instanceof ConfigurationError ? badConfiguration : 1);
   });
+  startMemoryReclaimer(processMemory(log), realClock);
   let stopping = false;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => {
