@@ -1,13 +1,10 @@
-import { homedir } from 'node:os';
-import { delimiter, join } from 'node:path';
-import { fileProblem } from '../apiserver/config-file/read.ts';
 import type { Client } from '../client/client.ts';
 import { createHttpClient } from '../client/http/http-client.ts';
 import { loadKubeconfig } from '../client/http/kubeconfig.ts';
-import { deepEqual } from '../schema/equal.ts';
 import { realClock } from '../utils/clock.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
-import { mergeKubeconfig, removeFromKubeconfig, updateKubeconfigFile } from './kubeconfig.ts';
+import { fileProblem } from '../utils/text-file.ts';
+import { untilAborted } from '../utils/until-aborted.ts';
 
 /** A client with the server and the credentials of a kubeconfig file. */
 export function connect(kubeconfigFile: string, userAgent: string): Client {
@@ -23,36 +20,16 @@ export function connectOrRefuse(kubeconfigFile: string, userAgent: string): Clie
   }
 }
 
-/** The file that kubectl reads for the user who runs this: the first of $KUBECONFIG, else ~/.kube/config. */
-export function userKubeconfigFile(): string {
-  return process.env.KUBECONFIG?.split(delimiter)[0] || join(homedir(), '.kube', 'config');
-}
-
-/** Makes the cluster of `adminKubeconfig` the current context of the user's own kubeconfig, under `context`. */
-export function addToUserKubeconfig(adminKubeconfig: string, context: string): string {
-  const { server, ca = '', cert = '', key = '', serverName } = loadKubeconfig(adminKubeconfig);
-  const file = userKubeconfigFile();
-  updateKubeconfigFile(file, (text) =>
-    mergeKubeconfig(text, {
-      name: context,
-      server,
-      certificateAuthority: ca,
-      ...(serverName !== undefined && { serverName }),
-      credentials: { certificate: { cert, key } },
-    }),
-  );
-  return file;
-}
-
-/** Whether the user's kubeconfig has `context` with the server and the credentials of `adminKubeconfig`. */
-export function isInUserKubeconfig(adminKubeconfig: string, context: string): boolean {
+/** Runs `work` with a short-lived client. The timeout keeps a frozen server from hanging the command. */
+export async function withClient<T>(
+  kubeconfigFile: string,
+  work: (client: Client) => Promise<T>,
+  timeoutMs = 5000,
+): Promise<T> {
+  const client = connect(kubeconfigFile, 'skiff');
   try {
-    return deepEqual(loadKubeconfig(userKubeconfigFile(), context), loadKubeconfig(adminKubeconfig));
-  } catch {
-    return false;
+    return await untilAborted(work(client), AbortSignal.timeout(timeoutMs));
+  } finally {
+    await client.close();
   }
-}
-
-export function removeFromUserKubeconfig(context: string): void {
-  updateKubeconfigFile(userKubeconfigFile(), (text) => removeFromKubeconfig(text, context));
 }

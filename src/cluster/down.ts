@@ -1,86 +1,127 @@
-import { rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
-import { createLogger } from '../utils/log.ts';
-import { removeFromUserKubeconfig } from './connect.ts';
-import { findOwnership } from './host/ownership.ts';
+import { ConfigurationError } from '../utils/configuration-error.ts';
+import { messageOf } from '../utils/message-of.ts';
+import { removeTree } from '../utils/remove-tree.ts';
+import { unlessErrno } from './host/files.ts';
+import { findInstallation, type Installation, nodeIdentity, startCommand } from './host/installation.ts';
+import { commandFor } from './host/invocation.ts';
+import { readOwnership, writeOwnership } from './host/ownership-record.ts';
 import { removeDataDir } from './host/remove-data-dir.ts';
+import { requireOwnInstance } from './host/run-dir.ts';
+import { stopComponent } from './host/supervision.ts';
+import { hasUnit, removeUnits } from './host/systemd.ts';
+import { removeUserContexts } from './host/user-kubeconfig.ts';
 import { withLock } from './lock.ts';
 import { tearDownNode } from './node-teardown.ts';
-import { type ClusterPaths, clusterPaths } from './paths.ts';
-import { stopSupervised } from './process.ts';
+import { clusterPaths } from './paths.ts';
 import type { Progress } from './progress.ts';
-import { type ClusterSettings, readSettings } from './settings.ts';
-import { processFiles, stopMs } from './up.ts';
 
-/** Containers are asked to end and given so long; the cluster's own order to stop is not the moment for long good-byes. */
-const graceSeconds = 5;
+const MAX_LISTED_NAMES = 10;
 
-interface StopOptions {
+export interface StopOptions {
   readonly dataDir: string;
   readonly progress: Progress;
 }
 
-/** Stops the cluster and leaves nothing of it running, mounted or configured on this machine. Its data stays. */
+/** Stops the cluster and leaves nothing of it running, mounted or configured in the kernel. Its data stays. */
 export async function down(options: StopOptions): Promise<void> {
-  const stopped = await withCluster(options, stop);
-  options.progress.say(
-    stopped
-      ? 'The cluster is stopped. "skiff up" starts it again where it was.'
-      : `There is no cluster in ${options.dataDir}: nothing to stop.`,
-  );
+  const { progress } = options;
+  await withInstallation(options, 'stop', async (installation) => {
+    const { paths, components } = installation;
+    await stopInstallation(installation, progress);
+    progress.say(`Stopped; the data is kept. To start again: ${startCommand(installation)}`);
+    if (components.some((component) => hasUnit(paths, component)))
+      progress.say(`It still starts at boot. To turn that off: ${commandFor(paths, 'service uninstall')}`);
+  });
 }
 
-/** Stops the cluster and forgets everything about it. */
+/** Stops the cluster and deletes everything that Skiff created for it, except backups. */
 export async function reset(options: StopOptions & { readonly confirmed: boolean }): Promise<void> {
-  const { dataDir, progress } = options;
-  if (readSettings(clusterPaths(dataDir).dataDir) && !options.confirmed && !(await confirmed(dataDir))) {
+  const { progress } = options;
+  const paths = clusterPaths(options.dataDir);
+  if (findInstallation(paths) && !options.confirmed && !(await confirm(paths.dataDir))) {
     progress.say('Nothing was changed.');
     return;
   }
-  const forgotten = await withCluster(options, async (paths, settings) => {
-    const ownership = findOwnership(paths);
-    await stop(paths, settings, progress);
-    if (ownership) await progress.step('Data', () => removeDataDir(ownership));
+  await withInstallation(options, 'delete', async (installation) => {
+    const { ownership, components } = installation;
+    const node = components.join() === 'agent' ? nodeIdentity(installation).name : '';
+    await stopInstallation(installation, progress);
+    await removeUnits(paths);
+    let kubeconfigProblem: string | undefined;
     try {
-      removeFromUserKubeconfig(paths.instance);
+      removeUserContexts(paths, ownership, process.env);
     } catch (error) {
-      throw new Error(`The cluster is forgotten, but kubectl may still know of it: ${(error as Error).message}.`);
+      kubeconfigProblem = messageOf(error);
     }
+    const kept = await progress.step('Data', () => removeDataDir(ownership));
+    progress.say(
+      node
+        ? `The node's data is deleted. To remove it from its cluster: kubectl delete node ${node}`
+        : 'The cluster is deleted.',
+    );
+    if (kept.includes('backups')) progress.say(`Kept the backups in ${paths.backups}.`);
+    const foreign = kept.filter((name) => name !== 'backups');
+    if (foreign.length > 0) progress.say(`Kept what Skiff did not create in ${paths.dataDir}: ${abbreviate(foreign)}.`);
+    if (kubeconfigProblem)
+      throw new Error(`Cannot remove the context "${paths.instance}" from the kubeconfig: ${kubeconfigProblem}.`);
   });
-  progress.say(forgotten ? 'The cluster is forgotten.' : `There is no cluster in ${dataDir}: nothing to forget.`);
 }
 
-/** Whether there was a cluster to do `work` with, alone. */
-async function withCluster(
+function abbreviate(names: readonly string[]): string {
+  const more = names.length - MAX_LISTED_NAMES;
+  return `${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
+
+/** An agent that failed half-way through its first start may have changed the host too. */
+const hadAgent = ({ components, paths, ownership }: Installation) =>
+  components.includes('agent') || (existsSync(paths.agentDir) && !ownership.preexisting.includes('agent'));
+
+async function withInstallation(
   options: StopOptions,
-  work: (paths: ClusterPaths, settings: ClusterSettings, progress: Progress) => Promise<void>,
-): Promise<boolean> {
-  const { progress } = options;
+  verb: string,
+  work: (installation: Installation) => Promise<void>,
+): Promise<void> {
   const paths = clusterPaths(options.dataDir);
-  if (!readSettings(paths.dataDir)) return false;
-  if (process.getuid?.() !== 0) throw new Error('Stopping containers needs root: try again with sudo.');
-  const done = await withLock(paths.dataDir, progress, async () => {
-    const settings = readSettings(paths.dataDir);
-    if (settings) await work(paths, settings, progress);
-    return settings !== undefined;
-  });
-  return done?.result === true;
+  const lockedWork = async () => {
+    const installation = findInstallation(paths);
+    if (!installation) return false;
+    if (hadAgent(installation) && process.getuid?.() !== 0)
+      throw new ConfigurationError('Stopping containers needs root: try again with sudo.');
+    requireOwnInstance(paths);
+    // Teardown rewrites the file from which a directory without a record gets its instance name.
+    if (!readOwnership(paths.dataDir)) unlessErrno(['ENOSPC', 'EROFS'], () => writeOwnership(installation.ownership));
+    await work(installation);
+    return true;
+  };
+  const exists = findInstallation(paths) !== undefined;
+  if (exists && process.platform !== 'linux')
+    throw new ConfigurationError(
+      `This command needs Linux. Stop "skiff server" with Ctrl-C; its data is in ${paths.dataDir}.`,
+    );
+  const done = exists && (await withLock(paths.dataDir, options.progress, lockedWork))?.result;
+  if (!done) options.progress.say(`There is no cluster in ${paths.dataDir}: nothing to ${verb}.`);
 }
 
-async function stop(paths: ClusterPaths, settings: ClusterSettings, progress: Progress): Promise<void> {
-  const records = processFiles(paths);
-  await progress.step('Node agent', () => stopSupervised(records.agent, stopMs));
-  await progress.step('Containers and network', () =>
-    tearDownNode(paths, settings, { graceSeconds, log: createLogger({ name: 'down', level: 'error' }) }),
-  );
-  await progress.step('Control plane', () => stopSupervised(records.server, stopMs));
-  rmSync(paths.runDir, { recursive: true, force: true });
+export async function stopInstallation(installation: Installation, progress: Progress): Promise<void> {
+  const { paths, ownership, components } = installation;
+  try {
+    if (hadAgent(installation)) {
+      await progress.step('Node agent', () => stopComponent(paths, 'agent'));
+      await progress.step('Containers and network', () => tearDownNode(paths, ownership));
+    }
+  } finally {
+    if (components.join() !== 'agent') await progress.step('Control plane', () => stopComponent(paths, 'server'));
+  }
+  if (existsSync(paths.runDir)) await removeTree(paths.runDir);
 }
 
-async function confirmed(dataDir: string): Promise<boolean> {
-  if (!process.stdin.isTTY) throw new Error('Say --yes to forget a cluster without being asked.');
+async function confirm(dataDir: string): Promise<boolean> {
+  if (!process.stdin.isTTY)
+    throw new ConfigurationError('Cannot ask for confirmation without a terminal: add --yes to delete the cluster.');
   const prompt = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await prompt.question(`Forget the cluster in ${dataDir}: its objects, images and volumes? [y/N] `);
+  const answer = await prompt.question(`Delete the cluster in ${dataDir} with its objects, images and volumes? [y/N] `);
   prompt.close();
   return /^y(es)?$/i.test(answer.trim());
 }

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import type { Progress } from './progress.ts';
 
-/** As long as `skiff up` takes at the very most. */
+/** The longest that `skiff up` takes. */
 const waitSeconds = 200;
 
 /**
@@ -24,9 +24,11 @@ export async function withLock<T>(
   }
   try {
     if (!(await flock(directory, ['--nonblock']))) {
-      progress.say('Another skiff command is at work on this cluster; waiting for it.');
+      progress.say('Another skiff command holds the lock on this cluster; waiting for it.');
       if (!(await flock(directory, ['--timeout', String(waitSeconds)]))) {
-        throw new Error(`Another skiff command has been at work on the cluster in ${dataDir} for too long: see "ps".`);
+        throw new Error(
+          `Another skiff command has held the lock on ${dataDir} for ${waitSeconds} s: find it with "lslocks".`,
+        );
       }
     }
     if (!isStillThere(dataDir, directory)) return undefined;
@@ -40,9 +42,7 @@ export async function withLock<T>(
 function flock(directory: number, flags: readonly string[]): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const child = spawn('flock', ['--exclusive', ...flags, '3'], { stdio: ['ignore', 'ignore', 'inherit', directory] });
-    child.once('error', (error) =>
-      reject(new Error(`Cannot lock the cluster: ${error.message}. On Debian: apt-get install util-linux.`)),
-    );
+    child.once('error', (error) => reject(new Error(`Cannot lock the cluster: ${error.message}. Install util-linux.`)));
     child.once('close', (code) => resolve(code === 0));
   });
 }

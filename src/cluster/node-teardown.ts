@@ -1,115 +1,83 @@
-import { readFileSync } from 'node:fs';
-import { connect } from 'node:net';
-import { createHttpClient } from '../client/http/http-client.ts';
-import { InformerFactory } from '../client/informer.ts';
-import { PodCgroups } from '../kubelet/cgroups.ts';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { startContainerd } from '../kubelet/containerd/containerd.ts';
 import { killAll, runtimeProcesses } from '../kubelet/containerd/processes.ts';
 import { CriClient } from '../kubelet/cri/client.ts';
 import { drainRuntime } from '../kubelet/drain.ts';
-import { removeNetwork } from '../network/network.ts';
-import { startNodeRoutes } from '../network/node-routes.ts';
-import { kernelNames } from '../proxy/names.ts';
-import { startProxy } from '../proxy/proxy.ts';
-import { run as runCommand } from '../proxy/run.ts';
+import { tearDownNetwork } from '../network/teardown.ts';
 import { realClock } from '../utils/clock.ts';
-import type { Logger } from '../utils/log.ts';
+import { createLogger } from '../utils/log.ts';
+import { messageOf } from '../utils/message-of.ts';
+import { unmountBelow } from '../utils/mount.ts';
+import { untilAborted } from '../utils/until-aborted.ts';
+import { flagValue } from './host/component-processes.ts';
+import { readIfPresent, resolveSymlinks } from './host/files.ts';
+import type { OwnershipRecord } from './host/ownership-record.ts';
+import { unmountPodVolumes } from './host/pod-mounts.ts';
+import { podProcesses, removeCgroups } from './host/run-dir.ts';
 import type { ClusterPaths } from './paths.ts';
 import { findCniBinDir } from './preflight.ts';
-import type { ClusterSettings } from './settings.ts';
+
+/** Between SIGTERM and SIGKILL for containers, whatever their pods' grace periods. */
+const GRACE_SECONDS = 5;
+const DRAIN_TIMEOUT_MS = 60_000;
+const KILL_TIMEOUT_MS = 10_000;
 
 /**
- * Ends every container of the node and takes away all that its agent made on this machine: processes, mounts,
- * interfaces, rules, control groups. The agent must not run. What is gone already is no error, so that it can be run
- * again after a failure, a crash or a reboot.
+ * Stops the node's containers and removes its processes, mounts, interfaces, rules and cgroups. The agent must be
+ * stopped. Safe to repeat after a failure, a crash or a reboot.
  */
-export async function tearDownNode(
-  paths: ClusterPaths,
-  settings: Pick<ClusterSettings, 'clusterCidr' | 'serviceClusterIpRange' | 'nodeName'>,
-  options: { readonly graceSeconds: number; readonly log: Logger },
-): Promise<void> {
-  await endContainers(paths, options);
-  // Shims that lost their container, and a runtime that did not end when asked.
+export async function tearDownNode(paths: ClusterPaths, ownership: OwnershipRecord): Promise<void> {
+  await stopContainers(paths);
   killAll(runtimeProcesses(paths.containerd.socket));
-  await unmountBelow(paths.dataDir);
-  await unmountBelow(paths.runDir);
-  await new PodCgroups(`/${paths.instance}`, options.log).tearDown();
-  await removeFromKernel(paths, settings, options.log);
+  const busyCgroups = await emptyCgroups(paths);
+  await unmountPodVolumes(ownership);
+  await unmountBelow(paths.runDir, { keepSelf: true });
+  await tearDownNetwork(paths);
+  if (busyCgroups.length > 0)
+    throw new Error(`Processes in ${busyCgroups[0]} survived SIGKILL, probably blocked on I/O. Try again, or reboot.`);
 }
 
-async function endContainers(
-  paths: ClusterPaths,
-  options: { readonly graceSeconds: number; readonly log: Logger },
-): Promise<void> {
-  // Without shims there are no containers to end, and no need for a runtime to ask.
-  const alive = (await answers(paths.containerd.socket)) || runtimeProcesses(paths.containerd.socket).length > 0;
-  if (!alive) return;
-  const containerd = await startContainerd({
-    dataDir: paths.containerd.dir,
-    runDir: paths.containerd.runDir,
-    cniBinDir: findCniBinDir() ?? '',
-    cniConfDir: paths.cniConfDir,
-    clock: realClock,
-    log: options.log,
-  });
-  const cri = new CriClient(containerd.socket);
+/** A broken runtime must not block the teardown: what it leaves running is killed by cgroup. */
+async function stopContainers(paths: ClusterPaths): Promise<void> {
+  const { dir, runDir, socket } = paths.containerd;
+  if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
+  const log = createLogger({ name: 'down', level: 'error' });
   try {
-    await drainRuntime(cri, realClock, options.graceSeconds, options.log);
-  } finally {
-    cri.close();
-    await containerd.stop();
+    const cni = { cniBinDir: findCniBinDir() ?? '', cniConfDir: paths.cniConfDir };
+    const containerd = await startContainerd({ dataDir: dir, runDir, ...cni, clock: realClock, log });
+    const cri = new CriClient(socket);
+    try {
+      await untilAborted(drainRuntime(cri, realClock, GRACE_SECONDS, log), AbortSignal.timeout(DRAIN_TIMEOUT_MS));
+    } finally {
+      cri.close();
+      await containerd.stop();
+    }
+  } catch (error) {
+    log.error(`containerd did not stop the containers, killing them: ${messageOf(error)}`);
+    const daemon = recordedContainerd(paths);
+    if (daemon !== undefined) killAll([daemon]);
   }
 }
 
-function answers(socket: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const probe = connect(socket);
-    probe.once('connect', () => {
-      probe.destroy();
-      resolve(true);
-    });
-    probe.once('error', () => resolve(false));
-  });
+/** The pid in containerd's pid file, unless another process has it by now. */
+function recordedContainerd({ containerd }: ClusterPaths): number | undefined {
+  const pid = Number(readIfPresent(join(containerd.runDir, 'containerd.pid')));
+  const config = flagValue((readIfPresent(`/proc/${pid}/cmdline`) ?? '').split('\0'), '--config');
+  return config && resolveSymlinks(config) === join(containerd.dir, 'config.toml') ? pid : undefined;
 }
 
-/** Innermost first. */
-async function unmountBelow(dir: string): Promise<void> {
-  const points = readFileSync('/proc/self/mountinfo', 'utf8')
-    .split('\n')
-    .map((line) =>
-      (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, (_, octal: string) =>
-        String.fromCharCode(Number.parseInt(octal, 8)),
-      ),
-    )
-    .filter((point) => point.startsWith(`${dir}/`));
-  for (const point of points.reverse()) await runCommand('umount', ['--lazy', point]);
-}
-
-/** The agent's parts know best what they made; they are put together once more, only to clean up. */
-async function removeFromKernel(
-  paths: ClusterPaths,
-  settings: Pick<ClusterSettings, 'clusterCidr' | 'serviceClusterIpRange' | 'nodeName'>,
-  log: Logger,
-): Promise<void> {
-  const clock = realClock;
-  // Informers that are never started ask nobody.
-  const client = createHttpClient({ config: { server: 'https://127.0.0.1' }, userAgent: 'skiff', clock });
-  const informers = new InformerFactory(client, { clock, log });
-  const { nodeName } = settings;
-  const clusterCIDRs = [settings.clusterCidr];
-  await startNodeRoutes({ informers, nodeName, clusterCIDRs, clock, log }).cleanup();
-  await removeNetwork({ podCIDRs: clusterCIDRs, confDir: paths.cniConfDir, stateDir: paths.cniStateDir });
-  const proxy = await startProxy({
-    informers,
-    nodeName,
-    nodeIPs: [],
-    clusterCIDRs,
-    serviceCIDRs: [settings.serviceClusterIpRange],
-    names: kernelNames(paths.clusterId),
-    clock,
-    log,
-  });
-  await proxy.cleanup();
-  informers.stop();
-  await client.close();
+/** Returns the cgroups that could not be removed. */
+async function emptyCgroups(paths: ClusterPaths): Promise<string[]> {
+  const deadline = performance.now() + KILL_TIMEOUT_MS;
+  for (;;) {
+    // Without a run directory this cluster has not started since the boot, so the processes are not its own.
+    const started = existsSync(paths.runDir);
+    if (started) killAll(podProcesses(paths));
+    const busy = removeCgroups(paths);
+    if (!started) return [];
+    if (busy.length === 0 || performance.now() > deadline) return busy;
+    await sleep(50);
+  }
 }

@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { isErrno } from '../utils/errno.ts';
 import { replaceFile } from './replace-file.ts';
 
 /**
- * Keeps a command running: starts it again a second after it died, until told to stop (SIGTERM) or until the command
- * itself ends with 0 (asked to stop) or 78 (EX_CONFIG: starting again would not help). A shell, because two of them
- * cost one megabyte; the text is fixed and the command arrives as arguments. The first of them is a file for the record
- * of the command's process (a ProcessRecord), by which it is found when the supervisor was killed.
+ * Restarts a command a second after it dies, until SIGTERM or until it exits with 0, 2 (usage) or 78 (EX_CONFIG). A shell,
+ * because two of them cost one megabyte. The text is fixed and the command arrives as arguments, after the name of a
+ * file for its ProcessRecord, by which it is found if the supervisor is killed.
  */
 const supervisor = `
 record=$1; shift
@@ -20,8 +20,8 @@ while :; do
   child=$!
   note "$child" 2>/dev/null
   wait "$child"; code=$?
-  [ "$code" -eq 0 ] && exit 0
-  [ "$code" -eq 78 ] && exit 78
+  case $code in 0|2|78) exit "$code"; esac
+  echo "exited with status $code, restarting"
   sleep 1 & child=$!
   wait "$child"
 done
@@ -34,22 +34,29 @@ done
  */
 export const nodeFlags: readonly string[] = ['--max-semi-space-size=16'];
 
-/** A process, told from a later one with the same number by the time it started (field 22 of /proc/PID/stat). */
+/** Identifies a process even if its pid is reused: `startTime` is field 22 of /proc/PID/stat. */
 export interface ProcessRecord {
   readonly pid: number;
   readonly startTime: string;
 }
 
-/** Undefined too for a process that has ended and waits to be looked at by its parent. */
-function startTimeOf(pid: number): string | undefined {
+/** The fields of /proc/PID/stat from the third (state) on; none if the process is gone. */
+function statFields(pid: number): string[] {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return fields[0] === 'Z' ? undefined : fields[19];
+    return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   } catch {
-    return undefined;
+    return [];
   }
 }
+
+/** Undefined for a zombie too. */
+function startTimeOf(pid: number): string | undefined {
+  const fields = statFields(pid);
+  return fields[0] === 'Z' ? undefined : fields[19];
+}
+
+export const isSuspended = (pid: number): boolean => statFields(pid)[0] === 'T';
 
 export function recordOf(pid: number): ProcessRecord | undefined {
   const startTime = startTimeOf(pid);
@@ -73,31 +80,29 @@ export function readRecord(file: string): ProcessRecord | undefined {
 
 const commandRecord = (pidFile: string) => `${pidFile}.command`;
 
-/** Whether a command still runs whose supervisor was killed. */
-export function isOrphaned(pidFile: string): boolean {
-  return !readRecord(pidFile) && readRecord(commandRecord(pidFile)) !== undefined;
-}
+/** The process that a supervisor started last, if it still runs. */
+export const supervisedCommand = (pidFile: string): ProcessRecord | undefined => readRecord(commandRecord(pidFile));
 
 /** Starts a command in the background, kept running, its output appended to `logFile`, its supervisor named in `pidFile`. */
 export function startSupervised(options: {
-  readonly command: string;
-  readonly args: readonly string[];
+  readonly command: readonly string[];
+  readonly cwd: string;
   readonly logFile: string;
   readonly pidFile: string;
 }): ProcessRecord {
   for (const file of [options.logFile, options.pidFile]) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   const log = openSync(options.logFile, 'a', 0o600);
   try {
-    const command = [commandRecord(options.pidFile), options.command, ...options.args];
+    const command = [commandRecord(options.pidFile), ...options.command];
     const child = spawn('/bin/sh', ['-c', supervisor, 'skiff-supervisor', ...command], {
-      cwd: '/',
+      cwd: options.cwd,
       detached: true,
       stdio: ['ignore', log, log],
     });
     child.on('error', () => {});
     child.unref();
     const record = child.pid === undefined ? undefined : recordOf(child.pid);
-    if (!record) throw new Error(`could not start ${options.command}`);
+    if (!record) throw new Error(`could not start ${options.command[0]}`);
     replaceFile(options.pidFile, `${record.pid} ${record.startTime}\n`);
     return record;
   } finally {
@@ -105,17 +110,19 @@ export function startSupervised(options: {
   }
 }
 
-/** Asks a supervised command to end, insists after `graceMs`, and takes its records away. Ends one that lost its supervisor too. */
+/** Stops a supervisor and its command, also one that is orphaned, and deletes their pid files. */
 export async function stopSupervised(pidFile: string, graceMs: number): Promise<void> {
   const deadline = Date.now() + graceMs;
   for (const file of [pidFile, commandRecord(pidFile)]) {
     const record = readRecord(file);
-    if (record) await stop(record, deadline);
+    if (record) await stopProcess(record, deadline - Date.now());
     rmSync(file, { force: true });
   }
 }
 
-async function stop(record: ProcessRecord, deadline: number): Promise<void> {
+/** SIGTERM, then SIGKILL after `graceMs`. */
+export async function stopProcess(record: ProcessRecord, graceMs: number): Promise<void> {
+  const deadline = Date.now() + graceMs;
   signal(record, 'SIGTERM');
   while (isRunning(record) && Date.now() < deadline) await new Promise((r) => setTimeout(r, 20));
   signal(record, 'SIGKILL');
@@ -125,7 +132,7 @@ async function stop(record: ProcessRecord, deadline: number): Promise<void> {
 function signal(record: ProcessRecord, name: NodeJS.Signals): void {
   try {
     if (isRunning(record)) process.kill(record.pid, name);
-  } catch {
-    // It ended by itself.
+  } catch (error) {
+    if (!isErrno(error, 'ESRCH')) throw error;
   }
 }

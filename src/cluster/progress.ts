@@ -1,6 +1,8 @@
-/** How long work tells people where it is. */
+/** Progress output of a long-running command. */
 export interface Progress {
   /** Runs one named step; `work` may say what it is waiting for. */
   step<T>(title: string, work: (detail: (text: string) => void) => Promise<T>): Promise<T>;
   say(text: string): void;
 }
+
+export const silentProgress: Progress = { step: (_, work) => work(() => {}), say: () => {} };

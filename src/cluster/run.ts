@@ -1,10 +1,12 @@
 import { realClock } from '../utils/clock.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import { keepMemoryOutOfCoreDumps } from '../utils/core-dumps.ts';
-import { createLogger, type Logger } from '../utils/log.ts';
+import { createLogger, type Logger, logPlain } from '../utils/log.ts';
 import { startMemoryReclaimer } from '../utils/memory-reclaimer.ts';
+import { messageOf } from '../utils/message-of.ts';
 import { processMemory } from '../utils/process-memory.ts';
 import type { AgentOptions } from './agent.ts';
+import { startInDataDir } from './host/component-setup.ts';
 import type { StandaloneSchedulerOptions } from './scheduler.ts';
 import type { ServerOptions } from './server.ts';
 
@@ -20,12 +22,19 @@ export async function runServer(options: ServerOptions & { readonly logLevel: st
   // Requests that were accepted are finished, and those who balance load may ask for more time.
   const { shutdownDelayDuration = 0, shutdownWatchTerminationGracePeriod = 0, requestTimeout = 60_000 } = options;
   const stopMs = shutdownDelayDuration + Math.max(shutdownWatchTerminationGracePeriod, requestTimeout) + STOP_MS;
-  await runComponent('server', options.logLevel, (log) => startServer({ ...options, log }), stopMs);
+  await runComponent(
+    'server',
+    options.logLevel,
+    (log) => startInDataDir('server', options.dataDir, log, () => startServer({ ...options, log })),
+    stopMs,
+  );
 }
 
 export async function runAgent(options: AgentOptions & { readonly logLevel: string }): Promise<void> {
   const { startAgent } = await import('./agent.ts');
-  await runComponent('agent', options.logLevel, (log) => startAgent({ ...options, log }));
+  await runComponent('agent', options.logLevel, (log) =>
+    startInDataDir('agent', options.dataDir, log, () => startAgent({ ...options, log })),
+  );
 }
 
 export async function runScheduler(options: StandaloneSchedulerOptions & { readonly logLevel: string }): Promise<void> {
@@ -46,13 +55,15 @@ export async function runComponent(
   // Libraries write there, too; a full disk under it is no reason to end.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   process.on('uncaughtException', (error) => {
-    // The state may be half changed: end, and let whoever keeps us running start afresh from what is on disk.
-    log.fatal({ err: error }, 'a bug: ending so that a clean start can follow');
+    // In-memory state may be inconsistent; the supervisor restarts from what is on disk.
+    log.fatal({ err: error }, 'uncaught exception, exiting');
     process.exit(70);
   });
-  process.on('unhandledRejection', (error) => log.error({ err: error }, 'a promise failed and nobody looked'));
+  process.on('unhandledRejection', (error) => log.error({ err: error }, 'unhandled promise rejection'));
   const component = await start(log).catch((error: unknown) => {
-    log.fatal({ err: error }, `cannot start: ${(error as Error).message}`);
+    const isBug = error instanceof TypeError || error instanceof ReferenceError;
+    if (isBug || process.env.SKIFF_DEBUG) log.fatal({ err: error }, 'start failed');
+    logPlain(`skiff: cannot start: ${messageOf(error).replace(/\s*\n\s*/g, ' ')}`);
     process.exit(error instanceof ConfigurationError ? badConfiguration : 1);
   });
   startMemoryReclaimer(processMemory(log), realClock);
@@ -63,13 +74,13 @@ export async function runComponent(
       stopping = true;
       log.info(`${signal}: stopping`);
       setTimeout(() => {
-        log.error(`did not stop in ${stopMs / 1000} s: ending all the same`);
+        log.error(`did not stop in ${stopMs / 1000} s, exiting`);
         process.exit(1);
       }, stopMs);
       void component.stop().then(
         () => process.exit(0),
         (error: unknown) => {
-          log.error({ err: error }, 'could not stop in order');
+          log.error({ err: error }, 'graceful shutdown failed');
           process.exit(1);
         },
       );

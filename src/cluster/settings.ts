@@ -1,164 +1,154 @@
-import { readFileSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { dns1123SubdomainProblems } from '../api/names.ts';
+import { overlap } from '../network/range-conflicts.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
-import { primaryAddress } from './addresses.ts';
-import { checkRange, overlap, readLoadBalancerAddresses } from './ip-range.ts';
+import { type Fields, readStateFile, stateFileText } from './host/files.ts';
+import type { Component } from './host/layout.ts';
+import { checkRange, readLoadBalancerAddresses } from './ip-range.ts';
 import { replaceFile } from './replace-file.ts';
 
-/** What `skiff up` was told the first time; later runs carry on with it. */
+/** The options of `skiff up`, stored for later starts. */
 export interface ClusterSettings {
   readonly securePort: number;
   readonly nodeName: string;
-  /** Set where the user gave one; else it is looked up at every start, for laptops move between networks. */
+  /** Only if the user gave one. Otherwise server and agent follow the host's address. */
   readonly nodeIp?: string;
   readonly serviceClusterIpRange: string;
   readonly clusterCidr: string;
-  /** More flags of `skiff server`, "NAME=VALUE" each: what kube-apiserver's owner would give it. */
+  /** Extra flags of `skiff server`, each "NAME=VALUE". */
   readonly serverFlags?: readonly string[];
+  /** Extra flags of `skiff agent`, each "NAME=VALUE". */
+  readonly agentFlags?: readonly string[];
 }
 
-/** How messages call them. */
-const words = {
-  securePort: 'port',
-  nodeName: 'node name',
-  nodeIp: 'node address',
-  serviceClusterIpRange: 'service range',
-  clusterCidr: 'pod range',
-} as const satisfies Record<Exclude<keyof ClusterSettings, 'serverFlags'>, string>;
+const defaults = { securePort: 6443, serviceClusterIpRange: '10.96.0.0/16', clusterCidr: '10.244.0.0/16' };
 
-const settingNames = ['securePort', 'nodeName', 'nodeIp', 'serviceClusterIpRange', 'clusterCidr'] as const;
+export const rangeSettings = [
+  { key: 'serviceClusterIpRange', label: 'service range', flag: 'service-cluster-ip-range' },
+  { key: 'clusterCidr', label: 'pod range', flag: 'cluster-cidr' },
+] as const;
+
+/** Settings that can change while the cluster is stopped. */
+const mutableSettings = [
+  { key: 'securePort', label: 'port' },
+  { key: 'nodeName', label: 'node name' },
+  { key: 'nodeIp', label: 'node address' },
+] as const;
 
 const fileOf = (dataDir: string) => join(dataDir, 'cluster.json');
 
-/** Undefined where there is no cluster yet. Throws, in words for people, where they cannot be read. */
+/** Undefined if `skiff up` has not created a cluster here. Throws a ConfigurationError for a damaged file. */
 export function readSettings(dataDir: string): ClusterSettings | undefined {
-  const file = fileOf(dataDir);
-  let text: string;
-  try {
-    text = readFileSync(file, 'utf8');
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') return undefined;
-    throw new Error(
-      code === 'EACCES' ? `Only root may read ${file}: try again with sudo.` : `Cannot read ${file}: ${message}.`,
-    );
-  }
-  try {
-    return decodeSettings(JSON.parse(text));
-  } catch (error) {
-    throw new Error(
-      `${file} is damaged (${(error as Error).message}): write it anew, as ${JSON.stringify(example)}, with what the cluster was made with.`,
-    );
-  }
+  const example = JSON.stringify({ nodeName: 'NAME', ...defaults });
+  return readStateFile(fileOf(dataDir), decodeSettings, `rewrite it as ${example}, with this cluster's values`);
 }
 
-const example: ClusterSettings = {
-  securePort: 6443,
-  nodeName: 'NAME',
-  serviceClusterIpRange: '10.96.0.0/16',
-  clusterCidr: '10.244.0.0/16',
-};
+export function storeSettings(dataDir: string, settings: ClusterSettings): void {
+  replaceFile(fileOf(dataDir), stateFileText(settings));
+}
 
-function decodeSettings(value: unknown): ClusterSettings {
-  const from: Record<string, unknown> = typeof value === 'object' && value !== null ? { ...value } : {};
-  const text = (key: string): string => {
-    const field = from[key];
-    if (typeof field !== 'string' || field === '') throw new Error(`${key} is missing`);
-    return field;
+function decodeSettings(fields: Fields): ClusterSettings {
+  const flags = (key: string) => {
+    const list = fields.strings(key);
+    if (!list.every((flag) => flag.includes('='))) throw new Error(`${key} must be a list of "NAME=VALUE"`);
+    return list;
   };
-  const port = from.securePort;
-  if (typeof port !== 'number') throw new Error('securePort is missing');
   return {
-    securePort: port,
-    nodeName: text('nodeName'),
-    ...(from.nodeIp !== undefined && { nodeIp: text('nodeIp') }),
-    serviceClusterIpRange: text('serviceClusterIpRange'),
-    clusterCidr: text('clusterCidr'),
-    ...(from.serverFlags !== undefined && { serverFlags: flagsOf(from.serverFlags) }),
+    securePort: fields.number('securePort'),
+    nodeName: fields.string('nodeName'),
+    ...(fields.has('nodeIp') && { nodeIp: fields.string('nodeIp') }),
+    serviceClusterIpRange: fields.string('serviceClusterIpRange'),
+    clusterCidr: fields.string('clusterCidr'),
+    ...(fields.has('serverFlags') && { serverFlags: flags('serverFlags') }),
+    ...(fields.has('agentFlags') && { agentFlags: flags('agentFlags') }),
   };
 }
 
-function flagsOf(value: unknown): string[] {
-  if (!Array.isArray(value)) throw new Error('serverFlags is not a list');
-  return value.map((flag) => {
-    if (typeof flag !== 'string' || !flag.includes('=')) throw new Error('serverFlags has more than "NAME=VALUE"');
-    return flag;
-  });
+export const flagName = (flag: string): string => flag.split('=', 1)[0] ?? '';
+
+/** A flag in `later` replaces all of its name in `earlier`. */
+export function overrideFlags(earlier: readonly string[] = [], later: readonly string[] = []): string[] {
+  const names = new Set(later.map(flagName));
+  return [...earlier.filter((flag) => !names.has(flagName(flag))), ...later];
 }
 
-const nameOf = (flag: string): string => flag.split('=', 1)[0] ?? '';
-
-/** Those asked for now take the place of those of their names; NAME= alone takes them away. */
-function settleFlags(stored: readonly string[], asked: readonly string[]): string[] {
-  const named = new Set(asked.map(nameOf));
-  return [...stored.filter((flag) => !named.has(nameOf(flag))), ...asked.filter((flag) => !flag.endsWith('='))];
-}
+/** "NAME=" removes a stored flag. */
+const hasValue = (flag: string) => flag !== `${flagName(flag)}=`;
 
 /**
- * The settings for this start: what was asked for now, else what the cluster was made with, else the defaults.
- * Throws for what makes no sense, where a range would change that objects of the cluster already have addresses of,
- * and, with `running`, where anything would change.
+ * The settings for this start: `asked`, else `stored`, else the defaults. Throws a ConfigurationError for invalid
+ * values, for a change of an address range and, while the cluster is `running`, for any change.
  */
 export function settleSettings(
   stored: ClusterSettings | undefined,
   asked: Partial<ClusterSettings>,
   options: { readonly running: boolean },
 ): ClusterSettings {
-  const nodeIp = asked.nodeIp ?? stored?.nodeIp;
-  const serverFlags = settleFlags(stored?.serverFlags ?? [], asked.serverFlags ?? []);
+  const base: ClusterSettings = stored ?? { ...defaults, nodeName: hostname().toLowerCase() };
+  const nodeIp = asked.nodeIp === 'auto' ? undefined : (asked.nodeIp ?? base.nodeIp);
+  const serverFlags = overrideFlags(base.serverFlags, asked.serverFlags).filter(hasValue);
+  const agentFlags = overrideFlags(base.agentFlags, asked.agentFlags).filter(hasValue);
   const settings: ClusterSettings = {
-    securePort: asked.securePort ?? stored?.securePort ?? 6443,
-    nodeName: asked.nodeName ?? stored?.nodeName ?? hostname().toLowerCase(),
+    securePort: asked.securePort ?? base.securePort,
+    nodeName: asked.nodeName ?? base.nodeName,
     ...(nodeIp !== undefined && { nodeIp }),
-    serviceClusterIpRange: asked.serviceClusterIpRange ?? stored?.serviceClusterIpRange ?? '10.96.0.0/16',
-    clusterCidr: asked.clusterCidr ?? stored?.clusterCidr ?? '10.244.0.0/16',
+    serviceClusterIpRange: asked.serviceClusterIpRange ?? base.serviceClusterIpRange,
+    clusterCidr: asked.clusterCidr ?? base.clusterCidr,
     ...(serverFlags.length > 0 && { serverFlags }),
+    ...(agentFlags.length > 0 && { agentFlags }),
   };
-  check(settings);
-  const changed = stored ? settingNames.filter((name) => settings[name] !== stored[name]) : [];
-  for (const range of changed) {
-    if (range !== 'serviceClusterIpRange' && range !== 'clusterCidr') continue;
-    throw new Error(
-      `This cluster was made with the ${words[range]} ${stored?.[range]}, and its objects have addresses of that range; ` +
-        `"skiff reset" forgets them and lets you choose ${settings[range]}.`,
+  validate(settings);
+  if (!stored) return settings;
+  for (const { key, label } of rangeSettings) {
+    if (settings[key] === stored[key]) continue;
+    throw new ConfigurationError(
+      `This cluster was made with the ${label} ${stored[key]}, and its objects have addresses in that range. ` +
+        `To use ${settings[key]}, delete the cluster with "skiff reset".`,
     );
   }
-  if (options.running && changed.length > 0) {
-    const differences = changed.map(
-      (name) => `${words[name]} ${stored?.[name] ?? 'by default'}, not ${settings[name]}`,
+  const changes = options.running ? describeChanges(stored, settings) : [];
+  if (changes.length > 0)
+    throw new ConfigurationError(
+      `The cluster runs with ${changes.join(' and ')}. To change that, stop it first: skiff down.`,
     );
-    throw new Error(`The cluster runs with ${differences.join(' and ')}. To change that, stop it first: skiff down.`);
-  }
-  if (options.running && serverFlags.join('\n') !== (stored?.serverFlags ?? []).join('\n')) {
-    throw new Error('The cluster runs with other --server-flag. To change that, stop it first: skiff down.');
-  }
   return settings;
 }
 
-export function storeSettings(dataDir: string, settings: ClusterSettings): void {
-  replaceFile(fileOf(dataDir), `${JSON.stringify(settings, null, 2)}\n`);
+function describeChanges(before: ClusterSettings, after: ClusterSettings): string[] {
+  const changedFlags = (a: readonly string[] = [], b: readonly string[] = []) => {
+    const values = (flags: readonly string[], name: string) => flags.filter((flag) => flagName(flag) === name).join();
+    return [...new Set([...a, ...b].map(flagName))].filter((name) => values(a, name) !== values(b, name));
+  };
+  const flags = [
+    ...changedFlags(before.serverFlags, after.serverFlags),
+    ...changedFlags(before.agentFlags, after.agentFlags),
+  ];
+  return [
+    ...mutableSettings
+      .filter(({ key }) => before[key] !== after[key])
+      .map(({ key, label }) => `${label} ${before[key] ?? 'auto'}, not ${after[key] ?? 'auto'}`),
+    ...flags.map((name) => `another --${name}`),
+  ];
 }
 
-function check(settings: ClusterSettings): void {
+function validate(settings: ClusterSettings): void {
   const { nodeIp, nodeName, serviceClusterIpRange, clusterCidr } = settings;
-  checkRange(serviceClusterIpRange, 'service-cluster-ip-range');
-  checkRange(clusterCidr, 'cluster-cidr');
+  for (const { key, flag } of rangeSettings) checkRange(settings[key], flag);
   if (overlap(serviceClusterIpRange, clusterCidr)) {
     throw new ConfigurationError(
-      `The service range ${serviceClusterIpRange} and the pod range ${clusterCidr} share addresses: choose ranges apart.`,
+      `The service range ${serviceClusterIpRange} and the pod range ${clusterCidr} share addresses: choose ranges that do not overlap.`,
     );
   }
-  const balancers = settings.serverFlags?.find((flag) => nameOf(flag) === 'load-balancer-ip-range');
+  const balancers = settings.serverFlags?.findLast((flag) => flagName(flag) === 'load-balancer-ip-range');
   if (balancers) {
     readLoadBalancerAddresses(balancers.slice(balancers.indexOf('=') + 1), [serviceClusterIpRange, clusterCidr]);
   }
   if (nodeIp !== undefined && !isIPv4(nodeIp)) {
     throw new ConfigurationError(`--node-ip "${nodeIp}" is not an IPv4 address.`);
   }
-  // It is a label's value too, which may not be longer.
+  // The name is also a label value, which has at most 63 characters.
   if (dns1123SubdomainProblems(nodeName).length > 0 || nodeName.length > 63) {
     throw new ConfigurationError(
       `"${nodeName}" cannot be the name of a node (a-z, 0-9, "-" and "." only, at most 63): choose one with --node-name.`,
@@ -166,6 +156,14 @@ function check(settings: ClusterSettings): void {
   }
 }
 
-export function nodeAddress(settings: ClusterSettings): string {
-  return settings.nodeIp ?? primaryAddress();
+/** The flags with which `skiff up` starts a component. */
+export function componentArgs(settings: ClusterSettings, component: Component): string[] {
+  const isServer = component === 'server';
+  return [
+    ...(isServer ? [`secure-port=${settings.securePort}`] : []),
+    `node-name=${settings.nodeName}`,
+    ...(settings.nodeIp ? [`${isServer ? 'advertise-address' : 'node-ip'}=${settings.nodeIp}`] : []),
+    ...rangeSettings.map(({ key, flag }) => `${flag}=${settings[key]}`),
+    ...(settings[`${component}Flags`] ?? []),
+  ].map((flag) => `--${flag}`);
 }

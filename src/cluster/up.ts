@@ -1,241 +1,100 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { leases } from '../api/coordination/v1.gen.ts';
-import { type Node, nodes } from '../api/core/v1.gen.ts';
-import { isNotFound } from '../api/errors.ts';
-import type { Client } from '../client/client.ts';
-import { addToUserKubeconfig, connect, isInUserKubeconfig, userKubeconfigFile } from './connect.ts';
+import { existsSync } from 'node:fs';
+import { messageOf } from '../utils/message-of.ts';
+import { withClient } from './connect.ts';
 import { ensureDefaultStorageClass } from './default-storage.ts';
-import { claimDataDir } from './host/ownership.ts';
-import { withLock } from './lock.ts';
-import { type ClusterPaths, clusterPaths } from './paths.ts';
-import { checkNode, checkPort } from './preflight.ts';
-import {
-  isOrphaned,
-  isRunning,
-  nodeFlags,
-  type ProcessRecord,
-  readRecord,
-  startSupervised,
-  stopSupervised,
-} from './process.ts';
-import type { Progress } from './progress.ts';
-import { type ClusterSettings, nodeAddress, readSettings, settleSettings, storeSettings } from './settings.ts';
+import { stopInstallation } from './down.ts';
+import { launchOf, nodeIdentity } from './host/installation.ts';
+import { commandFor, shellQuote } from './host/invocation.ts';
+import type { Component } from './host/layout.ts';
+import { logFile } from './host/log-files.ts';
+import { fileSize } from './host/log-reader.ts';
+import { nextSteps } from './host/next-steps.ts';
+import { type Prepared, type UpOptions, withPrepared } from './host/prepare.ts';
+import { StartError, waitUntilReady } from './host/readiness.ts';
+import { claimRunDir } from './host/run-dir.ts';
+import { componentState, startComponent, stopComponent } from './host/supervision.ts';
+import { hasUnit, writeUnit } from './host/systemd.ts';
+import { addUserContext } from './host/user-kubeconfig.ts';
+import { type Progress, silentProgress } from './progress.ts';
+import { componentArgs, flagName, storeSettings } from './settings.ts';
 
-export interface UpOptions extends Partial<ClusterSettings> {
-  readonly dataDir: string;
-  readonly progress: Progress;
-}
+/** Starts whatever is not running and waits until it works. Idempotent; concurrent calls take turns. */
+export const up = (options: UpOptions): Promise<void> =>
+  withPrepared(options, (prepared) => startInstallation(prepared, options.progress));
 
-const serverDeadlineMs = 60_000;
-const nodeDeadlineMs = 120_000;
-/** For processes to end by themselves. */
-export const stopMs = 10_000;
-
-/**
- * Starts whatever of the cluster does not run yet and waits until it is ready. Running it again changes nothing; a
- * second one at the same time waits for the first.
- */
-export async function up(options: UpOptions): Promise<void> {
-  checkNode();
-  process.umask(0o022);
-  const paths = clusterPaths(options.dataDir);
-  for (;;) {
-    claimDataDir(paths, 'up', 'server', 'agent');
-    // Not there any more where a reset went ahead: once more, then.
-    if (await withLock(paths.dataDir, options.progress, () => start(paths, options))) return;
-  }
-}
-
-async function start(paths: ClusterPaths, options: UpOptions): Promise<void> {
-  const { progress } = options;
-  const records = processFiles(paths);
-  // Without their supervisors they would not be there again after a crash. The agent first: it still has things to say.
-  for (const file of [records.agent, records.server]) if (isOrphaned(file)) await stopSupervised(file, stopMs);
-  const server = readRecord(records.server);
-  const agent = readRecord(records.agent);
-  const settings = settleSettings(readSettings(paths.dataDir), options, { running: server !== undefined });
-  if (!server) await checkPort(settings.securePort, '0.0.0.0');
-  storeSettings(paths.dataDir, settings);
-
-  const client = await progress.step('Control plane', (detail) =>
-    waitForServer(paths, server ?? startServerProcess(paths, settings), detail),
+export async function startInstallation(installation: Prepared, progress: Progress): Promise<void> {
+  const { paths, settings, components } = installation;
+  const started = await startComponents(installation, progress);
+  const access = settings && `https://127.0.0.1:${settings.securePort}, ${configureKubectl(installation, started)}`;
+  const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
+  progress.say(
+    `The ${subject} ${started ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
   );
-  try {
-    if (!server) await ensureDefaultStorageClass(client);
-    await progress.step(`Node ${settings.nodeName}`, async (detail) => {
-      const startedAt = Date.now();
-      await waitForNode(
-        client,
-        {
-          name: settings.nodeName,
-          agent: agent ?? startAgentProcess(paths, settings),
-          heardSince: agent ? 0 : startedAt,
-          logFile: join(paths.logs, 'agent.log'),
-        },
-        detail,
-      );
-    });
-  } finally {
-    await client.close();
-  }
-  const running = server !== undefined && agent !== undefined;
-  const file = addContext(paths, running);
-  const where = `https://127.0.0.1:${settings.securePort}, context "${paths.instance}" in ${file}.`;
-  if (running) progress.say(`The cluster runs already, nothing was changed: ${where}`);
-  else {
-    progress.say(`The cluster is ready: ${where}
-
-Try:
-  kubectl get nodes
-  kubectl create deployment web --image=IMAGE --replicas=3
-  ${process.env.npm_command ? './skiff' : 'skiff'} image load FILE    (brings an image along where there is no registry)`);
-  }
+  if (!settings) return;
+  const flags = new Set([...(settings.serverFlags ?? []), ...(settings.agentFlags ?? [])].map(flagName));
+  const extra = flags.size > 0 ? ` Stored flags: ${[...flags].join(', ')}.` : '';
+  progress.say(`Pods use ${settings.clusterCidr}, Services ${settings.serviceClusterIpRange}.${extra}`);
+  for (const paragraph of nextSteps(paths, started)) progress.say(`\n${paragraph}`);
 }
 
-/** Who has chosen another context since the cluster started keeps it. */
-function addContext(paths: ClusterPaths, running: boolean): string {
+/** Returns whether anything had to be started. */
+export async function startComponents(installation: Prepared, progress: Progress): Promise<boolean> {
+  const { paths, components } = installation;
+  const wasDown = !existsSync(paths.runDir);
+  claimRunDir(paths);
+  // The agent first: it needs the server to shut down cleanly.
+  for (const component of components.toReversed())
+    if ((await componentState(paths, component)).mode === 'orphaned') await stopComponent(paths, component);
+  let startedAny = false;
+  for (const component of components) {
+    const title = component === 'server' ? 'Control plane' : `Node ${nodeIdentity(installation).name}`;
+    const stopped = (await componentState(paths, component)).mode === 'stopped';
+    const start = stopped
+      ? { time: Date.now(), logSize: fileSize(logFile(paths, component)) }
+      : { time: 0, logSize: 0 };
+    try {
+      await progress.step(title, async (detail) => {
+        if (stopped) await startComponent(paths, component, launchOf(installation, component));
+        await waitUntilReady(installation, component, start, detail);
+      });
+    } catch (error) {
+      if (error instanceof StartError && stopped) {
+        await rollBack(installation, component, wasDown, progress).catch((failure: unknown) =>
+          progress.say(`Cleanup failed (${messageOf(failure)}). Run: ${commandFor(paths, 'down')}`),
+        );
+      }
+      throw error;
+    }
+    if (stopped && component === 'server' && installation.settings)
+      await withClient(paths.adminKubeconfig, ensureDefaultStorageClass, 60_000);
+    startedAny ||= stopped;
+  }
+  return startedAny;
+}
+
+/** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */
+async function rollBack(installation: Prepared, failed: Component, wasDown: boolean, progress: Progress) {
+  const { paths, settings, previous } = installation;
+  const key = `${failed}Flags` as const;
+  if (settings && settings[key]?.join() !== previous?.[key]?.join()) {
+    const restored = { ...settings, [key]: previous?.[key] };
+    storeSettings(paths.dataDir, restored);
+    if (hasUnit(paths, failed)) await writeUnit(paths, failed, { args: componentArgs(restored, failed), cwd: '/' });
+    progress.say(`The new ${failed} flags were not stored.`);
+  }
+  // Containers that ran before this command keep running.
+  await (wasDown ? stopInstallation(installation, silentProgress) : stopComponent(paths, failed));
+}
+
+/** Returns where kubectl finds the cluster. A user who switched contexts since the start keeps their choice. */
+function configureKubectl({ paths, ownership }: Prepared, started: boolean): string {
   try {
-    if (running && isInUserKubeconfig(paths.adminKubeconfig, paths.instance)) return userKubeconfigFile();
-    return addToUserKubeconfig(paths.adminKubeconfig, paths.instance);
+    const { context, files } = addUserContext(paths, ownership, { keepCurrent: !started, env: process.env });
+    return `context "${context}" in ${files.join(' and ')}`;
   } catch (error) {
     throw new Error(
-      `The cluster runs, but kubectl cannot be told of it: ${(error as Error).message}. ` +
-        `Mend that file or move it away, then "skiff up" again; or: export KUBECONFIG=${paths.adminKubeconfig}`,
+      `The cluster is running, but the kubeconfig cannot be updated: ${messageOf(error)}. ` +
+        `Fix that file and run "${commandFor(paths, 'up')}" again, or: export KUBECONFIG=${shellQuote(paths.adminKubeconfig)}`,
     );
-  }
-}
-
-export function processFiles(paths: ClusterPaths): { readonly server: string; readonly agent: string } {
-  return { server: join(paths.runDir, 'server.pid'), agent: join(paths.runDir, 'agent.pid') };
-}
-
-function startServerProcess(paths: ClusterPaths, settings: ClusterSettings): ProcessRecord {
-  return startSelf(paths, 'server', [
-    '--secure-port',
-    String(settings.securePort),
-    '--advertise-address',
-    nodeAddress(settings),
-    '--service-cluster-ip-range',
-    settings.serviceClusterIpRange,
-    '--cluster-cidr',
-    settings.clusterCidr,
-    '--node-name',
-    settings.nodeName,
-    ...(settings.serverFlags ?? []).map((flag) => `--${flag}`),
-  ]);
-}
-
-function startAgentProcess(paths: ClusterPaths, settings: ClusterSettings): ProcessRecord {
-  return startSelf(paths, 'agent', [
-    '--node-name',
-    settings.nodeName,
-    '--node-ip',
-    nodeAddress(settings),
-    '--service-cluster-ip-range',
-    settings.serviceClusterIpRange,
-    '--cluster-cidr',
-    settings.clusterCidr,
-  ]);
-}
-
-/** Starts this very program again, in the background. */
-function startSelf(paths: ClusterPaths, part: 'server' | 'agent', flags: readonly string[]): ProcessRecord {
-  return startSupervised({
-    command: process.execPath,
-    args: [...nodeFlags, process.argv[1] ?? '', part, '--data-dir', paths.dataDir, ...flags],
-    logFile: join(paths.logs, `${part}.log`),
-    pidFile: processFiles(paths)[part],
-  });
-}
-
-async function waitForServer(
-  paths: ClusterPaths,
-  server: ProcessRecord,
-  detail: (text: string) => void,
-): Promise<Client> {
-  const logFile = join(paths.logs, 'server.log');
-  const deadline = Date.now() + serverDeadlineMs;
-  let problem = 'it has not answered yet';
-  while (Date.now() < deadline) {
-    if (!isRunning(server)) throw new Error(`The control plane ended: ${lastLogLine(logFile)}`);
-    try {
-      const client = connect(paths.adminKubeconfig, 'skiff');
-      try {
-        await client.raw('/readyz', AbortSignal.timeout(2000));
-        return client;
-      } catch (error) {
-        await client.close();
-        throw error;
-      }
-    } catch (error) {
-      problem = (error as Error).message;
-      detail('waiting until it answers');
-    }
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
-  throw new Error(
-    `The control plane is not ready after ${serverDeadlineMs / 1000} s: ${problem}. The end of its log ${logFile}: ${lastLogLine(logFile)}`,
-  );
-}
-
-/** Waits for a node that is ready and, where its agent has just been started, has been heard of since `heardSince`. */
-async function waitForNode(
-  client: Client,
-  node: {
-    readonly name: string;
-    readonly agent: ProcessRecord;
-    /** Milliseconds since the epoch. */
-    readonly heardSince: number;
-    readonly logFile: string;
-  },
-  detail: (text: string) => void,
-): Promise<void> {
-  const { name, logFile } = node;
-  const deadline = Date.now() + nodeDeadlineMs;
-  let state = 'it has not registered yet';
-  while (Date.now() < deadline) {
-    if (!isRunning(node.agent)) throw new Error(`The node agent ended: ${lastLogLine(logFile)}`);
-    try {
-      state = await whyNotReady(client, name, node.heardSince);
-      if (state === '') return;
-    } catch (error) {
-      if (!isNotFound(error)) state = (error as Error).message;
-    }
-    detail(state);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  throw new Error(
-    `Node ${name} is not ready after ${nodeDeadlineMs / 1000} s: ${state}. The end of its log ${logFile}: ${lastLogLine(logFile)}`,
-  );
-}
-
-/** "" for a node that is ready. Its status may be from before a restart; its lease tells when it was last heard of. */
-async function whyNotReady(client: Client, name: string, heardSince: number): Promise<string> {
-  const lease = await client.resource(leases).get('kube-node-lease', name);
-  if (Date.parse(lease.spec.renewTime ?? '') < heardSince) return 'it has not been heard of since it was started';
-  const node = await client.resource(nodes).get('', name);
-  const ready = node.status.conditions?.find((c) => c.type === 'Ready');
-  if (ready?.status !== 'True') return ready?.message ?? 'it has not said how it is';
-  return isTainted(node) ? 'waiting for its taints to go' : '';
-}
-
-/** Whether pods would still be kept off because the node was not ready a moment ago. */
-function isTainted(node: Node): boolean {
-  return node.spec.taints?.some((t) => t.key === 'node.kubernetes.io/not-ready') ?? false;
-}
-
-/** The message of the last log line: what a process said before it ended. */
-function lastLogLine(file: string): string {
-  try {
-    const line = readFileSync(file, 'utf8').trim().split('\n').at(-1) ?? '';
-    try {
-      const entry = JSON.parse(line) as { msg?: string; err?: { message?: string } };
-      return `${entry.msg ?? line}${entry.err?.message ? `: ${entry.err.message}` : ''}`;
-    } catch {
-      return line || 'it left no message';
-    }
-  } catch {
-    return 'it left no log';
   }
 }

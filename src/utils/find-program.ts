@@ -2,7 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
 /** Where Debian, Fedora and others put system programs that a user's PATH may lack. */
-const SYSTEM_PATHS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
+export const SYSTEM_PATHS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 
 /** PATH and the system's own places, as a PATH. */
 export const searchPath = (): string => [process.env.PATH, ...SYSTEM_PATHS].filter(Boolean).join(delimiter);

@@ -3,17 +3,29 @@ import { type Logger, pino } from 'pino';
 
 export type { Logger };
 
-/** Written at once. Where that fails, as on a full disk, the line is lost and work goes on; pino's own would wait. */
+let descriptors: readonly number[] = [2];
+
+/** Makes every logger of this process write to `fd` as well as to standard error. */
+export function copyLogTo(fd: number | undefined): void {
+  descriptors = fd === undefined ? [2] : [2, fd];
+}
+
+/** Unbuffered. If a write fails, as on a full disk, the line is lost; pino's own destination would block. */
 const standardError = {
   write(line: string): void {
-    try {
-      let rest: Uint8Array = Buffer.from(line);
-      while (rest.length > 0) rest = rest.subarray(writeSync(2, rest));
-    } catch {
-      // There is no other place to say so.
+    for (const fd of descriptors) {
+      try {
+        let rest: Uint8Array = Buffer.from(line);
+        while (rest.length > 0) rest = rest.subarray(writeSync(fd, rest));
+      } catch {
+        // There is nowhere to report it.
+      }
     }
   },
 };
+
+/** Writes one plain line wherever the log goes: a command's last words, which a person reads. */
+export const logPlain = (text: string): void => standardError.write(`${text}\n`);
 
 /** A logger that writes JSON lines to standard error. Components take a child: `log.child({ component: 'scheduler' })`. */
 export function createLogger(options: { level?: string; name?: string } = {}): Logger {

@@ -36,7 +36,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     for (const [command, text, code] of [
       ['status', 'No cluster in', 1],
       ['down', 'nothing to stop', 0],
-      ['reset', 'nothing to forget', 0],
+      ['reset', 'nothing to delete', 0],
     ] as const) {
       const result = await cluster.skiff(command);
       expect(result.stdout).toContain(text);
@@ -113,7 +113,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     const results = await Promise.all([up(), up()]);
     for (const result of results) expect(result).toMatchObject({ code: 0, stderr: '' });
     const outputs = results.map((result) => result.stdout).sort();
-    expect(outputs[0]).toContain('Another skiff command is at work on this cluster; waiting for it.');
+    expect(outputs[0]).toContain('Another skiff command holds the lock on this cluster; waiting for it.');
     expect(outputs[0]).toContain('The cluster runs already, nothing was changed');
     expect(outputs[1]).toContain('The cluster is ready: https://127.0.0.1:6443');
     const { dataDir } = cluster;
@@ -164,7 +164,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
       writeFileSync(file, damaged);
       const result = await up();
       expect(result.stderr).toMatch(
-        /^skiff: The cluster runs, but kubectl cannot be told of it: [^\n]+not a kubeconfig[^\n]+export KUBECONFIG=\S+\n$/,
+        /^skiff: The cluster is running, but the kubeconfig cannot be updated: [^\n]+not a kubeconfig[^\n]+export KUBECONFIG=\S+\n$/,
       );
       expect(result.code).toBe(1);
       expect(readFileSync(file, 'utf8')).toBe(damaged);
@@ -180,7 +180,8 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     expect(await cluster.skiff('down')).toMatchObject({ code: 0, stderr: '' });
     const stopped = await cluster.skiff('status');
     expect(stopped.code).toBe(1);
-    expect(stopped.stdout).toContain('is stopped. "skiff up" starts it again.');
+    expect(stopped.stdout).toContain('is stopped.');
+    expect(stopped.stdout).toContain(`skiff up --data-dir ${cluster.dataDir}`);
     expect(await cluster.skiff('down')).toMatchObject({ code: 0, stderr: '' });
     expect((await up('--secure-port', '7443')).code).toBe(0);
     expect(await cluster.kubectl(['get', 'nodes', '-o', 'name'])).toBe('node/node-a\n');

@@ -93,7 +93,7 @@ describe.skipIf(reason !== undefined)('a cluster that things happen to', () => {
       kill(...supervisors);
       const status = await cluster.skiff('status');
       expect(status.code).toBe(1);
-      expect(status.stdout).toContain('would not be there again after a crash');
+      expect(status.stdout).toContain('would not restart after a crash');
       const started = await cluster.skiff('up');
       expect(started.stderr).toBe('');
       expect(started.code).toBe(0);

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { type ClusterSettings, settleSettings } from '../../cluster/settings.ts';
-import { parseServerFlag } from './lifecycle.ts';
+import { parseComponentFlag } from '../flags/component-flags.ts';
+
+const parseServerFlag = (text: string) => parseComponentFlag('server', text);
 
 describe('skiff up --server-flag', () => {
   it.each([

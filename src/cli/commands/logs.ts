@@ -1,0 +1,27 @@
+import { pipeline } from 'node:stream/promises';
+import { Argument, Command } from 'commander';
+import { type LogSource, logSources } from '../../cluster/host/log-files.ts';
+import type { LogsOptions } from '../../cluster/host/logs.ts';
+import { ignoreErrno } from '../../utils/errno.ts';
+import { UsageError } from '../usage-error.ts';
+import { dataDirOption } from './lifecycle.ts';
+
+/** As in kubectl, -1 means all. */
+function parseTail(text: string): number {
+  if (text === '-1') return Number.POSITIVE_INFINITY;
+  if (!/^\d+$/.test(text)) throw new UsageError(`--tail "${text}" is not a number of lines.`);
+  return Number(text);
+}
+
+export function logsCommand(): Command {
+  return new Command('logs')
+    .description('Print Skiff\'s own logs (for pods, use "kubectl logs")')
+    .addArgument(new Argument('[component...]', 'all if omitted').choices(logSources))
+    .option('-f, --follow', 'keep printing new lines')
+    .option('-n, --tail <lines>', 'only the last lines of each log (default: all)', parseTail)
+    .option(...dataDirOption)
+    .action(async (sources: LogSource[], options: LogsOptions) => {
+      const { readLogs } = await import('../../cluster/host/logs.ts');
+      await pipeline(readLogs(sources, options), process.stdout).catch(ignoreErrno('EPIPE'));
+    });
+}

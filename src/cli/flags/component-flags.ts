@@ -1,0 +1,51 @@
+import { resolve } from 'node:path';
+import type { Option } from 'commander';
+import type { Component } from '../../cluster/host/layout.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { agentCommand } from '../commands/agent.ts';
+import { serverCommand } from '../commands/server.ts';
+import { UsageError } from '../usage-error.ts';
+
+export const componentOptions = (component: Component): readonly Option[] =>
+  (component === 'server' ? serverCommand() : agentCommand()).options;
+
+const setByUp = [
+  'data-dir',
+  'secure-port',
+  'advertise-address',
+  'service-cluster-ip-range',
+  'cluster-cidr',
+  'node-name',
+  'node-ip',
+];
+const forJoining = ['server', 'join', 'token', 'ca-cert-hash', 'certificate-authority', 'kubeconfig'];
+
+/** Later starts have another working directory. An option's placeholder tells which part of its value is a path. */
+function withAbsolutePaths({ flags }: Option, value: string, baseDir: string): string {
+  const absolute = (path: string) => resolve(baseDir, path);
+  if (/<(file|dir)>/.test(flags)) return value === '-' ? value : absolute(value);
+  if (flags.endsWith('=file>')) return value.replace(/(?<==).+/, absolute);
+  if (flags.includes('<cert,key')) return value.replace(/^[^:]+/, (pair) => pair.split(',').map(absolute).join());
+  return value;
+}
+
+/** Checks "NAME=VALUE" against a component's flags, and resolves paths in it against `baseDir`. */
+export function parseComponentFlag(component: Component, text: string, baseDir = process.cwd()): string {
+  const flag = text.replace(/^--/, '');
+  const [name = ''] = flag.split('=', 1);
+  const refusal = (problem: string) => new UsageError(`--${component}-flag ${name}: ${problem}.`);
+  if (!flag.includes('=')) throw refusal('write it as NAME=VALUE');
+  const option = componentOptions(component).find(({ long }) => long === `--${name}`);
+  if (!option) throw refusal(`"skiff ${component}" has no such flag (see skiff ${component} --help)`);
+  if (setByUp.includes(name)) throw refusal('"skiff up" sets it itself');
+  if (forJoining.includes(name)) throw refusal(`to join another cluster, run "skiff ${component}" with it`);
+  if (flag === `${name}=`) return flag;
+  const value = withAbsolutePaths(option, flag.slice(name.length + 1), baseDir);
+  try {
+    option.parseArg?.(value, option.defaultValue);
+  } catch (error) {
+    const message = messageOf(error);
+    throw new UsageError(message.includes(`--${name}`) ? message : `--${name}: ${message}`);
+  }
+  return `${name}=${value}`;
+}

@@ -1,0 +1,108 @@
+import { dirname, resolve } from 'node:path';
+import { type Command, Option } from 'commander';
+import { type Component, components } from '../../cluster/host/layout.ts';
+import { defaultDataDir } from '../../cluster/paths.ts';
+import { type ClusterSettings, overrideFlags } from '../../cluster/settings.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { parsePort, UsageError } from '../usage-error.ts';
+import { componentOptions, parseComponentFlag } from './component-flags.ts';
+import { type FlagValues, readFlagFile } from './flag-file.ts';
+import { repeatedOption } from './values.ts';
+
+/** Flags of the components that `up` offers under their own names. */
+export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
+  server: [
+    'load-balancer-ip-range',
+    'scheduler-config',
+    'tls-san',
+    'backup-interval',
+    'backup-retention',
+    'backup-dir',
+  ],
+  agent: ['registry-mirror', 'insecure-registry', 'registry-ca', 'resolv-conf'],
+};
+
+/** Adds the flags of `skiff up` and `skiff service install`. Their values stay text until `readUpFlags`. */
+export function addUpFlags(command: Command): Command {
+  command
+    .option('--config <file>', 'YAML or JSON file whose keys are these flags; the command line overrides it')
+    .option('--data-dir <dir>', `data directory (default: ${defaultDataDir})`)
+    .option('--secure-port <port>', 'port of the API server (default: 6443)')
+    .option('--node-ip <address>', 'fixed address of this node (default: "auto", which follows the default route)')
+    .option('--node-name <name>', 'name of this node (default: the host name)')
+    .option('--service-cluster-ip-range <cidr>', 'Service addresses (default: 10.96.0.0/16, or a free range)')
+    .option('--cluster-cidr <cidr>', 'pod addresses (default: 10.244.0.0/16, or a free range)');
+  for (const component of components) {
+    for (const option of componentOptions(component).filter((one) => forwardedFlags[component].includes(one.name()))) {
+      const { flags, description } = option;
+      command.addOption(
+        /repeat/.test(description) ? repeatedOption(flags, description) : new Option(flags, description),
+      );
+    }
+    command.addOption(
+      repeatedOption(
+        `--${component}-flag <name=value>`,
+        `any flag of "skiff ${component}"; NAME= removes it (repeatable)`,
+      ),
+    );
+  }
+  return command.addHelpText('after', '\nFlags are stored with the cluster and apply to later starts.');
+}
+
+interface UpFlags extends Partial<ClusterSettings> {
+  readonly dataDir?: string;
+}
+
+/** What the command line and its --config file ask for. `settings` has no key for what they leave open. */
+export function readUpFlags(command: Command): { dataDir: string; settings: Partial<ClusterSettings> } {
+  const given: FlagValues = new Map(
+    command.options.map((option) => [option.name(), [command.getOptionValue(option.attributeName()) ?? []].flat()]),
+  );
+  const [config] = given.get('config') ?? [];
+  const fromFile = config === undefined ? {} : readConfig(config, command);
+  const fromArgs = decode(given, process.cwd());
+  const { dataDir = defaultDataDir, ...settings } = withoutUnset({
+    ...fromFile,
+    ...fromArgs,
+    serverFlags: overrideFlags(fromFile.serverFlags, fromArgs.serverFlags),
+    agentFlags: overrideFlags(fromFile.agentFlags, fromArgs.agentFlags),
+  });
+  return { dataDir, settings };
+}
+
+function readConfig(file: string, command: Command): UpFlags {
+  const values = readFlagFile(
+    file,
+    command.options.filter((option) => option.name() !== 'config'),
+  );
+  try {
+    return decode(values, dirname(resolve(file)));
+  } catch (error) {
+    throw new UsageError(`--config: ${file}: ${messageOf(error)}`);
+  }
+}
+
+function decode(values: FlagValues, baseDir: string): UpFlags {
+  const all = (name: string) => values.get(name) ?? [];
+  const flagsOf = (component: Component) =>
+    [
+      ...all(`${component}-flag`),
+      ...forwardedFlags[component].flatMap((name) => all(name).map((value) => `${name}=${value}`)),
+    ].map((flag) => parseComponentFlag(component, flag, baseDir));
+  const [dataDir] = all('data-dir');
+  return withoutUnset({
+    dataDir: dataDir && resolve(baseDir, dataDir),
+    securePort: all('secure-port').map(parsePort)[0],
+    nodeIp: all('node-ip')[0],
+    nodeName: all('node-name')[0],
+    serviceClusterIpRange: all('service-cluster-ip-range')[0],
+    clusterCidr: all('cluster-cidr')[0],
+    serverFlags: flagsOf('server'),
+    agentFlags: flagsOf('agent'),
+  });
+}
+
+const withoutUnset = (flags: UpFlags): UpFlags =>
+  Object.fromEntries(
+    Object.entries(flags).filter(([, value]) => (Array.isArray(value) ? value.length > 0 : value !== undefined)),
+  );

@@ -1,0 +1,137 @@
+import { existsSync } from 'node:fs';
+import { findConflict, pickRanges, readUsedRanges, type UsedRange } from '../../network/range-conflicts.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { withLock } from '../lock.ts';
+import { type ClusterPaths, clusterPaths } from '../paths.ts';
+import { checkNode, checkNodeIp, checkPort, checkPrograms } from '../preflight.ts';
+import type { Progress } from '../progress.ts';
+import { type ClusterSettings, componentArgs, rangeSettings, settleSettings, storeSettings } from '../settings.ts';
+import { flagValue } from './component-processes.ts';
+import {
+  componentTitles,
+  findInstallation,
+  type Installation,
+  launchOf,
+  nodeIdentity,
+  withSettings,
+} from './installation.ts';
+import { commandFor } from './invocation.ts';
+import { components } from './layout.ts';
+import { claimDataDir, findOwnership } from './ownership.ts';
+import { removeDataDir } from './remove-data-dir.ts';
+import { requireOwnInstance } from './run-dir.ts';
+import { componentState } from './supervision.ts';
+import { hasUnit } from './systemd.ts';
+
+export interface UpOptions {
+  readonly dataDir: string;
+  /** Only what the user asked for. */
+  readonly settings: Partial<ClusterSettings>;
+  readonly progress: Progress;
+}
+
+export interface Prepared extends Installation {
+  /** The stored settings before this command changed them. */
+  readonly previous: ClusterSettings | undefined;
+}
+
+/**
+ * Runs the preflight checks, creates the cluster's settings if the data directory holds none, and runs `work` under the
+ * lock. A directory of `skiff server` gets a node added, unless `keepStandalone` is set or it is installed as a service.
+ */
+export async function withPrepared(
+  options: UpOptions & { readonly keepStandalone?: boolean },
+  work: (prepared: Prepared) => Promise<void>,
+): Promise<void> {
+  if (process.platform !== 'linux' || process.getuid?.() !== 0) checkNode();
+  process.umask(0o022);
+  const paths = clusterPaths(options.dataDir);
+  requireOwnInstance(paths);
+  // Repeats if a concurrent reset removed the directory while this waited for the lock.
+  for (let done = false; !done; ) {
+    const isNew = findOwnership(paths) === undefined;
+    claimDataDir(paths, 'up');
+    const locked = await withLock(paths.dataDir, options.progress, async () => {
+      const ownership = claimDataDir(paths, 'up');
+      const found = findInstallation(paths);
+      const standalone = found && isStandalone(found, options.keepStandalone ?? false);
+      const preparing = standalone ? prepareStandalone(found, options) : prepareCluster(paths, found, options);
+      const prepared = await preparing.catch(async (error: unknown) => {
+        if (isNew && found?.components.length === 0) await removeDataDir(ownership);
+        throw error;
+      });
+      await work({ ...prepared, previous: found?.settings });
+    });
+    done = locked !== undefined;
+  }
+}
+
+function isStandalone({ settings, components, paths }: Installation, keepServer: boolean): boolean {
+  if (settings || components.length === 0) return false;
+  return !components.includes('server') || keepServer || hasUnit(paths, 'server');
+}
+
+async function prepareStandalone(installation: Installation, options: UpOptions): Promise<Installation> {
+  const { paths, components } = installation;
+  if (Object.keys(options.settings).length > 0) {
+    throw new ConfigurationError(
+      `${paths.dataDir} was set up by "skiff ${components[0]}" and starts with the flags it last ran with. To change them, run that command once with the new flags.`,
+    );
+  }
+  for (const component of components) launchOf(installation, component);
+  if (!components.includes('agent')) return installation;
+  checkNode();
+  if (nodeIdentity(installation).kubeconfig) return installation;
+  throw new ConfigurationError(
+    'This node uses a bearer token, which Skiff does not store. Run "skiff agent" once with --kubeconfig or a join token.',
+  );
+}
+
+async function prepareCluster(
+  paths: ClusterPaths,
+  found: Installation | undefined,
+  options: UpOptions,
+): Promise<Installation> {
+  checkNode();
+  await checkPrograms();
+  const states = await Promise.all(components.map((component) => componentState(paths, component)));
+  const foreground = components.find((_, i) => states[i]?.mode === 'foreground');
+  if (foreground && !found?.settings) {
+    throw new ConfigurationError(
+      `A ${componentTitles[foreground]} is running in the foreground on ${paths.dataDir}. Stop it first: ${commandFor(paths, 'down')}`,
+    );
+  }
+  const stored = found?.settings;
+  const running = states.some(({ mode }) => mode !== 'stopped');
+  const used = await readUsedRanges(paths.clusterId);
+  let settings = settleSettings(stored, { ...inheritedRanges(found), ...options.settings }, { running });
+  // Objects in an existing store have addresses already.
+  if (stored || existsSync(paths.adminKubeconfig)) reportRangeConflicts(settings, used, options.progress);
+  else settings = settleSettings(undefined, { ...settings, ...pickRanges(options.settings, used) }, { running });
+  if (settings.nodeIp) await checkNodeIp(settings.nodeIp);
+  if (states[0]?.mode === 'stopped')
+    await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');
+  const ownership = claimDataDir(paths, ...components);
+  storeSettings(paths.dataDir, settings);
+  return withSettings({ paths, ownership }, settings);
+}
+
+/** The ranges that a server last ran with in this directory. */
+function inheritedRanges(found: Installation | undefined): Partial<ClusterSettings> {
+  const args = found?.launches.server?.args ?? [];
+  return Object.fromEntries(rangeSettings.map(({ key, flag }) => [key, flagValue(args, `--${flag}`)]));
+}
+
+/** The ranges cannot change, and refusing to start would lock the user out of the cluster on this network. */
+function reportRangeConflicts(settings: ClusterSettings, used: readonly UsedRange[], progress: Progress): void {
+  for (const { key, label } of rangeSettings) {
+    const conflict = findConflict(settings[key], used);
+    if (!conflict) continue;
+    const problem = `The ${label} ${settings[key]} overlaps ${conflict.usedBy}.`;
+    if (conflict.usedBy.startsWith('another Skiff cluster'))
+      throw new ConfigurationError(`${problem} Stop that cluster first.`);
+    progress.say(
+      `Warning: ${problem} An address in both reaches only one of them. A cluster created on this network gets free ranges.`,
+    );
+  }
+}

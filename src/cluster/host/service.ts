@@ -1,0 +1,69 @@
+import { existsSync } from 'node:fs';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { findProgram } from '../../utils/find-program.ts';
+import type { StopOptions } from '../down.ts';
+import { withLock } from '../lock.ts';
+import { clusterPaths } from '../paths.ts';
+import { startComponents, startInstallation } from '../up.ts';
+import { findInstallation, launchOf } from './installation.ts';
+import { commandFor } from './invocation.ts';
+import { components } from './layout.ts';
+import { type UpOptions, withPrepared } from './prepare.ts';
+import { componentState, stopComponent } from './supervision.ts';
+import { hasUnit, isSystemdRunning, removeUnits, requireUnitName, systemctl, unitFile, writeUnit } from './systemd.ts';
+import { unitName } from './systemd-unit.ts';
+
+function requireSystemd(): void {
+  if (!findProgram('systemctl'))
+    throw new ConfigurationError('systemctl was not found. Without systemd, run "skiff up" from a boot script.');
+  if (process.getuid?.() !== 0) throw new ConfigurationError('Managing systemd units needs root: try again with sudo.');
+}
+
+/** Writes and enables a unit for each component, and hands the components over to systemd. Containers keep running. */
+export async function installService(options: UpOptions): Promise<void> {
+  requireSystemd();
+  const { progress } = options;
+  await withPrepared({ ...options, keepStandalone: true }, async (installation) => {
+    const { paths, components: installed } = installation;
+    for (const component of installed) requireUnitName(paths, component);
+    for (const component of installed) {
+      await writeUnit(paths, component, launchOf(installation, component));
+      await systemctl('enable', unitName(paths.instance, component));
+      progress.say(`Installed and enabled ${unitFile(paths, component)}`);
+    }
+    if (!isSystemdRunning()) {
+      const uninitialized = installation.settings && !existsSync(paths.adminKubeconfig);
+      progress.say('systemd is not running on this host: the units start at the next boot with systemd.');
+      if (uninitialized) progress.say(`Before that, create the cluster: ${commandFor(paths, 'up')}`);
+      return;
+    }
+    for (const component of installed.toReversed())
+      if ((await componentState(paths, component)).mode !== 'systemd') await stopComponent(paths, component);
+    await startInstallation(installation, progress);
+  });
+}
+
+/** Removes the units, also where the data directory is gone. A running cluster continues under Skiff's supervisor. */
+export async function uninstallService({ dataDir, progress }: StopOptions): Promise<void> {
+  const paths = clusterPaths(dataDir);
+  const installed = components.filter((component) => hasUnit(paths, component));
+  if (installed.length === 0) {
+    progress.say(`No service is installed for ${paths.dataDir}.`);
+    return;
+  }
+  requireSystemd();
+  const uninstall = async () => {
+    const installation = findInstallation(paths);
+    let wasRunning = false;
+    for (const component of installed.toReversed()) {
+      if ((await componentState(paths, component)).mode !== 'systemd') continue;
+      await stopComponent(paths, component);
+      wasRunning = true;
+    }
+    for (const file of await removeUnits(paths)) progress.say(`Removed ${file}`);
+    if (!installation || !wasRunning) return;
+    await startComponents({ ...installation, previous: installation.settings }, progress);
+    progress.say(`The cluster keeps running until the next reboot. To stop it: ${commandFor(paths, 'down')}`);
+  };
+  if (!(await withLock(paths.dataDir, progress, uninstall))) await uninstall();
+}
