@@ -8,8 +8,10 @@ import { explainCommand } from './commands/explain.ts';
 import { imageCommand } from './commands/image.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { downCommand, resetCommand, statusCommand, upCommand } from './commands/lifecycle.ts';
+import { logsCommand } from './commands/logs.ts';
 import { schedulerCommand } from './commands/scheduler.ts';
 import { serverCommand } from './commands/server.ts';
+import { serviceCommand } from './commands/service.ts';
 import { simulateCommand } from './commands/simulate.ts';
 import { tokenCommand } from './commands/token.ts';
 import { versionCommand, versionLine } from './commands/version.ts';
@@ -36,6 +38,8 @@ First steps:
     downCommand(),
     resetCommand(),
     statusCommand(),
+    logsCommand(),
+    serviceCommand(),
     serverCommand(),
     agentCommand(),
     schedulerCommand(),

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { chmodSync, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type { Node, Service } from '../api/core/v1.gen.ts';
 import { type AdmissionFlags, readAdmissionFlags } from '../apiserver/admission-plugins/flags.ts';
@@ -124,7 +124,6 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
   }
   const paths = clusterPaths(options.dataDir);
   mkdirSync(paths.dataDir, { recursive: true, mode: 0o700 });
-  chmodSync(paths.dataDir, 0o700);
   const advertise = options.advertiseAddress ?? primaryAddress();
   const opened = await openStore(options, paths.database, { clock, log: log.child({ component: 'store' }) });
   const { store, shared } = opened;
