@@ -15,9 +15,6 @@ export function keyValue(
   return { key, value, createRevision, modRevision: revisionOf(position), version };
 }
 
-export const damaged = (key: string, position: number): Error =>
-  new Error(`the store's file is damaged: ${key} has no value at ${position}`);
-
 /** A change; what it replaced is read from the log when somebody asks, as long as it is there. */
 export class LoggedChange implements Change {
   readonly type: 'put' | 'delete';

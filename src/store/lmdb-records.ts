@@ -1,4 +1,5 @@
 import type { Slab } from '../utils/slab.ts';
+import { CHECKSUM_BYTES } from './lmdb-checksum.ts';
 import { MAX_OPERATIONS } from './operations.ts';
 
 /*
@@ -11,8 +12,9 @@ import { MAX_OPERATIONS } from './operations.ts';
  *   meta    "format", "state"  -> State
  *
  * A value is written once, to the log; an update moves the index and leaves the old value to compaction. A position
- * is revision * MAX_OPERATIONS + place in the transaction.
+ * is revision * MAX_OPERATIONS + place in the transaction. Every row ends with a checksum (lmdb-checksum.ts).
  */
+export const TABLE_NAMES = ['meta', 'index', 'log', 'expiry', 'times'] as const;
 
 export interface IndexRecord {
   readonly position: number;
@@ -57,8 +59,43 @@ export const revisionOf = (position: number): number => Math.floor(position / MA
 const INDEX_BYTES = 36;
 const LOG_HEADER = 32;
 const PAGE = 4096;
-/** Counts up when a file of an older version cannot be read as it is. */
-export const FORMAT = 1;
+/** Format 1 had no checksums. Every version refuses a format it does not know. */
+export const FORMAT = 2;
+
+export function encodeFormat(): Buffer {
+  const b = Buffer.alloc(4);
+  b.writeUInt32LE(FORMAT, 0);
+  return b;
+}
+
+export function encodeState(state: State): Buffer {
+  const b = Buffer.allocUnsafe(40);
+  b.writeDoubleLE(state.revision, 0);
+  b.writeDoubleLE(state.compacted, 8);
+  b.writeDoubleLE(state.swept, 16);
+  b.writeDoubleLE(state.historyBytes, 24);
+  b.writeDoubleLE(state.liveBytes, 32);
+  return b;
+}
+
+export const INITIAL_STATE: State = {
+  revision: 1,
+  compacted: 0,
+  swept: positionOf(1, 0),
+  historyBytes: 0,
+  liveBytes: 0,
+};
+
+export function decodeState(b: Buffer | undefined): State {
+  if (!b) return INITIAL_STATE;
+  return {
+    revision: b.readDoubleLE(0),
+    compacted: b.readDoubleLE(8),
+    swept: b.readDoubleLE(16),
+    historyBytes: b.readDoubleLE(24),
+    liveBytes: b.readDoubleLE(32),
+  };
+}
 
 /** LMDB puts what does not fit half a page on pages of its own. */
 export const bytesInFile = (keyBytes: number, valueBytes: number): number => {
@@ -86,9 +123,10 @@ export function decodeIndex(b: Buffer): IndexRecord {
   };
 }
 
+/** Leaves room for the checksum at the end. */
 export function encodeLog(record: LogRecord, memory: Slab): Buffer {
   const keyBytes = Buffer.byteLength(record.key);
-  const b = memory.take(LOG_HEADER + keyBytes + record.value.length);
+  const b = memory.take(LOG_HEADER + keyBytes + record.value.length + CHECKSUM_BYTES);
   b.writeUInt16LE(record.type === 'put' ? 1 : 2, 0);
   b.writeUInt16LE(keyBytes, 2);
   b.writeUInt32LE(record.previousBytes, 4);

@@ -3,9 +3,11 @@ import type { Logger } from '../utils/log.ts';
 import { Slab } from '../utils/slab.ts';
 import { compareKeys, inRange } from './keys.ts';
 import { Batch, type StateDraft } from './lmdb-batch.ts';
-import { damaged, keyValue, LoggedChange, Turn } from './lmdb-changes.ts';
+import { keyValue, LoggedChange, Turn } from './lmdb-changes.ts';
+import { missingValue } from './lmdb-checksum.ts';
 import { Expiry } from './lmdb-expiry.ts';
 import { History } from './lmdb-history.ts';
+import { type BeforeMigration, openFile } from './lmdb-open.ts';
 import {
   bytesInFile,
   encodeLog,
@@ -17,6 +19,7 @@ import {
 } from './lmdb-records.ts';
 import { Tables } from './lmdb-tables.ts';
 import { checkOperations, tooLong } from './operations.ts';
+import type { Snapshot } from './snapshot.ts';
 import {
   type Change,
   CompactedError,
@@ -41,6 +44,7 @@ const MOST_WAITING_BYTES = 256 * 1024 * 1024;
 const WORTH_A_COMMIT = 16;
 /** A watch that catches up is handed so many changes at a time. */
 const CATCH_UP_CHANGES = 1000;
+const CATCH_UP_BYTES = 2 * 1024 * 1024;
 
 export interface LmdbOptions {
   /** A directory of its own; made with mode 0700. */
@@ -51,6 +55,7 @@ export interface LmdbOptions {
   readonly historyMs?: number;
   /** History may take this much, or as much as the live data where that is more. */
   readonly historyBytes?: number;
+  readonly beforeMigration?: BeforeMigration;
 }
 
 /**
@@ -78,18 +83,11 @@ export class LmdbStore implements Store {
   #idle: Promise<void> = Promise.resolve();
   #closed = false;
 
-  /** Throws StoreUnavailableError where another process has the store open, naming it. */
+  /** Throws StoreDamagedError for a damaged file, and StoreUnavailableError where another process has it open. */
   static async open(options: LmdbOptions): Promise<LmdbStore> {
-    const tables = new Tables(options.path);
+    const tables = new Tables(await openFile(options.path, options.beforeMigration));
     try {
-      const state = tables.loadState() ?? {
-        revision: 1,
-        compacted: 0,
-        swept: positionOf(1, 0),
-        historyBytes: 0,
-        liveBytes: 0,
-      };
-      return new LmdbStore(tables, state, options);
+      return new LmdbStore(tables, tables.loadState(), options);
     } catch (error) {
       await tables.close();
       throw error;
@@ -160,7 +158,7 @@ export class LmdbStore implements Store {
     const take = (key: string, position: number, record: IndexRecord | undefined) => {
       if (count++ >= limit || options.countOnly) return;
       const change = record ?? this.#tables.change(position, read);
-      if (!change) throw damaged(key, position);
+      if (!change) throw missingValue(this.#tables.file, key);
       const value = options.keysOnly ? EMPTY : this.#value(key, position, read);
       items.push(keyValue(key, position, change, value));
     };
@@ -210,6 +208,12 @@ export class LmdbStore implements Store {
   watch(start: string, end: string, after: number, sink: WatchSink): WatchHandle {
     this.#checkOpen();
     return this.#watchers.add(start, end, after, sink);
+  }
+
+  /** Close it before the store. The file grows by everything that is written while it is open. */
+  snapshot(): Snapshot {
+    this.#checkOpen();
+    return this.#tables.snapshot();
   }
 
   async compact(revision: number): Promise<void> {
@@ -266,7 +270,7 @@ export class LmdbStore implements Store {
 
   #value(key: string, position: number, read?: ReturnType<Tables['pin']>): Buffer {
     const value = this.#tables.value(position, read);
-    if (!value) throw damaged(key, position);
+    if (!value) throw missingValue(this.#tables.file, key);
     return value;
   }
 
@@ -425,12 +429,15 @@ export class LmdbStore implements Store {
     const changes: Change[] = [];
     const turn = new Turn();
     let upTo = after;
+    let bytes = 0;
     for (const { position, change } of this.#tables.changesAfter(positionOf(after + 1, 0) - 1)) {
       const revision = revisionOf(position);
-      if (revision !== upTo && (changes.length >= CATCH_UP_CHANGES || turn.over())) return { changes, upTo };
+      if (revision !== upTo && (changes.length >= CATCH_UP_CHANGES || bytes >= CATCH_UP_BYTES || turn.over()))
+        return { changes, upTo };
       upTo = revision;
       if (!inRange(change.key, start, end)) continue;
       const value = change.type === 'put' ? this.#value(change.key, position) : EMPTY;
+      bytes += value.length;
       changes.push(new LoggedChange(this.#tables, position, { ...change, value }, undefined));
     }
     return { changes, upTo: this.#durable.revision };
