@@ -1,5 +1,5 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type Authority,
@@ -9,7 +9,9 @@ import {
   loadAuthority,
   privateKeyPem,
 } from '../utils/x509.ts';
-import { backdate, matches, read, readPair, write, writePair } from './key-pairs.ts';
+import { backdate, pkiReader, read, write } from './key-pairs.ts';
+import { checkAuthority, parsePrivateKey } from './pki-check.ts';
+import { replaceFile } from './replace-file.ts';
 
 const authorityLifetime = 3650 * 86_400_000;
 
@@ -69,16 +71,15 @@ export function finishRotation(dir: string, file: string): void {
   rmSync(previous, { force: true });
 }
 
-/** Reads the authority of `file`, makes it where there is none, and its successor where that was asked for. */
-export function ensureAuthority(dir: string, file: string, commonName: string, now: number): Signer {
+/** Reads the CA named `file` and carries out a requested rotation. Throws where it is missing, damaged or expired. */
+export function loadSigner(dir: string, file: string, commonName: string, now: number): Signer {
   const { asked, previous, cross, nextCert } = names(dir, file);
   if (existsSync(nextCert)) replace(dir, file, now);
   let pair = readAuthority(dir, file, now);
-  if (!pair) pair = writePair(dir, file, makeAuthority(commonName, now));
-  else if (existsSync(asked) && !existsSync(previous)) {
-    writePair(dir, `${file}-next`, makeAuthority(`${commonName}@${Math.floor(now / 1000)}`, now));
+  if (existsSync(asked) && !existsSync(previous)) {
+    createAuthority(dir, `${file}-next`, `${commonName}@${Math.floor(now / 1000)}`, now);
     replace(dir, file, now);
-    pair = readAuthority(dir, file, now) ?? pair;
+    pair = readAuthority(dir, file, now);
   }
   rmSync(asked, { force: true });
   const { cert: ownCert } = pair;
@@ -100,12 +101,15 @@ export function ensureAuthority(dir: string, file: string, commonName: string, n
 function replace(dir: string, file: string, now: number): void {
   const { cert, key, nextCert, nextKey, previous, cross } = names(dir, file);
   if (existsSync(nextKey)) {
-    const current = readPair(dir, file);
-    const next = readPair(dir, `${file}-next`);
-    if (!current || !next) throw new Error(`${cert} is not there, but its successor ${nextCert} is`);
-    write(cross, crossSigned(next, current, now));
-    write(previous, current.cert);
+    rmSync(cross, { force: true });
+    const current = readAuthority(dir, file, now);
+    const next = readAuthority(dir, `${file}-next`, now);
+    replaceFile(previous, current.cert);
+    replaceFile(cross, crossSigned(next, current, now));
     renameSync(nextKey, key);
+  } else {
+    // The key must have been moved already; otherwise a good certificate would be overwritten.
+    checkAuthority(dir, `${file}-next`, (name) => read(name.endsWith('.key') ? key : join(dir, name)));
   }
   renameSync(nextCert, cert);
 }
@@ -119,20 +123,24 @@ function chainFor(cert: string, cross: string | undefined, now: number): string 
 
 const hasEnded = (cert: string, now: number) => new X509Certificate(cert).validToDate.getTime() <= now;
 
-function readAuthority(dir: string, file: string, now: number): KeyPair | undefined {
-  const existing = readPair(dir, file);
-  if (!existing) return undefined;
-  const path = join(dir, `${file}.crt`);
-  if (!matches(existing)) throw new Error(`${path} and ${file}.key do not belong together; restore them from a backup`);
-  const end = new X509Certificate(existing.cert).validToDate;
-  if (end.getTime() <= now) throw new Error(`the certificate authority ${path} ended at ${end.toISOString()}`);
-  return existing;
+function readAuthority(dir: string, file: string, now: number): KeyPair {
+  const { cert, key } = names(dir, file);
+  checkAuthority(dir, file, pkiReader(dir));
+  const pair = { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') };
+  const end = new X509Certificate(pair.cert).validToDate;
+  if (end.getTime() <= now) throw new Error(`the certificate authority ${cert} ended at ${end.toISOString()}`);
+  return pair;
 }
 
 const authorityUsages = ['digital signature', 'key encipherment', 'cert sign'] as const;
 
-function makeAuthority(commonName: string, now: number): KeyPair {
-  const { publicKey, privateKey } = generateKey();
+/** Creates a self-signed CA unless its certificate exists. A key left by an interrupted attempt is used, not replaced. */
+export function createAuthority(dir: string, file: string, commonName: string, now: number): void {
+  const paths = names(dir, file);
+  if (existsSync(paths.cert)) return;
+  if (!existsSync(paths.key)) replaceFile(paths.key, privateKeyPem(generateKey().privateKey));
+  const privateKey = parsePrivateKey(paths.key, read(paths.key));
+  const publicKey = createPublicKey(privateKey);
   const cert = createCertificate({
     subject: { commonName, organizations: [] },
     publicKey,
@@ -143,7 +151,7 @@ function makeAuthority(commonName: string, now: number): KeyPair {
     usages: authorityUsages,
     names: { dns: [commonName.replace(/@.*/, '')] },
   });
-  return { cert, key: privateKeyPem(privateKey) };
+  replaceFile(paths.cert, cert);
 }
 
 function crossSigned(next: KeyPair, by: KeyPair, now: number): string {

@@ -1,12 +1,15 @@
 import { X509Certificate } from 'node:crypto';
-import { chmodSync, mkdirSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../utils/clock.ts';
 import { realClock } from '../utils/clock.ts';
+import type { Logger } from '../utils/log.ts';
 import { createCertificate, generateKey, type KeyPair, privateKeyPem, type Subject } from '../utils/x509.ts';
 import type { ExtendedKeyUsage } from '../utils/x509-usages.ts';
-import { ensureAuthority, type Signer } from './authorities.ts';
-import { backdate, matches, read, readPair, write, writePair } from './key-pairs.ts';
+import { createAuthority, loadSigner, type Signer } from './authorities.ts';
+import { backdate, pkiReader, readPair, writePair } from './key-pairs.ts';
+import { checkServiceAccountKey, PkiDamagedError, parsePrivateKey } from './pki-check.ts';
+import { replaceFile } from './replace-file.ts';
 
 const day = 86_400_000;
 const leafLifetime = 365 * day;
@@ -49,23 +52,34 @@ export interface ClusterCertificates {
   readonly serviceAccountKey: string;
 }
 
+export interface EnsureOptions {
+  /** The cluster has been running: its CAs and service account key must exist, even if `dir` is empty. */
+  readonly existing?: boolean;
+  /** Told of damaged leaf certificates that were reissued. */
+  readonly log?: Logger;
+}
+
 /**
- * Reads the cluster's certificates from `dir`, and makes those that are missing, near their end, for other names than
- * asked, or not of this authority. Authorities are replaced only where that is asked for (authorities.ts): a damaged one
- * is an error, because a new one would lock every existing client out. Files have mode 0600, the directory 0700.
+ * Reads the cluster's certificates from `dir` and reissues leaves that are missing, damaged, about to expire, for other
+ * names or from another CA. CAs and the service account key are created only for a new cluster; afterwards a problem
+ * with them throws PkiDamagedError before any leaf is written. Files have mode 0600, the directory 0700.
  */
 export function ensureCertificates(
   dir: string,
   names: CertificateNames,
   clock: Pick<Clock, 'now'> = realClock,
+  { existing = false, log }: EnsureOptions = {},
 ): ClusterCertificates {
+  if (existing && !existsSync(dir)) throw new PkiDamagedError(join(dir, 'ca.crt'), 'is missing');
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   // A change of mode is an event for who watches the directory, even where it changes nothing.
   if ((statSync(dir).mode & 0o777) !== 0o700) chmodSync(dir, 0o700);
   const now = clock.now();
-  const issuer = ensureAuthority(dir, 'ca', 'kubernetes', now);
-  const frontProxy = ensureAuthority(dir, 'front-proxy-ca', 'front-proxy-ca', now);
-  const leaf = (file: string, wanted: Leaf) => ensureLeaf(dir, file, wanted, issuer, now);
+  if (!existing && !hasIssuedLeaves(dir)) createSigningKeys(dir, now);
+  const issuer = loadSigner(dir, 'ca', 'kubernetes', now);
+  const frontProxy = loadSigner(dir, 'front-proxy-ca', 'front-proxy-ca', now);
+  const serviceAccountKey = loadServiceAccountKey(dir);
+  const leaf = (file: string, wanted: Leaf, signer = issuer) => ensureLeaf({ dir, now, log }, file, wanted, signer);
   const client = (commonName: string, ...organizations: string[]): Leaf => ({
     subject: { commonName, organizations },
     usage: 'client auth',
@@ -80,7 +94,7 @@ export function ensureCertificates(
       usage: 'server auth',
       ...apiServerNames(names),
     }),
-    frontProxyClient: ensureLeaf(dir, 'front-proxy-client', client('front-proxy-client'), frontProxy, now),
+    frontProxyClient: leaf('front-proxy-client', client('front-proxy-client'), frontProxy),
     admin: leaf('admin', client('kubernetes-admin', 'system:masters')),
     controllerManager: leaf('controller-manager', client('system:kube-controller-manager')),
     scheduler: leaf('scheduler', client('system:kube-scheduler')),
@@ -97,7 +111,7 @@ export function ensureCertificates(
         }),
       },
     }),
-    serviceAccountKey: ensureServiceAccountKey(join(dir, 'sa.key')),
+    serviceAccountKey,
   };
 }
 
@@ -120,8 +134,13 @@ interface Leaf {
   readonly ips?: readonly string[];
 }
 
-function ensureLeaf(dir: string, file: string, wanted: Leaf, signer: Signer, now: number): KeyPair {
-  const existing = readLeaf(dir, file);
+function ensureLeaf(
+  { dir, now, log }: { readonly dir: string; readonly now: number; readonly log?: Logger },
+  file: string,
+  wanted: Leaf,
+  signer: Signer,
+): KeyPair {
+  const existing = readLeaf(dir, file, log);
   if (existing && isCurrent(existing, wanted, signer, now)) return withChain(existing, signer);
   const authority = signer.authority();
   const { publicKey, privateKey } = generateKey();
@@ -142,14 +161,17 @@ function ensureLeaf(dir: string, file: string, wanted: Leaf, signer: Signer, now
 /** What is shown to others, who may not know the newest authority yet. */
 const withChain = ({ cert, key }: KeyPair, signer: Signer): KeyPair => ({ cert: `${cert}${signer.chain}`, key });
 
-/** A leaf can always be made anew, so a damaged one counts as absent. */
-function readLeaf(dir: string, file: string): KeyPair | undefined {
+/** A leaf can always be reissued, so a damaged one counts as absent. */
+function readLeaf(dir: string, file: string, log: Logger | undefined): KeyPair | undefined {
+  const path = join(dir, file);
   try {
     const pair = readPair(dir, file);
-    return pair && matches(pair) ? pair : undefined;
+    if (!pair || new X509Certificate(pair.cert).checkPrivateKey(parsePrivateKey(`${path}.key`, pair.key))) return pair;
   } catch {
-    return undefined;
+    // Reported below, like a mismatched pair.
   }
+  log?.warn(`${path}.crt and ${path}.key are not a valid key pair; issuing a new certificate`);
+  return undefined;
 }
 
 function isCurrent(pair: KeyPair, wanted: Leaf, signer: Signer, now: number): boolean {
@@ -180,10 +202,20 @@ function asOpenSsl(ip: string): string {
 
 const unique = (list: readonly string[]): string[] => [...new Set(list)];
 
-function ensureServiceAccountKey(path: string): string {
-  const existing = read(path);
-  if (existing !== undefined) return existing;
-  const key = privateKeyPem(generateKey().privateKey);
-  write(path, key);
-  return key;
+/** Leaves are issued after all signing keys exist, which tells an interrupted first start from a lost key. */
+const hasIssuedLeaves = (dir: string): boolean =>
+  ['apiserver.key', 'admin.key', 'kube-proxy.key'].some((name) => existsSync(join(dir, name)));
+
+function createSigningKeys(dir: string, now: number): void {
+  createAuthority(dir, 'ca', 'kubernetes', now);
+  createAuthority(dir, 'front-proxy-ca', 'front-proxy-ca', now);
+  if (['sa.key', 'sa.pub'].some((name) => existsSync(join(dir, name)))) return;
+  replaceFile(join(dir, 'sa.key'), privateKeyPem(generateKey().privateKey));
+}
+
+function loadServiceAccountKey(dir: string): string {
+  const publicKey = checkServiceAccountKey(dir, pkiReader(dir));
+  const publicPath = join(dir, 'sa.pub');
+  if (!existsSync(publicPath)) replaceFile(publicPath, publicKey.export({ type: 'spki', format: 'pem' }).toString());
+  return readFileSync(join(dir, 'sa.key'), 'utf8');
 }

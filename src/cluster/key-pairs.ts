@@ -1,7 +1,10 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isErrno } from '../utils/errno.ts';
+import { messageOf } from '../utils/message-of.ts';
 import type { KeyPair } from '../utils/x509.ts';
+import type { ReadPkiFile } from './pki-check.ts';
 
 /** Certificates begin a little in the past, for clients whose clock is behind. Milliseconds. */
 export const backdate = 5 * 60_000;
@@ -11,12 +14,17 @@ export function read(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
-    throw error;
+    if (isErrno(error, 'ENOENT')) return undefined;
+    throw new Error(`cannot read ${path}: ${messageOf(error)}`);
   }
 }
 
-/** All or nothing, with mode 0600: a process killed while it writes leaves the old file. */
+export const pkiReader =
+  (dir: string): ReadPkiFile =>
+  (name) =>
+    read(join(dir, name));
+
+/** Atomic, with mode 0600, but not synced: for files that can be reissued. Others go through `replaceFile`. */
 export function write(path: string, text: string): void {
   const temporary = `${path}.new`;
   writeFileSync(temporary, text, { mode: 0o600 });

@@ -10,6 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { fsyncPath } from '../utils/fsync.ts';
 
 /**
  * Writes a file with mode 0600, all or nothing: whoever is killed while writing, or finds the disk full, leaves the
@@ -29,6 +30,7 @@ export function replaceFile(path: string, text: string): void {
     }
     chmodSync(temporary, 0o600);
     renameSync(temporary, path);
+    fsyncPath(dirname(path));
   } catch (error) {
     rmSync(temporary, { force: true });
     throw error;
