@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { realClock } from '../utils/clock.ts';
 import { askForRotation } from './authorities.ts';
 import { type EnsureOptions, ensureCertificates } from './certificates.ts';
+import { SIGNING_FILES } from './pki-check.ts';
 
 let dir: string;
 const ensure = (options?: EnsureOptions) => ensureCertificates(dir, { hostnames: [], ips: [] }, realClock, options);
@@ -36,9 +37,8 @@ const damages = Object.entries<(name: string) => void>({
   'changed in one bit': flipBit,
   swapped: (name) => put(name, text(`scheduler${name.slice(-4)}`)),
 });
-const signingFiles = ['ca.key', 'ca.crt', 'front-proxy-ca.key', 'front-proxy-ca.crt', 'sa.key'];
 
-describe.each(signingFiles)('%s', (name) => {
+describe.each(SIGNING_FILES)('%s', (name) => {
   test.each(damages)('that is %s is named, and no file changes', (_, damage) => {
     damage(name);
     const before = contents();
@@ -47,7 +47,7 @@ describe.each(signingFiles)('%s', (name) => {
   });
 
   test('is kept when the first start was interrupted right after writing it', () => {
-    const written = signingFiles.slice(0, signingFiles.indexOf(name) + 1);
+    const written = SIGNING_FILES.slice(0, SIGNING_FILES.indexOf(name) + 1);
     for (const file of readdirSync(dir)) if (!written.includes(file)) rmSync(join(dir, file));
     const before = contents();
     ensure();

@@ -14,7 +14,7 @@ const readerMarker = (directory: string, pid: number): string => join(directory,
 /** LMDB may not be opened twice in one process. */
 const opened = new Set<string>();
 
-export class StoreInUseError extends StoreUnavailableError {
+class StoreInUseError extends StoreUnavailableError {
   constructor(directory: string, pid: number) {
     super(`${directory} is in use by process ${pid}; stop it first, or choose another data directory`);
   }
@@ -25,6 +25,8 @@ export interface OwnedFile {
   readonly env: Environment;
   /** The holder ends this transaction, or the one it replaced it with, before `close`. */
   readonly read: ReadOptions;
+  /** For a reader: the process ID of the server, if one has the store open. */
+  readonly writer?: number;
   close(): Promise<void>;
 }
 
@@ -45,9 +47,9 @@ export async function acquire(directory: string, mode: 'read' | 'write'): Promis
     opened.delete(directory);
   };
   const others = otherProcesses(env);
-  if (mode === 'read') return { directory, env, read, close };
   // The second look excludes a backup that finished in between.
   const writer = others.find((pid) => !existsSync(readerMarker(directory, pid)) && otherProcesses(env).includes(pid));
+  if (mode === 'read') return { directory, env, read, writer, close };
   if (writer !== undefined) {
     read.transaction.done();
     await close();

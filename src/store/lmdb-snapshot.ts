@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { missingValue, StoreDamagedError } from './lmdb-checksum.ts';
 import { dataFile, type Environment } from './lmdb-environment.ts';
-import { acquire } from './lmdb-ownership.ts';
+import { acquire, type OwnedFile } from './lmdb-ownership.ts';
 import { decodeIndex, decodeState, decodeValue } from './lmdb-records.ts';
 import type { ReadOptions } from './lmdb-table.ts';
 import { verifyFile, verifyFileIfIdle } from './lmdb-verify.ts';
@@ -25,7 +25,7 @@ export function snapshotOf(env: Environment, read: ReadOptions, close: () => Pro
 }
 
 /** Reads a store of any known format, whether or not a server has it open. Never changes the data file. */
-export async function openSnapshot(directory: string): Promise<Snapshot> {
+export async function openSnapshot(directory: string): Promise<Snapshot & Pick<OwnedFile, 'writer'>> {
   const file = dataFile(directory);
   if (!existsSync(file)) throw new StoreDamagedError(file, 'it is missing');
   const verified = verifyFileIfIdle(file, 'structure');
@@ -37,7 +37,7 @@ export async function openSnapshot(directory: string): Promise<Snapshot> {
   try {
     // The read transaction now keeps the server from reusing pages.
     if (!verified) verifyFile(file, 'structure');
-    return snapshotOf(owned.env, owned.read, close);
+    return { ...snapshotOf(owned.env, owned.read, close), writer: owned.writer };
   } catch (error) {
     await close();
     throw error;

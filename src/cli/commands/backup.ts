@@ -1,0 +1,67 @@
+import { Command, Option } from 'commander';
+import type { CommandOptions } from '../../cluster/backup/backup.ts';
+import type { EtcdFlags } from '../../cluster/open-etcd.ts';
+import { defaultDataDir } from '../../cluster/paths.ts';
+import { realClock } from '../../utils/clock.ts';
+import { isErrno } from '../../utils/errno.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { addEtcdFlags } from '../flags/etcd.ts';
+import { consoleProgress } from '../progress.ts';
+import { UsageError } from '../usage-error.ts';
+
+type Flags = EtcdFlags & { readonly dataDir: string };
+
+export function backupCommand(): Command {
+  const command = new Command('backup')
+    .summary('Write a backup of the cluster')
+    .description('Write a consistent backup of a running or stopped cluster: objects, CAs, signing keys and settings.')
+    .argument('<file>', 'Archive to write (tar.gz, mode 0600); replaces an older backup')
+    .option('--data-dir <dir>', 'Data directory of the server', defaultDataDir)
+    .option('--volumes', "Include this node's local volumes, copied file by file while pods may write");
+  return addEtcdLocation(command, 'etcd (default: as the server last used it):').action(
+    async (file: string, flags: Flags) => {
+      const { backup } = await import('../../cluster/backup/backup.ts');
+      await run(backup, file, flags);
+    },
+  );
+}
+
+export function restoreCommand(): Command {
+  const command = new Command('restore')
+    .summary('Restore a stopped cluster from a backup')
+    .description('Restore a backup into a new or stopped cluster. What it replaces is kept in DATA_DIR/rollback.')
+    .argument('<file>', 'Archive written by "skiff backup"')
+    .option('--data-dir <dir>', 'Data directory to restore into', defaultDataDir)
+    .option('--verify-only', 'Check the archive and change nothing')
+    .addOption(
+      new Option('--embedded', 'Move a data directory from etcd to the embedded store').conflicts('etcdServers'),
+    );
+  return addEtcdLocation(command, 'Restore into etcd:').action(async (file: string, flags: Flags) => {
+    const { restore } = await import('../../cluster/backup/restore.ts');
+    await run(restore, file, flags);
+  });
+}
+
+/** The server's etcd flags, without the one that only a server acts on. */
+function addEtcdLocation(command: Command, heading: string): Command {
+  for (const option of addEtcdFlags(new Command()).options) {
+    if (option.name() !== 'etcd-compaction-interval') command.addOption(option.helpGroup(heading));
+  }
+  return command;
+}
+
+/** The first SIGINT or SIGTERM lets the command remove its partial files; a second one ends it at once. */
+async function run(command: (options: CommandOptions) => Promise<void>, file: string, flags: Flags): Promise<void> {
+  if (file === '' || file === '-') throw new UsageError('name a file: a backup is read twice, so it cannot be a pipe');
+  if (!flags.etcdServers?.length && Object.keys(flags).some((name) => name.startsWith('etcd'))) {
+    throw new UsageError('the --etcd-* flags need --etcd-servers with at least one URL');
+  }
+  const interrupted = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => interrupted.abort());
+  try {
+    await command({ ...flags, file, progress: consoleProgress(), clock: realClock, signal: interrupted.signal });
+  } catch (error) {
+    if (error instanceof Error && error.name === 'AbortError') throw new Error('interrupted; nothing was changed');
+    throw isErrno(error, 'EACCES') ? new Error(`${messageOf(error)}: try again with sudo`) : error;
+  }
+}

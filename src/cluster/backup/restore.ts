@@ -1,0 +1,157 @@
+import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { importFile } from '../../store/lmdb-build.ts';
+import type { RestoredRecord } from '../../store/snapshot.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { commandFor, shellQuote } from '../host/invocation.ts';
+import { claimDataDir } from '../host/ownership.ts';
+import type { OwnershipRecord } from '../host/ownership-record.ts';
+import { withLock } from '../lock.ts';
+import { usesEtcd } from '../open-etcd.ts';
+import { type ClusterPaths, clusterPaths } from '../paths.ts';
+import { replaceFile } from '../replace-file.ts';
+import { readSettings, storeSettings } from '../settings.ts';
+import { etcdLocationFlags, readStoreRecord, writeStoreRecord } from '../store-record.ts';
+import type { CommandOptions } from './backup.ts';
+import { SETTINGS_ENTRY } from './format.ts';
+import { type BackupContents, BackupReader, describeContents } from './reader.ts';
+import { restoreIntoEtcd } from './restore-etcd.ts';
+import { restoredRecord, restoredRevision, restoredServerFlags, type VolumePlacement } from './restore-plan.ts';
+import { embeddedRevision, obsoleteEntries, requireReplaceable, requireStopped } from './restore-target.ts';
+import { finishInterruptedRestore, Staging } from './staging.ts';
+import { unpackVolumes } from './unpack-volumes.ts';
+import { fileTimestamp } from './writer.ts';
+
+export interface RestoreOptions extends CommandOptions {
+  /** Confirms that a data directory moves from etcd to the embedded store. */
+  readonly embedded?: boolean;
+  readonly verifyOnly?: boolean;
+}
+
+interface Restore {
+  readonly options: RestoreOptions;
+  readonly paths: ClusterPaths;
+  readonly reader: BackupReader;
+  readonly contents: BackupContents;
+  readonly staging: Staging;
+  /** Printed at the end. */
+  readonly notes: string[];
+}
+
+/** `skiff restore`: verify the archive, stage everything beside the current state, then switch. */
+export async function restore(options: RestoreOptions): Promise<void> {
+  const { progress } = options;
+  await using reader = await BackupReader.open(options.file, options.signal);
+  const contents = await progress.step('Verify the backup', () => reader.verify());
+  progress.say(describeContents(contents));
+  if (options.verifyOnly) return;
+  const paths = clusterPaths(options.dataDir);
+  requireStopped(paths, contents);
+  const ownership = claimDataDir(paths, 'server', ...(contents.files.has(SETTINGS_ENTRY) ? ['up' as const] : []));
+  const notes: string[] = [];
+  const done = await withLock(paths.dataDir, progress, async () => {
+    finishInterruptedRestore(paths);
+    requireDriverChoice(options, paths);
+    await requireReplaceable(paths, ownership, contents);
+    const staging = new Staging(paths.dataDir, `pre-restore-${fileTimestamp(options.clock.now())}`);
+    await staging.clean();
+    await replaceState({ options, paths, reader, contents, staging, notes }, ownership).finally(() => staging.clean());
+  });
+  if (!done) throw new Error(`${paths.dataDir} was removed by another command: run the restore again`);
+  for (const note of notes) progress.say(note);
+  const server = ['server', ...etcdLocationFlags(options).map((flag) => shellQuote(`--${flag}`))].join(' ');
+  const start = readSettings(paths.dataDir)
+    ? `: ${commandFor(paths, 'up')}`
+    : ` its usual flags: ${commandFor(paths, server)}`;
+  progress.say(`The cluster is restored. Start it with${start}`);
+}
+
+function requireDriverChoice(options: RestoreOptions, paths: ClusterPaths): void {
+  const recorded = usesEtcd(options) || options.embedded ? undefined : readStoreRecord(paths.dataDir);
+  if (!recorded || !usesEtcd(recorded)) return;
+  throw new ConfigurationError(
+    `the cluster of ${paths.dataDir} is stored in etcd: pass --${etcdLocationFlags(recorded).join(' --')} to restore there, or --embedded to leave etcd`,
+  );
+}
+
+async function replaceState(restore: Restore, ownership: OwnershipRecord): Promise<void> {
+  const { options, paths, reader, contents, staging, notes } = restore;
+  const { progress, clock, signal } = options;
+  const revision = Math.max(restoredRevision(contents.manifest, clock.now()), await embeddedRevision(paths));
+  stageFiles(restore);
+  if (contents.volumes.length > 0) {
+    let count = 0;
+    await progress.step('Restore local volumes', (detail) =>
+      unpackVolumes(reader.volumeEntries(), staging.directory('volumes'), () => detail(`${++count} files`)),
+    );
+  }
+  const commit = () => {
+    signal?.throwIfAborted();
+    requireStopped(paths, contents);
+    const kept = staging.commit(obsoleteEntries(paths, ownership));
+    finishInterruptedRestore(paths);
+    if (kept.length > 0)
+      notes.push(`The replaced files are kept in ${kept.join(' and ')}; delete them when the cluster works.`);
+  };
+  await progress.step(`Restore into ${usesEtcd(options) ? 'etcd' : 'the embedded store'}`, async (onProgress) => {
+    const records = restoredRecords(restore, onProgress);
+    if (!usesEtcd(options)) {
+      await importFile(staging.directory('db'), records, { after: revision, now: clock.now() });
+      return commit();
+    }
+    const previousFile = join(staging.keptDirectory, 'etcd.tar.gz');
+    await restoreIntoEtcd({
+      flags: options,
+      contents,
+      records,
+      revision,
+      previousFile,
+      commit,
+      clock,
+      signal,
+      onProgress,
+    });
+    if (existsSync(previousFile)) notes.push(`The previous contents of etcd are backed up in ${previousFile}.`);
+  });
+}
+
+function stageFiles({ options, paths, contents, staging, notes }: Restore): void {
+  const top = staging.directory('.');
+  for (const [name, text] of contents.files) {
+    replaceFile(join(name === SETTINGS_ENTRY ? top : staging.directory('pki'), basename(name)), text);
+  }
+  writeStoreRecord(top, options);
+  const settings = readSettings(top) ?? readSettings(paths.dataDir);
+  if (!settings) return;
+  const serverFlags = restoredServerFlags(settings.serverFlags ?? [], etcdLocationFlags(options));
+  storeSettings(top, { ...settings, serverFlags: serverFlags.length > 0 ? serverFlags : undefined });
+  if (settings.nodeIp)
+    notes.push(`The settings pin --node-ip to ${settings.nodeIp}; on another host, pass its address to "skiff up".`);
+  for (const flag of serverFlags) {
+    const path = /^[\w-]+(?:file|config)=(\/.*)/.exec(flag)?.[1];
+    if (path && !existsSync(path))
+      notes.push(`Warning: --${flag} names a file that is not in the backup and not on this host.`);
+  }
+}
+
+async function* restoredRecords(
+  { paths, reader, contents, notes }: Restore,
+  onProgress: (text: string) => void,
+): AsyncIterable<RestoredRecord> {
+  const volumes: VolumePlacement = {
+    names: new Set(contents.volumes),
+    dir: paths.localVolumes,
+    onNotIncluded: (name, path) =>
+      notes.push(`PersistentVolume ${name} has no data in the backup; it still uses ${path} on its node.`),
+    onUnreadable: (name) =>
+      notes.push(
+        `Warning: PersistentVolume ${name} is encrypted and keeps its path; check that this is ${join(paths.localVolumes, name)}.`,
+      ),
+  };
+  let count = 0;
+  for await (const record of reader.records()) {
+    if (++count % 100 === 0) onProgress(`${count} of ${contents.records} records`);
+    yield restoredRecord(record, volumes);
+  }
+  if (count !== contents.records) throw new Error('the backup file changed during the restore');
+}

@@ -1,0 +1,106 @@
+import { existsSync, readdirSync, unlinkSync } from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import type { Snapshot, SnapshotRecord } from '../../store/snapshot.ts';
+import { batches } from '../../utils/batches.ts';
+import { fsyncPath } from '../../utils/fsync.ts';
+import { skiffVersion } from '../../utils/version.ts';
+import { stateFileText, unlessErrno } from '../host/files.ts';
+import { read } from '../key-pairs.ts';
+import type { ClusterPaths } from '../paths.ts';
+import { checkPki } from '../pki-check.ts';
+import { recordOf } from '../process.ts';
+import { type AddEntry, fileEntry, writeArchive } from './archive.ts';
+import { BACKUP_FORMAT, encodeRecords, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRY } from './format.ts';
+import { backupRecords } from './keys.ts';
+import { packVolumes } from './pack-volumes.ts';
+import { type BackupContents, BackupReader } from './reader.ts';
+
+/** Small, because a scheduled backup reads each entry in one turn of the server's event loop. */
+const RECORDS_PER_ENTRY = { count: 1000, bytes: 2 ** 20, sizeOf: ({ value }: SnapshotRecord) => value.length };
+
+export interface BackupSource {
+  /** Closed as soon as its records are written. */
+  readonly snapshot: () => Promise<Snapshot>;
+  /** From `readClusterFiles`. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly volumes?: { readonly dir: string; readonly warn: (text: string) => void };
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (text: string) => void;
+}
+
+/** "20260102T030405Z": sorts by time. */
+export const fileTimestamp = (now: number): string => new Date(now).toISOString().replace(/[-:]|\.\d+/g, '');
+
+/** Settings and signing keys. Throws PkiDamagedError rather than archive keys that could not start a cluster. */
+export function readClusterFiles({ dataDir, certificates }: ClusterPaths): Map<string, string> {
+  const pki = existsSync(certificates) ? readdirSync(certificates).map((name) => `pki/${name}`) : [];
+  const files = new Map<string, string>();
+  for (const name of [SETTINGS_ENTRY, ...pki.filter((name) => PKI_ENTRY.test(name))]) {
+    const text = read(join(dataDir, name));
+    if (text !== undefined) files.set(name, text);
+  }
+  checkPki(certificates, (name) => files.get(`pki/${name}`));
+  return files;
+}
+
+/** Writes a backup with mode 0600. `path` changes only once the new file is synced and has been read back. */
+export async function writeBackup(path: string, source: BackupSource): Promise<BackupContents> {
+  removeAbandoned(dirname(path));
+  const partial = join(dirname(path), `.skiff-backup-${hostname()}-${process.pid}.partial`);
+  await rm(partial, { force: true });
+  await using file = await open(partial, 'wx', 0o600);
+  try {
+    await writeArchive(file, (add) => addEntries(add, source), source.signal);
+    await file.sync();
+    source.onProgress?.('verifying');
+    await using reader = await BackupReader.open(partial, source.signal);
+    const contents = await reader.verify();
+    await rename(partial, path);
+    fsyncPath(dirname(path));
+    return contents;
+  } finally {
+    await rm(partial, { force: true });
+  }
+}
+
+async function addEntries(write: AddEntry, source: BackupSource): Promise<void> {
+  const { now, volumes } = source;
+  let bytes = 0;
+  const add: AddEntry = async (entry) => {
+    await write(entry);
+    bytes += entry.size;
+    source.onProgress?.(`${Math.round(bytes / 2 ** 20)} MiB read`);
+  };
+  const snapshot = await source.snapshot();
+  try {
+    const manifest: Manifest = {
+      skiffBackupFormat: BACKUP_FORMAT,
+      skiffVersion,
+      createdAt: new Date(now).toISOString(),
+      revision: snapshot.revision,
+    };
+    await add(fileEntry(MANIFEST_ENTRY, Buffer.from(stateFileText(manifest)), now));
+    for (const [name, text] of source.files) await add(fileEntry(name, Buffer.from(text), now));
+    let count = 0;
+    for await (const records of batches(backupRecords(snapshot), RECORDS_PER_ENTRY)) {
+      await add(fileEntry(`store/${String(++count).padStart(6, '0')}`, encodeRecords(records), now));
+    }
+    if (count === 0) throw new Error('the store is empty: check --data-dir, or --etcd-servers and --etcd-prefix');
+  } finally {
+    await snapshot.close();
+  }
+  if (volumes) await packVolumes(volumes.dir, add, volumes.warn);
+}
+
+/** Removes what killed backups left. The directory may be shared with other hosts and users. */
+function removeAbandoned(dir: string): void {
+  for (const name of unlessErrno(['EACCES'], () => readdirSync(dir)) ?? []) {
+    const [, host, pid] = /^\.skiff-backup-(.+)-(\d+)\.partial$/.exec(name) ?? [];
+    if (host !== hostname() || recordOf(Number(pid))) continue;
+    unlessErrno(['ENOENT', 'EPERM', 'EACCES'], () => unlinkSync(join(dir, name)));
+  }
+}
