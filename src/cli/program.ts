@@ -1,6 +1,7 @@
 import { Command, CommanderError } from 'commander';
 import { messageOf } from '../utils/message-of.ts';
 import { agentCommand } from './commands/agent.ts';
+import { backupCommand, restoreCommand } from './commands/backup.ts';
 import { certsCommand } from './commands/certs.ts';
 import { addCompletionCommands } from './commands/completion.ts';
 import { envtestCommand } from './commands/envtest.ts';
@@ -40,6 +41,8 @@ First steps:
     statusCommand(),
     logsCommand(),
     serviceCommand(),
+    backupCommand(),
+    restoreCommand(),
     serverCommand(),
     agentCommand(),
     schedulerCommand(),

@@ -49,7 +49,7 @@ import { kubeletConnector } from './kubelets.ts';
 import { ensureKubernetesService, startKubernetesServiceController } from './kubernetes-service.ts';
 import { type LeadershipOptions, runWhileLeading } from './leadership.ts';
 import { QueueMetrics, registerServerMetrics } from './metrics.ts';
-import { type EtcdFlags, openStore } from './open-store.ts';
+import { openStore, type StoreFlags } from './open-store.ts';
 import { writeOwnKubeconfigs } from './own-kubeconfigs.ts';
 import { clusterPaths } from './paths.ts';
 import { parsePortRange } from './port-range.ts';
@@ -63,7 +63,7 @@ export interface ServerOptions
     AuthorizationFlags,
     ClientTrustFlags,
     EncryptionFlags,
-    EtcdFlags,
+    StoreFlags,
     FeatureFlags,
     LimitFlags,
     ServingFlags {
@@ -125,7 +125,7 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
   const paths = clusterPaths(options.dataDir);
   mkdirSync(paths.dataDir, { recursive: true, mode: 0o700 });
   const advertise = options.advertiseAddress ?? primaryAddress();
-  const opened = await openStore(options, paths.database, { clock, log: log.child({ component: 'store' }) });
+  const opened = await openStore(options, paths, { clock, log: log.child({ component: 'store' }) });
   const { store, shared } = opened;
   const registry = new Registry();
   const encryption = await loadEncryption(options, { clock, log: log.child({ component: 'apiserver' }), registry });
@@ -217,6 +217,7 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
     handlers: tokenIssuerHandlers(plane.tokens, advertise, options.securePort),
   });
   registerServerMetrics(registry, { objects: plane.core.objects, storeBytes: opened.bytes });
+  await opened.markInitialized();
   const port = await http.listen(options.securePort, options.bindAddress).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EADDRINUSE') throw error;
     throw new Error(
@@ -395,7 +396,7 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
       await Promise.all([auditor?.close(), refusals.close()]);
       await plane.close();
       encryption?.close();
-      await store.close();
+      await opened.close();
     },
   };
 }

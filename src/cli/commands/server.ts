@@ -5,6 +5,7 @@ import { addAdmissionFlags } from '../flags/admission.ts';
 import { addAuditFlags } from '../flags/audit.ts';
 import { addAuthenticationFlags } from '../flags/authentication.ts';
 import { addAuthorizationFlags } from '../flags/authorization.ts';
+import { addBackupFlags } from '../flags/backup.ts';
 import { addEncryptionFlags } from '../flags/encryption.ts';
 import { addEtcdFlags } from '../flags/etcd.ts';
 import { addFeatureFlags } from '../flags/features.ts';
@@ -53,6 +54,7 @@ export function serverCommand(): Command {
   addFeatureFlags(command);
   addLimitFlags(command);
   addEtcdFlags(command);
+  addBackupFlags(command);
   return command.action(async (options: ServerOptions & { readonly logLevel: string }) => {
     const { runServer } = await import('../../cluster/run.ts');
     await runServer(options);
