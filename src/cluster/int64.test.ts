@@ -127,3 +127,14 @@ test.each([
 ])('a built-in kind refuses %j', async (spec) => {
   expect((await api.ask('POST', templates, template('bad', spec))).body.message).toContain('cannot unmarshal number');
 });
+
+test('a pod with the longest grace period gets a valid deletionTimestamp and can be force deleted', async () => {
+  const namespace = '/api/v1/namespaces/default';
+  await api.done('POST', `${namespace}/serviceaccounts`, { metadata: { name: 'default' } });
+  const spec = { nodeName: 'a', terminationGracePeriodSeconds: MAX, containers: [{ name: 'c', image: 'i' }] };
+  await api.done('POST', `${namespace}/pods`, json({ metadata: { name: 'a' }, spec }));
+  const { metadata } = await api.done('DELETE', `${namespace}/pods/a`);
+  expect(Date.parse(metadata.deletionTimestamp)).toBeGreaterThan(Date.UTC(2300));
+  await api.done('DELETE', `${namespace}/pods/a?gracePeriodSeconds=0`);
+  expect((await api.ask('GET', `${namespace}/pods/a`)).status).toBe(404);
+});

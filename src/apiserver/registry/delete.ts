@@ -138,6 +138,9 @@ function judge(storage: ServedResource, object: KubeObject, options: DeleteParam
   };
 }
 
+/** Capped at Go's longest duration, 292 years: an int64 of seconds may end beyond any valid timestamp. */
+const graceMs = (seconds: number): number => Math.min(seconds, 9_223_372_036) * 1000;
+
 /** How long an object is given, and the metadata that says so; 'pending' where it was given less; undefined where none is. */
 function graceful(
   { strategy }: ServedResource,
@@ -156,13 +159,13 @@ function graceful(
   if (meta.deletionTimestamp === undefined) {
     const seconds = strategy.graceSeconds(object, requested);
     const generation = meta.generation ? meta.generation + 1 : meta.generation;
-    return { seconds, marks: { ...until(now + seconds * 1000, seconds), generation } };
+    return { seconds, marks: { ...until(now + graceMs(seconds), seconds), generation } };
   }
   // The grace period of an object that is being deleted can only be shortened.
   const running = meta.deletionGracePeriodSeconds ?? 0;
   if (running === 0) return undefined;
   if (requested === undefined || requested >= running) return 'pending';
-  const moved = timeToMs(meta.deletionTimestamp) - running * 1000 + requested * 1000;
+  const moved = timeToMs(meta.deletionTimestamp) - graceMs(running) + graceMs(requested);
   const marks = moved >= now ? until(moved, requested) : until(now, Math.min(requested, 1));
   return { seconds: requested, marks };
 }
