@@ -20,7 +20,7 @@ export class TokenFile {
       const [token = '', name = '', uid = '', groups = ''] = fields;
       if (fields.length < 3)
         throw new Error(
-          `token file '${path}' must have at least 3 columns (token, user name, user uid), found ${fields.length} in line ${line}`,
+          `token file '${path}' must have at least 3 columns (token, user name, user uid), found ${fields.length} in line ${line}: separate them with commas`,
         );
       if (fields.some(hasInvalidBytes)) throw new Error(`token file '${path}', line ${line}: ${INVALID_BYTES}`);
       if (token === '') throw new Error(`token file '${path}' has an empty token in line ${line}`);
