@@ -141,3 +141,11 @@ test('the next is asked for between 70 and 90 % of a life', () => {
   expect(rotationTime(pair, 0.7)).toBe(70 * day);
   expect(rotationTime(pair, 0.9)).toBe(90 * day);
 });
+
+test('abandons a pending request when the names change', async () => {
+  manager.start();
+  expect(await answer('look')).toBe(1);
+  manager.setNames({ dns: ['n1'], ips: ['192.0.2.8'] });
+  expect(await answer('sign')).toBe(2);
+  expect(new X509Certificate(manager.current?.cert ?? '').subjectAltName).toBe('DNS:n1, IP Address:192.0.2.8');
+});

@@ -42,6 +42,8 @@ export interface CertificateManagerOptions {
 const PATIENCE = 15 * 60_000;
 const FIRST_PAUSE = 2_000;
 const LONGEST_PAUSE = 60_000;
+/** Timers stand still while the machine is suspended, so the date is checked again after this long. */
+const LONGEST_SLEEP = 10 * 60_000;
 
 /**
  * Keeps one certificate of the node: asks for it by a CertificateSigningRequest, stores it with its key in one file, and
@@ -57,11 +59,15 @@ export class CertificateManager {
   #current: KeyPair | undefined;
   #wake = new AbortController();
   #asked = false;
+  #template: CertificateTemplate;
+  /** Aborted when the names change. */
+  #renamed = new AbortController();
   #running: Promise<void> = Promise.resolve();
 
   /** Reads what was stored before, where it is still good. */
   constructor(options: CertificateManagerOptions) {
     this.#options = options;
+    this.#template = options.template;
     this.#log = options.log.child({ component: 'certificate-manager', certificate: options.name });
     this.#path = join(options.dir, `${options.name}-current.pem`);
     mkdirSync(options.dir, { recursive: true, mode: 0o700 });
@@ -92,6 +98,13 @@ export class CertificateManager {
     this.#wake.abort();
   }
 
+  /** Requests a certificate for other names now. A pending request for the old names is abandoned. */
+  setNames(names: CertificateTemplate['names']): void {
+    this.#template = { ...this.#template, names };
+    this.#renamed.abort();
+    this.renew();
+  }
+
   /** Resolves with the first certificate; rejects with the reason where the manager is stopped before. */
   async first(): Promise<KeyPair> {
     if (this.#current) return this.#current;
@@ -115,35 +128,38 @@ export class CertificateManager {
       const wait = this.#current && !this.#asked ? rotationTime(this.#current, fraction) - clock.now() : 0;
       if (wait > 0) {
         this.#wake = new AbortController();
-        await clock.sleep(wait, AbortSignal.any([this.#wake.signal, this.#stopped.signal]));
+        await clock.sleep(Math.min(wait, LONGEST_SLEEP), AbortSignal.any([this.#wake.signal, this.#stopped.signal]));
         continue;
       }
+      this.#renamed = new AbortController();
+      const signal = AbortSignal.any([this.#renamed.signal, this.#stopped.signal]);
       try {
-        const pair = await this.#request();
-        if (!pair) continue;
+        const pair = await this.#request(signal);
+        if (!pair || this.#renamed.signal.aborted) continue;
         this.#store(pair);
         this.#asked = false;
         pause = FIRST_PAUSE;
         fraction = 0.7 + 0.2 * random();
       } catch (error) {
         this.#log.warn({ err: error }, 'no new certificate yet, trying again');
-        await clock.sleep(pause, this.#stopped.signal);
+        await clock.sleep(pause, signal);
         pause = Math.min(pause * 2, LONGEST_PAUSE);
       }
     }
   }
 
-  /** Undefined when it was stopped. Throws where the request is refused, or nobody answers. */
-  async #request(): Promise<KeyPair | undefined> {
-    const { client, clock, log, random, signerName, usages, template } = this.#options;
+  /** Undefined when the signal aborts. Throws where the request is refused, or nobody answers. */
+  async #request(signal: AbortSignal): Promise<KeyPair | undefined> {
+    const { client, clock, log, random, signerName, usages } = this.#options;
     const { publicKey, privateKey } = generateKey();
-    const pem = createCertificateRequest({ ...template, publicKey, privateKey });
+    const pem = createCertificateRequest({ ...this.#template, publicKey, privateKey });
     const request = Buffer.from(pem).toString('base64');
     const resource = client().resource(certificatesigningrequests);
     const { metadata } = await resource.create('', {
       metadata: { generateName: 'csr-' },
       spec: { request, signerName, usages },
     });
+    if (signal.aborted) return undefined;
     const { name } = metadata;
     const done = new AbortController();
     const informer = new Informer(resource, { fieldSelector: `metadata.name=${name}` }, { clock, log, random });
@@ -159,7 +175,7 @@ export class CertificateManager {
           onUpdate: (_, object) => look(object),
           onDelete: () => reject(new Error(`certificate request ${name} was deleted`)),
         });
-        this.#stopped.signal.addEventListener('abort', () => resolve(undefined), { signal: done.signal });
+        signal.addEventListener('abort', () => resolve(undefined), { signal: done.signal });
         void clock.sleep(PATIENCE, done.signal).then(() => {
           if (!done.signal.aborted) reject(new Error(`nobody has approved certificate request ${name} in 15 minutes`));
         });
