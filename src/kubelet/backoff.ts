@@ -44,19 +44,25 @@ export class KeyedBackoff {
   remaining(key: string, eventTime: number): number {
     const entry = this.#entries.get(key);
     if (!entry || this.#expired(entry, eventTime)) return 0;
-    return Math.max(0, eventTime + entry.backoff - this.#clock.now());
+    return this.#left(entry, eventTime);
   }
 
   /** The same, counted from the last failure. */
   remainingSinceUpdate(key: string): number {
     const entry = this.#entries.get(key);
     if (!entry || this.#expired(entry, this.#clock.now())) return 0;
-    return Math.max(0, entry.lastUpdate + entry.backoff - this.#clock.now());
+    return this.#left(entry, entry.lastUpdate);
   }
 
   /** Forgets all keys that begin so. */
   forget(prefix: string): void {
     for (const key of this.#entries.keys()) if (key.startsWith(prefix)) this.#entries.delete(key);
+  }
+
+  /** An event in the future means that the clock was set back; the wait must not grow by that. */
+  #left({ backoff }: Entry, since: number): number {
+    const elapsed = this.#clock.now() - since;
+    return elapsed < -backoff ? 0 : Math.max(0, backoff - elapsed);
   }
 
   #expired(entry: Entry, eventTime: number): boolean {

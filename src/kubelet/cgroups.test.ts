@@ -55,6 +55,17 @@ describe('version 1', () => {
     expect((await new PodCgroups('/skiff', silent, mount).current(burstable)).memory).toBeUndefined();
   });
 
+  it('reports a missing hierarchy without creating it, and recovers', async () => {
+    const cgroups = new PodCgroups('/skiff', silent, mount);
+    expect(await cgroups.check(2000)).toContain('cgroup setup failed: missing controllers: cpu, memory');
+    expect(await readdir(mount)).toEqual([]);
+    for (const name of ['cpu', 'memory']) await mkdir(join(mount, name, 'cgroup.procs'), { recursive: true });
+    expect(await cgroups.check(2000)).toBeUndefined();
+    await rm(join(mount, 'cpu/skiff'), { recursive: true });
+    await cgroups.check(2000);
+    expect(await read('cpu/skiff/kubepods/cpu.shares')).toBe('2048');
+  });
+
   it('tells the memory in use', async () => {
     const cgroups = new PodCgroups('/skiff', silent, mount);
     await cgroups.create(guaranteed);
@@ -96,6 +107,21 @@ describe('version 2', () => {
     expect(await read('skiff/kubepods/cpu.weight')).toBe('79');
     expect(await read('skiff/kubepods/besteffort/cpu.weight')).toBe('1');
     expect((await cgroups.pods()).sort()).toEqual(['b', 'g']);
+  });
+
+  it('reports controllers that are disabled or cannot be enabled', async () => {
+    const cgroups = await kernel();
+    await mkdir(join(mount, 'cgroup.subtree_control'));
+    expect(await cgroups.check(2000)).toContain('cgroup setup failed');
+    await writeFile(join(mount, 'cgroup.controllers'), 'cpu pids\n');
+    expect(await cgroups.check(2000)).toContain('missing controllers: memory');
+  });
+
+  it('keeps pods out of swap', async () => {
+    const cgroups = await kernel();
+    await writeFile(join(mount, 'skiff/kubepods/memory.swap.max'), 'max');
+    await cgroups.check(2000);
+    expect(await read('skiff/kubepods/memory.swap.max')).toBe('0');
   });
 
   it('writes limits as v2 has them, and reads them again', async () => {

@@ -3,7 +3,9 @@ import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Pod } from '../api/core/v1.gen.ts';
 import { qosClass } from '../api/pod-qos.ts';
+import { isErrno } from '../utils/errno.ts';
 import type { Logger } from '../utils/log.ts';
+import { messageOf } from '../utils/message-of.ts';
 import { podUid } from './pods/pod.ts';
 import { cpuQuota, cpuShares, podResources } from './resources.ts';
 import { type GroupUsage, readGroupUsage } from './stats/group-usage.ts';
@@ -13,6 +15,7 @@ const MOUNT = '/sys/fs/cgroup';
 const UNLIMITED = 2 ** 62;
 /** The controllers of version 1 in which the kubelet itself sets something. */
 const CONTROLLERS = ['cpu', 'memory', 'pids'] as const;
+const REQUIRED = ['cpu', 'memory'];
 
 /** What is set for a pod as a whole; a limit that there is not is undefined. */
 export interface PodLimits {
@@ -47,6 +50,8 @@ export class PodCgroups {
   /** CPU requests of burstable pods, in thousandths. */
   readonly #burstable = new Map<string, number>();
   readonly #limits = new Map<string, PodLimits>();
+  /** Of the last successful `setUp`. */
+  #milliCpu: number | undefined;
 
   /** `root` is a path of the cluster's own: "/skiff". */
   constructor(root: string, log: Logger, mount = MOUNT) {
@@ -64,6 +69,27 @@ export class PodCgroups {
     return qos === 'Guaranteed' ? join(parent, name) : join(parent, qos.toLowerCase(), name);
   }
 
+  /** Runs `setUp` where it is due, and returns why pods cannot get cgroups, if so. */
+  async check(milliCpu: number): Promise<string | undefined> {
+    try {
+      await this.#requireControllers();
+      const isThere = REQUIRED.every((name) => existsSync(this.#file(name, join(this.#root, 'kubepods'), '')));
+      if (!isThere || this.#milliCpu !== milliCpu) await this.setUp(milliCpu);
+      return undefined;
+    } catch (error) {
+      return `cgroup setup failed: ${messageOf(error)}. The node needs a writable ${this.#mount} with the cpu and memory controllers`;
+    }
+  }
+
+  /** On cgroup v1 a missing hierarchy would turn into plain files that limit nothing. */
+  async #requireControllers(): Promise<void> {
+    const missing = this.#unified
+      ? await missingFrom(join(this.#mount, 'cgroup.controllers'))
+      : REQUIRED.filter((name) => !existsSync(this.#file(name, '', 'cgroup.procs')));
+    if (missing.length > 0)
+      throw new Error(`missing controllers: ${missing.join(', ')} (see the kernel parameter cgroup_enable=memory)`);
+  }
+
   /** Makes the groups above the pods'. `milliCpu` is what pods may use of the node. */
   async setUp(milliCpu: number): Promise<void> {
     const parent = join(this.#root, 'kubepods');
@@ -73,14 +99,24 @@ export class PodCgroups {
       await this.#create(join(parent, qos));
       await this.#setShares(join(parent, qos), cpuShares(0));
     }
+    await this.#shareBurstable();
+    await this.#disableSwap(parent);
+    this.#milliCpu = milliCpu;
   }
 
   /** Makes a pod's group, with what the pod has been granted; one that is there keeps what it has. */
   async create(pod: Pod): Promise<void> {
     const path = this.path(pod);
     const exists = existsSync(this.#file('cpu', path, ''));
-    await this.#create(path);
-    if (!exists) await this.set(pod, podLimits(pod));
+    try {
+      await this.#create(path);
+      await this.#disableSwap(path);
+      if (!exists) await this.set(pod, podLimits(pod));
+    } catch (error) {
+      // The next attempt would take a half-made group for one that has its limits.
+      if (!exists) await this.#removeTree(path);
+      throw error;
+    }
     await this.#count(pod);
   }
 
@@ -223,9 +259,18 @@ export class PodCgroups {
   async #enableControllers(dir: string): Promise<void> {
     const available = (await readFile(join(dir, 'cgroup.controllers'), 'utf8')).trim().split(' ');
     const wanted = ['cpu', 'cpuset', 'memory', 'pids', 'io'].filter((c) => available.includes(c));
-    await writeFile(join(dir, 'cgroup.subtree_control'), wanted.map((c) => `+${c}`).join(' ')).catch((error: unknown) =>
-      this.#log.warn({ err: error, dir }, 'cannot hand down cgroup controllers'),
-    );
+    const file = join(dir, 'cgroup.subtree_control');
+    await writeFile(file, wanted.map((c) => `+${c}`).join(' ')).catch(async (error: unknown) => {
+      if ((await missingFrom(file)).length === 0) return;
+      const why = isErrno(error, 'EBUSY') ? 'it has processes; move them to a child cgroup' : messageOf(error);
+      throw new Error(`cannot enable controllers in ${dir}: ${why}`);
+    });
+  }
+
+  /** Kubernetes' NoSwap behaviour; containers inherit it. Kernels without swap accounting lack the file. */
+  async #disableSwap(path: string): Promise<void> {
+    const file = this.#unified ? 'memory.swap.max' : 'memory.swappiness';
+    if (existsSync(this.#file('memory', path, file))) await this.#write('memory', path, file, '0');
   }
 
   #setShares(path: string, shares: number): Promise<void> {
@@ -246,6 +291,12 @@ export class PodCgroups {
     const mounts = this.#unified ? [''] : await readdir(this.#mount);
     for (const mount of mounts) await removeGroup(join(this.#mount, mount, path), this.#log);
   }
+}
+
+/** The required controllers that a cgroup v2 list lacks. */
+async function missingFrom(file: string): Promise<string[]> {
+  const listed = (await readFile(file, 'utf8')).trim().split(' ');
+  return REQUIRED.filter((name) => !listed.includes(name));
 }
 
 /** Control groups are removed from the leaves; their files go with them. */

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodes, type Pod, pods } from '../api/core/v1.gen.ts';
@@ -10,6 +11,7 @@ import { AllocationManager } from './allocation/manager.ts';
 import { createBackend } from './backend.ts';
 import { KeyedBackoff } from './backoff.ts';
 import { PodCgroups } from './cgroups.ts';
+import { watchClockJumps } from './clock-jumps.ts';
 import { connectRuntime } from './containerd/connect.ts';
 import type { Containerd } from './containerd/containerd.ts';
 import { CriClient } from './cri/client.ts';
@@ -21,17 +23,22 @@ import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
 import { PullRecords } from './images/pull-records.ts';
 import { pullSecrets } from './images/pull-secrets.ts';
-import { machineResources, observations } from './node/machine.ts';
+import { followMachineResources, observations } from './node/machine.ts';
 import { NodeAgent } from './node/node-agent.ts';
+import { NodeObserver } from './node/node-observer.ts';
+import { nodeReference } from './node/node-status.ts';
 import type { KubeletOptions } from './options.ts';
 import { podUid } from './pods/pod.ts';
 import { StatusManager } from './pods/status-manager.ts';
-import type { WorkerContext } from './pods/worker.ts';
+import type { WorkerContext } from './pods/worker-context.ts';
 import { PodWorkers } from './pods/workers.ts';
 import { ProbeManager, runProbe } from './probes/manager.ts';
 import { RuntimeCache } from './runtime/cache.ts';
 import { Executor } from './runtime/executor.ts';
 import { resizePod } from './runtime/resizer.ts';
+import { podLogDir } from './runtime/sandbox-config.ts';
+import type { RuntimePod } from './runtime/state.ts';
+import { Terminator } from './runtime/terminator.ts';
 import type { KubeletBackend } from './server/types.ts';
 import { systemMounter } from './volumes/mounter.ts';
 import { ensureSharedMount } from './volumes/shared-mount.ts';
@@ -73,9 +80,9 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const runtime = await connectRuntime(options.runtime, clock, log);
   const { containerd, socket, cri, imageStore, version, snapshotter } = runtime;
 
-  const machine = machineResources(rootDir);
+  const machine = followMachineResources(rootDir);
   const cgroups = new PodCgroups(options.cgroupRoot, log);
-  await cgroups.setUp(machine.milliCpu);
+  const cgroupError = () => cgroups.check(machine().milliCpu);
   const recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log, random });
   const informer = new Informer(
     client.resource(pods),
@@ -89,7 +96,9 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   );
   const workers = new PodWorkers();
   const wake = (uid: string) => workers.wake(uid);
-  const cache = new RuntimeCache({ cri, clock, log, onChange: wake });
+  // A runtime that Skiff did not start may also hold another kubelet's pods.
+  const isOwn = (pod: RuntimePod) => containerd !== undefined || existsSync(podLogDir(logDir, { metadata: pod }));
+  const cache = new RuntimeCache({ cri, clock, log, onChange: wake, isOwn });
   const statuses = new StatusManager(client, clock, log);
   const probes = new ProbeManager({ run: runProbe(cri), recorder, clock, random, onChange: wake });
   const pullRecords = await PullRecords.open({ file: join(rootDir, 'image-pulls.json'), cri, store: imageStore, log });
@@ -112,13 +121,14 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     await volumes.unmount(uid);
     await imageVolumes.release(uid, images);
   };
+  const terminator = new Terminator({ cri, recorder, clock, hostIPs: () => nodeIPs });
   const executor = new Executor({
     cri,
     images,
     recorder,
     resolveEnv,
     clock,
-    log,
+    terminator,
     settings: {
       clusterDns: options.clusterDns,
       clusterDomain: options.clusterDomain,
@@ -127,7 +137,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     },
     podsDir,
     hostIPs: () => nodeIPs,
-    memoryCapacity: machine.memoryBytes,
+    memoryCapacity: machine().memoryBytes,
     cgroupPath: (pod) => cgroups.path(pod),
   });
 
@@ -139,7 +149,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     clock,
     log,
     recorder,
-    node: { kind: 'Node', name: nodeName, uid: nodeName },
+    node: nodeReference(nodeName),
     observe: () => observations(rootDir, imageDir),
     measure: (pods, disk) => measurePods({ cri, podsDir, logDir }, pods, disk),
     pods: () =>
@@ -151,27 +161,32 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     isPresent: (uid) => workers.get(uid)?.active ?? false,
     reclaimDisk: () => garbage.reclaim(),
   });
+  const observer = new NodeObserver({
+    cri,
+    clock,
+    eviction,
+    runtimeVersion: version,
+    cgroupError,
+    onNetworkChange: () => workers.wakeAll(),
+  });
   const agent = new NodeAgent({
     client,
-    cri,
+    nodeReader: options.nodeReader ?? client,
+    informer: ownNode,
     recorder,
     clock,
     log,
-    eviction,
-    node: {
+    observe: () => observer.observe(),
+    node: () => ({
       nodeName,
       hostname: nodeName,
-      get addresses() {
-        return nodeIPs;
-      },
+      addresses: nodeIPs,
       labels: options.nodeLabels ?? {},
       taints: options.nodeTaints ?? [],
       port: server?.port ?? KUBELET_PORT,
       maxPods: options.maxPods ?? 110,
-      machine,
-      runtimeVersion: version,
-    },
-    onNetworkChange: () => workers.wakeAll(),
+      machine: machine(),
+    }),
   });
   const checkpoints = new Checkpoints(podsDir, log);
   const allocation = new AllocationManager({
@@ -187,6 +202,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const context: WorkerContext = {
     cache,
     executor,
+    terminator,
     probes,
     statuses,
     volumes,
@@ -200,7 +216,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
         {
           cri,
           cgroups,
-          memoryCapacity: machine.memoryBytes,
+          memoryCapacity: machine().memoryBytes,
           onActuated: (uid, container, amounts) => allocation.setActuated(uid, container, amounts),
         },
         pod,
@@ -211,7 +227,8 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     clock,
     log,
     hostIPs: () => nodeIPs,
-    networkError: () => agent.networkError(),
+    networkError: () => observer.networkError(),
+    cgroupError,
     onGone: (uid) => {
       images.forget(uid);
       workers.forget(uid);
@@ -223,7 +240,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     clock,
     log,
     recorder,
-    node: agent.reference(),
+    node: nodeReference(nodeName),
     imageDir,
     imageStore,
     imageVolumes: () =>
@@ -243,7 +260,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   }
 
   await cache.start();
-  const registered = agent.start();
+  agent.start();
   ownNode.start();
   informer.start();
   workers.follow(informer, context).catch((error: unknown) => {
@@ -251,6 +268,11 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   });
   garbage.start();
   eviction.start();
+  const jumps = watchClockJumps(clock, () => {
+    agent.wake();
+    volumes.refresh();
+    workers.wakeAll();
+  });
 
   let stopped = false;
   return {
@@ -259,25 +281,18 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     socket,
     setNodeIPs(changed) {
       nodeIPs = changed;
+      agent.wake();
       workers.wakeAll();
     },
     async stop() {
       if (stopped) return;
       stopped = true;
-      informer.stop();
-      ownNode.stop();
-      allocation.stop();
-      agent.stop();
-      garbage.stop();
-      eviction.stop();
-      probes.stop();
-      cache.stop();
+      for (const part of [informer, ownNode, allocation, agent, garbage, eviction, probes, cache, jumps]) part.stop();
       await Promise.all(workers.list().map((worker) => worker.stop()));
       statuses.stop();
       await server?.stop();
       await volumes.stop();
       await recorder.stop();
-      await registered;
       runtime.close();
     },
     async drainAll(graceSeconds) {

@@ -9,6 +9,8 @@ import type { ResolveEnv, VolumeManager } from './volumes/types.ts';
 export interface KubeletOptions {
   /** Speaks for the node (system:node:NAME). */
   readonly client: Client;
+  /** May list all Nodes, so that a deleted Node can come back with its pod CIDR. Default: `client`. */
+  readonly nodeReader?: Client;
   readonly nodeName: string;
   /** Addresses of the node, the first for InternalIP and hostIP. */
   readonly nodeIPs: readonly string[];

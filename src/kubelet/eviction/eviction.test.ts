@@ -20,7 +20,6 @@ const uses = (memory: number, disk = 0): MeasuredPod => ({
   memory,
   disk,
   inodes: 1,
-  pids: 1,
   containers: [{ name: 'c', memory, disk }],
   emptyDirs: new Map(),
 });

@@ -57,7 +57,6 @@ export async function measurePods(
       memory: total((c) => c.memory),
       disk: total((c) => c.disk) + volumes,
       inodes,
-      pids: containers.length,
       emptyDirs,
     });
   }

@@ -1,8 +1,9 @@
 import { readFileSync, type StatsFs, statfsSync } from 'node:fs';
 import { availableParallelism, release, totalmem } from 'node:os';
 import type { NodeSystemInfo } from '../../api/core/v1.gen.ts';
+import { quantityNumber } from '../../schema/quantity.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
-import type { Observations } from '../eviction/thresholds.ts';
+import type { Observation, Observations } from '../eviction/thresholds.ts';
 
 /** What the node has, in the API's quantities. */
 export interface MachineResources {
@@ -24,7 +25,7 @@ const read = (file: string): string => {
 /** `dataDir` is on the file system that pods' data is on. */
 export function machineResources(dataDir: string): MachineResources {
   const cpus = availableParallelism();
-  const kibibytes = Number(/^MemTotal:\s+(\d+) kB/m.exec(read('/proc/meminfo'))?.[1] ?? totalmem() / 1024);
+  const kibibytes = Math.floor((nodeMemory()?.capacity ?? totalmem()) / 1024);
   const disk = statfsSync(dataDir);
   return {
     cpu: String(cpus),
@@ -33,6 +34,33 @@ export function machineResources(dataDir: string): MachineResources {
     memoryBytes: kibibytes * 1024,
     milliCpu: cpus * 1000,
   };
+}
+
+/** Follows CPU, memory and disk resizes. Disk changes under 1 % are ignored, because ZFS changes its size all the time. */
+export function followMachineResources(dataDir: string): () => MachineResources {
+  let last = machineResources(dataDir);
+  return () => {
+    const now = machineResources(dataDir);
+    const growth = quantityNumber(now.ephemeralStorage) / quantityNumber(last.ephemeralStorage);
+    last = Math.abs(growth - 1) < 0.01 ? { ...now, ephemeralStorage: last.ephemeralStorage } : now;
+    return last;
+  };
+}
+
+/** The host's memory in bytes or, in a container with a lower limit, that of the root cgroup, which holds the pods. */
+export function nodeMemory(readFile = read): Observation | undefined {
+  const field = (text: string, name: string) => Number(new RegExp(`^${name}:?\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0);
+  const cgroup = (file: string) => readFile(`/sys/fs/cgroup/${file}`);
+  const info = readFile('/proc/meminfo');
+  if (!info) return undefined;
+  const host = { capacity: field(info, 'MemTotal') * 1024, available: field(info, 'MemAvailable') * 1024 };
+  const v1 = cgroup('memory/memory.stat');
+  const limit = v1 ? field(v1, 'hierarchical_memory_limit') : Number(cgroup('memory.max'));
+  if (!limit || limit >= host.capacity) return host;
+  const workingSet = v1
+    ? Number(cgroup('memory/memory.usage_in_bytes')) - field(v1, 'total_inactive_file')
+    : Number(cgroup('memory.current')) - field(cgroup('memory.stat'), 'inactive_file');
+  return { capacity: limit, available: Math.max(0, Math.min(host.available, limit - workingSet)) };
 }
 
 const architectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };
@@ -60,8 +88,7 @@ export function nodeInfo(runtime: string): NodeSystemInfo {
 
 /** What is left of what can run short. `dataDir` is on the file system of pods' data, `imageDir` on that of images. */
 export function observations(dataDir: string, imageDir: string): Observations {
-  const memory = read('/proc/meminfo');
-  const kibibytes = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(memory)?.[1] ?? 0) * 1024;
+  const memory = nodeMemory();
   const [node, images] = [statfsSync(dataDir), statfsSync(imageDir)];
   const space = (disk: StatsFs) => ({ available: disk.bavail * disk.bsize, capacity: disk.blocks * disk.bsize });
   const inodes = (disk: StatsFs) => (disk.files > 0 ? { available: disk.ffree, capacity: disk.files } : undefined);
@@ -69,7 +96,7 @@ export function observations(dataDir: string, imageDir: string): Observations {
   const running = Number(/\/(\d+)/.exec(read('/proc/loadavg'))?.[1] ?? 0);
   const [nodeInodes, imageInodes] = [inodes(node), inodes(images)];
   return {
-    ...(memory && { 'memory.available': { available: kibibytes('MemAvailable'), capacity: kibibytes('MemTotal') } }),
+    ...(memory && { 'memory.available': memory }),
     'nodefs.available': space(node),
     'imagefs.available': space(images),
     ...(nodeInodes && { 'nodefs.inodesFree': nodeInodes }),

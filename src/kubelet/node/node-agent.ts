@@ -1,205 +1,156 @@
-import { leases } from '../../api/coordination/v1.gen.ts';
-import { type Node, type NodeCondition, type NodeStatus, nodes } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
+import { type Node, type NodeSpec, type NodeStatus, nodes } from '../../api/core/v1.gen.ts';
+import { isNotFound, isReason } from '../../api/errors.ts';
 import type { Client } from '../../client/client.ts';
+import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { formatMicroTime } from '../../schema/time.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { CriClient } from '../cri/client.ts';
-import type { RuntimeCondition } from '../cri/types.ts';
-import type { EvictionManager } from '../eviction/manager.ts';
-import type { NodeCondition as PressureCondition } from '../eviction/thresholds.ts';
-import { rpcMessage } from '../grpc.ts';
+import { SyncLoop } from '../sync-loop.ts';
 import { conditionEvents } from './condition-events.ts';
-import { type NodeInput, networkNotReady, newNode, nodeStatus, nodeStatusChanged } from './node-status.ts';
+import { renewLease } from './node-lease.ts';
+import {
+  missingMetadata,
+  type NodeInput,
+  type NodeObservation,
+  newNode,
+  nodeReference,
+  nodeStatus,
+  nodeStatusChanged,
+} from './node-status.ts';
 
 export interface NodeAgentOptions {
   readonly client: Client;
-  readonly cri: CriClient;
-  readonly recorder: EventRecorder;
+  /** May list all Nodes, which a kubelet may not. */
+  readonly nodeReader: Client;
+  /** Watches this node. */
+  readonly informer: Informer<Node>;
+  readonly recorder: Pick<EventRecorder, 'event'>;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly node: NodeInput;
-  /** What the node is short of. */
-  readonly eviction: Pick<EvictionManager, 'observe' | 'has'>;
-  /** The network has become ready, or has ceased to be. */
-  readonly onNetworkChange: () => void;
+  readonly node: () => NodeInput;
+  readonly observe: () => Promise<NodeObservation>;
 }
 
-const STATUS_EVERY = 10_000;
-/** While the node is not ready, what it waits for is looked at more often. */
+const STATUS_EVERY = 5_000;
+/** A node that is not Ready is checked this often at first, since start-up waits for it. */
 const STATUS_EVERY_UNREADY = 250;
+const FAST_CHECKS = 120;
 /** An unchanged status is written again after this time. */
 const REPORT_EVERY = 300_000;
-const LEASE_SECONDS = 40;
-const RENEW_EVERY = 10_000;
-const NAMESPACE = 'kube-node-lease';
+const RENEW_EVERY = 8_000;
 
-/** The node as the cluster sees it: its registration, its status, its heartbeat. https://kubernetes.io/docs/reference/node/node-status/ */
+/**
+ * Keeps the Node and its Lease in the API server equal to the state of this machine, whoever changes or deletes them.
+ * https://kubernetes.io/docs/reference/node/node-status/
+ */
 export class NodeAgent {
   readonly #options: NodeAgentOptions;
-  #network: RuntimeCondition | undefined;
+  readonly #status: SyncLoop;
+  readonly #lease: SyncLoop;
+  /** As last seen; outlives a deletion. */
   #node: Node | undefined;
-  #reported: { readonly status: NodeStatus; readonly at: number } | undefined;
-  #statusTimer: Timer | undefined;
-  #leaseTimer: Timer | undefined;
-  #stopped = false;
+  #reportedAt = Number.NEGATIVE_INFINITY;
+  #unreadyChecks = 0;
 
   constructor(options: NodeAgentOptions) {
     this.#options = options;
-  }
-
-  /** Registers the node, trying until it can or the agent is stopped; then keeps it current. */
-  async start(): Promise<void> {
-    const { client, clock, log, node, recorder } = this.#options;
-    for (let wait = 200; !this.#stopped; wait = Math.min(2 * wait, 7_000)) {
-      try {
-        const status = await this.#observe(undefined);
-        try {
-          this.#node = await client.resource(nodes).create('', newNode(node, status));
-          this.#reported = { status, at: clock.now() };
-          this.#tell([], status);
-          log.info({ node: node.nodeName }, 'registered the node');
-        } catch (error) {
-          if (!isAlreadyExists(error)) throw error;
-          await this.#report();
-        }
-        break;
-      } catch (error) {
-        log.warn({ err: error }, 'cannot register the node, trying again');
-        await clock.sleep(wait);
-      }
-    }
-    if (this.#stopped) return;
-    recorder.event(this.reference(), 'Normal', 'Starting', 'Starting kubelet.');
-    this.#keepStatus();
-    void this.#keepLease();
-  }
-
-  stop(): void {
-    this.#stopped = true;
-    this.#statusTimer?.stop();
-    this.#leaseTimer?.stop();
-  }
-
-  /** Why pods cannot have a network; undefined: they can. */
-  networkError(): string | undefined {
-    return this.#network?.status ? undefined : networkNotReady(this.#network);
-  }
-
-  /** As events point at a node: the kubelet does not know its uid at first, and uses the name. */
-  reference(): { kind: string; name: string; uid: string } {
-    const { nodeName } = this.#options.node;
-    return { kind: 'Node', name: nodeName, uid: nodeName };
-  }
-
-  async #observe(old: NodeStatus | undefined): Promise<NodeStatus> {
-    const { clock, cri, eviction, node, onNetworkChange } = this.#options;
-    let runtime: readonly RuntimeCondition[] | undefined;
-    let runtimeError: string | undefined;
-    try {
-      runtime = await cri.status();
-    } catch (error) {
-      runtimeError = `container runtime is down: ${rpcMessage(error)}`;
-    }
-    const network = runtime?.find((c) => c.type === 'NetworkReady');
-    const changed = network?.status !== this.#network?.status;
-    this.#network = network;
-    if (changed) onNetworkChange();
-    const images = runtime ? await cri.listImages().catch(() => []) : [];
-    eviction.observe();
-    const seen = {
-      now: clock.now(),
-      pressure: (condition: PressureCondition) => eviction.has(condition),
-      runtime,
-      images,
-      ...(runtimeError && { runtimeError }),
-    };
-    return nodeStatus(node, seen, old);
-  }
-
-  #keepStatus(): void {
-    const ready = this.#reported?.status.conditions?.find((c) => c.type === 'Ready')?.status === 'True';
-    this.#statusTimer = this.#options.clock.after(ready ? STATUS_EVERY : STATUS_EVERY_UNREADY, () => {
-      this.#report()
-        .catch((error: unknown) => this.#options.log.warn({ err: error }, "cannot update the node's status"))
-        .finally(() => {
-          if (!this.#stopped) this.#keepStatus();
-        });
+    this.#status = new SyncLoop(options, 'cannot update the node status', () => this.#syncStatus());
+    this.#lease = new SyncLoop(options, 'cannot renew the node lease', async () => {
+      if (this.#node) await renewLease(options.client, this.#node, options.clock.now());
+      return RENEW_EVERY;
     });
   }
 
-  /** Writes the status when it differs from the server's, or is due. */
-  async #report(): Promise<void> {
-    const { client, clock, node } = this.#options;
-    const resource = client.resource(nodes);
-    const before = this.#reported;
-    const status = await this.#observe(before?.status);
-    if (before && !nodeStatusChanged(status, before.status) && clock.now() - before.at < REPORT_EVERY) return;
-    this.#node = await resource.get('', node.nodeName);
-    // After a restart the server knows since when things are as they are.
-    const merged = before ? status : await this.#observe(this.#node.status);
-    const known = (before?.status ?? this.#node.status).conditions;
-    await this.#reconcileLabels(this.#node);
-    const body = { status: { ...merged, addresses: [...(merged.addresses ?? []), { $patch: 'replace' }] } };
-    this.#node = await resource.patch('', node.nodeName, { type: 'strategic', body }, { subresource: 'status' });
-    this.#reported = { status: merged, at: clock.now() };
-    this.#tell(known ?? [], merged);
+  start(): void {
+    const { informer, node, recorder } = this.#options;
+    informer.addHandler({
+      onUpdate: () => this.#status.wake(),
+      onDelete: (last) => {
+        this.#node = last;
+        this.#status.wake();
+      },
+    });
+    recorder.event(nodeReference(node().nodeName), 'Normal', 'Starting', 'Starting kubelet.');
+    this.#status.wake();
   }
 
-  #tell(known: readonly NodeCondition[], { conditions = [] }: NodeStatus): void {
-    const { node, recorder } = this.#options;
-    for (const reason of conditionEvents(known, conditions)) {
-      recorder.event(this.reference(), 'Normal', reason, `Node ${node.nodeName} status is now: ${reason}`);
-    }
+  /** Checks the status and renews the Lease now. */
+  wake(): void {
+    this.#status.wake();
+    this.#lease.wake();
   }
 
-  /** A node that was registered before gets the labels that it has today. */
-  async #reconcileLabels(existing: Node): Promise<void> {
-    const { client, node } = this.#options;
-    const wanted = newNode(node, existing.status).metadata?.labels ?? {};
-    const missing = Object.entries(wanted).filter(([key, value]) => existing.metadata.labels?.[key] !== value);
-    if (missing.length === 0) return;
-    const body = { metadata: { labels: Object.fromEntries(missing) } };
-    await client.resource(nodes).patch('', node.nodeName, { type: 'merge', body });
+  stop(): void {
+    this.#status.stop();
+    this.#lease.stop();
   }
 
-  async #keepLease(): Promise<void> {
-    const { clock, log } = this.#options;
-    try {
-      await this.#renew();
-    } catch (error) {
-      log.warn({ err: error }, "cannot renew the node's lease");
-    }
-    if (!this.#stopped) this.#leaseTimer = clock.after(RENEW_EVERY, () => void this.#keepLease());
+  async #syncStatus(): Promise<number> {
+    const { informer, node, observe } = this.#options;
+    const seen = await observe();
+    const input = node();
+    const cached = informer.store.get('', input.nodeName);
+    const status = nodeStatus(input, seen, undefined);
+    const isCurrent = cached && !missingMetadata(input, cached) && !this.#isStale(cached, status);
+    const uid = this.#node?.metadata.uid;
+    this.#node = isCurrent ? cached : await this.#reconcile(input, seen);
+    if (this.#node.metadata.uid !== uid) this.#lease.wake();
+    const isReady = status.conditions?.some((c) => c.type === 'Ready' && c.status === 'True');
+    this.#unreadyChecks = isReady ? 0 : this.#unreadyChecks + 1;
+    return isReady || this.#unreadyChecks > FAST_CHECKS ? STATUS_EVERY : STATUS_EVERY_UNREADY;
   }
 
-  async #renew(): Promise<void> {
-    const { client, clock, node } = this.#options;
-    const resource = client.resource(leases);
-    const renewTime = formatMicroTime(clock.now());
-    for (let attempt = 0; attempt < 5; attempt++) {
-      try {
-        const lease = await resource.get(NAMESPACE, node.nodeName);
-        await resource.update({ ...lease, spec: { ...lease.spec, renewTime } });
-        return;
-      } catch (error) {
-        if (isConflict(error)) continue;
-        if (!isNotFound(error)) throw error;
-      }
-      const owner = this.#node?.metadata;
-      await resource.create(NAMESPACE, {
-        metadata: {
-          name: node.nodeName,
-          namespace: NAMESPACE,
-          ...(owner && {
-            ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: owner.name, uid: owner.uid ?? '' }],
-          }),
-        },
-        spec: { holderIdentity: node.nodeName, leaseDurationSeconds: LEASE_SECONDS, renewTime },
+  #isStale(node: Node, status: NodeStatus): boolean {
+    const isDue = Math.abs(this.#options.clock.now() - this.#reportedAt) >= REPORT_EVERY;
+    return isDue || nodeStatusChanged(status, node.status);
+  }
+
+  async #reconcile(input: NodeInput, seen: NodeObservation): Promise<Node> {
+    const api = this.#options.client.resource(nodes);
+    const existing = await api.get('', input.nodeName).catch((error: unknown) => {
+      if (!isNotFound(error)) throw error;
+    });
+    if (!existing) return this.#register(input, nodeStatus(input, seen, undefined));
+    const metadata = missingMetadata(input, existing);
+    if (metadata) await api.patch('', input.nodeName, { type: 'merge', body: { metadata } });
+    const status = nodeStatus(input, seen, existing.status);
+    if (!this.#isStale(existing, status)) return existing;
+    const body = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } };
+    return this.#reported(
+      existing,
+      await api.patch('', input.nodeName, { type: 'strategic', body }, { subresource: 'status' }),
+    );
+  }
+
+  async #register(input: NodeInput, status: NodeStatus): Promise<Node> {
+    const { client, log } = this.#options;
+    const node = newNode(input, status);
+    const spec = { ...node.spec, ...(await this.#keptSpec()) };
+    const created = await client.resource(nodes).create('', { ...node, spec });
+    log.info({ node: input.nodeName }, 'registered the node');
+    return this.#reported(undefined, created);
+  }
+
+  /** A deleted node comes back cordoned if it was, and with the CIDR of its running pods unless that was reassigned. */
+  async #keptSpec(): Promise<NodeSpec> {
+    const { podCIDR, podCIDRs, unschedulable } = this.#node?.spec ?? {};
+    if (!podCIDR) return { unschedulable };
+    const others = await this.#options.nodeReader
+      .resource(nodes)
+      .list('')
+      .catch((error: unknown) => {
+        if (!isReason(error, 'Forbidden')) throw error;
       });
-      return;
-    }
+    const isFree = others?.items.every(({ spec }) => spec.podCIDR !== podCIDR);
+    return { unschedulable, ...(isFree && { podCIDR, podCIDRs }) };
+  }
+
+  #reported(before: Node | undefined, node: Node): Node {
+    const { clock, recorder } = this.#options;
+    const { name } = node.metadata;
+    this.#reportedAt = clock.now();
+    for (const reason of conditionEvents(before?.status.conditions ?? [], node.status.conditions ?? []))
+      recorder.event(nodeReference(name), 'Normal', reason, `Node ${name} status is now: ${reason}`);
+    return node;
   }
 }

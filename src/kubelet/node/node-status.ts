@@ -1,5 +1,7 @@
 import type { Node, NodeCondition, NodeStatus, Taint } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import { compareQuantities } from '../../schema/quantity.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { Image, RuntimeCondition } from '../cri/types.ts';
 import type { NodeCondition as PressureCondition } from '../eviction/thresholds.ts';
@@ -14,12 +16,10 @@ export interface NodeInput {
   readonly port: number;
   readonly maxPods: number;
   readonly machine: MachineResources;
-  /** "containerd://1.6.20" */
-  readonly runtimeVersion: string;
 }
 
 /** The Node object that a kubelet registers. */
-export function newNode(input: NodeInput, status: NodeStatus): Draft<Node> {
+export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
   const arch = architecture();
   return {
     apiVersion: 'v1',
@@ -41,12 +41,32 @@ export function newNode(input: NodeInput, status: NodeStatus): Draft<Node> {
   };
 }
 
+/** The kubelet's labels and annotations, if the Node lacks any of them. */
+export function missingMetadata(input: NodeInput, { metadata }: Node): Draft<Node>['metadata'] | undefined {
+  const { labels, annotations } = newNode(input).metadata ?? {};
+  return includes(metadata.labels, labels) && includes(metadata.annotations, annotations)
+    ? undefined
+    : { labels, annotations };
+}
+
+type Strings = Readonly<Record<string, string | undefined>>;
+
+function includes(all: Strings = {}, wanted: Strings = {}, equal = (a: string, b: string) => a === b): boolean {
+  return Object.entries(wanted).every(([key, value = '']) => all[key] !== undefined && equal(all[key], value));
+}
+
+/** The subject of node events. As in Kubernetes, the name stands in for the UID. */
+export const nodeReference = (name: string) => ({ kind: 'Node', name, uid: name });
+
 export interface NodeObservation {
   readonly now: number;
   readonly pressure: (condition: PressureCondition) => boolean;
   /** The runtime's own conditions; undefined: it does not answer, with `runtimeError` saying why. */
   readonly runtime: readonly RuntimeCondition[] | undefined;
   readonly runtimeError?: string;
+  /** "containerd://1.6.20" */
+  readonly runtimeVersion: string;
+  readonly cgroupError?: string;
   readonly images: readonly Image[];
 }
 
@@ -81,10 +101,10 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
       { type: 'Hostname', address: input.hostname },
     ],
     daemonEndpoints: { kubeletEndpoint: { Port: input.port } },
-    nodeInfo: nodeInfo(input.runtimeVersion),
+    nodeInfo: nodeInfo(seen.runtimeVersion),
     declaredFeatures,
     images: [...seen.images]
-      .sort((a, b) => Number(b.size) - Number(a.size))
+      .sort((a, b) => Number(b.size) - Number(a.size) || a.id.localeCompare(b.id))
       .slice(0, MOST_IMAGES)
       .map((image) => ({
         names: [...image.repoDigests, ...image.repoTags].slice(0, MOST_NAMES),
@@ -94,7 +114,10 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
 }
 
 /** The conditions that are the kubelet's to say. */
-export function nodeConditions(seen: Omit<NodeObservation, 'images'>, old: readonly NodeCondition[]): NodeCondition[] {
+export function nodeConditions(
+  seen: Omit<NodeObservation, 'images' | 'runtimeVersion'>,
+  old: readonly NodeCondition[],
+): NodeCondition[] {
   const now = formatTime(seen.now);
   const condition = (type: string, holds: boolean, reason: string, message: string): NodeCondition => {
     const status = holds ? 'True' : 'False';
@@ -131,9 +154,9 @@ export function nodeConditions(seen: Omit<NodeObservation, 'images'>, old: reado
 }
 
 /** Why the node cannot run pods, in the kubelet's words. */
-function notReady(seen: Omit<NodeObservation, 'images'>): string | undefined {
+function notReady(seen: Omit<NodeObservation, 'images' | 'runtimeVersion'>): string | undefined {
   if (!seen.runtime) return seen.runtimeError ?? 'container runtime is down';
-  const problems: string[] = [];
+  const problems = seen.cgroupError ? [seen.cgroupError] : [];
   for (const type of ['RuntimeReady', 'NetworkReady']) {
     const found = seen.runtime.find((c) => c.type === type);
     if (found?.status) continue;
@@ -149,22 +172,26 @@ export function networkNotReady(found: RuntimeCondition | undefined): string {
   return `container runtime network not ready: NetworkReady=false reason:${found?.reason ?? ''} message:${found?.message ?? ''}`;
 }
 
-/** Whether something but the heartbeats differs. */
-export function nodeStatusChanged(a: NodeStatus, b: NodeStatus): boolean {
-  const comparable = (status: NodeStatus) =>
-    JSON.stringify([
-      status.capacity,
-      status.allocatable,
-      status.addresses,
-      status.daemonEndpoints,
-      status.nodeInfo,
-      status.declaredFeatures,
-      status.images?.map((i) => [i.names, i.sizeBytes]),
-      status.conditions
-        ?.filter((c) => OWN_CONDITIONS.has(c.type))
-        .map(({ type, status: is, reason, message }) => [type, is, reason, message]),
-    ]);
-  return comparable(a) !== comparable(b);
+/** Whether the stored status differs in a field of the kubelet's. Timestamps and other writers' entries do not count. */
+export function nodeStatusChanged(wanted: NodeStatus, stored: NodeStatus): boolean {
+  const comparable = (status: NodeStatus) => [
+    status.addresses,
+    status.daemonEndpoints,
+    status.nodeInfo,
+    status.declaredFeatures,
+    (status.images ?? []).map((i) => [i.names ?? [], i.sizeBytes ?? 0]),
+    OWN_CONDITIONS.map((type) => status.conditions?.find((c) => c.type === type)).map((c) => [
+      c?.status,
+      c?.reason,
+      c?.message,
+    ]),
+  ];
+  const sameAmount = (a: string, b: string) => compareQuantities(a, b) === 0;
+  return !(
+    includes(stored.capacity, wanted.capacity, sameAmount) &&
+    includes(stored.allocatable, wanted.allocatable, sameAmount) &&
+    deepEqual(comparable(wanted), comparable(stored))
+  );
 }
 
-const OWN_CONDITIONS = new Set(['MemoryPressure', 'DiskPressure', 'PIDPressure', 'Ready']);
+const OWN_CONDITIONS = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'Ready'];

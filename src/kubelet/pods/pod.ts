@@ -1,4 +1,4 @@
-import type { Container, EphemeralContainer, Pod } from '../../api/core/v1.gen.ts';
+import type { Container, EphemeralContainer, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
 import type { RuntimeContainer } from '../runtime/state.ts';
 
 export type AnyContainer = Container | EphemeralContainer;
@@ -67,3 +67,10 @@ export function shouldStart(pod: Pod, container: AnyContainer, status: RuntimeCo
 /** What the node (or the cluster) cannot do without. */
 export const isCritical = (pod: Pod): boolean =>
   (pod.spec.priority ?? 0) >= 2_000_000_000 || pod.metadata.annotations?.['kubernetes.io/config.source'] === 'file';
+
+/** A pod's container as the subject of events. */
+export function containerReference(pod: Pod, container: string): ObjectReference {
+  const { name, namespace, uid, resourceVersion } = pod.metadata;
+  const fieldPath = containerFieldPath(pod, container);
+  return { kind: 'Pod', apiVersion: 'v1', name, namespace, uid, resourceVersion, fieldPath };
+}

@@ -3,8 +3,9 @@ import { ApiError, isConflict, isNotFound } from '../../api/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { getOrMake } from '../../utils/get-or-make.ts';
 import type { Logger } from '../../utils/log.ts';
-import { podUid } from './pod.ts';
+import { isTerminal, podUid } from './pod.ts';
 
 /** Conditions that are the kubelet's own; all others in a status are somebody else's. */
 const OWN_CONDITIONS = new Set([
@@ -19,15 +20,18 @@ const OWN_CONDITIONS = new Set([
 ]);
 
 interface Entry {
+  /** The informer's latest copy. */
   pod: Pod;
   status: PodStatus;
-  /** What the server has, as far as known. */
-  written: PodStatus | undefined;
-  writing: Promise<void> | undefined;
+  /** The last status sent, and the pod that the API server had afterwards. */
+  sent?: { readonly status: PodStatus; readonly result: Pod };
+  writing?: Promise<void>;
 }
 
 const FIRST_RETRY = 500;
-const LONGEST_RETRY = 30_000;
+const LONGEST_RETRY = 2_000;
+/** Paces repairs: the node lifecycle controller undoes each one until the node is Ready again. */
+const REPAIR_DELAY = 500;
 
 /** Keeps the newest status of each pod and brings it to the server when it differs from what is there. */
 export class StatusManager {
@@ -55,27 +59,29 @@ export class StatusManager {
     const others = pod.status?.conditions?.filter(
       ({ type }) => !OWN_CONDITIONS.has(type) && !own.some((c) => c.type === type),
     );
-    return { ...pod, status: { ...entry.status, conditions: [...own, ...(others ?? [])] } };
+    // A terminal phase is final, whoever set it.
+    const { phase, reason, message } = endedElsewhere(pod, entry.status) ? pod.status : entry.status;
+    return { ...pod, status: { ...entry.status, phase, reason, message, conditions: [...own, ...(others ?? [])] } };
   }
 
   set(pod: Pod, status: PodStatus): void {
     const uid = podUid(pod);
-    let entry = this.#entries.get(uid);
-    if (!entry) {
-      const own = pod.status?.conditions?.filter((c) => OWN_CONDITIONS.has(c.type));
-      entry = {
-        pod,
-        status,
-        written: pod.status?.startTime ? { ...pod.status, conditions: own } : undefined,
-        writing: undefined,
-      };
-      this.#entries.set(uid, entry);
-    }
+    getOrMake(this.#entries, uid, () => ({ pod, status })).status = status;
+    this.observe(pod);
+  }
+
+  /** Takes the informer's copy of a pod, and writes the status again if it has been overwritten. */
+  observe(pod: Pod): void {
+    const uid = podUid(pod);
+    const entry = this.#entries.get(uid);
+    if (!entry) return;
+    // Resource versions go back when the store is restored from a backup.
+    if (isNewer(entry.pod, pod)) entry.sent = undefined;
     entry.pod = pod;
-    entry.status = status;
-    if (entry.writing || same(status, entry.written)) return;
+    if (entry.writing || !needsWrite(entry) || this.#abort.signal.aborted) return;
     entry.writing = this.#write(uid, entry).finally(() => {
       entry.writing = undefined;
+      this.observe(entry.pod);
     });
   }
 
@@ -100,31 +106,52 @@ export class StatusManager {
   }
 
   async #write(uid: string, entry: Entry): Promise<void> {
-    let retry = FIRST_RETRY;
-    while (this.#entries.get(uid) === entry && !same(entry.status, entry.written) && !this.#abort.signal.aborted) {
+    const { signal } = this.#abort;
+    const { namespace = '', name } = entry.pod.metadata;
+    const about = { pod: `${namespace}/${name}` };
+    if (same(entry.status, entry.sent?.status)) await this.#clock.sleep(REPAIR_DELAY, signal);
+    for (let retry = FIRST_RETRY; this.#entries.get(uid) === entry && needsWrite(entry) && !signal.aborted; ) {
       const { status } = entry;
-      const { namespace = '', name } = entry.pod.metadata;
+      const known = latest(entry);
       try {
-        const body = { metadata: { uid }, status: patchBody(status, entry.written ?? entry.pod.status) };
-        await this.#client
-          .resource(pods)
-          .patch(namespace, name, { type: 'strategic', body }, { subresource: 'status' });
-        entry.written = status;
-        retry = FIRST_RETRY;
+        const patch = {
+          type: 'strategic',
+          body: { metadata: { uid }, status: patchBody(status, known.status) },
+        } as const;
+        const result = await this.#client.resource(pods).patch(namespace, name, patch, { subresource: 'status' });
+        entry.sent = { status, result };
+        if (same(entry.status, status)) return;
       } catch (error) {
-        if (isNotFound(error)) return;
-        // Another pod of that name: this one is gone.
-        if (isConflict(error) && /uid/i.test(error.message)) return;
-        if (error instanceof ApiError && (error.code === 422 || error.code === 400)) {
-          this.#log.error({ err: error, pod: `${namespace}/${name}` }, 'the server rejects the status of a pod');
+        const isGone = isNotFound(error) || (isConflict(error) && /uid/i.test(error.message));
+        const isInvalid = error instanceof ApiError && (error.code === 422 || error.code === 400);
+        if (isInvalid) this.#log.error({ ...about, err: error }, 'the API server rejected a pod status');
+        if (isGone || isInvalid) {
+          entry.sent = { status, result: known };
           return;
         }
-        this.#log.warn({ err: error, pod: `${namespace}/${name}` }, 'cannot write the status of a pod');
-        await this.#clock.sleep(retry, this.#abort.signal);
+        if (retry === FIRST_RETRY) this.#log.warn({ ...about, err: error }, 'cannot update a pod status, retrying');
+        await this.#clock.sleep(retry, signal);
         retry = Math.min(2 * retry, LONGEST_RETRY);
       }
     }
   }
+}
+
+const isNewer = (a: Pod, b: Pod): boolean => Number(a.metadata.resourceVersion) > Number(b.metadata.resourceVersion);
+
+/** The informer may lag behind our own last write. */
+const latest = ({ pod, sent }: Entry): Pod => (sent && !isNewer(pod, sent.result) ? sent.result : pod);
+
+const endedElsewhere = (pod: Pod, status: PodStatus): boolean => isTerminal(pod) && !isTerminal({ ...pod, status });
+
+function needsWrite(entry: Entry): boolean {
+  const { sent, status } = entry;
+  const pod = latest(entry);
+  if (endedElsewhere(pod, status)) return false;
+  // The server normalizes what it stores, so an untouched status is compared with what was sent.
+  if (sent && deepEqual(pod.status, sent.result.status)) return !same(status, sent.status);
+  const isOwn = (type: string) => OWN_CONDITIONS.has(type) || status.conditions?.some((c) => c.type === type);
+  return !same(status, { ...pod.status, conditions: pod.status.conditions?.filter((c) => isOwn(c.type)) });
 }
 
 /**
@@ -145,6 +172,7 @@ function patchBody(status: PodStatus, before: PodStatus | undefined): object {
     ],
     // Merged by address otherwise, which would keep those of an earlier sandbox.
     ...(status.podIPs && { podIPs: [...status.podIPs, { $patch: 'replace' }] }),
+    ...(status.hostIPs && { hostIPs: [...status.hostIPs, { $patch: 'replace' }] }),
     allocatedResources: withoutOthers(status.allocatedResources, before?.allocatedResources),
     ...(status.resources && {
       resources: {
@@ -169,7 +197,7 @@ function withoutOthers(
 }
 
 function same(a: PodStatus, b: PodStatus | undefined): boolean {
-  if (!b) return false;
+  if (!b || a.reason !== b.reason || a.message !== b.message) return false;
   const sorted = (status: PodStatus) =>
     [...(status.conditions ?? [])]
       .sort((x, y) => (x.type < y.type ? -1 : 1))

@@ -47,6 +47,29 @@ describe('the phase', () => {
     ['all will start again', spec('Always'), [exited(a, 0), exited(b, 0), done], 'Running'],
   ])('%s', (_, p, containers, phase) => expect(status(p, containers).phase).toBe(phase));
 
+  it.each([
+    ['Never', 0, 'Succeeded'],
+    ['Never', 1, 'Failed'],
+    ['OnFailure', 0, 'Succeeded'],
+    ['OnFailure', 1, 'Running'],
+  ] as const)(
+    'under pod policy Always, with container policy %s and exit code %i, is %s',
+    (restartPolicy, code, phase) => {
+      const own = container('a', { restartPolicy });
+      expect(status(pod({ containers: [own] }), [exited(own, code)]).phase).toBe(phase);
+    },
+  );
+
+  it('is Failed behind a failed init container, while later containers stay Waiting', () => {
+    const s = status(pod({ restartPolicy: 'Never', initContainers: [one, b] }), [exited(one, 1)], { terminal: true });
+    const waiting = { waiting: { reason: 'PodInitializing' } };
+    expect([s.phase, s.initContainerStatuses?.[1]?.state, s.containerStatuses?.[0]?.state]).toEqual([
+      'Failed',
+      waiting,
+      waiting,
+    ]);
+  });
+
   it('waits for sidecars to end before it is the last word', () => {
     const p = pod({ restartPolicy: 'Never', initContainers: [side] });
     expect(status(p, [exited(a, 0), instance(side, 'running')]).phase).toBe('Running');

@@ -2,7 +2,7 @@ import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } fr
 import { qosClass } from '../../api/pod-qos.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { PodLimits } from '../cgroups.ts';
-import type { RuntimeContainer, RuntimePod } from '../runtime/state.ts';
+import { findContainer, type RuntimeContainer, type RuntimePod } from '../runtime/state.ts';
 import { type AnyContainer, isSidecar, restartsAfterExit, shouldStart } from './pod.ts';
 import { containerResourcesStatus, podResourcesStatus } from './resources-status.ts';
 import { ALL_RESTARTING, hasRestartAllRule, planRestartAll, removedForRestart } from './restart-all.ts';
@@ -161,7 +161,9 @@ function withoutInstance(
     };
   // What was already seen to end stays ended, though its remains are gone.
   if (old?.state.terminated && (terminal || isInit)) return { ...old, ready: isInit && old.ready };
-  if (terminal) return { ...base, ...(old && { lastState: old.lastState }), state: unknown };
+  const hasRun = old !== undefined && (!old.state.waiting || old.lastState.terminated !== undefined);
+  if (terminal && (hasRun || !waitsForInit(input, base.name)))
+    return { ...base, ...(old && { lastState: old.lastState }), state: unknown };
   const initialized = pod.spec.containers.some((c) => runtime?.containers.some((r) => r.name === c.name));
   const fallback = pod.spec.initContainers?.length && !initialized ? 'PodInitializing' : 'ContainerCreating';
   const why = waiting.get(base.name);
@@ -172,6 +174,19 @@ function withoutInstance(
     message: 'The container could not be located when the pod was deleted.  The container used to be Running',
   };
   return { ...base, restartCount: old.restartCount + 1, lastState: { terminated: lost }, state };
+}
+
+/** Whether an init container ahead of this container never completed (a sidecar: never started). */
+function waitsForInit({ pod, runtime }: StatusInput, name: string): boolean {
+  for (const spec of pod.spec.initContainers ?? []) {
+    if (spec.name === name) return false;
+    const instance = findContainer(runtime, spec.name);
+    const state = instance
+      ? stateOf(instance)
+      : pod.status?.initContainerStatuses?.find((s) => s.name === spec.name)?.state;
+    if (isSidecar(spec) ? !state || state.waiting : state?.terminated?.exitCode !== 0) return true;
+  }
+  return false;
 }
 
 function stateOf(container: RuntimeContainer): ContainerState {
@@ -217,7 +232,6 @@ function podPhase(
   containers: readonly ContainerStatus[],
   terminal: boolean,
 ): Phase {
-  const policy = pod.spec.restartPolicy ?? 'Always';
   const begun = containers.some((c) => !c.state.waiting || lastExit(c));
   let pendingInit = false;
   let sidecarRuns = false;
@@ -254,7 +268,7 @@ function podPhase(
   if (pendingInit || waiting > 0) return 'Pending';
   if (running > 0) return 'Running';
   if (stopped === 0) return 'Pending';
-  if (sidecarRuns || policy === 'Always' || restarting > 0) return 'Running';
+  if (sidecarRuns || restarting > 0) return 'Running';
   return stopped === succeeded ? 'Succeeded' : 'Failed';
 }
 

@@ -1,60 +1,26 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { EventRecorder } from '../../client/recorder.ts';
 import { timeToMs } from '../../schema/time.ts';
-import type { Clock, Timer } from '../../utils/clock.ts';
-import type { Logger } from '../../utils/log.ts';
+import type { Timer } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
-import type { Refusal } from '../allocation/admission.ts';
 import { amountsOf } from '../allocation/amounts.ts';
-import type { AllocationManager } from '../allocation/manager.ts';
 import { isEmptyPlan, planResize, type ResizePlan } from '../allocation/resize-plan.ts';
-import { goDuration, type KeyedBackoff } from '../backoff.ts';
-import type { PodCgroups, PodLimits } from '../cgroups.ts';
+import { goDuration } from '../backoff.ts';
+import type { PodLimits } from '../cgroups.ts';
 import { RpcError } from '../grpc.ts';
 import { ImageError } from '../images/manager.ts';
-import type { ProbeManager } from '../probes/manager.ts';
-import type { RuntimeCache } from '../runtime/cache.ts';
-import { containerReference, type Executor, StartError } from '../runtime/executor.ts';
+import { StartError } from '../runtime/executor.ts';
 import { containerHash } from '../runtime/labels.ts';
 import { findContainer, isStopped, type RuntimePod } from '../runtime/state.ts';
-import type { MountImage, PodVolumes, VolumeManager } from '../volumes/types.ts';
+import type { PodVolumes } from '../volumes/types.ts';
 import { computePodActions } from './actions.ts';
-import { type AnyContainer, containerSpec, isTerminal, podDescription, podUid } from './pod.ts';
+import { type AnyContainer, containerReference, containerSpec, isTerminal, podDescription, podUid } from './pod.ts';
 import { planRestartAll, type RestartAllPlan } from './restart-all.ts';
 import { podStatus } from './status.ts';
-import type { StatusManager } from './status-manager.ts';
-
-/** What all pods' workers share. */
-export interface WorkerContext {
-  readonly cache: RuntimeCache;
-  readonly executor: Executor;
-  readonly probes: ProbeManager;
-  readonly statuses: StatusManager;
-  readonly volumes: VolumeManager;
-  readonly mountImage: MountImage;
-  /** Takes all of a pod's volumes down. */
-  readonly unmount: (uid: string) => Promise<void>;
-  readonly cgroups: PodCgroups;
-  readonly allocation: AllocationManager;
-  /** Whether the node takes the pod; resolves when that can be said. One that `runs` already has been taken. */
-  readonly admit: (pod: Pod, runs: boolean) => Promise<Refusal | undefined>;
-  /** Changes what running containers have of CPU and memory. Rejects with an Error for people. */
-  readonly resize: (pod: Pod, plan: ResizePlan) => Promise<void>;
-  /** Restarts of containers. */
-  readonly crashes: KeyedBackoff;
-  readonly recorder: EventRecorder;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly hostIPs: () => readonly string[];
-  /** Why pods cannot have a network; undefined: they can. */
-  readonly networkError: () => string | undefined;
-  /** Nothing of the pod is left here, and the server does not know it either. */
-  readonly onGone: (uid: string) => void;
-}
+import type { WorkerContext } from './worker-context.ts';
 
 const FIRST_RETRY = 1_000;
-const LONGEST_RETRY = 15_000;
+const LONGEST_RETRY = 8_000;
 /** Seconds that an evicted pod gets. */
 const EVICTION_GRACE = 1;
 
@@ -222,9 +188,10 @@ export class PodWorker {
   }
 
   async #keepRunning(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
-    const { allocation, cache, executor, probes, recorder } = this.#context;
+    const { allocation, cache, probes, recorder, terminator } = this.#context;
     probes.update(pod, runtime, this.#podIPs(runtime));
     if (this.#report(pod, runtime)) return this.#terminate(this.#context.statuses.current(this.#pod), runtime);
+    if (runtime) await terminator.releaseDeadSandboxes(runtime);
     const restart = planRestartAll(pod, runtime);
     if (restart) return this.#restartAll(pod, restart);
     const plan = planResize(pod, runtime, {
@@ -244,10 +211,10 @@ export class PodWorker {
         const message = 'Pod sandbox changed, it will be killed and re-created.';
         recorder.event(pod, 'Normal', 'SandboxChanged', message);
       }
-      await untilAborted(executor.killPod(pod, runtime), signal);
+      await untilAborted(terminator.killPod(pod, runtime), signal);
     }
     // Who deletes the pod meanwhile may give it less time than its containers have now.
-    await untilAborted(Promise.all(actions.kill.map((kill) => executor.kill(pod, kill, podIPs))), signal);
+    await untilAborted(Promise.all(actions.kill.map((kill) => terminator.kill(pod, kill, podIPs))), signal);
     if (actions.killPod || actions.kill.length) {
       current = await cache.refresh(this.#uid);
       this.#dirty ||= !actions.createSandbox; // what was ended decides what comes next
@@ -279,11 +246,11 @@ export class PodWorker {
 
   /** Kills without grace or hooks, and removes; the next step finds an empty sandbox. Answers how long the backoff lasts. */
   async #restartAll(pod: Pod, { trigger, remove }: RestartAllPlan): Promise<number | undefined> {
-    const { cache, crashes, executor, statuses } = this.#context;
+    const { cache, crashes, executor, statuses, terminator } = this.#context;
     const running = remove.filter(({ state }) => state === 'running' || state === 'unknown');
     await Promise.all(
       running.map(({ id, name }) =>
-        executor.kill(pod, { container: containerSpec(pod, name), id, message: '', reason: '' }, [], 0),
+        terminator.kill(pod, { container: containerSpec(pod, name), id, message: '', reason: '' }, [], 0),
       ),
     );
     // Removed containers have no backoff of their own, and a pod that always fails must not spin.
@@ -332,7 +299,11 @@ export class PodWorker {
       recorder.event(pod, 'Warning', 'NetworkNotReady', `network is not ready: ${why}`);
       return undefined;
     }
-    await cgroups.create(pod);
+    const noCgroup = (await this.#context.cgroupError()) ?? (await cgroups.create(pod).catch(messageOf));
+    if (noCgroup) {
+      recorder.event(pod, 'Warning', 'FailedToCreatePodContainer', `unable to create the pod cgroup: ${noCgroup}`);
+      return undefined;
+    }
     this.#limits = await cgroups.current(pod);
     if (pod.spec.resources && !allocation.actuatedPod(this.#uid)) {
       allocation.setActuatedPod(this.#uid, amountsOf(pod.spec.resources));
@@ -408,7 +379,7 @@ export class PodWorker {
   }
 
   async #terminate(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
-    const { executor, log } = this.#context;
+    const { log, terminator } = this.#context;
     if (runtime && !isStopped(runtime)) {
       if (!this.#removed) this.#report(pod, runtime);
       const grace = this.#grace(pod, runtime);
@@ -416,11 +387,11 @@ export class PodWorker {
         // Nothing bounds the time of a stop but its grace; meanwhile the worker goes on watching.
         const unasked = pod.metadata.deletionGracePeriodSeconds === undefined;
         const override = this.#evicted || (unasked && this.#removed) ? grace : undefined;
-        const done = executor
+        const done = terminator
           .killPod(pod, runtime, override)
           .catch((error: unknown) => {
             log.warn({ ...causeOf(error), pod: podDescription(pod) }, 'cannot stop a pod, trying again');
-            this.#context.clock.after(this.#retryLater(), () => this.wake());
+            return this.#context.clock.sleep(FIRST_RETRY);
           })
           .finally(() => {
             this.#killing = undefined;
@@ -429,7 +400,7 @@ export class PodWorker {
         this.#killing = { done, grace };
       } else if (grace < this.#killing.grace) {
         this.#killing.grace = grace;
-        await executor.hurry(runtime, grace);
+        await terminator.hurry(runtime, grace);
       }
       return undefined;
     }
@@ -445,11 +416,12 @@ export class PodWorker {
 
   /** Nothing of the pod runs: cleans up, and says so. */
   async #finish(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
-    const { allocation, cgroups, crashes, executor, onGone, probes, statuses, unmount } = this.#context;
+    const { allocation, cgroups, crashes, executor, onGone, probes, statuses, terminator, unmount } = this.#context;
     this.#stage = 'terminated';
     if (!this.#cleaned) {
       if (!this.#removed) this.#report(pod, runtime);
       probes.remove(this.#uid);
+      if (runtime) await terminator.releaseDeadSandboxes(runtime);
       await unmount(this.#uid);
       await cgroups.remove(this.#uid);
       allocation.ended(this.#uid);
@@ -460,6 +432,7 @@ export class PodWorker {
       if (runtime) await executor.removePod(runtime);
       await unmount(this.#uid);
       await this.#context.cache.refresh(this.#uid);
+      terminator.forget(this.#uid);
       statuses.forget(this.#uid);
       allocation.forget(this.#uid);
       crashes.forget(`${this.#uid}_`);

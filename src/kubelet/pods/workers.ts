@@ -2,7 +2,8 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { RuntimePod } from '../runtime/state.ts';
 import { podUid } from './pod.ts';
-import { PodWorker, type WorkerContext } from './worker.ts';
+import { PodWorker } from './worker.ts';
+import type { WorkerContext } from './worker-context.ts';
 
 /** Anything else in the pods directory, such as lost+found, is not the kubelet's. */
 const POD_UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
@@ -65,6 +66,7 @@ export class PodWorkers {
   #track(pod: Pod, context: WorkerContext): void {
     const worker = this.get(podUid(pod));
     context.volumes.update(pod);
+    context.statuses.observe(pod);
     if (worker) context.allocation.update(pod);
     (worker ?? this.#add(pod, context)).update(pod);
   }

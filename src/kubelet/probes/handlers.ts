@@ -35,12 +35,38 @@ const hostPort = (host: string, port: number) => (host.includes(':') ? `[${host}
  * Asks once. 200 to 399 is success; a redirect to another host is success with a warning, to the same host it is
  * followed. Never rejects.
  */
-export function probeHttp(
+export async function probeHttp(
   action: HTTPGetAction,
   podIP: string,
   container: AnyContainer,
   timeoutMs: number,
 ): Promise<ProbeOutcome> {
+  const answer = await httpGet(action, podIP, container, 'kube-probe', AbortSignal.timeout(timeoutMs));
+  if ('result' in answer) return answer;
+  const { status, location, body } = answer;
+  if (status < 200 || status >= 400)
+    return { result: 'failure', message: `HTTP probe failed with statuscode: ${status}` };
+  if (status >= 300 && location)
+    return { result: 'warning', message: `Probe terminated redirects, Response body: ${body}` };
+  return { result: 'success', message: body };
+}
+
+interface HttpAnswer {
+  readonly status: number;
+  readonly location?: string;
+  readonly body: string;
+}
+
+export const NOT_TLS = 'http: server gave HTTP response to HTTPS client';
+
+/** The request of a probe or hook. Follows redirects to the same host. Without a response, resolves with the failure. */
+export function httpGet(
+  action: HTTPGetAction,
+  podIP: string,
+  container: AnyContainer,
+  userAgent: string,
+  signal: AbortSignal,
+): Promise<HttpAnswer | ProbeOutcome> {
   const port = resolvePort(action.port, container);
   if (typeof port !== 'number') return Promise.resolve(port);
   const scheme = (action.scheme ?? 'HTTP').toLowerCase();
@@ -51,17 +77,17 @@ export function probeHttp(
     const lower = name.toLowerCase();
     headers[lower] = [...(headers[lower] ?? []), value];
   }
-  headers['user-agent'] ??= [`kube-probe/${kubernetesVersion.slice(1).replace(/\.\d+$/, '')}`];
+  headers['user-agent'] ??= [`${userAgent}/${kubernetesVersion.slice(1).replace(/\.\d+$/, '')}`];
   headers.accept ??= ['*/*'];
-  return fetchOnce(url, headers, timeoutMs, 10);
+  return fetchOnce(url, headers, signal, 10);
 }
 
 async function fetchOnce(
   url: string,
   headers: Record<string, string[]>,
-  timeoutMs: number,
+  signal: AbortSignal,
   redirects: number,
-): Promise<ProbeOutcome> {
+): Promise<HttpAnswer | ProbeOutcome> {
   const failed = (why: string): ProbeOutcome => ({ result: 'failure', message: `Get "${url}": ${why}` });
   let target: URL;
   try {
@@ -69,7 +95,7 @@ async function fetchOnce(
   } catch {
     return failed('invalid URL');
   }
-  const answer = await new Promise<ProbeOutcome | { status: number; location?: string; body: string }>((resolve) => {
+  const answer = await new Promise<ProbeOutcome | HttpAnswer>((resolve) => {
     const options = {
       headers: Object.fromEntries(
         Object.entries(headers).map(([name, values]) => [name, name === 'host' ? values[0] : values]),
@@ -77,7 +103,7 @@ async function fetchOnce(
       agent: false as const,
       // A pod's certificate is its own affair; only whether it answers is asked.
       rejectUnauthorized: false,
-      signal: AbortSignal.timeout(timeoutMs),
+      signal,
     };
     const request = (target.protocol === 'https:' ? httpsRequest : httpRequest)(target, options, (response) => {
       let body = '';
@@ -96,25 +122,23 @@ async function fetchOnce(
       response.on('end', finish);
       response.on('error', (error) => resolve(failed(error.message)));
     });
-    request.on('error', (error: NodeJS.ErrnoException) => resolve(failed(goNetworkError(error, target, timeoutMs))));
+    request.on('error', (error: NodeJS.ErrnoException) => resolve(failed(goNetworkError(error, target))));
     request.end();
   });
   if ('result' in answer) return answer;
-  const { status, location, body } = answer;
+  const { status, location } = answer;
   if (status >= 300 && status < 400 && location) {
     const next = URL.canParse(location, target.href) ? new URL(location, target) : undefined;
     if (next && next.hostname === target.hostname) {
       if (redirects === 0) return failed('stopped after 10 redirects');
-      return fetchOnce(next.href, headers, timeoutMs, redirects - 1);
+      return fetchOnce(next.href, headers, signal, redirects - 1);
     }
-    return { result: 'warning', message: `Probe terminated redirects, Response body: ${body}` };
   }
-  if (status >= 200 && status < 400) return { result: 'success', message: body };
-  return { result: 'failure', message: `HTTP probe failed with statuscode: ${status}` };
+  return answer;
 }
 
 /** The words of Go's network errors, which is what people search for. */
-function goNetworkError(error: NodeJS.ErrnoException, url: URL, timeoutMs: number): string {
+function goNetworkError(error: NodeJS.ErrnoException, url: URL): string {
   const address = hostPort(
     url.hostname.replace(/^\[|\]$/g, ''),
     Number(url.port || (url.protocol === 'https:' ? 443 : 80)),
@@ -122,9 +146,10 @@ function goNetworkError(error: NodeJS.ErrnoException, url: URL, timeoutMs: numbe
   if (error.name === 'TimeoutError' || error.name === 'AbortError') {
     return `context deadline exceeded (Client.Timeout exceeded while awaiting headers)`;
   }
+  if (error.code === 'EPROTO' && /wrong version number|packet length too long/.test(error.message)) return NOT_TLS;
   if (error.code === 'ECONNREFUSED') return `dial tcp ${address}: connect: connection refused`;
   if (error.code === 'EHOSTUNREACH') return `dial tcp ${address}: connect: no route to host`;
-  if (error.code === 'ETIMEDOUT') return `dial tcp ${address}: i/o timeout after ${timeoutMs} ms`;
+  if (error.code === 'ETIMEDOUT') return `dial tcp ${address}: i/o timeout`;
   if (error.code === 'ECONNRESET') return /hang up/.test(error.message) ? 'EOF' : 'read: connection reset by peer';
   return error.message;
 }

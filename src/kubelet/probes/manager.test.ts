@@ -187,3 +187,11 @@ describe('a container that ran before the agent was restarted', () => {
     expect(manager.readiness(id)).toBe(true);
   });
 });
+
+it('does not count probes that the runtime could not run', async () => {
+  const id = start({ livenessProbe: probe('live'), readinessProbe: probe('ready') });
+  await clock.advance(0);
+  answers = { live: 'unknown', ready: 'unknown' };
+  await clock.advance(100_000);
+  expect([manager.liveness(id), manager.readiness(id)]).toEqual([true, true]);
+});

@@ -4,8 +4,7 @@ import type { Clock, Timer } from '../../utils/clock.ts';
 import type { CriClient } from '../cri/client.ts';
 import { rpcMessage } from '../grpc.ts';
 import type { ProbeResults } from '../pods/actions.ts';
-import { type AnyContainer, allContainers, podUid } from '../pods/pod.ts';
-import { containerReference } from '../runtime/executor.ts';
+import { type AnyContainer, allContainers, containerReference, podUid } from '../pods/pod.ts';
 import type { RuntimePod } from '../runtime/state.ts';
 import { type ProbeOutcome, probeGrpc, probeHttp, probeTcp } from './handlers.ts';
 
@@ -16,7 +15,8 @@ export interface ProbeTarget {
   readonly pod: Pod;
   readonly container: AnyContainer;
   readonly containerId: string;
-  readonly podIP: string;
+  /** Changes with the node's address for pods on the host network. */
+  podIP: string;
 }
 
 /** Asks once; never rejects. */
@@ -33,6 +33,7 @@ export interface ProbeManagerOptions {
 
 interface Probed {
   readonly uid: string;
+  readonly target: ProbeTarget;
   readonly workers: Map<ProbeType, ProbeWorker>;
 }
 
@@ -55,10 +56,15 @@ export class ProbeManager implements ProbeResults {
     const podIP = podIPs[0] ?? '';
     for (const container of allContainers(pod)) {
       const instance = runtime?.containers.find((c) => c.name === container.name);
-      if (!instance || !running.has(instance.id) || this.#probed.has(instance.id)) continue;
+      if (!instance || !running.has(instance.id)) continue;
+      const probed = this.#probed.get(instance.id);
+      if (probed) {
+        probed.target.podIP = podIP;
+        continue;
+      }
       const target = { pod, container, containerId: instance.id, podIP };
       const workers = new Map<ProbeType, ProbeWorker>();
-      this.#probed.set(instance.id, { uid, workers });
+      this.#probed.set(instance.id, { uid, target, workers });
       const late = instance.startedAt < this.#started;
       // What it was before a restart of the agent it is until a probe says otherwise.
       const before = late ? lastReported(pod, instance.id) : undefined;
@@ -174,7 +180,8 @@ class ProbeWorker {
   /** `jitter` in [0, 1) of the period puts the first probe off. */
   begin(jitter: number): void {
     if (this.#stopped || this.#timer) return;
-    const first = this.#startedAt + (this.#probe.initialDelaySeconds ?? 0) * 1000 - this.#options.clock.now();
+    const age = Math.max(0, this.#options.clock.now() - this.#startedAt);
+    const first = (this.#probe.initialDelaySeconds ?? 0) * 1000 - age;
     this.#arm(Math.max(0, first) + jitter * this.#period);
   }
 
@@ -192,8 +199,8 @@ class ProbeWorker {
     if (this.#stopped) return;
     this.#tell(outcome);
     const good = outcome.result === 'success' || outcome.result === 'warning';
-    // What could not be asked says nothing, except that nothing good is known.
-    if (this.#count(good)) {
+    // A probe that could not be run (the runtime is restarting) says nothing about the container.
+    if (outcome.result !== 'unknown' && this.#count(good)) {
       this.result = good;
       this.#changed();
       // A failed liveness or start-up probe ends the container, a passed start-up probe has done its work.

@@ -27,6 +27,8 @@ export interface RuntimeCacheOptions {
   readonly log: Logger;
   /** Something about a pod has changed; `uid` may be of a pod that is nobody's any more. */
   readonly onChange: (uid: string) => void;
+  /** Which pods `pods()` returns, and so may be removed. Default: all. */
+  readonly isOwn?: (pod: RuntimePod) => boolean;
 }
 
 /**
@@ -73,7 +75,7 @@ export class RuntimeCache {
   }
 
   pods(): RuntimePod[] {
-    return [...this.#pods.values()];
+    return [...this.#pods.values()].filter((pod) => this.#options.isOwn?.(pod) ?? true);
   }
 
   /** Asks the runtime about one pod, now. undefined: it has nothing of it. */
@@ -161,8 +163,13 @@ export class RuntimeCache {
       uid,
       namespace: first.labels[labels.podNamespace] ?? '',
       name: first.labels[labels.podName] ?? '',
-      sandboxes: builtSandboxes.filter((s) => s !== undefined).sort(newestFirst),
-      containers: builtContainers.filter((c) => c !== undefined).sort(newestFirst),
+      // By attempt first: the clock may have been set back between two of them.
+      sandboxes: builtSandboxes
+        .filter((s) => s !== undefined)
+        .sort((a, b) => b.attempt - a.attempt || newestFirst(a, b)),
+      containers: builtContainers
+        .filter((c) => c !== undefined)
+        .sort((a, b) => b.restartCount - a.restartCount || newestFirst(a, b)),
     };
   }
 

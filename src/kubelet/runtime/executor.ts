@@ -4,23 +4,22 @@ import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
-import { type CriClient, isCriNotFound } from '../cri/client.ts';
+import type { CriClient } from '../cri/client.ts';
 import type { PodSandboxConfig } from '../cri/types.ts';
 import { rpcMessage } from '../grpc.ts';
 import type { ImageManager } from '../images/manager.ts';
 import { ImageError } from '../images/manager.ts';
-import type { ContainerToKill } from '../pods/actions.ts';
-import { type AnyContainer, containerFieldPath, containerSpec, podUid } from '../pods/pod.ts';
+import { type AnyContainer, containerReference, podUid } from '../pods/pod.ts';
 import { ContainerConfigError, type PodVolumes, type ResolveEnv } from '../volumes/types.ts';
 import { containerConfig } from './container-config.ts';
 import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
+import { ignoreNotFound, type Terminator } from './terminator.ts';
 
 /** A container could not be started. `reason` is that of its waiting state. */
 export class StartError extends Error {
@@ -42,7 +41,7 @@ export interface ExecutorOptions {
   readonly recorder: EventRecorder;
   readonly resolveEnv: ResolveEnv;
   readonly clock: Clock;
-  readonly log: Logger;
+  readonly terminator: Terminator;
   readonly settings: SandboxSettings;
   /** `<podsDir>/<uid>`: hosts file and termination messages; volumes are beside them. */
   readonly podsDir: string;
@@ -51,10 +50,7 @@ export interface ExecutorOptions {
   readonly cgroupPath: (pod: Pod) => string;
 }
 
-/** Grace that a container gets at least, so that it is not killed without a word. */
-const MINIMUM_GRACE = 2;
-
-/** Does to the runtime what has been decided: makes and ends sandboxes and containers, and tells events of it. */
+/** Does to the runtime what has been decided: creates and removes sandboxes and containers, and tells events of it. */
 export class Executor {
   readonly #options: ExecutorOptions;
 
@@ -85,7 +81,7 @@ export class Executor {
     volumes: PodVolumes,
     signal: AbortSignal,
   ): Promise<void> {
-    const { cri, images, resolveEnv, hostIPs, memoryCapacity } = this.#options;
+    const { clock, cri, images, resolveEnv, terminator, hostIPs, memoryCapacity } = this.#options;
     const podSandbox = await this.#sandboxConfig(pod, sandbox.attempt);
     const image = await untilAborted(images.ensure(pod, container, podSandbox), signal).catch((error: unknown) => {
       if (error instanceof ImageError) throw new StartError(error.reason, error.message, error.retryAfter);
@@ -151,78 +147,21 @@ export class Executor {
     const hook = container.lifecycle?.postStart;
     if (!hook) return;
     try {
-      await untilAborted(this.#hook(pod, container, id, podIPs, hook, signal), signal);
+      await untilAborted(
+        runHook(hook, { cri, clock, pod, container, containerId: id, podIP: podIPs[0] ?? '', signal }),
+        signal,
+      );
     } catch (error) {
       if (signal.aborted) throw error;
       const message = messageOf(error);
       this.#tell(pod, container.name, 'Warning', 'FailedPostStartHook', message);
-      await this.kill(pod, { container, id, message: 'FailedPostStartHook', reason: 'FailedPostStartHook' }, podIPs);
+      await terminator.kill(
+        pod,
+        { container, id, message: 'FailedPostStartHook', reason: 'FailedPostStartHook' },
+        podIPs,
+      );
       throw new StartError('PostStartHookError', message);
     }
-  }
-
-  /**
-   * Ends a container: its preStop hook, the stop signal, and SIGKILL when the grace (seconds) is over. The hook's time
-   * counts. `grace` defaults to the pod's; a probe's own is taken for its failures.
-   */
-  async kill(
-    pod: Pod,
-    kill: Pick<ContainerToKill, 'id' | 'message' | 'reason'> & { readonly container: AnyContainer | undefined },
-    podIPs: readonly string[],
-    override?: number,
-  ): Promise<void> {
-    const { clock, cri, log } = this.#options;
-    const { container, id } = kill;
-    const name = container?.name ?? '';
-    this.#tell(pod, name, 'Normal', 'Killing', kill.message || `Stopping container ${name}`);
-    let grace = override ?? graceSeconds(pod, container, kill.reason);
-    const hook = container?.lifecycle?.preStop;
-    // No time at all, no hook: that is what an immediate deletion asks for.
-    if (hook && container && grace > 0) {
-      const started = clock.now();
-      const stop = new AbortController();
-      const timer = clock.after(grace * 1000, () => stop.abort(new Error('the grace period is over')));
-      try {
-        await untilAborted(this.#hook(pod, container, id, podIPs, hook, stop.signal), stop.signal);
-      } catch (error) {
-        if (!stop.signal.aborted) {
-          const message = messageOf(error);
-          this.#tell(pod, name, 'Warning', 'FailedPreStopHook', message);
-        }
-      } finally {
-        timer.stop();
-      }
-      grace -= Math.floor((clock.now() - started) / 1000);
-    }
-    if (override === undefined || override > 0) grace = Math.max(grace, MINIMUM_GRACE);
-    try {
-      await cri.stopContainer(id, grace);
-    } catch (error) {
-      if (isCriNotFound(error)) return;
-      log.warn({ err: error, container: id }, 'cannot stop a container');
-      throw error;
-    }
-  }
-
-  /** Stops every running container, sidecars last and in reverse order, then the sandboxes. */
-  async killPod(pod: Pod, runtime: RuntimePod, override?: number): Promise<void> {
-    const { cri, hostIPs } = this.#options;
-    const podIPs = pod.spec.hostNetwork ? hostIPs() : (runtime.sandboxes[0]?.ips ?? []);
-    const running = runtime.containers.filter((c) => c.state === 'running' || c.state === 'unknown');
-    const sidecars = (pod.spec.initContainers ?? []).map((c) => c.name).reverse();
-    const end = (c: RuntimeContainer) =>
-      this.kill(pod, { container: containerSpec(pod, c.name), id: c.id, message: '', reason: '' }, podIPs, override);
-    await Promise.all(running.filter((c) => !sidecars.includes(c.name)).map(end));
-    for (const name of sidecars) await Promise.all(running.filter((c) => c.name === name).map(end));
-    for (const sandbox of runtime.sandboxes) {
-      await cri.stopPodSandbox(sandbox.id).catch(ignoreNotFound);
-    }
-  }
-
-  /** Gives the containers of a pod that is being stopped already less time than they were given. */
-  async hurry(runtime: RuntimePod, grace: number): Promise<void> {
-    const running = runtime.containers.filter((c) => c.state === 'running');
-    await Promise.all(running.map((c) => this.#options.cri.stopContainer(c.id, grace)));
   }
 
   /** Removes a stopped instance, and the logs of those before it. Its own log stays: the next one is numbered by it. */
@@ -242,7 +181,7 @@ export class Executor {
       await cri.stopPodSandbox(sandbox.id).catch(ignoreNotFound);
       await cri.removePodSandbox(sandbox.id).catch(ignoreNotFound);
     }
-    await removeTree(join(settings.logDir, `${runtime.namespace}_${runtime.name}_${runtime.uid}`));
+    await removeTree(podLogDir(settings.logDir, { metadata: runtime }));
     for (const part of ['etc-hosts', 'containers']) await removeTree(join(podsDir, runtime.uid, part));
   }
 
@@ -260,45 +199,9 @@ export class Executor {
     return file;
   }
 
-  #hook(
-    pod: Pod,
-    container: AnyContainer,
-    containerId: string,
-    podIPs: readonly string[],
-    handler: Parameters<typeof runHook>[0],
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { cri, clock } = this.#options;
-    return runHook(handler, { cri, clock, pod, container, containerId, podIP: podIPs[0] ?? '', signal });
-  }
-
   #tell(pod: Pod, container: string, type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#options.recorder.event(containerReference(pod, container), type, reason, message);
   }
-}
-
-function ignoreNotFound(error: unknown): void {
-  if (!isCriNotFound(error)) throw error;
-}
-
-/** A pod's container as the subject of events. */
-export function containerReference(pod: Pod, container: string): Parameters<EventRecorder['event']>[0] {
-  const { name, namespace, uid, resourceVersion } = pod.metadata;
-  const fieldPath = containerFieldPath(pod, container);
-  return { kind: 'Pod', apiVersion: 'v1', name, namespace, uid, resourceVersion, fieldPath };
-}
-
-/** Seconds between the stop signal and the kill. */
-function graceSeconds(pod: Pod, container: AnyContainer | undefined, reason: ContainerToKill['reason']): number {
-  const { deletionGracePeriodSeconds } = pod.metadata;
-  if (deletionGracePeriodSeconds !== undefined) return deletionGracePeriodSeconds;
-  const ofProbe =
-    reason === 'LivenessProbe'
-      ? container?.livenessProbe?.terminationGracePeriodSeconds
-      : reason === 'StartupProbe'
-        ? container?.startupProbe?.terminationGracePeriodSeconds
-        : undefined;
-  return ofProbe ?? pod.spec.terminationGracePeriodSeconds ?? MINIMUM_GRACE;
 }
 
 function targetOf(runtime: RuntimePod | undefined, name: string | undefined): string | undefined {

@@ -1,13 +1,10 @@
-import type { LifecycleHandler, Pod } from '../../api/core/v1.gen.ts';
+import type { HTTPGetAction, LifecycleHandler, Pod } from '../../api/core/v1.gen.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { CriClient } from '../cri/client.ts';
 import { rpcMessage } from '../grpc.ts';
 import type { AnyContainer } from '../pods/pod.ts';
 import { podDescription } from '../pods/pod.ts';
-import { probeHttp } from '../probes/handlers.ts';
-
-/** An HTTP hook that gets no answer in this time has failed. */
-const HTTP_TIMEOUT = 30_000;
+import { httpGet, NOT_TLS } from '../probes/handlers.ts';
 
 export interface HookContext {
   readonly cri: Pick<CriClient, 'execSync'>;
@@ -16,7 +13,7 @@ export interface HookContext {
   readonly container: AnyContainer;
   readonly containerId: string;
   readonly podIP: string;
-  readonly signal?: AbortSignal;
+  readonly signal: AbortSignal;
 }
 
 /**
@@ -24,7 +21,7 @@ export interface HookContext {
  * FailedPreStopHook). https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/
  */
 export async function runHook(handler: LifecycleHandler, context: HookContext): Promise<void> {
-  const { cri, clock, pod, container, containerId, podIP } = context;
+  const { cri, clock, pod, container, containerId } = context;
   if (handler.exec) {
     const command = handler.exec.command ?? [];
     const quoted = `[${command.join(' ')}]`;
@@ -42,12 +39,22 @@ export async function runHook(handler: LifecycleHandler, context: HookContext): 
     }
   }
   if (handler.httpGet) {
-    const outcome = await probeHttp(handler.httpGet, podIP, container, HTTP_TIMEOUT);
-    if (outcome.result === 'success' || outcome.result === 'warning') return;
+    const failure = await httpHookFailure(handler.httpGet, context);
+    if (failure === undefined) return;
     const path = handler.httpGet.path ?? '';
     throw new Error(
-      `HTTP lifecycle hook (${path}) for Container ${JSON.stringify(container.name)} in Pod ${JSON.stringify(podDescription(pod))} failed - error: ${outcome.message}, message: ""`,
+      `HTTP lifecycle hook (${path}) for Container ${JSON.stringify(container.name)} in Pod ${JSON.stringify(podDescription(pod))} failed - error: ${failure}, message: ""`,
     );
   }
+  if (handler.tcpSocket) throw new Error('tcpSocket lifecycle hooks are not supported; use exec, httpGet or sleep');
   if (handler.sleep) await clock.sleep(handler.sleep.seconds * 1000, context.signal);
+}
+
+/** Unlike a probe, a hook succeeds with any response, and an HTTPS hook falls back to a server's plain HTTP. */
+async function httpHookFailure(action: HTTPGetAction, context: HookContext): Promise<string | undefined> {
+  const answer = await httpGet(action, context.podIP, context.container, 'kube-lifecycle', context.signal);
+  if ('status' in answer) return undefined;
+  if (action.scheme !== 'HTTPS' || !answer.message.endsWith(NOT_TLS)) return answer.message;
+  const httpHeaders = action.httpHeaders?.filter(({ name }) => name.toLowerCase() !== 'authorization');
+  return httpHookFailure({ ...action, scheme: 'HTTP', httpHeaders }, context);
 }

@@ -11,8 +11,11 @@ export interface SandboxSettings extends DnsSettings {
 }
 
 /** `<logDir>/<namespace>_<name>_<uid>`: where the logs of a pod's containers are. */
-export function podLogDir(logDir: string, pod: Pod): string {
-  return join(logDir, `${pod.metadata.namespace}_${pod.metadata.name}_${podUid(pod)}`);
+export function podLogDir(
+  logDir: string,
+  { metadata }: { readonly metadata: Pick<Pod['metadata'], 'namespace' | 'name' | 'uid'> },
+): string {
+  return join(logDir, `${metadata.namespace}_${metadata.name}_${metadata.uid}`);
 }
 
 /** What the runtime needs to know to make a pod's sandbox. */

@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { FakeClock } from '../../utils/clock.ts';
+import { container, instance, pod, runtime, START, sandbox } from '../pods/fixtures.ts';
+import { Terminator } from './terminator.ts';
+
+/** Containers exit `exitAfter` seconds after the stop signal. */
+function setUp(exitAfter: number) {
+  const clock = new FakeClock(START);
+  const calls: string[] = [];
+  const note = (what: string) => void calls.push(`${(clock.now() - START) / 1000}s ${what}`);
+  const cri = {
+    execSync: () => Promise.reject(new Error('unused')),
+    stopPodSandbox: async (id: string) => note(id),
+    stopContainer(id: string, grace: number) {
+      note(`${id} grace ${grace}`);
+      return clock.sleep(Math.min(grace, exitAfter) * 1000);
+    },
+  };
+  return { clock, calls, terminator: new Terminator({ cri, clock, recorder: { event() {} }, hostIPs: () => [] }) };
+}
+
+it.each([
+  ['in reverse order', 1, ['0s main grace 8', '1s second grace 7', '2s first grace 6', '3s s0']],
+  ['within one grace period', 99, ['0s main grace 8', '8s second grace 2', '8s first grace 2', '10s s0']],
+])('stops sidecars %s', async (_, exitAfter, expected) => {
+  const { clock, calls, terminator } = setUp(exitAfter);
+  const initContainers = ['first', 'second'].map((name) => container(name, { restartPolicy: 'Always' }));
+  const containers = [container('main')];
+  const running = [...initContainers, ...containers].map((c) => instance(c, 'running', { id: c.name }));
+  void terminator.killPod(pod({ initContainers, containers, terminationGracePeriodSeconds: 8 }), runtime(running));
+  await clock.advance(60_000);
+  expect(calls).toEqual(expected);
+});
+
+it('stops each dead sandbox once, unless a container still runs in it', async () => {
+  const { calls, terminator } = setUp(0);
+  const state = runtime(
+    [instance(container('a'), 'running', { sandboxId: 'used' })],
+    [sandbox(), sandbox({ id: 'used', ready: false }), sandbox({ id: 'dead', ready: false })],
+  );
+  await terminator.releaseDeadSandboxes(state);
+  await terminator.releaseDeadSandboxes(state);
+  expect(calls).toEqual(['0s dead']);
+});

@@ -1,0 +1,125 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import type { EventRecorder } from '../../client/recorder.ts';
+import type { Clock } from '../../utils/clock.ts';
+import { getOrMake } from '../../utils/get-or-make.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { type CriClient, isCriNotFound } from '../cri/client.ts';
+import type { ContainerToKill } from '../pods/actions.ts';
+import { type AnyContainer, containerReference, containerSpec, isSidecar } from '../pods/pod.ts';
+import { runHook } from './hooks.ts';
+import type { RuntimeContainer, RuntimePod } from './state.ts';
+
+export interface TerminatorOptions {
+  readonly cri: Pick<CriClient, 'execSync' | 'stopContainer' | 'stopPodSandbox'>;
+  readonly recorder: Pick<EventRecorder, 'event'>;
+  readonly clock: Clock;
+  readonly hostIPs: () => readonly string[];
+}
+
+/** Seconds between the stop signal and SIGKILL that a container gets even if the grace period is used up. */
+const MINIMUM_GRACE = 2;
+
+/** Stops containers and sandboxes. https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination */
+export class Terminator {
+  readonly #options: TerminatorOptions;
+  /** Sandboxes that this process has stopped, by pod UID. CRI does not tell a stopped sandbox from a dead one. */
+  readonly #stopped = new Map<string, Set<string>>();
+
+  constructor(options: TerminatorOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Runs the preStop hook, waits for `turn`, and sends the stop signal, all within one grace period; then SIGKILL.
+   * `override` (seconds) replaces the grace period of the pod, or of the probe that failed.
+   */
+  async kill(
+    pod: Pod,
+    kill: Pick<ContainerToKill, 'id' | 'message' | 'reason'> & { readonly container: AnyContainer | undefined },
+    podIPs: readonly string[],
+    override?: number,
+    turn?: Promise<unknown>,
+  ): Promise<void> {
+    const { clock, cri, recorder } = this.#options;
+    const { container, id } = kill;
+    const name = container?.name ?? '';
+    const subject = containerReference(pod, name);
+    recorder.event(subject, 'Normal', 'Killing', kill.message || `Stopping container ${name}`);
+    const grace = override ?? graceSeconds(pod, container, kill.reason);
+    const started = clock.now();
+    const prepare = async (signal: AbortSignal) => {
+      if (container?.lifecycle?.preStop) {
+        const context = { cri, clock, pod, container, containerId: id, podIP: podIPs[0] ?? '', signal };
+        await runHook(container.lifecycle.preStop, context).catch((error: unknown) => {
+          if (!signal.aborted) recorder.event(subject, 'Warning', 'FailedPreStopHook', messageOf(error));
+        });
+      }
+      await turn;
+    };
+    if (grace > 0) {
+      const over = new AbortController();
+      await Promise.race([prepare(over.signal), clock.sleep(grace * 1000, over.signal)]);
+      over.abort();
+    }
+    const left = grace - Math.max(0, Math.floor((clock.now() - started) / 1000));
+    await cri.stopContainer(id, override === 0 ? 0 : Math.max(left, MINIMUM_GRACE)).catch(ignoreNotFound);
+  }
+
+  /** Stops every running container within the pod's grace period, sidecars last and in reverse order, then the sandboxes. */
+  async killPod(pod: Pod, runtime: RuntimePod, override?: number): Promise<void> {
+    const podIPs = pod.spec.hostNetwork ? this.#options.hostIPs() : (runtime.sandboxes[0]?.ips ?? []);
+    const running = runtime.containers.filter(mayRun);
+    const sidecars = (pod.spec.initContainers ?? [])
+      .filter(isSidecar)
+      .map((c) => c.name)
+      .reverse();
+    const end = ({ id, name }: RuntimeContainer, turn?: Promise<unknown>) =>
+      this.kill(pod, { container: containerSpec(pod, name), id, message: '', reason: '' }, podIPs, override, turn);
+    const kills = running.filter((c) => !sidecars.includes(c.name)).map((c) => end(c));
+    for (const sidecar of sidecars.flatMap((name) => running.filter((c) => c.name === name)))
+      kills.push(end(sidecar, Promise.allSettled(kills)));
+    await Promise.all(kills);
+    for (const { id } of runtime.sandboxes) await this.#stopSandbox(runtime.uid, id);
+  }
+
+  /** Gives the containers of a pod that is being stopped already less time than they were given. */
+  async hurry(runtime: RuntimePod, grace: number): Promise<void> {
+    const running = runtime.containers.filter((c) => c.state === 'running');
+    await Promise.all(running.map((c) => this.#options.cri.stopContainer(c.id, grace)));
+  }
+
+  /** A sandbox that died (a crash, a reboot) holds its IP address until it is stopped through CRI. */
+  async releaseDeadSandboxes({ uid, sandboxes, containers }: RuntimePod): Promise<void> {
+    for (const { id, ready } of sandboxes)
+      if (!ready && !containers.some((c) => c.sandboxId === id && mayRun(c))) await this.#stopSandbox(uid, id);
+  }
+
+  forget(uid: string): void {
+    this.#stopped.delete(uid);
+  }
+
+  async #stopSandbox(uid: string, id: string): Promise<void> {
+    const stopped = getOrMake(this.#stopped, uid, () => new Set<string>());
+    if (!stopped.has(id)) await this.#options.cri.stopPodSandbox(id).catch(ignoreNotFound);
+    stopped.add(id);
+  }
+}
+
+const mayRun = ({ state }: RuntimeContainer): boolean => state === 'running' || state === 'unknown';
+
+export function ignoreNotFound(error: unknown): void {
+  if (!isCriNotFound(error)) throw error;
+}
+
+/** Seconds between the stop signal and the kill. */
+function graceSeconds(pod: Pod, container: AnyContainer | undefined, reason: ContainerToKill['reason']): number {
+  const { deletionGracePeriodSeconds } = pod.metadata;
+  if (deletionGracePeriodSeconds !== undefined) return deletionGracePeriodSeconds;
+  const ofProbe =
+    reason === 'LivenessProbe'
+      ? container?.livenessProbe?.terminationGracePeriodSeconds
+      : reason === 'StartupProbe'
+        ? container?.startupProbe?.terminationGracePeriodSeconds
+        : undefined;
+  return ofProbe ?? pod.spec.terminationGracePeriodSeconds ?? MINIMUM_GRACE;
+}
