@@ -7,6 +7,7 @@ import type { ClientConfig } from '../client/http/config.ts';
 import { createHttpClient } from '../client/http/http-client.ts';
 import { type Informer, InformerFactory } from '../client/informer.ts';
 import { startDns } from '../dns/dns.ts';
+import type { RegistryFlags } from '../kubelet/containerd/registry-flags.ts';
 import { startCsi } from '../kubelet/csi/csi.ts';
 import { STANDARD_ROOT } from '../kubelet/csi/paths.ts';
 import { createEnvResolver } from '../kubelet/env/env.ts';
@@ -34,7 +35,7 @@ import { watchKubeconfig, watchServing } from './local-credentials.ts';
 import { clusterPaths } from './paths.ts';
 import { checkNode, findCniBinDir } from './preflight.ts';
 
-export interface AgentOptions {
+export interface AgentOptions extends RegistryFlags {
   readonly dataDir: string;
   readonly server?: string;
   /** A bootstrap token, with which this machine joins, or a bearer token of a node. */
@@ -118,12 +119,13 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
     nodeName,
     nodeIPs: [nodeIP],
     runtime: options.containerRuntimeEndpoint
-      ? { socket: options.containerRuntimeEndpoint }
+      ? { socket: options.containerRuntimeEndpoint, cniConfDir: paths.cniConfDir, registries: options }
       : {
           dataDir: paths.containerd.dir,
           runDir: paths.containerd.runDir,
           cniBinDir: findCniBinDir() ?? '',
           cniConfDir: paths.cniConfDir,
+          registries: options,
         },
     rootDir,
     logDir,

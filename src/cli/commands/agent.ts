@@ -1,10 +1,11 @@
 import { Command } from 'commander';
 import type { AgentOptions } from '../../cluster/agent.ts';
 import { defaultDataDir } from '../../cluster/paths.ts';
+import { registryOptions } from '../flags/registries.ts';
 import { logLevelOption } from '../flags/values.ts';
 
 export function agentCommand(): Command {
-  return new Command('agent')
+  const command = new Command('agent')
     .description('a node in the foreground: containers, service proxy, pod network, DNS')
     .option('--data-dir <dir>', 'where the node keeps everything', defaultDataDir)
     .option('--server <url>', 'the API server, with --token')
@@ -25,4 +26,6 @@ export function agentCommand(): Command {
       const { runAgent } = await import('../../cluster/run.ts');
       await runAgent(options);
     });
+  for (const option of registryOptions()) command.addOption(option);
+  return command;
 }
