@@ -1,6 +1,6 @@
-import { readTextFile } from '../apiserver/config-file/read.ts';
 import type { EtcdOptions, EtcdStore } from '../store/etcd.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
+import { readTextFile } from '../utils/text-file.ts';
 
 /** kube-apiserver's flags of the same names. */
 export interface EtcdFlags {
