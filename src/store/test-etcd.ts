@@ -1,62 +1,96 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { freePort } from '../utils/test-relay.ts';
 
-/** Why there is none to test with; undefined where there is. */
+/** Why tests with etcd are skipped; undefined if it is installed. */
 export const etcdMissing = spawnSync('etcd', ['--version']).status === 0 ? undefined : 'no etcd (Debian: etcd-server)';
 
-const freePort = (): Promise<number> =>
-  new Promise((resolve) => {
-    const server = createServer().listen(0, '127.0.0.1', () => {
-      const address = server.address();
-      server.close(() => resolve(typeof address === 'object' && address ? address.port : 0));
-    });
-  });
+type Flags = Readonly<Record<string, string>>;
 
-/** One etcd on loopback, which can be killed and started again with what it has. */
+/** A lone member elects itself after one election timeout. */
+const quickElection = { 'heartbeat-interval': '20', 'election-timeout': '100' };
+
+export async function killProcess(process: ChildProcess | undefined): Promise<void> {
+  if (process?.kill('SIGKILL')) await once(process, 'exit');
+}
+
+/** One etcd member on loopback, which can be killed and started again with its data. */
 export class Etcd {
+  readonly port: number;
+  readonly peerPort: number;
   readonly url: string;
   readonly #directory = mkdtempSync(join(tmpdir(), 'skiff-etcd-'));
-  readonly #peer: string;
   #process: ChildProcess | undefined;
 
   private constructor(port: number, peerPort: number) {
+    this.port = port;
+    this.peerPort = peerPort;
     this.url = `http://127.0.0.1:${port}`;
-    this.#peer = `http://127.0.0.1:${peerPort}`;
+  }
+
+  static async create(): Promise<Etcd> {
+    return new Etcd(await freePort(), await freePort());
   }
 
   static async start(): Promise<Etcd> {
-    const etcd = new Etcd(await freePort(), await freePort());
+    const etcd = await Etcd.create();
     etcd.run();
     return etcd;
   }
 
-  run(): void {
+  run(overrides: Flags = quickElection): void {
     const flags = {
-      'data-dir': this.#directory,
+      ...this.#identity(),
       'listen-client-urls': this.url,
       'advertise-client-urls': this.url,
-      'listen-peer-urls': this.#peer,
-      'initial-advertise-peer-urls': this.#peer,
-      'initial-cluster': `default=${this.#peer}`,
-      'log-level': 'error',
+      'listen-peer-urls': `http://127.0.0.1:${this.peerPort}`,
+      ...overrides,
     };
-    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-    this.#process = spawn('etcd', args, { stdio: 'ignore' });
+    this.#process = spawn('etcd', argsOf(flags), { stdio: 'ignore' });
   }
 
-  async kill(): Promise<void> {
-    const process = this.#process;
-    if (process?.signalCode) return;
-    const exited = new Promise((resolve) => process?.once('exit', resolve));
-    process?.kill('SIGKILL');
-    await exited;
+  /** Runs etcdctl against this member and returns its output. */
+  async ctl(...args: string[]): Promise<string> {
+    return (await promisify(execFile)('etcdctl', ['--endpoints', this.url, ...args])).stdout;
+  }
+
+  /** Saves a snapshot. The result restores it and restarts the member, with the same cluster ID. */
+  async snapshot(): Promise<() => Promise<void>> {
+    const file = join(this.#directory, 'snapshot');
+    await this.ctl('snapshot', 'save', file);
+    return async () => {
+      await this.kill();
+      rmSync(join(this.#directory, 'data'), { recursive: true });
+      await this.ctl('snapshot', 'restore', file, ...argsOf(this.#identity()));
+      this.run();
+    };
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.#process?.kill(signal);
+  }
+
+  kill(): Promise<void> {
+    return killProcess(this.#process);
   }
 
   async stop(): Promise<void> {
     await this.kill();
     rmSync(this.#directory, { recursive: true, force: true });
   }
+
+  #identity(): Flags {
+    const peer = `http://127.0.0.1:${this.peerPort}`;
+    return {
+      'data-dir': join(this.#directory, 'data'),
+      'initial-advertise-peer-urls': peer,
+      'initial-cluster': `default=${peer}`,
+    };
+  }
 }
+
+const argsOf = (flags: Flags): string[] => Object.entries(flags).map(([name, value]) => `--${name}=${value}`);

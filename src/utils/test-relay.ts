@@ -8,6 +8,13 @@ export async function listenOnLoopback(server: Server): Promise<number> {
   return typeof address === 'object' && address ? address.port : 0;
 }
 
+export async function freePort(): Promise<number> {
+  const server = createServer();
+  const port = await listenOnLoopback(server);
+  await once(server.close(), 'close');
+  return port;
+}
+
 /** For tests: a TCP relay on loopback that can lose its connections silently, as a network partition does. */
 export class TestRelay {
   port = 0;
@@ -15,23 +22,29 @@ export class TestRelay {
   partitioned = false;
   /** Lets requests through and loses the responses. */
   dropsResponses = false;
+  /** Partitions single connections, by their first bytes. */
+  blocks: (head: string) => boolean = () => false;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
-  private constructor(target: number) {
+  readonly #lost = new Set<Socket>();
+
+  private constructor(port: number, host: string) {
     this.#server = createServer({ noDelay: true }, (client) => {
-      const upstream = connect({ port: target, host: '127.0.0.1', noDelay: true });
-      let lost = false;
+      const upstream = connect({ port, host, noDelay: true });
+      let head: string | undefined;
       const forward = (from: Socket, to: Socket) => {
         this.#sockets.add(from);
         from.on('error', () => {});
         from.on('data', (data: Buffer) => {
-          lost ||= this.partitioned || (this.dropsResponses && from === upstream);
-          if (!lost) to.write(data);
+          head ??= data.toString('latin1', 0, 1024);
+          if (this.partitioned || this.blocks(head) || (this.dropsResponses && from === upstream))
+            this.#lost.add(client).add(upstream);
+          if (!this.#lost.has(from)) to.write(data);
         });
         from.on('close', () => {
           this.#sockets.delete(from);
-          if (!lost) to.destroy();
+          if (!this.#lost.delete(from)) to.destroy();
         });
       };
       forward(client, upstream);
@@ -40,9 +53,22 @@ export class TestRelay {
   }
 
   static async to(target: number): Promise<TestRelay> {
-    const relay = new TestRelay(target);
+    const relay = new TestRelay(target, '127.0.0.1');
     relay.port = await listenOnLoopback(relay.#server);
     return relay;
+  }
+
+  /** Relays one port from one loopback address to another. */
+  static async between(from: string, to: string, port: number): Promise<TestRelay> {
+    const relay = new TestRelay(port, to);
+    relay.port = port;
+    await once(relay.#server.listen(port, from), 'listening');
+    return relay;
+  }
+
+  /** Closes the black holes, so that their users need not time out. */
+  resetLostConnections(): void {
+    for (const socket of this.#lost) socket.destroy();
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { parseMilliseconds } from '../usage-error.ts';
+import { parseWait } from '../usage-error.ts';
 import { listOption } from './values.ts';
 
 /** kube-apiserver's etcd flags: the server's EtcdFlags. */
@@ -14,6 +14,6 @@ export function addEtcdFlags(command: Command): Command {
     .option(
       '--etcd-compaction-interval <duration>',
       'how long history is kept; 0 disables compaction (5m0s)',
-      parseMilliseconds,
+      parseWait,
     );
 }
