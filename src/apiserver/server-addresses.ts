@@ -1,71 +1,34 @@
 import { prefixEnd, type Store } from '../store/store.ts';
-import type { Clock } from '../utils/clock.ts';
-import type { Logger } from '../utils/log.ts';
 
-/** Where Kubernetes' API servers keep the same. */
+/** kube-apiserver uses the same keys, with protobuf values. */
 const PREFIX = '/registry/masterleases/';
-/** A server that did not say so for this long is gone. */
-const TTL_SECONDS = 15;
-const RENEW_MS = 5_000;
 
 export interface ServerAddress {
   readonly address: string;
   readonly port: number;
 }
 
-export interface ServerAddressesOptions {
-  readonly store: Store;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** This server's own. */
-  readonly own: ServerAddress;
-}
-
-/** The addresses of all API servers over one store: each keeps its own there for as long as it lives. */
+/** The master leases: one key for each server's address. Servers of version 0.1.0 find each other only here. */
 export class ServerAddresses {
-  readonly #options: ServerAddressesOptions;
-  readonly #key: string;
-  readonly #stopped = new AbortController();
-  #over: Promise<void> | undefined;
+  readonly #store: Store;
+  readonly #own: () => ServerAddress;
 
-  constructor(options: ServerAddressesOptions) {
-    this.#options = options;
-    this.#key = PREFIX + options.own.address;
+  constructor(store: Store, own: () => ServerAddress) {
+    this.#store = store;
+    this.#own = own;
   }
 
-  /** Puts this server on the list and keeps it there; `look` is told now and then to see whether the list has changed. */
-  start(look: () => void): void {
-    this.#over = this.#renew(look);
+  /** What this server keeps in the store while it runs. */
+  entry(): { readonly key: string; readonly value: Buffer } {
+    const { address, port } = this.#own();
+    return { key: PREFIX + address, value: Buffer.from(String(port)) };
   }
 
-  /** In the same order on each of them. */
-  async list(): Promise<readonly ServerAddress[]> {
-    const { items } = await this.#options.store.range(PREFIX, prefixEnd(PREFIX));
-    const others = items
-      .filter(({ key }) => key !== this.#key)
-      .map(({ key, value }) => ({ address: key.slice(PREFIX.length), port: Number(value) }));
-    return [this.#options.own, ...others].sort((a, b) => (a.address < b.address ? -1 : 1));
-  }
-
-  /** Takes this server off the list at once. */
-  async stop(): Promise<void> {
-    this.#stopped.abort();
-    await this.#over;
-    await this.#options.store.txn([{ type: 'delete', key: this.#key }]).catch(() => undefined);
-  }
-
-  async #renew(look: () => void): Promise<void> {
-    const { store, clock, log, own } = this.#options;
-    const { signal } = this.#stopped;
-    while (!signal.aborted) {
-      const value = Buffer.from(String(own.port));
-      await store
-        .txn([{ type: 'put', key: this.#key, value, ttlSeconds: TTL_SECONDS }])
-        .catch((error: unknown) =>
-          log.warn({ err: error }, 'the address of this server could not be told to the others'),
-        );
-      look();
-      await clock.sleep(RENEW_MS, signal);
-    }
+  /** Skips kube-apiserver's leases: a copy of a cluster's snapshot must not advertise that cluster's servers. */
+  async others(): Promise<ServerAddress[]> {
+    const { items } = await this.#store.range(PREFIX, prefixEnd(PREFIX));
+    return items
+      .map(({ key, value }) => ({ address: key.slice(PREFIX.length), port: Number(value) }))
+      .filter(({ address, port }) => port > 0 && address !== this.#own().address);
   }
 }

@@ -13,11 +13,11 @@ import type { Clock } from '../utils/clock.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import type { Logger } from '../utils/log.ts';
 import type { KeyPair } from '../utils/x509.ts';
+import { authorityIn, fetchPinnedClusterInfo } from './ca-pinning.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { buildKubeconfig } from './kubeconfig.ts';
 import type { ClusterPaths } from './paths.ts';
 import { replaceFile } from './replace-file.ts';
-import { authorityHash } from './tokens.ts';
 
 export const bootstrapTokenForm = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
 
@@ -187,13 +187,6 @@ function clusterOf(file: string): Cluster {
   return { server, ca };
 }
 
-function authorityIn(kubeconfig: string): string | undefined {
-  const text = /certificate-authority-data:\s*(\S+)/.exec(kubeconfig)?.[1];
-  if (text === undefined) return undefined;
-  const pem = Buffer.from(text, 'base64').toString();
-  return pem.includes('-----BEGIN CERTIFICATE-----') ? pem : undefined;
-}
-
 /**
  * Learns the cluster's authority from the cluster itself, over a connection that proves nothing yet: the description must
  * be signed with the token, and an authority in it must have the hash that the server's owner gave.
@@ -206,30 +199,13 @@ async function discover(options: JoinOptions, token: string): Promise<Cluster> {
       'How is the server to be known? Give --ca-cert-hash, as "skiff token create" prints it, or --certificate-authority.',
     );
   }
-  const client = createHttpClient({
-    config: { server, insecureSkipTlsVerify: true },
-    userAgent: 'kubelet-bootstrap',
-    clock,
-  });
-  let map: ConfigMap;
-  try {
-    map = await client.resource(configmaps).get(clusterInfo.namespace, clusterInfo.name);
-  } catch (error) {
-    const why = (error as Error).message;
-    throw new Error(`the cluster at ${server} does not say what it is (${why}): "skiff token create" has it do so`);
-  } finally {
-    await client.close();
-  }
+  const { ca, data } = await fetchPinnedClusterInfo(server, caCertHash, clock);
   const [id = '', secret = ''] = token.split('.');
-  const { kubeconfig = '', [`jws-kubeconfig-${id}`]: signature = '' } = map.data ?? {};
+  const { kubeconfig = '', [`jws-kubeconfig-${id}`]: signature = '' } = data;
   if (!isSame(signature, detachedSignature(kubeconfig, { id, secret })))
     throw new Error(
       `the token is not one of the cluster at ${server}, or its time is over: make a new one with "skiff token create"`,
     );
-  const ca = authorityIn(kubeconfig) ?? '';
-  const found = ca.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  if (!found.some((one) => authorityHash(one) === caCertHash.toLowerCase()))
-    throw new Error(`the cluster at ${server} is not the one with the authority ${caCertHash}: check server and hash`);
   return { server, ca };
 }
 

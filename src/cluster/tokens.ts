@@ -1,8 +1,10 @@
-import { createHash, randomInt, X509Certificate } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import { type Secret, secrets } from '../api/core/v1.gen.ts';
+import type { OwnerReference } from '../api/meta/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import { loadKubeconfig } from '../client/http/kubeconfig.ts';
 import { formatTime } from '../schema/time.ts';
+import { authorityHash } from './ca-pinning.ts';
 import { advertisedServer, ensureJoining, joinGroup } from './cluster-info.ts';
 import { connect } from './connect.ts';
 import { clusterPaths } from './paths.ts';
@@ -12,6 +14,9 @@ const type = 'bootstrap.kubernetes.io/token';
 const alphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
 const word = (length: number) => Array.from({ length }, () => alphabet[randomInt(alphabet.length)]).join('');
 
+/** No role is bound to it, so a server token cannot request node certificates. */
+export const serverJoinGroup = 'system:bootstrappers:skiff:servers';
+
 export interface JoinToken {
   readonly id: string;
   /** Milliseconds since the epoch; absent: it does not end. */
@@ -19,41 +24,48 @@ export interface JoinToken {
   readonly description: string;
 }
 
-/**
- * Makes a bootstrap token with which machines may join, for `ttl` milliseconds (0: for ever), and the command that does.
- * https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/
- */
+export interface TokenOptions {
+  /** Milliseconds; 0: the token never expires. */
+  readonly ttl: number;
+  readonly description: string;
+}
+
+/** Creates a token for nodes, and the command that joins one. */
 export async function createToken(
   dataDir: string,
-  options: { readonly ttl: number; readonly description: string },
+  options: TokenOptions,
 ): Promise<{ readonly token: string; readonly command: string }> {
   return withAdmin(dataDir, async (client, certificateAuthority) => {
     const server = await advertisedServer(client);
     await ensureJoining(client, server, certificateAuthority);
-    const [id, secret] = [word(6), word(16)];
-    await client.resource(secrets).create(namespace, {
-      metadata: { name: `bootstrap-token-${id}` },
-      type,
-      stringData: {
-        'token-id': id,
-        'token-secret': secret,
-        'usage-bootstrap-authentication': 'true',
-        'usage-bootstrap-signing': 'true',
-        'auth-extra-groups': joinGroup,
-        ...(options.description && { description: options.description }),
-        ...(options.ttl > 0 && { expiration: formatTime(Date.now() + options.ttl) }),
-      },
-    });
-    const token = `${id}.${secret}`;
+    const { token } = await createBootstrapToken(client, joinGroup, options);
     const hash = authorityHash(certificateAuthority);
     return { token, command: `skiff agent --server ${server} --token ${token} --ca-cert-hash ${hash}` };
   });
 }
 
-/** By which a machine that joins knows the authority: kubeadm's form, the SHA-256 of its public key. */
-export function authorityHash(certificateAuthority: string): string {
-  const key = new X509Certificate(certificateAuthority).publicKey.export({ type: 'spki', format: 'der' });
-  return `sha256:${createHash('sha256').update(key).digest('hex')}`;
+/** https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/ */
+export async function createBootstrapToken(
+  client: Client,
+  group: string,
+  options: TokenOptions,
+): Promise<{ readonly id: string; readonly token: string; readonly owner: OwnerReference }> {
+  const [id, secret] = [word(6), word(16)];
+  const name = `bootstrap-token-${id}`;
+  const { metadata } = await client.resource(secrets).create(namespace, {
+    metadata: { name },
+    type,
+    stringData: {
+      'token-id': id,
+      'token-secret': secret,
+      'usage-bootstrap-authentication': 'true',
+      'usage-bootstrap-signing': String(group === joinGroup),
+      'auth-extra-groups': group,
+      ...(options.description && { description: options.description }),
+      ...(options.ttl > 0 && { expiration: formatTime(Date.now() + options.ttl) }),
+    },
+  });
+  return { id, token: `${id}.${secret}`, owner: { apiVersion: 'v1', kind: 'Secret', name, uid: metadata.uid } };
 }
 
 export async function listTokens(dataDir: string): Promise<JoinToken[]> {
@@ -65,7 +77,7 @@ export async function listTokens(dataDir: string): Promise<JoinToken[]> {
       return {
         id: text('token-id'),
         ...(expiration && { expires: Date.parse(expiration) }),
-        description: text('description'),
+        description: (text('auth-extra-groups') === serverJoinGroup ? '(server) ' : '') + text('description'),
       };
     });
   });
@@ -79,7 +91,7 @@ export async function deleteToken(dataDir: string, token: string): Promise<void>
   await withAdmin(dataDir, (client) => client.resource(secrets).delete(namespace, `bootstrap-token-${id}`));
 }
 
-async function withAdmin<T>(
+export async function withAdmin<T>(
   dataDir: string,
   run: (client: Client, certificateAuthority: string) => Promise<T>,
 ): Promise<T> {

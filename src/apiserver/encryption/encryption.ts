@@ -36,6 +36,7 @@ export interface EncryptionOptions {
 
 /** How each resource's values are written, as one text of the configuration has it. */
 interface Rules {
+  readonly configuration: EncryptionConfiguration;
   /** By "resource.group" as the configuration names them. */
   readonly providers: ReadonlyMap<string, Provider>;
   readonly plugins: readonly KmsProvider[];
@@ -77,6 +78,10 @@ export class Encryption {
       });
     }
     return encryption;
+  }
+
+  get configuration(): EncryptionConfiguration {
+    return this.#rules.configuration;
   }
 
   /** How values of a resource are written and read at present. */
@@ -151,7 +156,7 @@ function rulesOf(configuration: EncryptionConfiguration, options: EncryptionOpti
     }
   }
   const providers = [...lists].map(([key, list]) => [key, inOrder('', list, 'no matching prefix found')] as const);
-  return { providers: new Map(providers), plugins };
+  return { configuration, providers: new Map(providers), plugins };
 }
 
 function providerOf(provider: ProviderConfiguration, options: EncryptionOptions, plugins: KmsProvider[]): Provider {

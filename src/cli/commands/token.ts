@@ -1,25 +1,30 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { defaultDataDir } from '../../cluster/paths.ts';
-import { parseDuration } from '../../schema/duration.ts';
 import { table } from '../table.ts';
-import { UsageError } from '../usage-error.ts';
+import { parseWait } from '../usage-error.ts';
 
 export function tokenCommand(): Command {
-  const token = new Command('token').description('with what other machines join the cluster');
+  const token = new Command('token').description('manage the tokens that join nodes and servers');
   const dataDir = ['--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir] as const;
   token
     .command('create')
-    .description('make a token, and print the command that has a machine join with it')
-    .option('--ttl <duration>', 'how long it may be used; 0 is for ever', parseTtl, 86_400_000)
+    .description('create a token and print the command that joins a machine with it')
+    .addOption(
+      new Option('--role <role>', 'what the machine joins as; a server needs a cluster on etcd')
+        .choices(['agent', 'server'])
+        .default('agent'),
+    )
+    .option(
+      '--ttl <duration>',
+      'lifetime (default: 24h for agents, 15m for servers); 0 never expires, for agents only',
+      parseWait,
+    )
     .option('--description <text>', 'what it is for', '')
     .option(...dataDir)
-    .action(async (options: { readonly dataDir: string; readonly ttl: number; readonly description: string }) => {
-      const { createToken } = await import('../../cluster/tokens.ts');
-      console.log((await createToken(options.dataDir, options)).command);
-    });
+    .action(async (options: CreateFlags) => console.log(await joinCommand(options)));
   token
     .command('list')
-    .description('the tokens that there are, without their secrets')
+    .description('list tokens, without their secrets')
     .option(...dataDir)
     .action(async (options: { readonly dataDir: string }) => {
       const { listTokens } = await import('../../cluster/tokens.ts');
@@ -32,7 +37,7 @@ export function tokenCommand(): Command {
     });
   token
     .command('delete')
-    .description('take a token away; nodes that joined with it stay')
+    .description('delete a token; machines that joined with it stay')
     .argument('<id>')
     .option(...dataDir)
     .action(async (id: string, options: { readonly dataDir: string }) => {
@@ -43,14 +48,18 @@ export function tokenCommand(): Command {
   return token;
 }
 
-/** Milliseconds of a duration in Go's form, 0 with or without a unit. */
-function parseTtl(text: string): number {
-  if (text === '0') return 0;
-  try {
-    const milliseconds = Number(parseDuration(text)) / 1e6;
-    if (milliseconds >= 0) return milliseconds;
-  } catch {
-    // Told below.
+interface CreateFlags {
+  readonly dataDir: string;
+  readonly role: 'agent' | 'server';
+  readonly ttl?: number;
+  readonly description: string;
+}
+
+async function joinCommand({ dataDir, role, ttl, description }: CreateFlags): Promise<string> {
+  if (role === 'server') {
+    const { createServerToken } = await import('../../cluster/ha/server-token.ts');
+    return createServerToken(dataDir, { ttl: ttl ?? 15 * 60_000, description });
   }
-  throw new UsageError(`"${text}" is not a duration such as 24h0m0s.`);
+  const { createToken } = await import('../../cluster/tokens.ts');
+  return (await createToken(dataDir, { ttl: ttl ?? 86_400_000, description })).command;
 }

@@ -14,3 +14,6 @@ export interface ClientConfig {
   /** The context's namespace; "default" where it names none. */
   readonly namespace?: string;
 }
+
+/** A `serverName` that only API servers have. A kubelet's certificate, from the same CA, may match a server's address. */
+export const API_SERVER_NAME = 'kubernetes';

@@ -1,7 +1,7 @@
 import type http2 from 'node:http2';
 import type { Clock } from '../../utils/clock.ts';
 import { hedge, within } from '../../utils/hedge.ts';
-import type { ClientConfig } from './config.ts';
+import { API_SERVER_NAME, type ClientConfig } from './config.ts';
 import { Connection } from './connection.ts';
 
 const PROBE_INTERVAL_MS = 2_000;
@@ -14,8 +14,6 @@ const SILENCE_MS = 15_000;
 const DIAL = { staggerMs: 300, repeatMs: 2_000, timeoutMs: 13_000 };
 /** How long a ready server is waited for before an unready one is used. */
 const UNREADY_DELAY_MS = 1_500;
-/** Only API servers have this name in their certificate. A kubelet's, from the same CA, may match an address. */
-const API_SERVER_NAME = 'kubernetes';
 
 /** A connection was dropped because it failed its health check. */
 export class ConnectionLostError extends Error {

@@ -1,0 +1,43 @@
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { Command } from 'commander';
+import type { JoinFlags } from '../../cluster/ha/join-server.ts';
+import type { Flag } from '../../cluster/ha/shared-flags.ts';
+
+/** Flags that describe one machine. A joining server inherits all others. */
+const machineFlags =
+  /^(data-dir|(bind|advertise)-address|node-name|log-.*|backup-.*|tls-(cert-file|private-key-file|sni-cert-key)|join|token|ca-cert-hash)$/;
+/** Names a file that the server writes. */
+const outputFlag = 'audit-log-path';
+
+/** Adds the flags that join a cluster, and sets the option `sharedFlags`. Call it after all other flags are added. */
+export function addJoinFlags(command: Command): Command {
+  command
+    .optionsGroup('Joining as a further server (see "skiff token create --role server"):')
+    .option('--join <url>', 'a running server, whose credentials and flags this one inherits')
+    .option('--token <token>', 'a server token; needed only for the first start')
+    .option('--ca-cert-hash <hash>', 'pins the cluster CA: "sha256:..."');
+  const shared: Flag[] = [];
+  for (const option of command.options) {
+    const name = option.name();
+    if (machineFlags.test(name)) continue;
+    const isFile = option.flags.endsWith('<file>') && name !== outputFlag;
+    command.on(`option:${name}`, (value?: string | null) => {
+      shared.push(isFile && value ? { name, value: resolve(value), isFile } : { name, value: value ?? undefined });
+    });
+  }
+  return command.hook('preAction', async () => {
+    command.setOptionValue('sharedFlags', shared);
+    const options = command.opts<JoinFlags>();
+    const joining = (options.join ?? options.token ?? options.caCertHash) !== undefined;
+    if (!joining && !existsSync(join(options.dataDir, 'join'))) return;
+    const { inheritFlags } = await import('../../cluster/ha/join-server.ts');
+    const given = new Set(shared.map(({ name }) => name));
+    const inherited = (await inheritFlags(options)).filter(({ name }) => !given.has(name));
+    const { unknown } = command.parseOptions(
+      inherited.map(({ name, value }) => (value === undefined ? `--${name}` : `--${name}=${value}`)),
+    );
+    if (unknown.length > 0)
+      command.error(`error: the cluster uses ${unknown[0]}, which needs a newer version of Skiff`);
+  });
+}
