@@ -29,6 +29,7 @@ import type { Logger } from '../utils/log.ts';
 import { readTextFile } from '../utils/text-file.ts';
 import { primaryAddress } from './addresses.ts';
 import { dnsAddress, dnsPort } from './dns-endpoints.ts';
+import { KnownServers } from './ha/known-servers.ts';
 import { checkRange } from './ip-range.ts';
 import { bootstrapTokenForm, hasJoined, type JoinOptions, join, type ServingIdentity } from './join.ts';
 import { watchKubeconfig, watchServing } from './local-credentials.ts';
@@ -66,10 +67,13 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
   const dnsServiceIP = addressInRange(options.serviceClusterIpRange, 10);
   const names = kernelNames(paths.clusterId);
   const credentials = await credentialsOf(options, { paths, nodeName, nodeIPs: [nodeIP], clock, log });
-  const client = createHttpClient({ config: credentials.node, userAgent: 'kubelet', clock });
+  const servers = new KnownServers(paths.agentDir, log);
+  const connection = { clock, fallbackServers: servers.urls };
+  const client = createHttpClient({ config: credentials.node, userAgent: 'kubelet', ...connection });
   credentials.start(client);
-  const proxyClient = createHttpClient({ config: credentials.proxy, userAgent: 'kube-proxy', clock });
+  const proxyClient = createHttpClient({ config: credentials.proxy, userAgent: 'kube-proxy', ...connection });
   const informers = new InformerFactory(proxyClient, { clock, log });
+  servers.follow(informers);
 
   const proxy = await startProxy({
     informers,

@@ -18,8 +18,6 @@ import { readServingFlags, ServingFiles, type ServingFlags } from '../apiserver/
 import type { ServerTls } from '../apiserver/http/tls-options.ts';
 import { checkStoredObjects } from '../apiserver/kube-storage/check.ts';
 import { NodePortRepair } from '../apiserver/registry/node-port-repair.ts';
-import { ServerAddresses } from '../apiserver/server-addresses.ts';
-import { ensureSharedAuthority } from '../apiserver/shared-authority.ts';
 import { InformerFactory } from '../client/informer.ts';
 import { createEventRecorder } from '../client/recorder.ts';
 import { type ControllerContext, startControllers } from '../controllers/index.ts';
@@ -42,6 +40,10 @@ import { refreshClusterInfo } from './cluster-info.ts';
 import { createControlPlane } from './control-plane.ts';
 import { startDnsEndpointsController } from './dns-endpoints.ts';
 import { extensionResources } from './extension-resources.ts';
+import { Membership } from './ha/membership.ts';
+import { type ReloadableServer, reloadWhenInvalidated } from './ha/reload.ts';
+import { requireClusterPki } from './ha/shared-authority.ts';
+import type { Flag } from './ha/shared-flags.ts';
 import { ServerHealth } from './health.ts';
 import { keepIdentityLease } from './identity-lease.ts';
 import { checkRange, overlap, readLoadBalancerAddresses } from './ip-range.ts';
@@ -84,6 +86,8 @@ export interface ServerOptions
   readonly tlsSan: readonly string[];
   /** The longest life of certificates that are signed on request. Milliseconds; absent: a year. */
   readonly clusterSigningDuration?: number;
+  /** What a server that joins through this one inherits. */
+  readonly sharedFlags?: readonly Flag[];
 }
 
 export interface RunningServer {
@@ -95,7 +99,11 @@ export interface RunningServer {
  * The control plane: API server, controllers and scheduler in one process, over the embedded store; or one of several over
  * etcd, of which one at a time runs the controllers, and one the scheduler.
  */
-export async function startServer(options: ServerOptions & { readonly log: Logger }): Promise<RunningServer> {
+export function startServer(options: ServerOptions & { readonly log: Logger }): Promise<RunningServer> {
+  return reloadWhenInvalidated(() => startOnce(options), options.log);
+}
+
+async function startOnce(options: ServerOptions & { readonly log: Logger }): Promise<ReloadableServer> {
   const started = performance.now();
   const { log } = options;
   const clock = realClock;
@@ -131,6 +139,7 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
   const encryption = await loadEncryption(options, { clock, log: log.child({ component: 'apiserver' }), registry });
   // Before the first write to the store.
   await checkStoredObjects(store, encryption);
+  if (shared) await requireClusterPki(store, paths.certificates);
   const certificateNames = {
     hostnames: [hostname(), ...options.tlsSan.filter((san) => !isAddress(san))],
     ips: [addressInRange(options.serviceClusterIpRange, 1), advertise, ...options.tlsSan.filter(isAddress)],
@@ -143,7 +152,12 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
     log: log.child({ component: 'certificates' }),
   });
   const certificates = keeper.current;
-  if (shared) await ensureSharedAuthority(store, certificates.ca.cert, certificates.caBundle);
+  let port = options.securePort;
+  const own = () => ({ address: advertise, port });
+  const { serviceAccounts } = authentication;
+  const membership = shared
+    ? await Membership.admit({ store, keeper, paths, flags: options, serviceAccounts, encryption, own, clock, log })
+    : undefined;
   const servingFiles = new ServingFiles(serving, { clock, log, onChange: () => http.reload(tlsOf()) });
   const ownAuthorities = () => ({
     clients: keeper.current.caBundle,
@@ -218,7 +232,7 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
   });
   registerServerMetrics(registry, { objects: plane.core.objects, storeBytes: opened.bytes });
   await opened.markInitialized();
-  const port = await http.listen(options.securePort, options.bindAddress).catch((error: NodeJS.ErrnoException) => {
+  port = await http.listen(options.securePort, options.bindAddress).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EADDRINUSE') throw error;
     throw new Error(
       `port ${options.securePort} on ${options.bindAddress} is taken by another program: stop it, or choose another port with --secure-port`,
@@ -249,18 +263,9 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
     writeFiles();
     void describe();
   });
-  const own = { address: advertise, port };
-  const addresses = shared
-    ? new ServerAddresses({
-        store,
-        clock,
-        log: log.child({ component: 'apiserver' }),
-        own,
-      })
-    : undefined;
   const servers = {
     clusterIP: addressInRange(options.serviceClusterIpRange, 1),
-    servers: async () => (await addresses?.list()) ?? [own],
+    servers: async () => (await membership?.list()) ?? [own()],
   };
   await ensureKubernetesService(system, servers);
   health.serviceMade = true;
@@ -356,7 +361,7 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
     clock,
     log: log.child({ component: 'apiserver' }),
   });
-  addresses?.start(kubernetesService.look);
+  membership?.start(kubernetesService.look);
   const identityLease = keepIdentityLease({
     client: system,
     hostname: hostname(),
@@ -375,6 +380,7 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
 
   return {
     url: `https://127.0.0.1:${port}`,
+    invalidated: opened.invalidated,
     async stop() {
       health.stopping = true;
       if (shutdownDelayMs > 0) await clock.sleep(shutdownDelayMs);
@@ -384,7 +390,7 @@ export async function startServer(options: ServerOptions & { readonly log: Logge
       usage.stop();
       await Promise.all([
         kubernetesService.stop(),
-        addresses?.stop(),
+        membership?.stop(),
         identityLease.stop(),
         nodePortRepair.stop(),
         controllers.stop(),

@@ -9,6 +9,7 @@ import { addBackupFlags } from '../flags/backup.ts';
 import { addEncryptionFlags } from '../flags/encryption.ts';
 import { addEtcdFlags } from '../flags/etcd.ts';
 import { addFeatureFlags } from '../flags/features.ts';
+import { addJoinFlags } from '../flags/join.ts';
 import { addLimitFlags } from '../flags/limits.ts';
 import { addServingFlags } from '../flags/serving.ts';
 import { booleanOption, logLevelOption } from '../flags/values.ts';
@@ -55,6 +56,7 @@ export function serverCommand(): Command {
   addLimitFlags(command);
   addEtcdFlags(command);
   addBackupFlags(command);
+  addJoinFlags(command);
   return command.action(async (options: ServerOptions & { readonly logLevel: string }) => {
     const { runServer } = await import('../../cluster/run.ts');
     await runServer(options);
