@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
+import { ensureDefaultStorageClass } from '../controllers/localpath/default-class.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { withClient } from './connect.ts';
-import { ensureDefaultStorageClass } from './default-storage.ts';
 import { stopInstallation } from './down.ts';
 import { launchOf, nodeIdentity } from './host/installation.ts';
 import { commandFor, shellQuote } from './host/invocation.ts';
