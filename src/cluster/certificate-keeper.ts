@@ -21,7 +21,7 @@ export interface KeeperOptions {
  * made anew long before they end, and told to whoever uses them.
  */
 export class CertificateKeeper {
-  readonly #options: KeeperOptions;
+  #options: KeeperOptions;
   readonly #listeners: ((certificates: ClusterCertificates) => void)[] = [];
   #current: ClusterCertificates;
   #watcher: FSWatcher | undefined;
@@ -54,6 +54,12 @@ export class CertificateKeeper {
 
   onChange(listener: (certificates: ClusterCertificates) => void): void {
     this.#listeners.push(listener);
+  }
+
+  /** Reissues the certificates whose names differ. */
+  setNames(names: CertificateNames): void {
+    this.#options = { ...this.#options, names };
+    this.check();
   }
 
   /** Looks now. What cannot be read is logged, and what was stays in force. */

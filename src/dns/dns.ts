@@ -1,13 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { services } from '../api/core/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
 import type { InformerFactory } from '../client/informer.ts';
-import type { Clock } from '../utils/clock.ts';
+import type { Clock, Timer } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Exchange } from './exchange.ts';
 import { Forwarder } from './forwarder.ts';
-import { parseResolvConf, type Upstream } from './resolv-conf.ts';
+import { followResolvConf, type Upstream } from './resolv-conf.ts';
 import { makeQuery, Resolver } from './resolver.ts';
 import { type Listener, listen } from './server.ts';
 import { ClusterZone } from './zone.ts';
@@ -18,8 +17,10 @@ export interface DnsOptions {
   readonly clusterDomain: string;
   /** Where to listen, on UDP and TCP each. Port 0: any. */
   readonly bind: readonly { readonly address: string; readonly port: number }[];
-  /** Who is asked for other names; absent: the name servers of /etc/resolv.conf. */
+  /** Who is asked for other names; absent: the name servers of `resolvConf`, as they change. */
   readonly upstreams?: readonly Upstream[];
+  /** Default /etc/resolv.conf. */
+  readonly resolvConf?: string;
   /** Addresses of the kube-dns service: the zone's name server, and never an upstream. */
   readonly serviceIPs?: readonly string[];
   /** Ranges of the cluster's own addresses, whose reverse names are not asked for outside. */
@@ -50,7 +51,6 @@ function unpredictable(): number {
 export async function startDns(options: DnsOptions): Promise<DnsServer> {
   const { log, clock, informers } = options;
   const random = options.random ?? unpredictable;
-  const upstreams = await chooseUpstreams(options);
   const zone = new ClusterZone({
     services: informers.informer(services),
     slices: informers.informer(endpointslices),
@@ -60,7 +60,7 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     random,
   });
   const forwarder = new Forwarder({
-    upstreams,
+    upstreams: [],
     clock,
     log,
     random,
@@ -76,7 +76,9 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     log.error({ upstream }, 'this name server sends our questions back to us and is not used; see /etc/resolv.conf');
   });
   const listeners: Listener[] = [];
+  let following: Timer | undefined;
   const stop = async () => {
+    following?.stop();
     forwarder.stop();
     zone.close();
     await Promise.all(listeners.map((listener) => listener.close()));
@@ -88,29 +90,24 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     await stop();
     throw error;
   }
-  // A question that only we could be asked: whoever brings it back to us is a loop.
-  for (const upstream of upstreams) {
-    const label = `loop-${randomBytes(8).toString('hex')}`;
-    probes.set(label, upstream);
-    void forwarder
-      .probe(upstream, makeQuery([label, ...options.clusterDomain.split('.')]))
-      .finally(() => probes.delete(label));
-  }
-  return { addresses: listeners.map(({ address, port }) => ({ address, port })), stop };
-}
-
-async function chooseUpstreams(options: DnsOptions): Promise<readonly Upstream[]> {
-  let chosen = options.upstreams;
-  if (!chosen) {
-    try {
-      chosen = parseResolvConf(await readFile('/etc/resolv.conf', 'utf8'));
-    } catch (error) {
-      options.log.warn({ err: error }, 'there is no /etc/resolv.conf: names outside the cluster will not resolve');
-      chosen = [];
-    }
-  }
   const isOurs = (upstream: Upstream) =>
     options.serviceIPs?.includes(upstream.address) ||
-    options.bind.some(({ address, port }) => address === upstream.address && port !== 0 && port === upstream.port);
-  return chosen.filter((upstream) => !isOurs(upstream));
+    listeners.some(({ address, port }) => address === upstream.address && port === upstream.port);
+  const use = (all: readonly Upstream[]) => {
+    const upstreams = all.filter((upstream) => !isOurs(upstream));
+    if (upstreams.length === 0) log.warn('no upstream resolvers: names outside the cluster will not resolve');
+    else log.info({ upstreams: upstreams.map(({ address }) => address) }, 'using upstream resolvers');
+    forwarder.setUpstreams(upstreams);
+    // An upstream that sends this unique query back to us forms a forwarding loop.
+    for (const upstream of upstreams) {
+      const label = `loop-${randomBytes(8).toString('hex')}`;
+      probes.set(label, upstream);
+      void forwarder
+        .probe(upstream, makeQuery([label, ...options.clusterDomain.split('.')]))
+        .finally(() => probes.delete(label));
+    }
+  };
+  if (options.upstreams) use(options.upstreams);
+  else following = followResolvConf(options.resolvConf ?? '/etc/resolv.conf', clock, use);
+  return { addresses: listeners.map(({ address, port }) => ({ address, port })), stop };
 }

@@ -31,7 +31,9 @@ export const exchangeUdp: Exchange = (upstream, message, accept, signal) =>
       if (taken !== undefined) finish(() => resolve(taken));
     });
     // A connected socket hears nobody else, and learns at once when nobody listens there.
-    socket.connect(upstream.port, upstream.address, () => socket.send(message));
+    // Not connect's callback, which is also called on failure (no route), when send would throw.
+    socket.once('connect', () => socket.send(message));
+    socket.connect(upstream.port, upstream.address);
     if (signal.aborted) abort();
     else signal.addEventListener('abort', abort, { once: true });
   });

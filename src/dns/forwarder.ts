@@ -31,7 +31,8 @@ export class Forwarder {
   readonly #options: ForwarderOptions;
   readonly #udp: Exchange;
   readonly #tcp: Exchange;
-  readonly #cache: AnswerCache;
+  #upstreams: readonly Upstream[];
+  #cache: AnswerCache;
   readonly #inFlight = new Map<string, Promise<CachedAnswer>>();
   readonly #shunned = new Map<Upstream, number>();
   readonly #excluded = new Set<Upstream>();
@@ -39,6 +40,7 @@ export class Forwarder {
 
   constructor(options: ForwarderOptions) {
     this.#options = options;
+    this.#upstreams = options.upstreams;
     this.#udp = options.udp ?? exchangeUdp;
     this.#tcp = options.tcp ?? exchangeTcp;
     this.#cache = new AnswerCache(options.clock);
@@ -66,6 +68,14 @@ export class Forwarder {
     }
   }
 
+  /** Also empties the cache: the resolvers of another network may answer differently. */
+  setUpstreams(upstreams: readonly Upstream[]): void {
+    this.#upstreams = upstreams;
+    this.#cache = new AnswerCache(this.#options.clock);
+    this.#shunned.clear();
+    this.#excluded.clear();
+  }
+
   /** Never asks an upstream again: its questions come back to us. */
   exclude(upstream: Upstream): void {
     this.#excluded.add(upstream);
@@ -87,7 +97,7 @@ export class Forwarder {
   async #ask(query: Query): Promise<CachedAnswer> {
     const { clock, log } = this.#options;
     const now = clock.now();
-    const usable = this.#options.upstreams.filter((upstream) => !this.#excluded.has(upstream));
+    const usable = this.#upstreams.filter((upstream) => !this.#excluded.has(upstream));
     const shunned = (upstream: Upstream) => (this.#shunned.get(upstream) ?? 0) > now;
     const order = [...usable.filter((upstream) => !shunned(upstream)), ...usable.filter(shunned)].slice(
       0,

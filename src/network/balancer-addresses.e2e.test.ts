@@ -10,6 +10,7 @@ import { FakeCluster, makeService, makeSlice } from '../proxy/testing.ts';
 import { realClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { startBalancerAddresses } from './balancer-addresses.ts';
+import { setUpTestRouting } from './testing.ts';
 
 const reason = await whyNoNamespaces();
 if (reason) console.warn(`skipping tests of load balancers in network namespaces: ${reason}`);
@@ -91,7 +92,8 @@ describe.skipIf(reason !== undefined)('the address of a load balancer', () => {
         log: silent,
         run: node,
       };
-      const proxy = await startProxy({ ...options, nodeIPs: [address], serviceCIDRs: ['10.96.0.0/12'] });
+      await setUpTestRouting(options.run, address);
+      const proxy = startProxy({ ...options, nodeIPs: [address], serviceCIDRs: ['10.96.0.0/12'] });
       stops.push(() => proxy.stop(), startBalancerAddresses(options).stop);
     }
     const slices = nodes.map(({ name, pod }) => ({ ip: pod, nodeName: name }));

@@ -7,7 +7,7 @@ import type { Clock } from '../utils/clock.ts';
 import { familyOf, rangeContains } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { announce } from './announce.ts';
-import { Follower } from './follower.ts';
+import { SyncLoop } from './sync-loop.ts';
 
 export interface BalancerAddressesOptions {
   readonly informers: InformerFactory;
@@ -27,8 +27,8 @@ const INDEX = 'balancer-addresses.holder';
  * answers ARP for them on every link (unless the sysctl arp_ignore is set), and they go with the interface. `stop` leaves
  * them, so that connections survive a restart of the agent.
  */
-export function startBalancerAddresses(options: BalancerAddressesOptions): { stop(): Promise<void> } {
-  const { nodeName, clock, log, run: execute = run } = options;
+export function startBalancerAddresses(options: BalancerAddressesOptions): { resync(): void; stop(): Promise<void> } {
+  const { nodeName, log, run: execute = run } = options;
   const { device } = options.names ?? kernelNames();
   const known: Informer<Service> = options.informers.informer(services).addIndex(INDEX, ({ metadata }) => {
     const holder = metadata.annotations?.[HOLDER];
@@ -40,21 +40,16 @@ export function startBalancerAddresses(options: BalancerAddressesOptions): { sto
     const all = [...listing.matchAll(/ inet ([\d.]+)/g)].flatMap(([, address]) => address ?? []);
     return new Set(all.filter((address) => !options.clusterCIDRs.some((range) => rangeContains(range, address))));
   };
-  const sync = async (): Promise<boolean> => {
-    try {
-      const wanted = new Set(known.store.byIndex(INDEX, nodeName).flatMap(addressesOf));
-      const there = await present();
-      const added = [...wanted].filter((address) => !there.has(address));
-      for (const address of there) if (!wanted.has(address)) await remove(address);
-      for (const address of added) await execute('ip', ['addr', 'replace', `${address}/32`, 'dev', device]);
-      if (added.length > 0) {
-        log.info({ addresses: added }, 'holding addresses of load balancers');
-        await announce(added, execute);
-      }
-      return true;
-    } catch (error) {
-      log.warn({ err: error }, 'could not bring the addresses of load balancers up to date');
-      return false;
+  const sync = async (): Promise<void> => {
+    if (!known.synced) return;
+    const wanted = new Set(known.store.byIndex(INDEX, nodeName).flatMap(addressesOf));
+    const there = await present();
+    const added = [...wanted].filter((address) => !there.has(address));
+    for (const address of there) if (!wanted.has(address)) await remove(address);
+    for (const address of added) await execute('ip', ['addr', 'replace', `${address}/32`, 'dev', device]);
+    if (added.length > 0) {
+      log.info({ addresses: added }, 'holding addresses of load balancers');
+      await announce(added, execute);
     }
   };
   const remove = async (address: string): Promise<void> => {
@@ -65,10 +60,10 @@ export function startBalancerAddresses(options: BalancerAddressesOptions): { sto
     }
   };
 
-  const follower = new Follower(clock, sync);
+  const loop = new SyncLoop('load balancer addresses', options, sync);
   const concerns = ({ metadata }: Service) => metadata.annotations?.[HOLDER] === nodeName;
   const changed = (service: Service) => {
-    if (known.synced && concerns(service)) follower.mark();
+    if (concerns(service)) void loop.sync();
   };
   const unsubscribe = known.addHandler({
     onAdd: changed,
@@ -79,13 +74,14 @@ export function startBalancerAddresses(options: BalancerAddressesOptions): { sto
     onDelete: changed,
   });
   known.hasSynced.then(
-    () => follower.mark(),
+    () => loop.sync(),
     () => log.debug('stopped before services were listed'),
   );
   return {
+    resync: () => loop.syncSoon(),
     async stop() {
       unsubscribe();
-      await follower.stop();
+      await loop.stop();
     },
   };
 }

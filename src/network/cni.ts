@@ -1,6 +1,7 @@
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { familyOfRange } from '../utils/ip.ts';
+import { writeStateFile } from './state-file.ts';
 
 export interface CniOptions {
   /** Name of the network; also of host-local's folder of leases. */
@@ -16,9 +17,10 @@ export interface CniOptions {
 /**
  * The network configuration list for containerd (CNI 1.0.0).
  *
- * Each pod has a cable of its own to the node ("ptp"), and the node routes. On a shared bridge two pods of a node talk
+ * Each pod has its own veth pair to the node ("ptp"), and the node routes. On a shared bridge two pods of a node talk
  * past the node's rules: an answer from behind a service comes back with the wrong address unless br_netfilter is
  * loaded, and network policies see nothing. A routed pod needs neither that module nor hairpin mode.
+ * There is no portmap plugin: host ports are in the proxy's table, where they can be restored after a flush.
  */
 export function cniConfigList(options: CniOptions): object {
   const everywhere = { IPv4: '0.0.0.0/0', IPv6: '::/0' };
@@ -37,20 +39,15 @@ export function cniConfigList(options: CniOptions): object {
           routes: options.podCIDRs.map((range) => ({ dst: everywhere[familyOfRange(range) ?? 'IPv4'] })),
         },
       },
-      { type: 'portmap', capabilities: { portMappings: true }, snat: true },
     ],
   };
 }
 
 const FILE = '10-skiff.conflist';
 
-/** Writes the list into containerd's folder of configurations, whole or not at all. */
+/** Writes the list into containerd's configuration directory, unless it is there unchanged. */
 export async function writeCniConfig(confDir: string, options: CniOptions): Promise<void> {
-  await mkdir(confDir, { recursive: true, mode: 0o700 });
-  // Not ".conflist": containerd watches the folder and would read a half-written one.
-  const temporary = join(confDir, `.${FILE}.${process.pid}`);
-  await writeFile(temporary, `${JSON.stringify(cniConfigList(options), undefined, 2)}\n`, { mode: 0o600 });
-  await rename(temporary, join(confDir, FILE));
+  await writeStateFile(join(confDir, FILE), cniConfigList(options));
 }
 
 /** Removes the list; containerd's network is then not ready. */

@@ -1,4 +1,5 @@
 import type { Run } from '../proxy/run.ts';
+import { addressInRange } from '../utils/ip.ts';
 
 /** Marks routes as Skiff's (`ip route ... proto 153`). */
 export const ROUTE_PROTOCOL = '153';
@@ -85,6 +86,8 @@ function toRoute({ dst, type = '1', table = '254', protocol, dev, gateway, prefs
 
 export const baseAddress = (cidr: string): string => cidr.split('/')[0] ?? '';
 export const prefixLength = (cidr: string): number => Number(cidr.split('/')[1]);
+/** Without host bits, as the kernel lists a route. */
+export const canonicalRange = (cidr: string): string => `${addressInRange(cidr, 0)}/${prefixLength(cidr)}`;
 
 /** VPNs split the default route into 0.0.0.0/1 and 128.0.0.0/1, or more parts. No real network is larger than /8. */
 export const isDefaultRoute = ({ cidr }: Route): boolean => prefixLength(cidr) < 8;

@@ -1,4 +1,4 @@
-import { access, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { access, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -10,7 +10,8 @@ import type { Run } from '../proxy/run.ts';
 import { FakeCluster, makeService, makeSlice } from '../proxy/testing.ts';
 import { realClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
-import { type PodNetwork, startNetwork } from './network.ts';
+import { PodNetwork } from './pod-network.ts';
+import { tearDownNetwork } from './teardown.ts';
 
 const PLUGINS = '/usr/lib/cni';
 const reason =
@@ -59,6 +60,15 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
   const pods: Record<string, Run> = {};
   let proxy: RunningProxy;
   let podNetwork: PodNetwork;
+  const ranges = { clusterCIDR: '10.244.0.0/16', serviceCIDR: '10.96.0.0/12' };
+  const wanted = { nodeIP: '192.0.2.10', serviceCIDRs: ['10.96.0.0/12'], podCIDR: '10.244.3.0/24' };
+  const host = () => ({ run: node, sysctlRoot: join(folder, 'sys') });
+  const pathsOf = (clusterId = '') => ({
+    clusterId,
+    cniConfDir: join(folder, `net.d${clusterId}`),
+    cniStateDir: join(folder, `state${clusterId}`),
+  });
+  const forwarding = () => readFile(join(folder, 'sys/net/ipv4/ip_forward'), 'utf8');
 
   const plugin = async (command: 'ADD' | 'DEL', pod: string) => {
     const list = JSON.parse(await readFile(join(folder, 'net.d/10-skiff.conflist'), 'utf8'));
@@ -79,7 +89,7 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'skiff-network-'));
     await mkdir(join(folder, 'sys/net/ipv4'), { recursive: true });
-    await writeFile(join(folder, 'sys/net/ipv4/ip_forward'), '1'); // the machine's own must not be touched
+    await writeFile(join(folder, 'sys/net/ipv4/ip_forward'), '0'); // the machine's own must not be touched
     node = await network.namespace('node');
     await network.namespace('lan');
     await network.cable('node', 'eth0', 'lan', 'eth0');
@@ -111,7 +121,7 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
         ],
       }),
     );
-    proxy = await startProxy({
+    proxy = startProxy({
       informers: cluster.informers,
       nodeName: 'node',
       nodeIPs: ['192.0.2.10'],
@@ -123,14 +133,10 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
     });
     cluster.informers.start();
     await proxy.synced;
-    podNetwork = await startNetwork({
-      podCIDRs: ['10.244.3.0/24'],
-      confDir: join(folder, 'net.d'),
-      stateDir: join(folder, 'state'),
-      sysctlRoot: join(folder, 'sys'),
-      log: silent,
-      run: node,
-    });
+    podNetwork = new PodNetwork({ paths: pathsOf(), ...ranges, ...host() });
+    await podNetwork.claim(wanted.nodeIP);
+    await podNetwork.sync(wanted);
+    await podNetwork.syncCniConfig();
     for (const name of ['pod1', 'pod2']) {
       pods[name] = await network.namespace(name);
       await plugin('ADD', name);
@@ -168,18 +174,56 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
     expect(await say(node, lookUp)).toBe("[ '10.96.0.50' ]");
   });
 
+  test('the CNI configuration is one private file', async () => {
+    expect(await readdir(join(folder, 'net.d'))).toEqual(['10-skiff.conflist']);
+    expect((await stat(join(folder, 'net.d/10-skiff.conflist'))).mode & 0o777).toBe(0o600);
+  });
+
+  test('a second cluster with the same range is refused, and its teardown changes nothing', async () => {
+    const state = () => node('sh', ['-c', 'ip -o -4 address; ip route; nft list tables']);
+    const before = await state();
+    const second = new PodNetwork({ paths: pathsOf('b'), ...ranges, ...host() });
+    await expect(second.claim(wanted.nodeIP)).rejects.toThrow('by another Skiff cluster (skiff0)');
+    await tearDownNetwork(pathsOf('b'), host());
+    expect(await state()).toBe(before);
+    expect(await forwarding()).toBe('1');
+  });
+
   test('a pod that leaves leaves the gateway to the others', async () => {
     await plugin('DEL', 'pod1');
     expect(await say(pods.pod2, lookUp)).toBe("[ '10.96.0.50' ]");
     expect(await say(node, fetchLine, '10.244.3.2', '8080')).toBe('EHOSTUNREACH');
   });
 
-  test('cleanup takes away what pods left', async () => {
-    await podNetwork.cleanup();
-    await proxy.cleanup();
+  const startSecond = () =>
+    new PodNetwork({
+      paths: pathsOf('b'),
+      clusterCIDR: '10.245.0.0/16',
+      serviceCIDR: '10.200.0.0/16',
+      ...host(),
+    }).claim(wanted.nodeIP);
+
+  test('teardown leaves nothing, and the last cluster restores ip_forward', async () => {
+    await proxy.stop();
+    await startSecond();
+    await tearDownNetwork(pathsOf(), host());
+    expect(await forwarding()).toBe('1');
+    expect(await node('ip', ['route'])).toContain('unreachable 10.245.0.0/16');
+    await tearDownNetwork(pathsOf('b'), host());
+    expect(await forwarding()).toBe('0');
+    expect(await node('nft', ['list', 'tables'])).toBe('');
     expect(await node('ip', ['-o', 'link'])).not.toMatch(/veth|skiff/);
-    expect(await node('ip', ['route'])).not.toMatch(/10\.(96|244)/);
-    expect(await readdir(join(folder, 'net.d'))).toEqual([]);
-    expect(await readdir(join(folder, 'state'))).toEqual([]);
+    expect(await node('ip', ['route'])).not.toMatch(/10\.(96|244)|unreachable/);
+    expect(await readdir(folder)).toEqual(['sys']);
+  });
+
+  test('ip_forward is restored unless Docker has started meanwhile', async () => {
+    await startSecond();
+    await tearDownNetwork(pathsOf('b'), host());
+    expect(await forwarding()).toBe('0');
+    await startSecond();
+    await node('ip', ['link', 'add', 'docker0', 'type', 'bridge']);
+    await tearDownNetwork(pathsOf('b'), host());
+    expect(await forwarding()).toBe('1');
   });
 });

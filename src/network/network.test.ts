@@ -1,15 +1,13 @@
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type Node, nodes } from '../api/core/v1.gen.ts';
-import { CommandError, type Run } from '../proxy/run.ts';
 import { FakeCluster } from '../proxy/testing.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
-import { silent } from '../utils/log.ts';
+import { watchClusterView } from './cluster-view.ts';
 import { cniConfigList } from './cni.ts';
-import { startNetwork } from './network.ts';
-import { startNodeRoutes, wantedRoutes } from './node-routes.ts';
+import { wantedRoutes } from './node-routes.ts';
 import { Sysctls } from './sysctl.ts';
 
 let folder: string;
@@ -53,7 +51,6 @@ describe('CNI configuration', () => {
             routes: [{ dst: '0.0.0.0/0' }, { dst: '::/0' }],
           },
         },
-        { type: 'portmap', capabilities: { portMappings: true } },
       ],
     });
   });
@@ -62,47 +59,6 @@ describe('CNI configuration', () => {
     expect(
       JSON.stringify(cniConfigList({ name: 'n', podCIDRs: ['10.0.0.0/24'], mtu: 0, leasesDir: '/l' })),
     ).not.toContain('mtu');
-  });
-});
-
-describe('startNetwork', () => {
-  test('writes one file, private, and takes everything back', async () => {
-    const sysctlRoot = join(folder, 'sys');
-    await mkdir(join(sysctlRoot, 'net/ipv4'), { recursive: true });
-    await writeFile(join(sysctlRoot, 'net/ipv4/ip_forward'), '0\n');
-    const commands: string[] = [];
-    const run: Run = async (command, args) => {
-      const line = [command, ...args].join(' ');
-      commands.push(line);
-      if (line === 'ip -4 route show default') return 'default via 192.0.2.1 dev eth7 \n';
-      if (line === 'ip -o link show dev eth7') return '4: eth7: <UP> mtu 1400 qdisc x\n';
-      if (line.startsWith('ip -4 route show root'))
-        return '10.244.1.2 dev veth0a scope host src 10.244.1.1\n10.244.1.3 dev eth7\n';
-      if (command === 'nft') throw new CommandError('nft: No such file or directory', 1);
-      return '';
-    };
-    const confDir = join(folder, 'net.d');
-    const stateDir = join(folder, 'state');
-    const network = await startNetwork({
-      podCIDRs: ['10.244.1.0/24'],
-      confDir,
-      stateDir,
-      log: silent,
-      run,
-      sysctlRoot,
-    });
-    expect(network.gateways).toEqual(['10.244.1.1']);
-    expect(commands).toContain('ip addr replace 10.244.1.1/32 dev skiff0');
-    expect(await readdir(confDir)).toEqual(['10-skiff.conflist']);
-    const file = join(confDir, '10-skiff.conflist');
-    expect((await stat(file)).mode & 0o777).toBe(0o600);
-    expect(JSON.parse(await readFile(file, 'utf8')).plugins[0].mtu).toBe(1400);
-    expect(await readFile(join(sysctlRoot, 'net/ipv4/ip_forward'), 'utf8')).toBe('1');
-    await network.cleanup();
-    expect(commands.filter((line) => line.includes('link del'))).toEqual(['ip link del veth0a']);
-    expect(await readdir(confDir)).toEqual([]);
-    expect(await readdir(stateDir)).toEqual([]);
-    expect(await readFile(join(sysctlRoot, 'net/ipv4/ip_forward'), 'utf8')).toBe('0');
   });
 });
 
@@ -148,55 +104,36 @@ describe('routes to other nodes', () => {
     expect([...wantedRoutes(all, 'here')]).toEqual([['10.244.1.0/24', '192.0.2.2']]);
   });
 
-  test('follow nodes, start from what the kernel has, and try again what failed', async () => {
+  test('follow addresses, deletions and the own zone, but not heartbeats or simulated nodes', async () => {
     const clock = new FakeClock();
     const cluster = new FakeCluster(clock);
-    const commands: string[] = [];
-    let unreachable = true;
-    const run: Run = async (_, args) => {
-      const line = args.join(' ');
-      if (line.includes('show'))
-        return '10.244.7.0/24 via 192.0.2.7 dev eth0 \n10.9.0.0/16 via 192.0.2.9 dev eth0 \nunreachable 10.244.0.0/16 metric 4096 \n';
-      commands.push(line);
-      if (unreachable && line.includes('192.0.2.3')) throw new CommandError('ip: Nexthop has invalid gateway.', 2);
-      return '';
-    };
-    cluster.put(
-      nodes,
-      makeNode('here', '10.244.0.0/24', '192.0.2.1'),
-      makeNode('b', '10.244.1.0/24', '192.0.2.2'),
-      makeNode('c', '10.244.2.0/24', '192.0.2.3'),
-    );
-    const routes = startNodeRoutes({
-      informers: cluster.informers,
-      nodeName: 'here',
-      clusterCIDRs: ['10.244.0.0/16'],
-      clock,
-      log: silent,
-      run,
+    const labelled = (node: Node, labels: Record<string, string>) => ({
+      ...node,
+      metadata: { ...node.metadata, labels },
     });
+    const here = makeNode('here', '10.244.0.0/24', '192.0.2.1');
+    cluster.put(nodes, here, makeNode('b', '10.244.1.0/24', '192.0.2.2'), makeNode('c', '10.244.2.0/24', '192.0.2.3'));
+    let changes = 0;
+    const view = watchClusterView(cluster.informers, 'here', () => changes++);
+    expect(view.current()).toBeUndefined();
     cluster.informers.start();
     await settle();
-    expect(commands.splice(0)).toEqual([
-      '-4 route del 10.244.7.0/24 proto 153',
-      '-4 route replace 10.244.1.0/24 via 192.0.2.2 proto 153',
-      '-4 route replace 10.244.2.0/24 via 192.0.2.3 proto 153',
-    ]);
-    unreachable = false;
-    await clock.advance(30_000);
-    expect(commands.splice(0)).toEqual(['-4 route replace 10.244.2.0/24 via 192.0.2.3 proto 153']);
-    cluster.put(nodes, makeNode('b', '10.244.1.0/24', '192.0.2.22'));
+    changes = 0;
+    cluster.put(nodes, here, makeNode('b', '10.244.1.0/24', '192.0.2.2'));
+    cluster.put(nodes, labelled(makeNode('s', '10.244.9.0/24', '192.0.2.9'), { 'skiff.dev/simulated': 'true' }));
+    await settle();
+    expect(changes).toBe(0);
+    cluster.put(
+      nodes,
+      makeNode('b', '10.244.1.0/24', '192.0.2.22'),
+      labelled(here, { 'topology.kubernetes.io/zone': 'z' }),
+    );
     cluster.remove(nodes, '', 'c');
     await settle();
-    expect(commands.splice(0)).toEqual([
-      '-4 route del 10.244.2.0/24 proto 153',
-      '-4 route replace 10.244.1.0/24 via 192.0.2.22 proto 153',
-    ]);
-    // A heartbeat changes nothing.
-    cluster.put(nodes, makeNode('b', '10.244.1.0/24', '192.0.2.22'));
-    await settle();
-    expect(commands).toEqual([]);
-    await routes.stop();
+    expect(changes).toBe(3);
+    const nodeRoutes = new Map([['10.244.1.0/24', '192.0.2.22']]);
+    expect(view.current()).toEqual({ podCIDR: '10.244.0.0/24', zone: 'z', serviceCIDRs: [], nodeRoutes });
+    view.stop();
     cluster.informers.stop();
     expect(clock.pending).toBe(0);
   });

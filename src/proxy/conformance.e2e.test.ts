@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type ServicePort, type ServiceSpec, services } from '../api/core/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
+import { setUpTestRouting } from '../network/testing.ts';
 import { realClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { TestNetwork, whyNoNamespaces } from './netns.ts';
@@ -86,7 +87,8 @@ describe.skipIf(reason !== undefined)('conformance', () => {
       if (name === 'client') from = pod;
       else await network.serve(name, server(name));
     }
-    proxy = await startProxy({
+    await setUpTestRouting(node, NODE_IP);
+    proxy = startProxy({
       informers: cluster.informers,
       nodeName: 'node',
       nodeIPs: [NODE_IP],

@@ -1,67 +1,99 @@
-import type { Logger } from '../utils/log.ts';
-import { CommandError, type Run, run } from './run.ts';
+import { rangeContains } from '../utils/ip.ts';
+import type { HostPort } from './host-ports.ts';
+import { LOCALHOST } from './localhost.ts';
+import { CommandError, type Run } from './run.ts';
 import type { ServicePortInfo } from './service-ports.ts';
 
-/** What `conntrack -D` is to forget: UDP flows to an address and port that were sent on to an endpoint. */
-export interface StaleFlow {
-  /** Undefined for a node port, which answers at several addresses. */
-  readonly address?: string;
-  readonly port: number;
-  readonly endpoint: string;
+/**
+ * UDP destinations ("ADDRESS PORT") and the endpoints ("ADDRESS PORT") that their flows may go to. The address "*"
+ * stands for all of the host's.
+ */
+export type UdpFrontends = Map<string, ReadonlySet<string>>;
+
+export function serviceFrontends(ports: readonly ServicePortInfo[], nodeIPs: readonly string[]): UdpFrontends {
+  const frontends: UdpFrontends = new Map();
+  for (const { protocol, endpoints, clusterIP, externalIPs, loadBalancerIPs, port, nodePort } of ports) {
+    if (protocol !== 'udp') continue;
+    const serving = endpoints.filter((endpoint) => endpoint.ready || (endpoint.serving && endpoint.terminating));
+    const targets = new Set(serving.map((endpoint) => `${endpoint.ip} ${endpoint.port}`));
+    for (const address of [clusterIP, ...externalIPs, ...loadBalancerIPs]) frontends.set(`${address} ${port}`, targets);
+    if (loadBalancerIPs.length > 0) frontends.set(`${LOCALHOST} ${port}`, targets);
+    if (nodePort > 0) for (const address of [...nodeIPs, LOCALHOST]) frontends.set(`${address} ${nodePort}`, targets);
+  }
+  return frontends;
+}
+
+export function hostPortFrontends(ports: readonly HostPort[]): UdpFrontends {
+  const udp = ports.filter(({ protocol }) => protocol === 'udp');
+  return new Map(
+    udp.map((port) => [`${port.hostIP ?? '*'} ${port.hostPort}`, new Set([`${port.podIP} ${port.podPort}`])]),
+  );
+}
+
+const FLOW = /src=(\S+) dst=(\S+) sport=\d+ dport=(\d+) (.*?)src=(\S+) dst=(\S+) sport=(\d+)/g;
+
+/**
+ * The `conntrack -D` filters for the flows of a listing that go to the wrong place: to a removed endpoint, or, having
+ * begun while the rules were missing, to no endpoint or out of a pod without masquerading.
+ */
+export function staleFlows(
+  listing: string,
+  frontends: UdpFrontends,
+  host: { readonly addresses: ReadonlySet<string>; readonly clusterCIDRs: readonly string[] },
+): string[] {
+  const isPod = (address: string) => host.clusterCIDRs.some((range) => rangeContains(range, address));
+  const filters = new Set<string>();
+  for (const [, client = '', address = '', port, flags, server = '', replyTo, serverPort] of listing.matchAll(FLOW)) {
+    const [frontend, target] = [`${address} ${port}`, `${server} ${serverPort}`];
+    const filter = `--orig-dst ${address} --orig-port-dst ${port} --reply-src ${server} --reply-port-src ${serverPort}`;
+    const valid = frontends.get(frontend) ?? (host.addresses.has(address) ? frontends.get(`* ${port}`) : undefined);
+    if (valid && !valid.has(target) && (valid.size > 0 || target !== frontend)) filters.add(filter);
+    else if (flags?.includes('UNREPLIED') && replyTo === client && isPod(client)) {
+      if (!isPod(server) && !host.addresses.has(server)) filters.add(`${filter} --reply-dst ${client}`);
+    }
+  }
+  return [...filters];
 }
 
 /**
- * The UDP flows that still go to endpoints which a service no longer has. TCP ends by itself; UDP has no end, and a
- * client that keeps its source port would be sent to the old endpoint for ever.
+ * Deletes stale UDP conntrack entries. A UDP flow has no end, so a client that keeps its source port would keep its
+ * first NAT decision for ever. Works from the kernel's table, which also covers changes made while no agent ran.
  */
-export function staleFlows(before: readonly ServicePortInfo[], after: readonly ServicePortInfo[]): StaleFlow[] {
-  const flows: StaleFlow[] = [];
-  for (const old of before) {
-    if (old.protocol !== 'udp') continue;
-    const now = after.find((port) => port.portName === old.portName && port.protocol === 'udp');
-    const kept = new Set(
-      now?.endpoints.filter((e) => e.ready || (e.serving && e.terminating)).map((e) => `${e.ip} ${e.port}`),
-    );
-    for (const { ip, port } of old.endpoints) {
-      if (kept.has(`${ip} ${port}`)) continue;
-      for (const address of [old.clusterIP, ...old.externalIPs, ...old.loadBalancerIPs]) {
-        flows.push({ address, port: old.port, endpoint: ip });
-      }
-      if (old.nodePort > 0) flows.push({ port: old.nodePort, endpoint: ip });
-    }
+export class ConntrackCleaner {
+  readonly #run: Run;
+  readonly #byOwner = new Map<string, UdpFrontends>();
+  #pending: UdpFrontends = new Map();
+
+  constructor(run: Run) {
+    this.#run = run;
   }
-  return flows;
+
+  /** Records an owner's frontends, for the next `clean`, once their rules are in the kernel. */
+  update(owner: string, frontends: UdpFrontends): void {
+    for (const key of this.#byOwner.get(owner)?.keys() ?? []) {
+      // Another owner may have taken it over in the same transaction.
+      if (!this.#pending.has(key)) this.#pending.set(key, new Set());
+    }
+    for (const [key, targets] of frontends) this.#pending.set(key, targets);
+    if (frontends.size > 0) this.#byOwner.set(owner, frontends);
+    else this.#byOwner.delete(owner);
+  }
+
+  /** After a failure the work stays pending. */
+  async clean(clusterCIDRs: readonly string[]): Promise<void> {
+    if (this.#pending.size === 0) return;
+    const listing = await this.#run('conntrack', ['-L', '-p', 'udp']);
+    const own = listing === '' ? '' : await this.#run('ip', ['-o', 'address', 'show']);
+    const addresses = new Set(own.match(/(?<= inet6? )[\da-f.:]+/g));
+    for (const filter of staleFlows(listing, this.#pending, { addresses, clusterCIDRs })) {
+      await deleteFlows(this.#run, ['-p', 'udp', ...filter.split(' ')]);
+    }
+    this.#pending = new Map();
+  }
 }
 
-/** Forgets flows with the `conntrack` program; without it they end by the kernel's own time limits. */
-export class ConntrackCleaner {
-  readonly #log: Logger;
-  readonly #run: Run;
-  #available = true;
-
-  constructor(log: Logger, execute: Run = run) {
-    this.#log = log;
-    this.#run = execute;
-  }
-
-  async forget(flows: readonly StaleFlow[]): Promise<void> {
-    for (const { address, port, endpoint } of flows) {
-      if (!this.#available) return;
-      const family = endpoint.includes(':') ? 'ipv6' : 'ipv4';
-      const to = address === undefined ? [] : ['--orig-dst', address];
-      const args = ['-D', '-f', family, '-p', 'udp', ...to, '--orig-port-dst', `${port}`, '--dst-nat', endpoint];
-      try {
-        await this.#run('conntrack', args);
-      } catch (error) {
-        if (error instanceof CommandError && error.missing) {
-          this.#available = false;
-          this.#log.info(
-            'conntrack is not installed: UDP clients of removed endpoints wait for the kernel to forget them',
-          );
-        } else if (!(error instanceof CommandError && /\b0 flow entries\b/.test(error.message))) {
-          this.#log.warn({ err: error }, 'could not forget a UDP flow');
-        }
-      }
-    }
-  }
+export async function deleteFlows(run: Run, filter: readonly string[]): Promise<void> {
+  await run('conntrack', ['-D', ...filter]).catch((error: unknown) => {
+    if (!(error instanceof CommandError && /\b0 flow entries\b/.test(error.message))) throw error;
+  });
 }

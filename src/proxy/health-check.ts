@@ -35,7 +35,7 @@ const MOST_CONNECTIONS = 32;
  * has, 503 when not, with the same body and headers as kube-proxy.
  */
 export class HealthCheckServers {
-  readonly #addresses: readonly string[];
+  #addresses: readonly string[];
   readonly #log: Logger;
   readonly #servers = new Map<string, { port: number; servers: Server[]; state: { localEndpoints: number } }>();
 
@@ -59,6 +59,15 @@ export class HealthCheckServers {
     const state = { localEndpoints: check.localEndpoints };
     const servers = this.#addresses.map((address) => this.#serve(service, state, address, check.port));
     this.#servers.set(service, { port: check.port, servers, state });
+  }
+
+  /** Moves every server to the node's new addresses. */
+  setAddresses(addresses: readonly string[]): void {
+    if (addresses.join() === this.#addresses.join()) return;
+    const servers = [...this.#servers];
+    this.close();
+    this.#addresses = addresses;
+    for (const [service, { port, state }] of servers) this.set(service, { port, ...state });
   }
 
   close(): void {

@@ -21,3 +21,9 @@ export function kernelNames(clusterId = ''): KernelNames {
 
 /** Conntrack mark bits of the cluster's own connections. Two bits, so that a VPN's mark is unlikely to contain them. */
 export const CLUSTER_TRAFFIC_MARK = '0x10001000';
+
+/** Packet mark bit that asks for masquerading; the same as kube-proxy's (--iptables-masquerade-bit 14). */
+export const MASQUERADE_MARK = '0x4000';
+
+/** A chain that each of the proxy's transactions adds and deletes, to tell them from others' in `nft monitor`. */
+export const TRANSACTION_MARKER = 'agent-transaction';

@@ -38,6 +38,15 @@ export function createNft(execute: Run = run): Nft {
   };
 }
 
+/** Whether rules may change packet headers. Recent kernels refuse that inside a user namespace. */
+export function canRewritePackets(execute: Run): Promise<boolean> {
+  const rules = 'ip saddr set 127.0.0.1; tcp option maxseg size set 1400;';
+  return execute('nft', ['--check', '-f', '-'], `table ip skiff-check { chain check { ${rules} }; }\n`).then(
+    () => true,
+    () => false,
+  );
+}
+
 /** Reads names from what `nft list table` prints. */
 function parseListing(text: string): TableListing {
   const chains: string[] = [];

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { services } from '../api/core/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
+import { setUpTestRouting } from '../network/testing.ts';
 import { realClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { TestNetwork, whyNoNamespaces } from './netns.ts';
@@ -31,11 +32,12 @@ const client = `
   (async () => { for (let i = 0; i < Number(times); i++) console.log(await once()); })();`;
 
 const udpClient = `
-  const [host, port] = process.argv.slice(1);
+  const [host, port, source] = process.argv.slice(1);
   const s = require('node:dgram').createSocket('udp4');
   const done = (text) => { console.log(text); s.close(); };
+  setTimeout(done, 2000, 'timeout').unref();
   s.on('message', (m) => done(m.toString())).on('error', (e) => done(e.code));
-  s.connect(Number(port), host, () => s.send('hello'));`;
+  s.bind(Number(source), () => s.connect(Number(port), host, () => s.send('hello')));`;
 
 describe.skipIf(reason !== undefined)('rules in the kernel', () => {
   const network = new TestNetwork();
@@ -47,14 +49,17 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
 
   const ask = async (from: Run, host: string, port: number, times = 1): Promise<string[]> =>
     (await from(process.execPath, ['-e', client, host, `${port}`, `${times}`])).trim().split('\n');
-  const askUdp = async (from: Run, host: string, port: number) =>
-    (await from(process.execPath, ['-e', udpClient, host, `${port}`])).trim();
+  const askUdp = async (from: Run, host: string, port: number, sourcePort = 0) =>
+    (await from(process.execPath, ['-e', udpClient, host, `${port}`, `${sourcePort}`])).trim();
   const uplinkPackets = async () => {
     const listing = await node('nft', ['list', 'chain', 'ip', 'probe', 'out']);
     return Number(/packets (\d+)/.exec(listing)?.[1]);
   };
   const start = async () => {
-    const started = await startProxy({
+    await setUpTestRouting(node, '192.0.2.10');
+    const started = startProxy({
+      canRewritePackets: true,
+      readListeners: async () => new Set(),
       informers: cluster.informers,
       nodeName: 'node',
       nodeIPs: ['192.0.2.10', '127.0.0.1'],
@@ -83,7 +88,12 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     await node('ip', ['route', 'add', 'default', 'via', '192.0.2.1']);
     await outside('ip', ['addr', 'add', '192.0.2.1/24', 'dev', 'eth0']);
     await outside('ip', ['route', 'add', '10.96.0.0/12', 'via', '192.0.2.10']);
-    await node('sysctl', ['-qw', 'net.ipv4.ip_forward=1']);
+    await node('sysctl', [
+      '-qw',
+      'net.ipv4.ip_forward=1',
+      'net.ipv4.conf.all.rp_filter=1',
+      'net.ipv4.icmp_ratelimit=0',
+    ]);
     pod1 = await network.pod('node', 'pod1', '10.244.0.5', '10.244.0.1');
     await network.pod('node', 'pod2', '10.244.0.6', '10.244.0.1');
     for (const name of ['pod1', 'pod2']) await network.serve(name, server(name));
@@ -180,12 +190,74 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     expect(await ask(pod1, '10.96.0.12', 80)).toEqual(['pod1 10.244.0.1']);
   });
 
-  test('node ports and external addresses answer outside, and the node itself, but not on localhost', async () => {
+  test('node ports and external addresses answer outside, and on the node itself', async () => {
     expect((await ask(outside, '192.0.2.10', 30080))[0]).toMatch(/^pod[12] 10\.244\.0\.1$/);
     expect((await ask(node, '192.0.2.10', 30080))[0]).toMatch(/^pod[12] /);
     expect((await ask(pod1, '192.0.2.10', 30080))[0]).toMatch(/^pod[12] /);
     expect((await ask(node, '198.51.100.7', 80))[0]).toMatch(/^pod[12] /);
-    expect(await ask(node, '127.0.0.1', 30080)).toEqual(['ECONNREFUSED']);
+  });
+
+  test('node ports answer on localhost without route_localnet', async () => {
+    expect((await ask(node, '127.0.0.1', 30080))[0]).toMatch(/^pod[12] 10\.244\.0\.1$/);
+    expect(await askUdp(node, '127.0.0.1', 30053)).toMatch(/^pod[12] /);
+    expect(await node('sysctl', ['-a', '-r', 'route_localnet'])).not.toContain('= 1');
+    expect(await ask(node, '127.0.0.1', 30081)).toEqual(['ECONNREFUSED']);
+    // The source ranges of the load balancer on port 80 exclude the node.
+    expect(await ask(node, '127.0.0.1', 80)).toEqual(['ECONNREFUSED']);
+  });
+
+  test('a localhost node port reaches endpoints on the host and on other machines', async () => {
+    await network.serve('node', server('node'));
+    const ports = [{ protocol: 'TCP', port: 80, targetPort: 8080, nodePort: 30082 }] as const;
+    cluster.put(services, makeService('hosts', { clusterIP: '10.96.0.16', type: 'NodePort', ports }));
+    cluster.put(endpointslices, makeSlice('hosts', [{ ip: '192.0.2.10', nodeName: 'node' }, { ip: '192.0.2.1' }]));
+    await until('127.0.0.1 . tcp . 30082');
+    const names = (await ask(node, '127.0.0.1', 30082, 24)).map((line) => line.split(' ')[0]);
+    expect(new Set(names)).toEqual(new Set(['node', 'outside']));
+  });
+
+  test('host ports keep the client address and honour hostIP', async () => {
+    const pod = { protocol: 'tcp', podIP: '10.244.0.5', podPort: 8080 } as const;
+    proxy.setHostPorts([
+      { ...pod, hostPort: 81 },
+      { ...pod, hostPort: 82, hostIP: '127.0.0.1' },
+      { ...pod, hostPort: 83, hostIP: '192.0.2.10' },
+      { ...pod, hostPort: 8080, hostIP: '192.0.2.1' },
+    ]);
+    await until('host-port-tcp');
+    expect(await ask(outside, '192.0.2.10', 81)).toEqual(['pod1 192.0.2.1']);
+    expect(await ask(pod1, '192.0.2.10', 81)).toEqual(['pod1 10.244.0.1']);
+    expect(await ask(node, '127.0.0.1', 81)).toEqual(['pod1 10.244.0.1']);
+    expect(await ask(node, '127.0.0.1', 82)).toEqual(['pod1 10.244.0.1']);
+    expect(await ask(outside, '192.0.2.10', 82)).toEqual(['ECONNREFUSED']);
+    expect(await ask(node, '192.0.2.10', 83)).toEqual(['pod1 192.0.2.10']);
+    expect(await ask(node, '127.0.0.1', 83)).toEqual(['ECONNREFUSED']);
+    // A hostIP that is not the host's captures nothing.
+    expect(await ask(node, '192.0.2.1', 8080)).toEqual(['outside 192.0.2.10']);
+  });
+
+  test('UDP flows with a fixed source port follow their endpoints', async () => {
+    const flows = [
+      [node, '10.96.0.17', 514],
+      [node, '127.0.0.1', 30514],
+      [outside, '192.0.2.10', 30514],
+      [outside, '192.0.2.10', 514],
+      [outside, '192.0.2.10', 515],
+    ] as const;
+    const answers = () =>
+      Promise.all(
+        flows.map(async ([from, host, port], i) => (await askUdp(from, host, port, 20_000 + i)).split(' ')[0]),
+      );
+    // These leave conntrack entries without a translation.
+    expect(await answers()).toEqual(flows.map(() => 'ECONNREFUSED'));
+    const ports = [{ protocol: 'UDP', port: 514, targetPort: 8080, nodePort: 30514 }] as const;
+    const status = { loadBalancer: { ingress: [{ ip: '192.0.2.10' }] } };
+    cluster.put(services, makeService('log', { clusterIP: '10.96.0.17', type: 'LoadBalancer', ports }, { status }));
+    for (const [name, ip] of Object.entries({ pod1: '10.244.0.5', pod2: '10.244.0.6' })) {
+      cluster.put(endpointslices, makeSlice('log', [{ ip }], { ports: [{ name: '', protocol: 'UDP', port: 8080 }] }));
+      proxy.setHostPorts([{ protocol: 'udp', hostPort: 515, podIP: ip, podPort: 8080 }]);
+      await expect.poll(answers, { timeout: 20_000 }).toEqual(flows.map(() => name));
+    }
   });
 
   test('clients with affinity stay with their endpoint, also when the proxy starts again', async () => {
@@ -242,11 +314,7 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     expect((await ask(node, '10.96.0.10', 80))[0]).toMatch(/^pod[12] /);
   });
 
-  test('in all of this no packet for a service or pod left by the uplink, and cleanup leaves nothing', async () => {
+  test('in all of this no packet for a service or pod left by the uplink', async () => {
     expect(await uplinkPackets()).toBe(0);
-    await proxy.cleanup();
-    expect(await node('nft', ['list', 'tables'])).not.toContain('skiff');
-    expect(await node('ip', ['-o', 'link'])).not.toContain('skiff0');
-    expect(await node('ip', ['route'])).not.toMatch(/10\.96\.|unreachable/);
   });
 });

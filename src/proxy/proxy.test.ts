@@ -15,12 +15,17 @@ let commands: string[];
 let failing: boolean;
 let present: boolean;
 let hold: Promise<void> | undefined;
+let flows: string;
+let listeners: Set<string>;
+
+const MARKER = 'add chain ip skiff agent-transaction\ndelete chain ip skiff agent-transaction\n';
 
 const nft: Nft = {
   apply: async (script) => {
     await hold;
     if (failing) throw new CommandError('nft: no', 1);
-    scripts.push(script);
+    expect(script.endsWith(MARKER)).toBe(true);
+    scripts.push(script.slice(0, -MARKER.length));
   },
   list: async () => undefined,
   hasRules: async () => present,
@@ -28,7 +33,7 @@ const nft: Nft = {
 
 const run: Run = async (command, args) => {
   commands.push([command, ...args].join(' '));
-  return '';
+  return args.includes('-L') ? flows : '';
 };
 
 beforeEach(() => {
@@ -39,10 +44,14 @@ beforeEach(() => {
   failing = false;
   present = true;
   hold = undefined;
+  flows = '';
+  listeners = new Set();
 });
 
-async function start(): Promise<RunningProxy> {
-  return await startProxy({
+function start(): RunningProxy {
+  return startProxy({
+    canRewritePackets: true,
+    readListeners: async () => listeners,
     informers: cluster.informers,
     nodeName: 'here',
     nodeIPs: ['192.0.2.10'],
@@ -56,7 +65,7 @@ async function start(): Promise<RunningProxy> {
 }
 
 async function synced(): Promise<RunningProxy> {
-  const proxy = await start();
+  const proxy = start();
   cluster.informers.start();
   await settle();
   await clock.advance(0);
@@ -65,13 +74,10 @@ async function synced(): Promise<RunningProxy> {
 }
 
 describe('the proxy', () => {
-  test('touches no rules before it knows all services, but has its routes', async () => {
-    await start();
+  test('touches no rules before it knows all services', async () => {
+    start();
     await clock.advance(100_000);
     expect(scripts).toEqual([]);
-    expect(commands.some((command) => command.includes('route replace 10.96.0.0/12 dev skiff0 src 192.0.2.10'))).toBe(
-      true,
-    );
   });
 
   test('starts with one transaction for everything', async () => {
@@ -159,39 +165,66 @@ describe('the proxy', () => {
     cluster.put(services, makeService('dns', { type: 'NodePort', clusterIP: '10.96.0.10', ports }));
     cluster.put(endpointslices, slice(['10.244.0.1', '10.244.0.2']));
     await synced();
+    const flow = (to: string, port: number, server: string, serverPort = 5353, flag = '') =>
+      `udp 17 29 src=10.244.0.9 dst=${to} sport=4000 dport=${port} ${flag}src=${server} dst=10.244.0.9 sport=${serverPort} dport=4000 mark=0 use=1\n`;
+    flows = [
+      flow('10.96.0.10', 53, '10.244.0.1'),
+      flow('10.96.0.10', 53, '10.244.0.2'),
+      flow('192.0.2.10', 30053, '10.244.0.1'),
+      flow('192.0.2.99', 30053, '192.0.2.99', 30053),
+      flow('192.0.2.99', 514, '192.0.2.99', 514, '[UNREPLIED] '),
+    ].join('');
     cluster.put(endpointslices, slice(['10.244.0.2']));
     await clock.advance(10);
-    expect(commands.filter((command) => command.startsWith('conntrack'))).toEqual([
-      'conntrack -D -f ipv4 -p udp --orig-dst 10.96.0.10 --orig-port-dst 53 --dst-nat 10.244.0.1',
-      'conntrack -D -f ipv4 -p udp --orig-port-dst 30053 --dst-nat 10.244.0.1',
+    expect(commands.filter((command) => command.startsWith('conntrack -D'))).toEqual([
+      'conntrack -D -p udp --orig-dst 10.96.0.10 --orig-port-dst 53 --reply-src 10.244.0.1 --reply-port-src 5353',
+      'conntrack -D -p udp --orig-dst 192.0.2.10 --orig-port-dst 30053 --reply-src 10.244.0.1 --reply-port-src 5353',
+      // Left the node without masquerading.
+      'conntrack -D -p udp --orig-dst 192.0.2.99 --orig-port-dst 514 --reply-src 192.0.2.99 --reply-port-src 514 --reply-dst 10.244.0.9',
     ]);
   });
 
-  test('cleanup takes away the table, the device and the routes', async () => {
+  test('a resync requested during a full sync is not lost', async () => {
     const proxy = await synced();
-    await proxy.cleanup();
-    expect(scripts.at(-1)).toBe('add table ip skiff\ndelete table ip skiff\n');
-    expect(commands.slice(-2)).toEqual([
-      'ip -4 route del unreachable 10.244.0.0/16 proto 153',
-      'ip link del skiff0 type bridge',
-    ]);
+    hold = clock.sleep(100);
+    proxy.resync();
+    await clock.advance(10);
+    proxy.resync();
+    await clock.advance(1000);
+    expect(scripts).toHaveLength(3);
+  });
+
+  test('follows the zone of the node, and ignores slices labelled headless', async () => {
+    const inZone = (ip: string, name: string) => ({ ip, hints: { forZones: [{ name }] } });
+    const extra = makeSlice('a', [inZone('10.244.0.9', 'west')], { suffix: 'b' });
+    const labels = { ...extra.metadata.labels, 'service.kubernetes.io/headless': '' };
+    cluster.put(services, makeService('a', {}));
+    cluster.put(endpointslices, makeSlice('a', [inZone('10.244.0.7', 'east'), inZone('10.244.0.8', 'west')]));
+    cluster.put(endpointslices, { ...extra, metadata: { ...extra.metadata, labels } });
+    const proxy = await synced();
+    for (let i = 0; i < 2; i++) {
+      proxy.setNode({ zone: 'west' });
+      await clock.advance(10);
+    }
+    expect(scripts).toHaveLength(2);
+    expect(scripts[1]).toContain('dnat to 10.244.0.8:8080');
+  });
+
+  test('a program that listens on localhost keeps its port for as long as it does', async () => {
+    const proxy = await synced();
+    listeners = new Set(['tcp . 80', 'tcp . 22']);
+    cluster.put(
+      services,
+      makeService('a', { type: 'LoadBalancer' }, { status: { loadBalancer: { ingress: [{ ip: '192.0.2.10' }] } } }),
+    );
+    cluster.put(endpointslices, makeSlice('a', [{ ip: '10.244.0.7' }]));
+    await clock.advance(20_000);
+    expect(scripts).toHaveLength(2);
+    expect(scripts[1]).toContain('add element ip skiff localhost-listeners { tcp . 80 }');
+    listeners = new Set();
+    await clock.advance(5010);
+    expect(scripts[2]).toBe('delete element ip skiff localhost-listeners { tcp . 80 }\n');
+    await proxy.stop();
     expect(clock.pending).toBe(0);
   });
-});
-
-test('a range that the machine uses is refused', async () => {
-  const taken: Run = async (_, args) =>
-    args.includes('exact') ? 'unicast 10.96.0.0/12 via 192.0.2.1 dev eth0 proto static\n' : '';
-  const options = {
-    informers: cluster.informers,
-    nodeName: 'here',
-    nodeIPs: [],
-    clusterCIDRs: [],
-    clock,
-    log: silent,
-    nft,
-  };
-  await expect(startProxy({ ...options, serviceCIDRs: ['10.96.0.0/12'], run: taken })).rejects.toThrow(
-    'in use on this machine',
-  );
 });

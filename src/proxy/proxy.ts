@@ -3,23 +3,30 @@ import { services } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
+import { deepEqual } from '../schema/equal.ts';
 import type { Clock, Timer } from '../utils/clock.ts';
 import { familyOfRange, type IPFamily } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
-import { ConntrackCleaner, type StaleFlow, staleFlows } from './conntrack.ts';
+import { poll } from '../utils/poll.ts';
+import { ConntrackCleaner, hostPortFrontends, serviceFrontends, type UdpFrontends } from './conntrack.ts';
+import type { Fragment } from './fragment.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
-import { type KernelNames, kernelNames } from './names.ts';
+import type { HostPort } from './host-ports.ts';
+import { readLocalhostListeners } from './listeners.ts';
+import { kernelNames, TRANSACTION_MARKER } from './names.ts';
 import { createNft, type Nft } from './nft.ts';
-import { setUpRoutes, takeDownRoutes } from './route.ts';
-import { baseFragment, type Fragment, type NodeInfo, serviceFragment, tableFamily } from './ruleset.ts';
+import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS, withDnsPort } from './node-rules.ts';
+import { baseFragment, type NodeInfo, serviceFragment, tableFamily } from './ruleset.ts';
 import { type Run, run } from './run.ts';
-import { type ServicePortInfo, servicePorts } from './service-ports.ts';
+import { servicePorts } from './service-ports.ts';
 import { SERVICE_INDEX, serviceOfSlice } from './service-slices.ts';
 import { TableModel } from './table.ts';
 
 export interface ProxyOptions extends NodeInfo {
   readonly informers: InformerFactory;
-  readonly names?: KernelNames;
+  /** The first transaction waits for this, so that it does not remove host ports that an earlier agent set up. */
+  readonly inputsReady?: Promise<void>;
+  readonly readListeners?: () => Promise<ReadonlySet<string>>;
   readonly clock: Clock;
   readonly log: Logger;
   readonly nft?: Nft;
@@ -29,19 +36,29 @@ export interface ProxyOptions extends NodeInfo {
 export interface RunningProxy {
   /** Resolves when the rules for everything the informers knew at their first list are in the kernel. */
   readonly synced: Promise<void>;
-  /** Stops following changes. Rules and routes stay, so that connections survive a restart of the agent. */
+  setNode(change: NodeChange): void;
+  setHostPorts(ports: readonly HostPort[]): void;
+  /** The addresses of the other nodes. */
+  setPeers(ips: readonly string[]): void;
+  /** Rewrites the whole table. */
+  resync(): void;
+  /** Rewrites the table if it has been flushed. */
+  verify(): Promise<void>;
+  /** Stops following changes. The rules stay, so that connections survive a restart of the agent. */
   stop(): Promise<void>;
-  /** Stops, and removes the rules and routes. */
-  cleanup(): Promise<void>;
 }
+
+type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | 'dns'>>;
 
 /** Owner of what does not depend on services; sorts before every "namespace/name". */
 const BASE = '';
 /** Changes that come within this time go into one transaction. */
 const MIN_SYNC_MS = 10;
 const FIRST_RETRY_MS = 1000;
-const LAST_RETRY_MS = 30_000;
-/** kube-proxy looks after its rules every 30 s; somebody who flushes the ruleset is found out this late at most. */
+const LAST_RETRY_MS = 8000;
+/** The kernel has no event for a new listening socket. Polled only while ports are published on localhost. */
+const LISTENERS_POLL_MS = 5000;
+/** A backstop: changes to the table normally arrive as events (network/rule-repair.ts). */
 const CHECK_MS = 60_000;
 const GARBAGE_MS = 1000;
 
@@ -53,29 +70,24 @@ interface FamilyState {
 
 /**
  * Makes services reachable from this node: cluster IPs, node ports, external and balancer addresses, as kube-proxy's
- * nftables mode does (https://kubernetes.io/docs/reference/networking/virtual-ips/#proxy-mode-nftables). Sets up the
- * routes before it returns; rules follow when the informers have their first lists.
+ * nftables mode does (https://kubernetes.io/docs/reference/networking/virtual-ips/#proxy-mode-nftables).
+ * The rules are written when the informers have their first lists. The Service ranges need routes (network/routing.ts).
  */
-export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
-  const names = options.names ?? kernelNames();
-  const routes = { ...options, device: names.device, run: options.run ?? run };
-  await setUpRoutes(routes);
-  return new ServiceProxy(options, names, () => takeDownRoutes(routes));
+export function startProxy(options: ProxyOptions): RunningProxy {
+  return new ServiceProxy(options);
 }
 
 class ServiceProxy implements RunningProxy {
   readonly synced: Promise<void>;
-  readonly #options: ProxyOptions;
+  #options: ProxyOptions;
   readonly #nft: Nft;
   readonly #conntrack: ConntrackCleaner;
   readonly #healthChecks: HealthCheckServers;
-  readonly #removeRoutes: () => Promise<void>;
+  readonly #nodeRules: NodeRules;
   readonly #families: FamilyState[];
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #unsubscribe: (() => void)[];
-  /** By family and service: what the kernel's rules were made from. */
-  readonly #ports = new Map<string, readonly ServicePortInfo[]>();
   #dirty = new Set<string>();
   #replace = true;
   #listed = false;
@@ -85,16 +97,18 @@ class ServiceProxy implements RunningProxy {
   #due = 0;
   #notBefore = 0;
   #check: Timer | undefined;
+  #listenersPoll: Timer | undefined;
   #running: Promise<void> | undefined;
   #retryMs = FIRST_RETRY_MS;
   #resolveSynced: () => void = () => {};
 
-  constructor(options: ProxyOptions, names: KernelNames, removeRoutes: () => Promise<void>) {
+  constructor(options: ProxyOptions) {
+    const names = options.names ?? kernelNames();
     this.#options = options;
     this.#nft = options.nft ?? createNft(options.run);
-    this.#conntrack = new ConntrackCleaner(options.log, options.run);
+    this.#conntrack = new ConntrackCleaner(options.run ?? run);
     this.#healthChecks = new HealthCheckServers(options.nodeIPs, options.log);
-    this.#removeRoutes = removeRoutes;
+    this.#nodeRules = new NodeRules(options.readListeners ?? readLocalhostListeners);
     const families = new Set(options.serviceCIDRs.map(familyOfRange).filter((family) => family !== undefined));
     this.#families = [...families].map((family) => {
       const table = `${tableFamily(family)} ${names.table}`;
@@ -120,8 +134,8 @@ class ServiceProxy implements RunningProxy {
         onDelete: slice,
       }),
     ];
-    // Half the truth must not replace the rules that a former run left.
-    Promise.all([this.#services.hasSynced, this.#slices.hasSynced]).then(
+    // Partial state must not replace the rules that an earlier agent left.
+    Promise.all([this.#services.hasSynced, this.#slices.hasSynced, options.inputsReady]).then(
       () => {
         this.#listed = true;
         this.#schedule(0);
@@ -135,19 +149,52 @@ class ServiceProxy implements RunningProxy {
     for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#timer?.stop();
     this.#check?.stop();
+    this.#listenersPoll?.stop();
     await this.#running;
     this.#healthChecks.close();
   }
 
-  async cleanup(): Promise<void> {
-    await this.stop();
-    // "add" first, so that "delete" finds it even where it is gone.
-    await this.#nft.apply(this.#families.map(({ table }) => `add table ${table}\ndelete table ${table}\n`).join(''));
-    await this.#removeRoutes();
+  setNode(change: NodeChange): void {
+    const { nodeIPs, zone, serviceCIDRs, dns } = this.#options;
+    const current = { nodeIPs, zone, serviceCIDRs, dns };
+    if (deepEqual(current, { ...current, ...change })) return;
+    this.#options = { ...this.#options, ...change };
+    this.resync();
   }
 
-  #mark(service: string): void {
-    this.#dirty.add(service);
+  setHostPorts(ports: readonly HostPort[]): void {
+    if (deepEqual(ports, this.#nodeRules.podHostPorts)) return;
+    this.#nodeRules.podHostPorts = ports;
+    this.#mark(HOST_PORTS);
+  }
+
+  setPeers(ips: readonly string[]): void {
+    if (deepEqual(ips, this.#nodeRules.peerIPs)) return;
+    this.#nodeRules.peerIPs = ips;
+    this.#mark(PEERS);
+  }
+
+  resync(): void {
+    this.#replace = true;
+    this.#schedule(0);
+  }
+
+  async verify(): Promise<void> {
+    try {
+      await this.#running;
+      for (const { table } of this.#families) {
+        if (this.#stopped || (await this.#nft.hasRules(table, 'services'))) continue;
+        this.#options.log.warn({ table }, 'the Service rules were flushed, restoring them');
+        this.resync();
+      }
+    } catch (error) {
+      this.#options.log.warn({ err: error }, 'failed to verify the Service rules');
+    }
+  }
+
+  /** `owner` is a Service's "namespace/name", or one of NODE_OWNERS. */
+  #mark(owner: string): void {
+    this.#dirty.add(owner);
     this.#schedule(MIN_SYNC_MS);
   }
 
@@ -164,8 +211,8 @@ class ServiceProxy implements RunningProxy {
       this.#running = this.#sync().then((next) => {
         this.#running = undefined;
         if (next !== undefined) this.#schedule(next);
-        // What came while the transaction ran found it running and left it at that.
-        if (this.#dirty.size > 0) this.#schedule(MIN_SYNC_MS);
+        // Changes that arrived during the transaction.
+        if (this.#dirty.size > 0 || this.#replace) this.#schedule(MIN_SYNC_MS);
       });
     });
   }
@@ -175,19 +222,21 @@ class ServiceProxy implements RunningProxy {
     const { log } = this.#options;
     const dirty = this.#dirty;
     this.#dirty = new Set();
+    const replace = this.#replace;
+    this.#replace = false;
     try {
-      const flows = this.#replace ? await this.#replaceAll(dirty) : await this.#applyChanges(dirty);
-      this.#replace = false;
+      await (replace ? this.#replaceAll(dirty) : this.#applyChanges(dirty));
       this.#retryMs = FIRST_RETRY_MS;
       this.#resolveSynced();
-      for (const key of dirty) this.#tellBalancers(key);
-      this.#watchOver();
-      if (flows.length > 0) await this.#conntrack.forget(flows);
+      this.#healthChecks.setAddresses(this.#options.nodeIPs);
+      for (const key of dirty) this.#updateHealthCheck(key);
+      this.#scheduleChecks();
+      if (!(await this.#cleanConntrack())) return LAST_RETRY_MS;
       return this.#families.some(({ model }) => model.hasGarbage) ? GARBAGE_MS : undefined;
     } catch (error) {
       const delay = this.#retryMs;
       this.#retryMs = Math.min(2 * delay, LAST_RETRY_MS);
-      log.error({ err: error, delay }, 'could not bring the service rules up to date, trying again with all of them');
+      log.error({ err: error, delay }, 'failed to sync the Service rules, retrying with a full sync');
       for (const key of dirty) this.#dirty.add(key);
       this.#replace = true;
       this.#notBefore = this.#options.clock.now() + delay;
@@ -195,7 +244,22 @@ class ServiceProxy implements RunningProxy {
     }
   }
 
-  #tellBalancers(key: string): void {
+  async #cleanConntrack(): Promise<boolean> {
+    try {
+      await this.#conntrack.clean(this.#options.clusterCIDRs);
+      return true;
+    } catch (error) {
+      this.#options.log.warn({ err: error }, 'failed to delete stale UDP conntrack entries, retrying');
+      return false;
+    }
+  }
+
+  #apply(script: string): Promise<void> {
+    const markers = this.#families.map(({ table }) => `chain ${table} ${TRANSACTION_MARKER}\n`);
+    return this.#nft.apply(script + markers.map((marker) => `add ${marker}delete ${marker}`).join(''));
+  }
+
+  #updateHealthCheck(key: string): void {
     const service = this.#service(key);
     const slices = this.#slices.store.byIndex(SERVICE_INDEX, key);
     this.#healthChecks.set(key, service && healthCheckOf(service, slices, this.#options.nodeName));
@@ -206,20 +270,19 @@ class ServiceProxy implements RunningProxy {
     return this.#services.store.get(key.slice(0, slash), key.slice(slash + 1));
   }
 
-  async #applyChanges(dirty: ReadonlySet<string>): Promise<StaleFlow[]> {
-    const changes = this.#families.map((state) => this.#changes(state, dirty));
+  async #applyChanges(dirty: ReadonlySet<string>): Promise<void> {
+    const changes = await Promise.all(this.#families.map((state) => this.#changes(state, dirty)));
     const plans = this.#families.map(({ model }, i) => model.plan(changes[i]?.fragments ?? new Map()));
     const script = plans.map((plan) => plan.text).join('');
-    if (script !== '') await this.#nft.apply(script);
-    for (const plan of plans) plan.commit();
-    return changes.flatMap((change) => change.commit());
+    if (script !== '') await this.#apply(script);
+    for (const step of [...plans, ...changes]) step.commit();
   }
 
   /** Brings the table to what it should be, whatever it holds now. */
-  async #replaceAll(dirty: ReadonlySet<string>): Promise<StaleFlow[]> {
-    const all = new Set(dirty);
+  async #replaceAll(dirty: ReadonlySet<string>): Promise<void> {
+    const all = new Set([...dirty, ...NODE_OWNERS]);
     for (const { metadata } of this.#services.store.list()) all.add(`${metadata.namespace}/${metadata.name}`);
-    const changes = this.#families.map((state) => this.#changes(state, all));
+    const changes = await Promise.all(this.#families.map((state) => this.#changes(state, all)));
     const attempt = async (keepTable: boolean) => {
       const plans = [];
       let script = '';
@@ -232,7 +295,7 @@ class ServiceProxy implements RunningProxy {
         script += plan.text;
         plans.push(plan);
       }
-      await this.#nft.apply(script);
+      await this.#apply(script);
       for (const plan of plans) plan.commit();
     };
     try {
@@ -242,54 +305,41 @@ class ServiceProxy implements RunningProxy {
       this.#options.log.info({ err: error }, 'the existing table cannot be changed into the wanted one, starting anew');
       await attempt(false);
     }
-    return changes.flatMap((change) => change.commit());
+    for (const change of changes) change.commit();
   }
 
-  #changes(state: FamilyState, keys: ReadonlySet<string>) {
+  async #changes({ family }: FamilyState, owners: ReadonlySet<string>) {
+    const node = this.#options;
     const fragments = new Map<string, Fragment | undefined>();
-    const ports = new Map<string, readonly ServicePortInfo[]>();
-    for (const key of keys) {
+    const frontends = new Map<string, UdpFrontends>();
+    for (const key of owners) {
+      if (NODE_OWNERS.includes(key)) continue;
       const service = this.#service(key);
-      const found = service
-        ? servicePorts(service, this.#slices.store.byIndex(SERVICE_INDEX, key), state.family, this.#options.nodeName)
+      const slices = this.#slices.store.byIndex(SERVICE_INDEX, key);
+      const ports = service
+        ? servicePorts(service, slices, family, node.nodeName).map((port) => withDnsPort(port, node))
         : [];
-      ports.set(`${state.family} ${key}`, found);
-      fragments.set(key, found.length > 0 ? serviceFragment(state.family, found, this.#options) : undefined);
+      fragments.set(key, ports.length > 0 ? serviceFragment(family, ports, node) : undefined);
+      frontends.set(`${family} ${key}`, serviceFrontends(ports, node.nodeIPs));
+    }
+    if (family === 'IPv4') {
+      if (owners.has(HOST_PORTS)) frontends.set(HOST_PORTS, hostPortFrontends(this.#nodeRules.hostPorts(node)));
+      await this.#nodeRules.addTo(fragments, owners, node);
     }
     const commit = () => {
-      const flows: StaleFlow[] = [];
-      for (const [key, found] of ports) {
-        flows.push(...staleFlows(this.#ports.get(key) ?? [], found));
-        if (found.length > 0) this.#ports.set(key, found);
-        else this.#ports.delete(key);
-      }
-      return flows;
+      for (const [owner, udp] of frontends) this.#conntrack.update(owner, udp);
     };
     return { fragments, commit };
   }
 
-  /** Looks now and then whether somebody else removed the rules. */
-  #watchOver(): void {
-    if (this.#check || this.#stopped) return;
-    this.#check = this.#options.clock.after(CHECK_MS, () => {
-      this.#check = undefined;
-      void this.#verify();
+  #scheduleChecks(): void {
+    if (this.#stopped) return;
+    const { clock } = this.#options;
+    this.#check ??= poll(clock, CHECK_MS, () => void this.verify());
+    if (!this.#nodeRules.publishesOnLocalhost) return;
+    this.#listenersPoll ??= clock.after(LISTENERS_POLL_MS, () => {
+      this.#listenersPoll = undefined;
+      this.#mark(LISTENERS);
     });
-  }
-
-  async #verify(): Promise<void> {
-    try {
-      for (const { table } of this.#families) {
-        if (this.#stopped || this.#running) break;
-        if (await this.#nft.hasRules(table, 'services')) continue;
-        this.#options.log.warn({ table }, 'the service rules are gone, putting them back');
-        this.#replace = true;
-        this.#schedule(0);
-        break;
-      }
-    } catch (error) {
-      this.#options.log.warn({ err: error }, 'could not look after the service rules');
-    }
-    this.#watchOver();
   }
 }

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { Service, ServiceSpec } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
 import { HOLDER } from '../controllers/servicelb/assignment.ts';
-import { baseFragment, elementKey, type Fragment, type NodeInfo, serviceFragment } from './ruleset.ts';
+import { elementKey, type Fragment } from './fragment.ts';
+import { baseFragment, type NodeInfo, serviceFragment } from './ruleset.ts';
 import { servicePorts } from './service-ports.ts';
 import { type EndpointDraft, makeService, makeSlice } from './testing.ts';
 

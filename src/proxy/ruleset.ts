@@ -1,50 +1,32 @@
 import { createHash } from 'node:crypto';
 import type { IPFamily } from '../utils/ip.ts';
 import { familyOf, familyOfRange, rangeContains } from '../utils/ip.ts';
+import { type Chain, elementKey, type Fragment, type SetDeclaration } from './fragment.ts';
+import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
+import { CLUSTER_TRAFFIC_MARK, type KernelNames, kernelNames, MASQUERADE_MARK } from './names.ts';
 import type { ProxyEndpoint, ServicePortInfo } from './service-ports.ts';
 import { categorizeEndpoints, type NodeTopology } from './topology.ts';
 
 /** What the rules of a node depend on besides services. */
 export interface NodeInfo extends NodeTopology {
-  /** Addresses at which node ports answer. Loopback ones are ignored, as in kube-proxy's nftables mode. */
+  /** Addresses at which node ports answer. Loopback ones are ignored; localhost.ts handles those. */
   readonly nodeIPs: readonly string[];
   /** Ranges of pod addresses, at most one a family. Traffic from outside of them to a service is masqueraded. */
   readonly clusterCIDRs: readonly string[];
   /** Ranges of service addresses. */
   readonly serviceCIDRs: readonly string[];
+  readonly names?: KernelNames;
+  /** Where the node's DNS server listens in place of port 53. */
+  readonly dns?: { readonly address: string; readonly port: number };
+  /** Enables localhost ports and MSS clamping. */
+  readonly canRewritePackets?: boolean;
 }
 
-/**
- * A piece of an nftables table that belongs to one owner (a service, or the base). Values are nft's own language.
- * `elements` are keyed by `elementKey(set or map, element)`; the value is "" for an element of a set.
- */
-export interface Fragment {
-  /** Name to what follows it in braces: type, hook and priority; "" for a chain that is only jumped to. */
-  readonly chains: ReadonlyMap<string, Chain>;
-  /** Name to the declaration of sets and maps. */
-  readonly sets: ReadonlyMap<string, SetDeclaration>;
-  readonly elements: ReadonlyMap<string, string>;
+/** The address that stands in for 127.0.0.1 in route lookups; undefined if no ports are published on localhost. */
+export function localhostSource({ canRewritePackets, nodeIPs }: NodeInfo): string | undefined {
+  return canRewritePackets ? nodeIPs.find((ip) => familyOf(ip) === 'IPv4' && !isLoopback(ip)) : undefined;
 }
 
-export interface Chain {
-  readonly hook?: string;
-  readonly rules: readonly string[];
-}
-
-export interface SetDeclaration {
-  readonly kind: 'set' | 'map';
-  /** "type ipv4_addr; flags dynamic,timeout;" */
-  readonly body: string;
-  /** Its elements come from packets and outlive changes of the rules. */
-  readonly dynamic?: boolean;
-}
-
-export function elementKey(set: string, element: string): string {
-  return `${set}\0${element}`;
-}
-
-/** Same bit as kube-proxy's (--iptables-masquerade-bit 14). */
-const MASQUERADE_MARK = '0x4000';
 const DROP = 'drop';
 const REJECT = 'goto reject-chain';
 
@@ -108,16 +90,20 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
   chain('nodeport-endpoints-check', [`${nodePortKey} vmap @no-endpoint-nodeports`]);
   chain('cluster-ips-check', [
     `${ip} daddr @cluster-ips reject`,
-    ...serviceRanges.map((range) => `${ip} daddr ${range} reject`),
+    // By interface, so that a LAN or VPN inside a Service range stays reachable.
+    ...serviceRanges.map((range) => `oifname "${(node.names ?? kernelNames()).device}" ${ip} daddr ${range} reject`),
   ]);
   chain('reject-chain', ['reject']);
   chain('mark-for-masquerade', [`meta mark set meta mark or ${MASQUERADE_MARK}`]);
+  chain('mark-cluster-traffic', [`ct mark set ct mark or ${CLUSTER_TRAFFIC_MARK}`]);
   chain('masquerading', [
     // A pod that reached itself through a service must see an address other than its own.
     `${ip} saddr . ${ip} daddr @hairpin masquerade fully-random`,
     ...(podRange
       ? [`${ip} saddr ${podRange} ${ip} daddr != { ${podRange}, ${multicast} } masquerade fully-random`]
       : []),
+    // Other programs' marks may contain the bit: wg-quick's 51820 does.
+    'ct status and dnat == 0 return',
     `meta mark and ${MASQUERADE_MARK} == 0 return`,
     `meta mark set meta mark xor ${MASQUERADE_MARK}`,
     'masquerade fully-random',
@@ -215,6 +201,9 @@ class FragmentBuilder implements Fragment {
         if (podRange) rules.push(`${ip} saddr ${podRange} goto ${to.clusterChain}`);
         rules.push('fib saddr type local jump mark-for-masquerade', `fib saddr type local goto ${to.clusterChain}`);
       }
+      // Neither masqueraded nor sent to a pod address, these would not be recognised as the cluster's traffic.
+      if (to.local.some((endpoint) => this.#node.nodeIPs.includes(endpoint.ip)))
+        rules.push('jump mark-cluster-traffic');
       if (to.local.length > 0) rules.push(`goto ${to.localChain}`);
     }
     if (rules.length > 0) this.chains.set(chainName, { rules });
@@ -231,6 +220,17 @@ class FragmentBuilder implements Fragment {
       if (otherwise) this.#element('no-endpoint-nodeports', key, otherwise);
     }
     if (port.sourceRanges.length > 0 && port.loadBalancerIPs.length > 0) this.#firewall(port);
+    if (to.cluster.length > 0) this.#localhost(port, to.clusterChain);
+  }
+
+  #localhost({ protocol, port, nodePort, loadBalancerIPs, sourceRanges }: ServicePortInfo, target: string): void {
+    const source = localhostSource(this.#node);
+    if (this.#family !== 'IPv4' || source === undefined) return;
+    if (nodePort > 0) publishOnLocalhost(this, `${protocol} . ${nodePort}`, target);
+    const admitsNode = (range: string) => rangeContains(range, source) || rangeContains(range, LOCALHOST);
+    if (loadBalancerIPs.length > 0 && (sourceRanges.length === 0 || sourceRanges.some(admitsNode))) {
+      publishOnLocalhost(this, `${protocol} . ${port}`, target);
+    }
   }
 
   #firewall(port: ServicePortInfo): void {

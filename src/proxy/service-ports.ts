@@ -40,6 +40,7 @@ export interface ServicePortInfo {
   readonly endpoints: readonly ProxyEndpoint[];
 }
 
+const HEADLESS_LABEL = 'service.kubernetes.io/headless';
 const PROXY_NAME_LABEL = 'service.kubernetes.io/service-proxy-name';
 
 /** Whether the proxy has anything to do for a service: not headless, not an alias, not another proxy's. */
@@ -110,7 +111,7 @@ function endpointsOf(
 ): ProxyEndpoint[] {
   const found = new Map<string, ProxyEndpoint>();
   for (const slice of slices) {
-    if (slice.addressType !== family) continue;
+    if (slice.addressType !== family || slice.metadata.labels?.[HEADLESS_LABEL] !== undefined) continue;
     const slicePort = slice.ports?.find(
       (port) => (port.name ?? '') === portName && (port.protocol ?? 'TCP') === protocol,
     )?.port;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { elementKey, type Fragment } from './ruleset.ts';
+import { elementKey, type Fragment } from './fragment.ts';
 import { TableModel } from './table.ts';
 
 function fragment(parts: {

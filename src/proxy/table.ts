@@ -1,4 +1,4 @@
-import type { Fragment } from './ruleset.ts';
+import type { Fragment } from './fragment.ts';
 
 /** The names in a table as the kernel has it. */
 export interface TableListing {
@@ -166,7 +166,7 @@ class Script {
   }
 
   declareChain(name: string, hook: string | undefined): void {
-    this.#chains.push(`add chain ${this.#prefix} ${name}${hook ? ` { ${hook} }` : ''}`);
+    this.#chains.push(`add chain ${this.#prefix} ${name}${hook ? ` { ${hook} policy accept; }` : ''}`);
   }
 
   fill(chain: string, rules: readonly string[]): void {

@@ -20,6 +20,7 @@ import type { Request } from './request.ts';
 export class Discovery {
   readonly #resources: ResourceTable;
   readonly #address: () => string;
+  #documentedAddress = '';
   readonly #aggregator: Aggregator | undefined;
   #documents: Documents | undefined;
 
@@ -69,8 +70,11 @@ export class Discovery {
 
   #current(): Documents {
     const remote = this.#aggregator?.generation ?? 0;
+    const address = this.#address();
+    if (address !== this.#documentedAddress) this.#documents = undefined;
+    this.#documentedAddress = address;
     if (this.#documents?.generation !== this.#resources.generation || this.#documents.remote !== remote)
-      this.#documents = makeDocuments(this.#resources, this.#address(), this.#aggregator);
+      this.#documents = makeDocuments(this.#resources, address, this.#aggregator);
     return this.#documents;
   }
 }

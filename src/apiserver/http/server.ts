@@ -85,8 +85,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   const health = new HealthMetrics(registry);
   const paths = new PathRouter();
   const endless = new Set<() => void>();
-  let address = options.advertise ?? '';
-  const discovery = new Discovery(core.resources, () => address, options.aggregator);
+  let address = '';
+  const discovery = new Discovery(core.resources, () => options.advertise ?? address, options.aggregator);
 
   discovery.install(paths);
   installOpenApi(paths, core.resources, options.clock ?? realClock, options.aggregator);

@@ -1,0 +1,56 @@
+import { type Node, nodes } from '../api/core/v1.gen.ts';
+import { servicecidrs } from '../api/networking/v1.gen.ts';
+import type { InformerFactory } from '../client/informer.ts';
+import { familyOfRange } from '../utils/ip.ts';
+import { canonicalRange } from './host-state.ts';
+import { routeTo, wantedRoutes } from './node-routes.ts';
+
+/** What a node's network takes from Nodes and ServiceCIDRs. */
+export interface ClusterView {
+  readonly podCIDR: string | undefined;
+  readonly zone: string | undefined;
+  readonly serviceCIDRs: readonly string[];
+  readonly nodeRoutes: ReadonlyMap<string, string>;
+}
+
+const zoneOf = (node: Node | undefined) => node?.metadata.labels?.['topology.kubernetes.io/zone'];
+
+/** Calls `onChange` when the view may have changed; not for heartbeats, nor for simulated nodes. */
+export function watchClusterView(informers: InformerFactory, nodeName: string, onChange: () => void) {
+  const allNodes = informers.informer(nodes);
+  const ranges = informers.informer(servicecidrs);
+  const relevant = (node: Node | undefined) =>
+    node?.metadata.name === nodeName ? `${node.spec.podCIDR} ${zoneOf(node)}` : node && routeTo(node)?.join();
+  const nodeChanged = (before: Node | undefined, after?: Node) => {
+    if (relevant(before) !== relevant(after)) onChange();
+  };
+  const removers = [
+    allNodes.addHandler({
+      onAdd: (node) => nodeChanged(node),
+      onUpdate: nodeChanged,
+      onDelete: (node) => nodeChanged(node),
+    }),
+    ranges.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange }),
+  ];
+  return {
+    synced: allNodes.hasSynced,
+    /** Undefined until Nodes are listed. */
+    current(): ClusterView | undefined {
+      if (!allNodes.synced) return undefined;
+      const own = allNodes.store.get('', nodeName);
+      const cidrs = ranges.store.list().flatMap(({ spec }) => spec.cidrs ?? []);
+      return {
+        podCIDR: own?.spec.podCIDR || undefined,
+        zone: zoneOf(own),
+        serviceCIDRs: cidrs
+          .filter((cidr) => familyOfRange(cidr) === 'IPv4')
+          .map(canonicalRange)
+          .sort(),
+        nodeRoutes: wantedRoutes(allNodes.store.list(), nodeName),
+      };
+    },
+    stop() {
+      for (const remove of removers) remove();
+    },
+  };
+}

@@ -1,0 +1,108 @@
+import { kernelNames } from '../proxy/names.ts';
+import type { Run } from '../proxy/run.ts';
+import { ConfigurationError } from '../utils/configuration-error.ts';
+import { ignoreErrno } from '../utils/errno.ts';
+import { addressInRange, rangeContains } from '../utils/ip.ts';
+import { writeCniConfig } from './cni.ts';
+import { type HostState, isDefaultRoute, podLinks, readHostState } from './host-state.ts';
+import { leasesDir, type NetworkPaths, readNetworkRecord, writeNetworkRecord } from './record.ts';
+import { applyRouting, planRouting, type Routing, routingConflict } from './routing.ts';
+import { IP_FORWARD, Sysctls } from './sysctl.ts';
+
+export interface PodNetworkOptions {
+  readonly paths: NetworkPaths;
+  readonly clusterCIDR: string;
+  /** The primary Service range. */
+  readonly serviceCIDR: string;
+  readonly run: Run;
+  /** Other than /proc/sys in tests only. */
+  readonly sysctlRoot?: string;
+}
+
+/** The node's links, routes, sysctls and CNI configuration. Each sync compares with what the host has now. */
+export class PodNetwork {
+  readonly #options: PodNetworkOptions;
+  readonly #sysctls: Sysctls;
+  readonly #device: string;
+  /** Pod address to veth, remembered so that a deleted route can be restored. */
+  readonly #pods = new Map<string, string>();
+  #podCIDR: string | undefined;
+  #mtu = 0;
+
+  constructor(options: PodNetworkOptions) {
+    this.#options = options;
+    this.#sysctls = new Sysctls(options.paths.cniStateDir, options.sysctlRoot);
+    this.#device = kernelNames(options.paths.clusterId).device;
+  }
+
+  /** The node's address in its pod range: the pods' gateway. */
+  get gateway(): string | undefined {
+    return this.#podCIDR && addressInRange(this.#podCIDR, 1);
+  }
+
+  /** The first sync. Throws, having changed nothing, if a range is taken. */
+  async claim(nodeIP: string): Promise<void> {
+    const { paths, clusterCIDR, serviceCIDR, run } = this.#options;
+    const host = await readHostState(run);
+    const wanted = { nodeIP, serviceCIDRs: [serviceCIDR] };
+    const conflict = routingConflict(host, { ...wanted, device: this.#device, clusterCIDR });
+    if (conflict) {
+      throw new ConfigurationError(
+        `${conflict}: stop what uses it, or create the cluster with another --cluster-cidr and --service-cluster-ip-range`,
+      );
+    }
+    const record = await readNetworkRecord(paths.cniStateDir);
+    // Values saved before a reboot say nothing about this boot.
+    if (!record && !host.links.some(({ name }) => name === this.#device)) await this.#sysctls.forget();
+    await this.sync({ ...wanted, podCIDR: record?.podCIDR });
+  }
+
+  /** Without a `podCIDR` the last one stays: pods keep running while their Node is deleted. */
+  async sync(wanted: Pick<Routing, 'nodeIP' | 'serviceCIDRs' | 'nodeRoutes'> & { readonly podCIDR?: string }) {
+    const { paths, clusterCIDR, serviceCIDR, run } = this.#options;
+    this.#podCIDR = wanted.podCIDR ?? this.#podCIDR;
+    await writeNetworkRecord(paths.cniStateDir, { clusterCIDR, serviceCIDR, podCIDR: this.#podCIDR });
+    const host = await readHostState(run);
+    this.#mtu = uplinkMtu(host);
+    this.#trackPods(host);
+    await this.#enableForwarding();
+    const routing = { ...wanted, device: this.#device, clusterCIDR, gateway: this.gateway, pods: this.#pods };
+    await applyRouting(run, planRouting(host, routing));
+  }
+
+  /** containerd reports the network as ready once this has written the file. */
+  async syncCniConfig(): Promise<void> {
+    const { paths } = this.#options;
+    if (!this.#podCIDR) return;
+    await writeCniConfig(paths.cniConfDir, {
+      name: kernelNames(paths.clusterId).table,
+      podCIDRs: [this.#podCIDR],
+      mtu: this.#mtu,
+      leasesDir: leasesDir(paths.cniStateDir),
+    });
+  }
+
+  #trackPods(host: HostState): void {
+    const links = new Set(host.links.map(({ name }) => name));
+    for (const [address, link] of this.#pods) if (!links.has(link)) this.#pods.delete(address);
+    for (const [address, link] of podLinks(host)) {
+      if (this.#podCIDR && rangeContains(this.#podCIDR, address)) this.#pods.set(address, link);
+    }
+  }
+
+  async #enableForwarding(): Promise<void> {
+    await this.#sysctls.set({ [IP_FORWARD]: '1' });
+    for (const link of this.#pods.values()) {
+      const name = `net/ipv4/conf/${link}/forwarding`;
+      if ((await this.#sysctls.get(name).catch(ignoreErrno('ENOENT'))) === '0') await this.#sysctls.write(name, '1');
+    }
+  }
+}
+
+/** The smallest MTU among the default routes, a VPN's included; 0 without any. */
+export function uplinkMtu({ links, routes }: HostState): number {
+  const mtus = routes
+    .filter((route) => isDefaultRoute(route) && route.type === 'unicast' && route.device !== 'lo')
+    .flatMap(({ mtu, device }) => mtu ?? links.find(({ name }) => name === device)?.mtu ?? []);
+  return mtus.length > 0 ? Math.min(...mtus) : 0;
+}

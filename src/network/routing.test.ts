@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest';
+import { uplinkMtu } from './pod-network.ts';
+import { planRouting, type Routing, routingConflict } from './routing.ts';
+import { makeLink, makeRoute } from './testing.ts';
+
+const wanted: Routing = {
+  device: 'skiff0',
+  clusterCIDR: '10.244.0.0/16',
+  serviceCIDRs: ['10.96.0.0/12'],
+  nodeIP: '192.0.2.10',
+  gateway: '10.244.0.1',
+};
+const uplink = makeLink('eth0', '192.0.2.10/24');
+const links = [uplink, makeLink('skiff0', '10.244.0.1', '192.0.2.240')];
+const routes = [
+  makeRoute('10.96.0.0/12', { device: 'skiff0', source: '192.0.2.10', skiff: true }),
+  makeRoute('10.244.0.0/16', { type: 'unreachable', skiff: true }),
+];
+
+test('sets up a new host, and then has nothing to do', () => {
+  expect(planRouting({ links: [uplink], routes: [] }, wanted)).toEqual([
+    'link add skiff0 type bridge',
+    'link set skiff0 arp off up',
+    'address replace 10.244.0.1/32 dev skiff0',
+    'route replace 10.96.0.0/12 dev skiff0 src 192.0.2.10 proto 153',
+    'route add unreachable 10.244.0.0/16 metric 4096 proto 153',
+  ]);
+  expect(planRouting({ links, routes }, { ...wanted, nodeRoutes: new Map() })).toEqual([]);
+});
+
+test('changes only its own routes to other nodes, and none before Nodes are listed', () => {
+  const via = (cidr: string, skiff = true) => makeRoute(cidr, { gateway: '192.0.2.7', skiff });
+  const others = [via('10.244.1.0/24'), via('10.244.7.0/24'), via('10.9.0.0/24'), via('10.244.3.0/24', false)];
+  const host = { links, routes: [...routes, ...others] };
+  expect(planRouting(host, wanted)).toEqual([]);
+  const nodeRoutes = new Map([1, 2, 3].map((n) => [`10.244.${n}.0/24`, `192.0.2.${n}`]));
+  expect(planRouting(host, { ...wanted, nodeRoutes })).toEqual([
+    'route del 10.244.7.0/24 proto 153',
+    'route replace 10.244.1.0/24 via 192.0.2.1 proto 153',
+    'route replace 10.244.2.0/24 via 192.0.2.2 proto 153',
+  ]);
+});
+
+test('moves the gateway to a new pod range', () => {
+  expect(planRouting({ links, routes }, { ...wanted, gateway: '10.244.5.1' })).toEqual([
+    'address replace 10.244.5.1/32 dev skiff0',
+    'address del 10.244.0.1/32 dev skiff0',
+  ]);
+});
+
+test('a range that the machine routes is refused and never replaced', () => {
+  const host = { links, routes: [...routes.slice(1), makeRoute('10.96.0.0/12', { device: 'eth0' })] };
+  expect(routingConflict(host, wanted)).toBe('the range 10.96.0.0/12 is in use on this machine (routed to eth0)');
+  expect(planRouting(host, wanted)).toEqual([]);
+  expect(routingConflict({ links, routes }, wanted)).toBeUndefined();
+});
+
+test("pods get the MTU of a VPN's default route", () => {
+  const defaults = [makeRoute('0.0.0.0/0', { device: 'eth0' }), makeRoute('0.0.0.0/1', { device: 'tun0' })];
+  expect(uplinkMtu({ links: [uplink, { ...makeLink('tun0'), mtu: 1280 }], routes: defaults })).toBe(1280);
+  expect(uplinkMtu({ links, routes })).toBe(0);
+});

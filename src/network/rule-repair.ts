@@ -1,0 +1,70 @@
+import { readFile } from 'node:fs/promises';
+import type { RunningProxy } from '../proxy/proxy.ts';
+import { run } from '../proxy/run.ts';
+import type { Clock } from '../utils/clock.ts';
+import type { Logger } from '../utils/log.ts';
+import { poll } from '../utils/poll.ts';
+import { readFirewall, readLegacyFirewall, syncAcceptRules } from './firewall/host-firewall.ts';
+import { LEGACY_TABLES } from './firewall/iptables.ts';
+import { startMonitor } from './monitor.ts';
+import { nftEventReader } from './nft-events.ts';
+import { SyncLoop } from './sync-loop.ts';
+
+/** iptables-legacy has no change events. It is polled only on hosts that have loaded its filter table. */
+const LEGACY_POLL_MS = 5000;
+/** Rewriting a very large table can itself overflow the monitor; within this time that does not cause another rewrite. */
+const REWRITE_PAUSE_MS = 60_000;
+
+/** Keeps the cluster's nftables table, and its accept rules in the host's firewall, intact. */
+export function startRuleRepair(options: {
+  readonly table: string;
+  readonly proxy: Pick<RunningProxy, 'resync' | 'verify'>;
+  readonly clock: Clock;
+  readonly log: Logger;
+}): { readonly synced: Promise<void>; stop(): Promise<void> } {
+  const { table, proxy, clock, log } = options;
+  let nftablesChanged = true;
+  const firewall = new SyncLoop('the host firewall', options, async () => {
+    const read = nftablesChanged ? readFirewall : readLegacyFirewall;
+    nftablesChanged = false;
+    try {
+      await syncAcceptRules(await read(run), table, 'present');
+    } catch (error) {
+      nftablesChanged = true;
+      throw error;
+    }
+  });
+  const rules = new SyncLoop('the Service rules', options, async () => {
+    log.warn({ table }, 'the nftables table was changed by another program, restoring it');
+    proxy.resync();
+  });
+  const onFirewallChange = () => {
+    nftablesChanged = true;
+    firewall.syncSoon();
+  };
+  let lastLoss = Number.NEGATIVE_INFINITY;
+  const onEventsLost = () => {
+    onFirewallChange();
+    if (clock.now() - lastLoss > REWRITE_PAUSE_MS) proxy.resync();
+    else void proxy.verify();
+    lastLoss = clock.now();
+  };
+  const monitor = startMonitor({
+    command: ['nft', 'monitor'],
+    onLine: nftEventReader(table, { onTampered: () => rules.syncSoon(), onFirewallChange, onEventsLost }),
+    onRestart: onEventsLost,
+    clock,
+    log,
+  });
+  const legacy = poll(clock, LEGACY_POLL_MS, async () => {
+    if ((await readFile(LEGACY_TABLES, 'utf8').catch(() => '')).includes('filter')) await firewall.sync();
+  });
+  return {
+    // The second sync covers changes made before the monitor had subscribed.
+    synced: firewall.sync().then(onFirewallChange),
+    async stop() {
+      legacy.stop();
+      await Promise.all([monitor.stop(), firewall.stop(), rules.stop()]);
+    },
+  };
+}
