@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join as joinPath } from 'node:path';
-import { type Node, nodes, services } from '../api/core/v1.gen.ts';
+import { nodes, services } from '../api/core/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { ClientConfig } from '../client/http/config.ts';
 import { createHttpClient } from '../client/http/http-client.ts';
-import { type Informer, InformerFactory } from '../client/informer.ts';
-import { startDns } from '../dns/dns.ts';
+import { InformerFactory } from '../client/informer.ts';
 import type { RegistryFlags } from '../kubelet/containerd/registry-flags.ts';
 import { startCsi } from '../kubelet/csi/csi.ts';
 import { STANDARD_ROOT } from '../kubelet/csi/paths.ts';
@@ -17,22 +16,18 @@ import { createStreamsServer } from '../kubelet/server/server.ts';
 import { localPathStorage, startLocalPathAgent } from '../kubelet/volumes/local-path.ts';
 import { systemMounter } from '../kubelet/volumes/mounter.ts';
 import { createVolumeManager } from '../kubelet/volumes/volume-manager.ts';
-import { startBalancerAddresses } from '../network/balancer-addresses.ts';
-import { startNetwork } from '../network/network.ts';
-import { startNodeRoutes } from '../network/node-routes.ts';
-import { kernelNames } from '../proxy/names.ts';
-import { startProxy } from '../proxy/proxy.ts';
 import { realClock } from '../utils/clock.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import { addressInRange } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { readTextFile } from '../utils/text-file.ts';
-import { primaryAddress } from './addresses.ts';
-import { dnsAddress, dnsPort } from './dns-endpoints.ts';
+import { followHostAddress, offlineAddress } from './addresses.ts';
+import { clusterDomain } from './dns-endpoints.ts';
 import { KnownServers } from './ha/known-servers.ts';
 import { checkRange } from './ip-range.ts';
 import { bootstrapTokenForm, hasJoined, type JoinOptions, join, type ServingIdentity } from './join.ts';
 import { watchKubeconfig, watchServing } from './local-credentials.ts';
+import { startNodeNetwork } from './node-network.ts';
 import { clusterPaths } from './paths.ts';
 import { checkNode, findCniBinDir } from './preflight.ts';
 
@@ -52,8 +47,6 @@ export interface AgentOptions extends RegistryFlags {
   readonly serviceClusterIpRange: string;
 }
 
-export const clusterDomain = 'cluster.local';
-
 /** A node: containers, service proxy, pod network and name server. `stop` leaves containers and rules as they are. */
 export async function startAgent(options: AgentOptions & { readonly log: Logger }): Promise<{ stop(): Promise<void> }> {
   const { log } = options;
@@ -63,9 +56,11 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
   checkRange(options.clusterCidr, 'cluster-cidr');
   const paths = clusterPaths(options.dataDir);
   const nodeName = options.nodeName ?? hostname().toLowerCase();
-  const nodeIP = options.nodeIp ?? primaryAddress();
+  const serverIsLocal = !options.server && !options.kubeconfig && !hasJoined(paths);
+  const offline = serverIsLocal ? offlineAddress(options.clusterCidr) : undefined;
+  const address = followHostAddress({ fixed: options.nodeIp, offline, clock });
+  const nodeIP = address.current;
   const dnsServiceIP = addressInRange(options.serviceClusterIpRange, 10);
-  const names = kernelNames(paths.clusterId);
   const credentials = await credentialsOf(options, { paths, nodeName, nodeIPs: [nodeIP], clock, log });
   const servers = new KnownServers(paths.agentDir, log);
   const connection = { clock, fallbackServers: servers.urls };
@@ -75,31 +70,7 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
   const informers = new InformerFactory(proxyClient, { clock, log });
   servers.follow(informers);
 
-  const proxy = await startProxy({
-    informers,
-    nodeName,
-    nodeIPs: [nodeIP],
-    clusterCIDRs: [options.clusterCidr],
-    serviceCIDRs: [options.serviceClusterIpRange],
-    names,
-    clock,
-    log: log.child({ component: 'kube-proxy' }),
-  });
-  const routes = startNodeRoutes({
-    informers,
-    nodeName,
-    clusterCIDRs: [options.clusterCidr],
-    clock,
-    log: log.child({ component: 'network' }),
-  });
-  const balancerAddresses = startBalancerAddresses({
-    informers,
-    nodeName,
-    clusterCIDRs: [options.clusterCidr],
-    names,
-    clock,
-    log: log.child({ component: 'network' }),
-  });
+  const network = await startNodeNetwork({ ...options, paths, nodeName, address, client, informers, clock });
   const nodeInformer = informers.informer(nodes);
   informers.start();
 
@@ -168,58 +139,19 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
     clock,
     log: volumesLog,
   });
-  const network = whenPodCidrIsKnown(nodeInformer, nodeName, async (podCIDR) => {
-    const podNetwork = { podCIDRs: [podCIDR], confDir: paths.cniConfDir, stateDir: paths.cniStateDir };
-    await startNetwork({ ...podNetwork, names, log: log.child({ component: 'network' }) });
-    return await startDns({
-      informers,
-      clusterDomain,
-      bind: [{ address: dnsAddress(podCIDR), port: dnsPort }],
-      serviceIPs: [dnsServiceIP],
-      ranges: [options.serviceClusterIpRange, options.clusterCidr],
-      clock,
-      log: log.child({ component: 'dns' }),
-    });
+  network.onAddressChange((changed) => {
+    kubelet.setNodeIPs([changed]);
   });
-  network.failed.catch((error: unknown) =>
-    log.error({ err: error }, 'the pod network could not be set up: pods will not start'),
-  );
 
   return {
     async stop() {
       await localPath.stop();
       await kubelet.stop();
       await csi.stop();
-      await (await network.stop())?.stop();
-      await balancerAddresses.stop();
-      await routes.stop();
-      await proxy.stop();
+      await network.stop();
       informers.stop();
       await credentials.stop();
       await Promise.all([client.close(), proxyClient.close()]);
-    },
-  };
-}
-
-/** Runs `start` once, when the node has its range of pod addresses. */
-function whenPodCidrIsKnown<T>(informer: Informer<Node>, nodeName: string, start: (podCIDR: string) => Promise<T>) {
-  let started: Promise<T> | undefined;
-  let fail: (error: unknown) => void = () => {};
-  const failed = new Promise<never>((_, reject) => {
-    fail = reject;
-  });
-  const look = (node: Node) => {
-    if (node.metadata.name !== nodeName || !node.spec.podCIDR || started) return;
-    started = start(node.spec.podCIDR);
-    started.catch(fail);
-  };
-  const removeHandler = informer.addHandler({ onAdd: look, onUpdate: (_, node) => look(node) });
-  return {
-    failed,
-    /** What `start` made, where it got that far. */
-    async stop(): Promise<T | undefined> {
-      removeHandler();
-      return started?.catch(() => undefined);
     },
   };
 }

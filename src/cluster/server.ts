@@ -33,7 +33,7 @@ import { ConfigurationError } from '../utils/configuration-error.ts';
 import { addressInRange } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { Registry } from '../utils/metrics.ts';
-import { primaryAddress } from './addresses.ts';
+import { followHostAddress, offlineAddress } from './addresses.ts';
 import { CertificateKeeper } from './certificate-keeper.ts';
 import { apiServerNames } from './certificates.ts';
 import { refreshClusterInfo } from './cluster-info.ts';
@@ -132,7 +132,6 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
   }
   const paths = clusterPaths(options.dataDir);
   mkdirSync(paths.dataDir, { recursive: true, mode: 0o700 });
-  const advertise = options.advertiseAddress ?? primaryAddress();
   const opened = await openStore(options, paths, { clock, log: log.child({ component: 'store' }) });
   const { store, shared } = opened;
   const registry = new Registry();
@@ -140,20 +139,26 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
   // Before the first write to the store.
   await checkStoredObjects(store, encryption);
   if (shared) await requireClusterPki(store, paths.certificates);
-  const certificateNames = {
+  const advertise = followHostAddress({
+    fixed: options.advertiseAddress,
+    // Only an agent on this host makes that address exist.
+    offline: options.nodeName && offlineAddress(options.clusterCidr),
+    clock,
+  });
+  const certificateNames = () => ({
     hostnames: [hostname(), ...options.tlsSan.filter((san) => !isAddress(san))],
-    ips: [addressInRange(options.serviceClusterIpRange, 1), advertise, ...options.tlsSan.filter(isAddress)],
-    ...(options.nodeName && { node: { name: options.nodeName, ips: [advertise] } }),
-  };
+    ips: [addressInRange(options.serviceClusterIpRange, 1), advertise.current, ...options.tlsSan.filter(isAddress)],
+    ...(options.nodeName && { node: { name: options.nodeName, ips: [advertise.current] } }),
+  });
   const keeper = new CertificateKeeper({
     dir: paths.certificates,
-    names: certificateNames,
+    names: certificateNames(),
     clock,
     log: log.child({ component: 'certificates' }),
   });
   const certificates = keeper.current;
   let port = options.securePort;
-  const own = () => ({ address: advertise, port });
+  const own = () => ({ address: advertise.current, port });
   const { serviceAccounts } = authentication;
   const membership = shared
     ? await Membership.admit({ store, keeper, paths, flags: options, serviceAccounts, encryption, own, clock, log })
@@ -168,9 +173,9 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
     clock,
     log: log.child({ component: 'apiserver' }),
   });
-  const ownNames = apiServerNames(certificateNames);
+  const ownNames = () => apiServerNames(certificateNames());
   const tlsOf = (): ServerTls => ({
-    ...servingFiles.tls(keeper.current.serving, ownNames.dns),
+    ...servingFiles.tls(keeper.current.serving, ownNames().dns),
     ca: trust.pem,
   });
   const plane = await createControlPlane({
@@ -216,7 +221,9 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
     tls: tlsOf(),
     proxyHeaders: trust.frontProxies?.reads,
     log: log.child({ component: 'apiserver' }),
-    advertise: `${advertise}:${options.securePort}`,
+    get advertise() {
+      return `${advertise.current}:${options.securePort}`;
+    },
     limits,
     fairness: plane.fairness,
     connector: createConnector({
@@ -228,7 +235,7 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
     registry,
     auditor,
     refusals,
-    handlers: tokenIssuerHandlers(plane.tokens, advertise, options.securePort),
+    handlers: tokenIssuerHandlers(plane.tokens, () => advertise.current, options.securePort),
   });
   registerServerMetrics(registry, { objects: plane.core.objects, storeBytes: opened.bytes });
   await opened.markInitialized();
@@ -252,7 +259,7 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
   const describe = () =>
     refreshClusterInfo(
       system,
-      `https://${advertise.includes(':') ? `[${advertise}]` : advertise}:${port}`,
+      `https://${advertise.current.includes(':') ? `[${advertise.current}]` : advertise.current}:${port}`,
       clientsKnow(),
     ).catch((error: unknown) => log.error({ err: error }, 'nodes that join could not be told of the cluster'));
   void describe();
@@ -288,7 +295,7 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
     signing: {
       authority: () => keeper.current.ca,
       duration: options.clusterSigningDuration ?? yearMs,
-      reservedNames: () => [...ownNames.dns, ...ownNames.ips],
+      reservedNames: () => [...ownNames().dns, ...ownNames().ips],
     },
     features,
     extensions: extensionResources(plane.aggregator),
@@ -362,6 +369,12 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
     log: log.child({ component: 'apiserver' }),
   });
   membership?.start(kubernetesService.look);
+  advertise.onChange((address) => {
+    log.info({ address }, 'the advertised address changed');
+    keeper.setNames(certificateNames());
+    kubernetesService.look();
+    void describe();
+  });
   const identityLease = keepIdentityLease({
     client: system,
     hostname: hostname(),
@@ -384,6 +397,7 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
     async stop() {
       health.stopping = true;
       if (shutdownDelayMs > 0) await clock.sleep(shutdownDelayMs);
+      advertise.stop();
       keeper.stop();
       servingFiles.stop();
       trust.stop();
