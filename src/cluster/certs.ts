@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { askForRotation, finishRotation, isRotating, isRotationAsked } from './authorities.ts';
+import { matchesLayout, scanDataDir } from './host/layout.ts';
 import { clusterPaths } from './paths.ts';
 
 const day = 86_400_000;
@@ -73,8 +74,12 @@ export type Outcome = 'done' | 'at-next-start';
  */
 export async function rotateCertificates(dataDir: string, names: readonly string[]): Promise<Outcome> {
   const { certificates: dir } = clusterPaths(dataDir);
+  // Renewal deletes the certificate, and the server reissues only its own.
+  const issued = scanDataDir(dataDir, () => true)
+    .filter(matchesLayout)
+    .map(({ name }) => name);
   const leaves = certificateStatus(dataDir, Date.now())
-    .filter(({ isAuthority, name }) => !isAuthority && files(dir).includes(`${name}.crt`))
+    .filter(({ isAuthority, name }) => !isAuthority && issued.includes(`pki/${name}.crt`))
     .map(({ name }) => name);
   for (const name of names) {
     if (leaves.includes(name)) continue;

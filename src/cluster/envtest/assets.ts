@@ -5,6 +5,7 @@ import {
   constants,
   lstatSync,
   mkdirSync,
+  readFileSync,
   readlinkSync,
   realpathSync,
   rmSync,
@@ -12,6 +13,7 @@ import {
 } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { skiffVersion } from '../../utils/version.ts';
 import { replaceFile } from '../replace-file.ts';
 
@@ -34,7 +36,9 @@ export function ensureAssets(options: AssetOptions): string {
   const script = realpathSync(options.script);
   const dir = resolve(options.dir ?? join(cacheDir(env), 'skiff', 'envtest', `${skiffVersion}-${hash(node, script)}`));
   mkdirSync(dir, { recursive: true, mode: 0o700 });
-  for (const program of ['kube-apiserver', 'etcd']) {
+  const programs = ['kube-apiserver', 'etcd'];
+  for (const program of programs) refuseForeignProgram(join(dir, program));
+  for (const program of programs) {
     const file = join(dir, program);
     replaceFile(file, `#!/bin/sh\nexec ${quoted(node)} ${quoted(script)} envtest ${program} -- "$@"\n`);
     chmodSync(file, 0o700);
@@ -42,6 +46,14 @@ export function ensureAssets(options: AssetOptions): string {
   const kubectl = onPath('kubectl', env.PATH ?? '', dir);
   if (kubectl !== undefined) link(kubectl, join(dir, 'kubectl'));
   return dir;
+}
+
+/** The directory may hold the real programs, from setup-envtest. */
+function refuseForeignProgram(file: string): void {
+  const stats = lstatSync(file, { throwIfNoEntry: false });
+  const isSmallFile = stats?.isFile() && stats.size < 16_384;
+  if (!stats || (isSmallFile && /^#!\/bin\/sh\nexec .* envtest /s.test(readFileSync(file, 'utf8')))) return;
+  throw new ConfigurationError(`${file} was not written by Skiff. Move it away, or choose another directory.`);
 }
 
 const cacheDir = (env: AssetOptions['env']): string => env.XDG_CACHE_HOME || join(homedir(), '.cache');
@@ -66,7 +78,9 @@ function onPath(program: string, path: string, except: string): string | undefin
 }
 
 function link(target: string, file: string): void {
-  if (lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink() && readlinkSync(file) === target) return;
+  const existing = lstatSync(file, { throwIfNoEntry: false });
+  // Anything but a symlink is the user's own kubectl.
+  if (existing && (!existing.isSymbolicLink() || readlinkSync(file) === target)) return;
   rmSync(file, { force: true });
   symlinkSync(target, file);
 }
