@@ -57,7 +57,10 @@ export function checkDisk(
 }
 
 /** `leaseAgeMs` is given only for this host's node: other nodes stamp their leases with other clocks. */
-export function checkNodeStatus(node: Pick<Node, 'metadata' | 'status'>, leaseAgeMs = 0): CheckResult {
+export function checkNodeStatus(
+  node: { metadata: Pick<Node['metadata'], 'name'>; status: Pick<Node['status'], 'conditions'> },
+  leaseAgeMs = 0,
+): CheckResult {
   const { name } = node.metadata;
   const title = `node ${name}`;
   const conditions = node.status.conditions ?? [];

@@ -89,7 +89,7 @@ function requireReadable(dataDir: string): void {
 }
 
 /** After `sudo skiff up`, a plain `skiff down` must not report that there is nothing to stop. */
-function refuseToOverlookSystemCluster({ dataDir }: ClusterPaths): void {
+export function refuseToOverlookSystemCluster({ dataDir }: ClusterPaths): void {
   if (defaultDataDir !== systemDataDir && dataDir === resolveSymlinks(defaultDataDir) && existsSync(systemDataDir))
     throw new ConfigurationError(`No cluster in ${dataDir}. For the one in ${systemDataDir}, try again with sudo.`);
 }

@@ -40,6 +40,7 @@ export class LogReader {
   #offset = 0;
   /** The first bytes of the file being read, by which it is found under its next name. */
   #fingerprint: Buffer = Buffer.alloc(0);
+  #olderFingerprint: Buffer = Buffer.alloc(0);
 
   /** Begins at the last `tail` lines. */
   constructor(file: string, tail = Number.POSITIVE_INFINITY) {
@@ -71,10 +72,18 @@ export class LogReader {
   #seek(index: number, offset: number): void {
     this.#index = index;
     this.#offset = offset;
-    this.#fingerprint = readAt(this.#files[index] ?? '', 0, FINGERPRINT_BYTES);
+    this.#fingerprint = this.#headOf(index);
+    this.#olderFingerprint = this.#headOf(index - 1);
+  }
+
+  #headOf(index: number): Buffer {
+    return readAt(this.#files[index] ?? '', 0, FINGERPRINT_BYTES);
   }
 
   #followRotation(): void {
+    // An empty file has no fingerprint. It was filled and rotated if the next older one changed.
+    if (this.#fingerprint.length === 0 && !this.#headOf(this.#index - 1).equals(this.#olderFingerprint))
+      this.#seek(this.#index - 1, 0);
     const isSame = (file: string) =>
       fileSize(file) >= this.#offset && readAt(file, 0, this.#fingerprint.length).equals(this.#fingerprint);
     const index = this.#files.slice(0, this.#index + 1).findLastIndex(isSame);

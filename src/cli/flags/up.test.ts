@@ -1,0 +1,66 @@
+import { join } from 'node:path';
+import { Command } from 'commander';
+import { expect, it } from 'vitest';
+import { scratchDir, writeFiles } from '../../cluster/host/test-files.ts';
+import { componentArgs, settleSettings } from '../../cluster/settings.ts';
+import { addUpFlags, readUpFlags } from './up.ts';
+
+function read(config: string, ...args: string[]) {
+  const dir = scratchDir();
+  writeFiles(dir, ['skiff.yaml'], config);
+  const command = addUpFlags(new Command()).parse(['--config', join(dir, 'skiff.yaml'), ...args], { from: 'user' });
+  return { dir, ...readUpFlags(command) };
+}
+
+it('reads flags from --config, with paths relative to the file', () => {
+  const { dir, dataDir, settings } = read(`
+data-dir: state
+securePort: 7443
+tls-san: [a.example, b.example]
+server-flag: {token-auth-file: tokens.csv, anonymous-auth: false}
+agent-flag: [log-level=debug]`);
+  expect(dataDir).toBe(join(dir, 'state'));
+  expect(settings).toEqual({
+    securePort: 7443,
+    serverFlags: expect.arrayContaining([
+      `token-auth-file=${dir}/tokens.csv`,
+      'anonymous-auth=false',
+      'tls-san=a.example',
+      'tls-san=b.example',
+    ]),
+    agentFlags: ['log-level=debug'],
+  });
+});
+
+it('lets the command line override the file, flag by flag', () => {
+  const { settings } = read(
+    '{node-name: a, secure-port: 1, tls-san: [x, z], server-flag: log-level=warn}',
+    '--node-name=b',
+    '--tls-san=c',
+  );
+  expect(settings).toEqual({ nodeName: 'b', securePort: 1, serverFlags: ['log-level=warn', 'tls-san=c'] });
+});
+
+it('takes an empty file as no flags', () => expect(read('# nothing\n').settings).toStrictEqual({}));
+
+it.each([
+  ['node-nam: a', 'unknown key "node-nam"'],
+  ['config: other.yaml', 'unknown key "config"'],
+  ['- a', 'expected a mapping'],
+  ['node-name: a\nnodeName: b', 'node-name is set twice'],
+  ['node-name: a\n---\nsecure-port: 1', 'more than one YAML document'],
+  ['node-name: [a, b]', 'must be a single value'],
+  ['node-name:', 'has no value'],
+  ['node-name: no', 'put its value in quotes'],
+  ['secure-port: 70000', 'skiff.yaml: "70000" is not a port'],
+  ['agent-flag: {nope: 1}', '"skiff agent" has no such flag'],
+  ['agent-flag: {log-level: loud}', '--log-level: Allowed choices'],
+  ['agent-flag: {token: abc}', 'to join another cluster'],
+])('refuses %j', (config, message) => expect(() => read(config)).toThrow(message));
+
+it('pins the node address only while the user asks for it', () => {
+  const pinned = settleSettings(undefined, { nodeName: 'a', nodeIp: '192.0.2.1' }, { running: false });
+  expect(componentArgs(pinned, 'server')).toContain('--advertise-address=192.0.2.1');
+  const auto = settleSettings(pinned, { nodeIp: 'auto' }, { running: false });
+  expect([...componentArgs(auto, 'server'), ...componentArgs(auto, 'agent')].join()).not.toMatch(/node-ip|advertise/);
+});

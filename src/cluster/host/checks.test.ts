@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { checkDisk, checkNodeStatus, checkProcess, summarizeNodes } from './checks.ts';
+
+const disk = { bsize: 2 ** 30, blocks: 100, bavail: 50, files: 100, ffree: 50 };
+
+it.each([
+  [{}, false, true, '50.0 GiB (50%) free in /d'],
+  [{ files: 0, ffree: 0 }, false, true, '50.0 GiB (50%) free in /d'],
+  [{ bavail: 4 }, false, false, 'only 4.0 GiB (4%) free in /d'],
+  [{ ffree: 1 }, false, false, 'only 1 of 100 inodes free in /d'],
+  [{}, true, false, '/d is on a read-only file system'],
+])('judges a disk with %j, read-only: %s', (change, readOnly, healthy, message) => {
+  expect(checkDisk('/d', { ...disk, ...change }, readOnly)).toMatchObject({ healthy, message });
+});
+
+it('reports a crash loop with its cause', () => {
+  const facts = {
+    pid: undefined,
+    suspended: false,
+    lastMessage: 'port in use',
+    commands: { start: 'up', logs: 'logs' },
+  };
+  expect(checkProcess('agent', { ...facts, mode: 'systemd' })).toMatchObject({
+    healthy: false,
+    message: 'restarting after a failure: port in use',
+  });
+});
+
+const node = (status: string) => ({ metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status }] } });
+
+it('does not trust the Ready condition of a node without heartbeats', () => {
+  expect(checkNodeStatus(node('True'), 9000).healthy).toBe(true);
+  expect(checkNodeStatus(node('True'), 30_000)).toMatchObject({ healthy: false, message: 'no heartbeat for 30 s' });
+});
+
+it('summarizes many nodes without hiding a failure', () => {
+  const checks = Array.from({ length: 50 }, (_, i) => checkNodeStatus(node(i === 49 ? 'Unknown' : 'True')));
+  expect(summarizeNodes(checks)).toMatchObject([{ healthy: false, message: '49 of 50 ready' }, { name: 'node a' }]);
+});

@@ -1,0 +1,97 @@
+import { chmodSync, chownSync, lstatSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { ensureCertificates } from '../certificates.ts';
+import { buildKubeconfig } from '../kubeconfig.ts';
+import { writeOwnKubeconfigs } from '../own-kubeconfigs.ts';
+import { clusterPaths } from '../paths.ts';
+import { claimDataDir } from './ownership.ts';
+import { listTree, scratchDir, writeFiles } from './test-files.ts';
+import { addUserContext, removeUserContexts } from './user-kubeconfig.ts';
+
+function setUp() {
+  const paths = clusterPaths(scratchDir());
+  const ownership = () => claimDataDir(paths, 'server');
+  const newCa = () => {
+    rmSync(paths.certificates, { recursive: true, force: true });
+    const certificates = ensureCertificates(paths.certificates, { hostnames: [], ips: [] });
+    writeOwnKubeconfigs(paths, certificates, { port: 6443, nodeName: undefined });
+  };
+  ownership();
+  newCa();
+  const home = scratchDir();
+  const file = join(home, 'config');
+  return {
+    paths,
+    home,
+    file,
+    newCa,
+    add: (env: NodeJS.ProcessEnv = { KUBECONFIG: file }) =>
+      addUserContext(paths, ownership(), { keepCurrent: false, env }).context,
+    remove: (env: NodeJS.ProcessEnv = { KUBECONFIG: file }) => removeUserContexts(paths, ownership(), env),
+  };
+}
+
+const foreign = (name: string) =>
+  buildKubeconfig({ name, server: 'https://127.0.0.1:1', certificateAuthority: 'other', credentials: { token: 't' } });
+
+it('leaves no trace in a home without a kubeconfig, even if HOME differs at reset', () => {
+  const { add, remove, home } = setUp();
+  add({ HOME: home });
+  expect(statSync(join(home, '.kube/config')).mode & 0o777).toBe(0o600);
+  remove({ HOME: scratchDir() });
+  expect(listTree(home)).toEqual([]);
+});
+
+it("keeps another cluster's context of the same name, and makes it current again", () => {
+  const { add, remove, file, paths } = setUp();
+  writeFileSync(file, foreign(paths.instance));
+  expect([add(), add()]).toEqual([`${paths.instance}-2`, `${paths.instance}-2`]);
+  remove();
+  expect(parse(readFileSync(file, 'utf8'))).toEqual(parse(foreign(paths.instance)));
+});
+
+it('does not shadow a context in a later file of KUBECONFIG', () => {
+  const { add, file, home, paths } = setUp();
+  writeFiles(home, ['work'], foreign(paths.instance));
+  expect(add({ KUBECONFIG: `:${file}:${home}/work` })).toBe(`${paths.instance}-2`);
+});
+
+it('keeps a context that the user has since pointed at another cluster', () => {
+  const { add, remove, file, paths } = setUp();
+  add();
+  writeFileSync(file, foreign(paths.instance));
+  remove();
+  expect(readFileSync(file, 'utf8')).toBe(foreign(paths.instance));
+});
+
+it('recognizes its context after the CA was replaced', () => {
+  const { add, newCa, paths } = setUp();
+  add();
+  newCa();
+  expect(add()).toBe(paths.instance);
+});
+
+it.each([
+  [0o640, 0o640],
+  [0o644, 0o600],
+])('writes through a symlink, keeps the owner, and hides the key from others (%#)', (before, after) => {
+  const { add, file, home } = setUp();
+  writeFiles(home, ['real'], foreign('work'));
+  symlinkSync('real', file);
+  chmodSync(file, before);
+  if (process.getuid?.() === 0) chownSync(file, 1234, 1234);
+  const { uid, gid } = statSync(file);
+  add();
+  expect(lstatSync(file).isSymbolicLink()).toBe(true);
+  expect(statSync(file)).toMatchObject({ uid, gid, mode: 0o100000 | after });
+});
+
+it('keeps a dangling symlink, and refuses what is not a regular file', () => {
+  const { add, file, home } = setUp();
+  symlinkSync('real', file);
+  add();
+  expect(listTree(home)).toEqual(['config', 'real']);
+  expect(() => add({ KUBECONFIG: home })).toThrow('is not a regular file');
+});
