@@ -121,6 +121,7 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
         tls: serving.current(),
         onTlsChange: serving.onChange,
         address: nodeIP,
+        onAddressChange: network.onAddressChange,
         clock,
         log,
       }),
@@ -141,6 +142,7 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
   });
   network.onAddressChange((changed) => {
     kubelet.setNodeIPs([changed]);
+    credentials.setNodeIPs?.([changed]);
   });
 
   return {
@@ -160,6 +162,8 @@ interface Credentials {
   readonly node: ClientConfig;
   readonly proxy: ClientConfig;
   readonly serving: ServingIdentity | undefined;
+  /** Only of a joined node: a local server reissues the serving certificate by itself. */
+  setNodeIPs?(ips: readonly string[]): void;
   /** Call it when the node speaks to the API server. */
   start(client: Client): void;
   stop(): Promise<void>;
