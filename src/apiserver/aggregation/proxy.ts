@@ -1,6 +1,6 @@
 /** Passes requests on to extension API servers. */
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
-import type { Duplex } from 'node:stream';
+import { joinSockets } from '../../utils/sockets.ts';
 import { commonHeaders, respondText } from '../http/answer.ts';
 import { readBody } from '../http/bodies.ts';
 import { relay, relayedHeaders } from '../http/connect/forward.ts';
@@ -102,7 +102,7 @@ async function proxyUpgrade(
       upgrade.socket.write(headOf(answer), 'latin1');
       upgrade.socket.write(upgraded.head);
       upgraded.socket.write(upgrade.head);
-      join(upgrade.socket, upgraded.socket);
+      joinSockets(upgrade.socket, upgraded.socket);
     } else if (code >= 400) {
       await relay(exchange, answer, exchange.stream(code, relayedHeaders(answer)));
     } else {
@@ -120,13 +120,4 @@ function headOf({ statusCode, statusMessage, rawHeaders }: IncomingMessage): str
   const lines = [`HTTP/1.1 ${statusCode} ${statusMessage}`];
   for (let i = 0; i < rawHeaders.length; i += 2) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`);
   return `${lines.join('\r\n')}\r\n\r\n`;
-}
-
-function join(a: Duplex, b: Duplex): void {
-  a.pipe(b);
-  b.pipe(a);
-  a.once('close', () => b.destroy());
-  b.once('close', () => a.destroy());
-  a.on('error', () => b.destroy());
-  b.on('error', () => a.destroy());
 }

@@ -1,35 +1,16 @@
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
-import { dialSpdy } from './spdy/dial.ts';
 import { SpdySession, type SpdyStream } from './spdy/session.ts';
 import { type ChannelProtocol, Channels } from './websocket.ts';
 
 export interface BridgeOptions {
-  /** Takes the client's WebSocket. */
-  readonly accept: () => Promise<WebSocket>;
+  readonly client: WebSocket;
   /** What the client speaks. */
   readonly protocol: ChannelProtocol;
-  /** Where the runtime has its streams, and what is spoken there. */
-  readonly url: string;
-  readonly runtimeProtocol: string;
+  /** Upgraded to SPDY. */
+  readonly runtime: Duplex;
   /** Ends both sides. */
   readonly signal: AbortSignal;
-}
-
-/** A connection to the runtime, and then to the client: what the runtime refuses can still be told in HTTP. */
-export async function connectBoth({
-  accept,
-  url,
-  runtimeProtocol,
-  signal,
-}: Omit<BridgeOptions, 'protocol'>): Promise<{ socket: Socket; head: Buffer; client: WebSocket }> {
-  const { socket, head } = await dialSpdy(url, runtimeProtocol, signal);
-  try {
-    return { socket, head, client: await accept() };
-  } catch (error) {
-    socket.destroy();
-    throw error;
-  }
 }
 
 /** A client's channels over a WebSocket, and the runtime's streams over SPDY. */
@@ -40,22 +21,17 @@ export class Bridge {
   readonly streams = new Map<number, SpdyStream>();
   readonly #signal: AbortSignal;
 
-  static async open(options: BridgeOptions): Promise<Bridge> {
-    const { socket, head, client } = await connectBoth(options);
-    return new Bridge(new SpdySession(socket, head), client, options);
-  }
-
-  private constructor(session: SpdySession, client: WebSocket, { protocol, signal }: BridgeOptions) {
+  constructor({ client, protocol, runtime, signal }: BridgeOptions) {
+    const session = new SpdySession(runtime);
     this.session = session;
+    runtime.on('drain', () => this.channels.resume());
     this.#signal = signal;
     this.channels = new Channels(
       client,
       protocol,
       {
         data: (channel, data) => {
-          if (this.streams.get(channel)?.write(data) !== false) return;
-          this.channels.pause();
-          session.onceDrained(() => this.channels.resume());
+          if (this.streams.get(channel)?.write(data) === false) this.channels.pause();
         },
         close: (channel) => this.streams.get(channel)?.end(),
       },
@@ -70,15 +46,15 @@ export class Bridge {
     this.channels.terminate();
   };
 
-  /** Ends both sides after what is under way. */
+  /** For when the runtime has finished: the client still gets everything that was sent to it. */
   end(): void {
-    this.session.end();
+    this.session.destroy();
     this.channels.close();
   }
 
-  /** Resolves when both sides are closed; the runtime's goes with the client's. */
+  /** Resolves when both sides are closed; input that the client sent before it left still reaches the runtime. */
   async closed(): Promise<void> {
-    this.channels.closed.then(() => this.session.destroy());
+    this.channels.closed.then(() => this.session.end());
     await Promise.all([this.session.closed, this.channels.closed]);
     this.#signal.removeEventListener('abort', this.hangUp);
   }

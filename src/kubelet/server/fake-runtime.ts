@@ -3,22 +3,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { constants, createInflate } from 'node:zlib';
 import { dataHeader, FLAG_FIN, FrameParser, FrameType, HeaderWriter, ping } from './spdy/frames.ts';
-
-/** The dictionary of SPDY/3: names and values of headers, the ones with a length in front first. */
-const lengthPrefixed =
-  'options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow authorization cache-control connection content-base content-encoding content-language content-length content-location content-md5 content-range content-type date etag expect expires from host if-match if-modified-since if-none-match if-range if-unmodified-since last-modified location max-forwards pragma proxy-authenticate proxy-authorization range referer retry-after server te trailer transfer-encoding upgrade user-agent vary via warning www-authenticate method get status 200_OK version HTTP/1.1 url public set-cookie keep-alive origin';
-const plain =
-  '100101201202205206300302303304305306307402405406407408409410411412413414415416417502504505203 Non-Authoritative Information204 No Content301 Moved Permanently400 Bad Request401 Unauthorized403 Forbidden404 Not Found500 Internal Server Error501 Not Implemented503 Service UnavailableJan Feb Mar Apr May Jun Jul Aug Sept Oct Nov Dec 00:00:00 Mon, Tue, Wed, Thu, Fri, Sat, Sun, GMTchunked,text/html,image/png,image/jpg,image/gif,application/xml,application/xhtml+xml,text/plain,text/javascript,publicprivatemax-age=gzip,deflate,sdchcharset=utf-8charset=iso-8859-1,utf-,*,enq=0.';
-
-export const dictionary = Buffer.concat([
-  ...lengthPrefixed.split(' ').map((word) => {
-    const text = Buffer.from(word.replace('_', ' '));
-    const length = Buffer.alloc(4);
-    length.writeUInt32BE(text.length);
-    return Buffer.concat([length, text]);
-  }),
-  Buffer.from(plain),
-]);
+import { dictionary, parseHeaders } from './spdy/headers.ts';
 
 export interface FakeStream {
   readonly id: number;
@@ -125,7 +110,7 @@ function spdyServer(url: string, protocols: readonly string[], socket: Socket, h
       const id = payload.readUInt32BE(0);
       const block = Buffer.from(payload.subarray(10));
       inOrder(async () => {
-        const stream = newStream(id, parseHeaders(await inflated(block)));
+        const stream = newStream(id, Object.fromEntries(parseHeaders(await inflated(block))));
         streams.push(stream);
         if (!socket.destroyed) socket.write(headers.synReply(id, {}));
         session.onStream(stream);
@@ -163,19 +148,4 @@ function spdyServer(url: string, protocols: readonly string[], socket: Socket, h
   if (head.length) parser.push(head);
   socket.on('data', (chunk) => parser.push(chunk));
   return session;
-}
-
-function parseHeaders(block: Buffer): Record<string, string> {
-  const out: Record<string, string> = {};
-  let at = 4;
-  const text = () => {
-    const length = block.readUInt32BE(at);
-    at += 4 + length;
-    return block.toString('utf8', at - length, at);
-  };
-  for (let left = block.readUInt32BE(0); left > 0; left--) {
-    const name = text();
-    out[name] = text();
-  }
-  return out;
 }

@@ -94,7 +94,7 @@ test('no address has all connections', async () => {
 });
 
 test('who does not read its answer loses its connection', async () => {
-  const own = await start({ connectionsPerAddress: 1, stalledMs: 100 });
+  const own = await start({ connectionsPerAddress: 1, streamIdleMs: 100 });
   const reader = await idleReader(own);
   await expect.poll(() => get(own)).toBe(200);
   reader.destroy();

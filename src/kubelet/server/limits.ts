@@ -19,7 +19,7 @@ export interface ServerLimits
   > {
   /** How long a client may read nothing of its answer. Milliseconds. */
   readonly stalledMs: number;
-  /** How long a session, or a log that is followed, may be silent (--streaming-connection-idle-timeout). Milliseconds. */
+  /** How long a session or a log may be silent or unread (--streaming-connection-idle-timeout). Milliseconds. */
   readonly streamIdleMs: number;
 }
 

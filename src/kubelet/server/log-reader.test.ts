@@ -1,8 +1,10 @@
 import { appendFile, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type LogOptions, type LogSource, logTime, openLog, readLog } from './log-reader.ts';
+import { type LogSource, MAX_FILES_BEHIND } from './log-follower.ts';
+import { type LogOptions, logTime, openLog, readLog } from './log-reader.ts';
 
 let dir: string;
 let path: string;
@@ -149,6 +151,31 @@ describe('a log that is followed', () => {
     // Files that came and went between two looks cannot be found again; those that were seen are whole.
     expect(reader.text().startsWith('one\nlast of 0\n')).toBe(true);
     expect(reader.text().endsWith('first after 4\n')).toBe(true);
+  });
+
+  /** Rotates and deletes the log `count` times while its reader stands still, then reads on. */
+  async function readAfterRotations(count: number): Promise<string> {
+    await writeFile(path, line(1, 'first'));
+    const source = new FakeSource();
+    const parts = readLog(path, await openLog(path), { ...all, follow: true }, source, new AbortController().signal);
+    let text = String((await parts.next()).value);
+    for (let i = 0; i < count; i++) {
+      await rename(path, `${path}.old`);
+      await writeFile(path, line(2, `new ${i}`));
+      await appendFile(`${path}.old`, line(2, `flushed ${i}`));
+      await sleep(100);
+    }
+    source.end();
+    for await (const part of parts) text += part;
+    return text;
+  }
+
+  it('gives a slow reader the files that rotation has deleted meanwhile', async () => {
+    expect(await readAfterRotations(3)).toBe('first\nflushed 0\nnew 0\nflushed 1\nnew 1\nflushed 2\nnew 2\n');
+  });
+
+  it('fails instead of skipping files when the reader is too far behind', async () => {
+    await expect(readAfterRotations(MAX_FILES_BEHIND + 3)).rejects.toThrow('log files behind');
   });
 
   it('begins with the end where no lines are asked for', async () => {

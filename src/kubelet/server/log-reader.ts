@@ -1,7 +1,6 @@
-import { type FSWatcher, watch } from 'node:fs';
-import { type FileHandle, open, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { type FileHandle, open } from 'node:fs/promises';
 import { quote } from '../../schema/quote.ts';
+import { LogFollower, type LogSource } from './log-follower.ts';
 
 export interface LogOptions {
   readonly follow: boolean;
@@ -13,14 +12,6 @@ export interface LogOptions {
   readonly since: string | undefined;
   readonly limitBytes: number | undefined;
   readonly stream: 'stdout' | 'stderr' | undefined;
-}
-
-/** What a reader that follows a log must know of the container that writes it. */
-export interface LogSource {
-  /** Whether the container may still write. */
-  isRunning(): boolean;
-  /** Calls back when that may have changed; returns what stops it. */
-  onChange(changed: () => void): () => void;
 }
 
 const CHUNK = 64 * 1024;
@@ -48,9 +39,11 @@ export async function* readLog(
   signal: AbortSignal,
 ): AsyncGenerator<Buffer, void, void> {
   const { follow, tailLines, limitBytes } = options;
-  const bell = follow ? new Bell(path, source, signal) : undefined;
+  let follower: LogFollower | undefined;
   let handle = opened;
+  let next: FileHandle | undefined;
   try {
+    if (follow) follower = new LogFollower(path, opened, source, signal);
     const lines = new LineFilter(options);
     let left = limitBytes ?? Number.MAX_SAFE_INTEGER;
     let at = tailLines === undefined ? 0 : await startOfTail(handle, tailLines);
@@ -58,7 +51,7 @@ export async function* readLog(
     while (!signal.aborted) {
       // Asked before the read: what is written until the end is read after it.
       const running = follow && source.isRunning();
-      const rung = bell?.next();
+      const changed = follower?.nextChange();
       const { bytesRead } = await handle.read(buffer, 0, CHUNK, at);
       if (bytesRead > 0) {
         at += bytesRead;
@@ -70,67 +63,22 @@ export async function* readLog(
         }
         continue;
       }
-      const rotated = follow ? await openNewer(path, handle, at) : undefined;
-      if (rotated) {
+      if (next) {
         await handle.close();
-        handle = rotated;
-        at = 0;
+        [handle, next, at] = [next, undefined, 0];
         lines.reset();
         continue;
       }
+      // The current file is read once more before the switch: it may have grown meanwhile.
+      next = await follower?.nextFile();
+      if (next) continue;
       if (!running) return;
-      await rung;
+      await changed;
     }
   } finally {
-    bell?.stop();
+    await follower?.stop();
+    await next?.close();
     await handle.close();
-  }
-}
-
-/** The file that has taken the log's name since, once everything of the old one has been read. */
-async function openNewer(path: string, current: FileHandle, at: number): Promise<FileHandle | undefined> {
-  const [mine, named] = await Promise.all([current.stat(), stat(path).catch(() => undefined)]);
-  // Between the renaming and the making of the new file there is none.
-  if (!named || (named.ino === mine.ino && named.dev === mine.dev)) return undefined;
-  if (at < (await current.stat()).size) return undefined;
-  return open(path).catch(() => undefined);
-}
-
-/** Rings when the log or the state of its container may have changed: nobody looks in vain. */
-class Bell {
-  readonly #watcher: FSWatcher;
-  readonly #stop: () => void;
-  readonly #signal: AbortSignal;
-  #wake: () => void = () => {};
-  #next: Promise<void> | undefined;
-  readonly #ring = () => {
-    this.#next = undefined;
-    this.#wake();
-  };
-
-  constructor(path: string, source: LogSource, signal: AbortSignal) {
-    this.#signal = signal;
-    // The directory, since rotation puts another file in the place of this one.
-    this.#watcher = watch(dirname(path), { persistent: false }, this.#ring);
-    this.#watcher.on('error', this.#ring);
-    this.#stop = source.onChange(this.#ring);
-    signal.addEventListener('abort', this.#ring);
-  }
-
-  /** Resolves at the next ring. */
-  next(): Promise<void> {
-    this.#next ??= new Promise((resolve) => {
-      this.#wake = resolve;
-      if (this.#signal.aborted) resolve();
-    });
-    return this.#next;
-  }
-
-  stop(): void {
-    this.#watcher.close();
-    this.#stop();
-    this.#signal.removeEventListener('abort', this.#ring);
-    this.#ring();
   }
 }
 

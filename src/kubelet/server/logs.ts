@@ -3,7 +3,8 @@ import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { containerSpec } from '../pods/pod.ts';
 import { HttpError } from './http-error.ts';
-import { type LogOptions, type LogSource, logTime } from './log-reader.ts';
+import type { LogSource } from './log-follower.ts';
+import { type LogOptions, logTime } from './log-reader.ts';
 import type { ServerBackend } from './types.ts';
 
 /** Where a container's log is, and how to read it. */

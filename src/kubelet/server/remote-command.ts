@@ -1,5 +1,4 @@
-import type { WebSocket } from 'ws';
-import { Bridge } from './bridge.ts';
+import type { Bridge } from './bridge.ts';
 import type { ChannelProtocol } from './websocket.ts';
 
 export interface StreamFlags {
@@ -14,21 +13,13 @@ const STDOUT = 1;
 const STDERR = 2;
 const ERROR = 3;
 const RESIZE = 4;
-const RUNTIME_PROTOCOL = 'v4.channel.k8s.io';
 
 /**
  * Connects a client's WebSocket with the runtime's streams of exec or attach. Resolves when both are closed.
  *
  *     channel 0 -> stdin     1 <- stdout     2 <- stderr     3 <- error (how it ended)     4 -> resize
  */
-export async function bridgeCommand(
-  accept: () => Promise<WebSocket>,
-  protocol: ChannelProtocol,
-  url: string,
-  flags: StreamFlags,
-  signal: AbortSignal,
-): Promise<void> {
-  const bridge = await Bridge.open({ accept, protocol, url, runtimeProtocol: RUNTIME_PROTOCOL, signal });
+export async function bridgeCommand(bridge: Bridge, protocol: ChannelProtocol, flags: StreamFlags): Promise<void> {
   const { session, channels, streams } = bridge;
   let said = '';
   let open = 0;

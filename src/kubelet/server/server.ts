@@ -1,12 +1,11 @@
+import { setMaxListeners } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { Authorities } from '../../apiserver/authentication/authorities.ts';
 import { ClientCertificates } from '../../apiserver/authentication/client-certificates.ts';
 import { secureOptions } from '../../apiserver/http/tls-options.ts';
 import type { Client } from '../../client/client.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { METRICS_TYPE } from '../../utils/metrics.ts';
 import { RpcError } from '../grpc.ts';
@@ -16,6 +15,7 @@ import { StatsSummary } from '../stats/summary.ts';
 import { ServerAuth } from './auth.ts';
 import { HttpError } from './http-error.ts';
 import { createLimitedServer, defaultServerLimits, type ServerLimits } from './limits.ts';
+import { type ListenerOptions, listen } from './listener.ts';
 import { openLog, readLog } from './log-reader.ts';
 import { findLog } from './logs.ts';
 import { findContainer, serveStreams } from './streams.ts';
@@ -29,23 +29,15 @@ export interface ServerTls {
   readonly clientCa: string;
 }
 
-export interface StreamsServerOptions {
+export interface StreamsServerOptions extends ListenerOptions {
   /** Speaks for the node: asks the API server who callers are and what they may. */
   readonly client: Client;
   /** Absent: not yet; handshakes fail until `onTlsChange` brings it. */
   readonly tls: ServerTls | undefined;
   /** Registers who is to hear of renewed certificates; connections that stand keep theirs. */
   readonly onTlsChange?: (listener: (tls: ServerTls) => void) => void;
-  /** Default: all addresses. */
-  readonly address?: string;
-  /** Default 10250, or a free one where something else has that; 0 takes a free one. */
-  readonly port?: number;
   readonly limits?: Partial<ServerLimits>;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
-
-const KUBELET_PORT = 10250;
 
 /**
  * The kubelet's HTTPS server: logs, exec, attach, port-forward, statistics.
@@ -61,6 +53,7 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
     const auth = new ServerAuth({ certificates, client: options.client, nodeName: backend.nodeName, clock });
     const summary = new StatsSummary(backend, clock);
     const stop = new AbortController();
+    setMaxListeners(0, stop.signal);
     const sessions = new Set<Promise<void>>();
 
     const server = createLimitedServer(
@@ -88,14 +81,15 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
         case 'pods':
           return send('application/json', podList(backend));
         case 'metrics':
-          if (rest[0] === 'resource') return send(METRICS_TYPE, await resourceMetrics(backend, clock.now()));
+          if (rest.join('/') === 'resource') return send(METRICS_TYPE, await resourceMetrics(backend, clock.now()));
+          if (rest.length > 0) throw new HttpError(404, 'this kubelet serves only /metrics and /metrics/resource\n');
           return send(METRICS_TYPE, ownMetrics(backend));
         case 'stats':
           if (rest[0] !== 'summary') break;
           return send('application/json', JSON.stringify(await summary.read(isOn(searchParams, ONLY_USAGE))));
         case 'containerLogs':
           if (request.method !== 'GET') break;
-          if (searchParams.get('follow') === 'true') response.setTimeout(limits.streamIdleMs);
+          response.setTimeout(limits.streamIdleMs);
           return sendLog(backend, clock, rest, searchParams, response, stop.signal);
         case 'run': {
           if (request.method !== 'POST') break;
@@ -145,28 +139,15 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
       const path = partsOf(pathname);
       if (!streamed.has(path[0] ?? '')) throw new HttpError(404, '404 page not found\n');
       const { streamIdleMs: idleMs } = limits;
-      await serveStreams(backend, { request, socket, head, path, query, signal: stop.signal, handOver, idleMs });
+      await serveStreams(backend, { request, socket, head, path, query, signal: stop.signal, handOver, idleMs, clock });
     }
 
-    const listen = (port: number) =>
-      new Promise<void>((resolve, reject) => {
-        server.once('error', reject);
-        server.listen(port, options.address, () => {
-          server.off('error', reject);
-          resolve();
-        });
-      });
-    await listen(options.port ?? KUBELET_PORT).catch((error: NodeJS.ErrnoException) => {
-      // The Node says where it is: a second node of a machine can have its own port.
-      if (options.port !== undefined || error.code !== 'EADDRINUSE') throw error;
-      return listen(0);
-    });
+    const listener = await listen(server, { ...options, log });
     return {
-      // A server that listens on TCP has an address of this type.
-      port: (server.address() as AddressInfo).port,
+      port: listener.port,
       async stop() {
         stop.abort();
-        const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+        const closed = listener.close();
         server.closeAllConnections();
         await Promise.all([closed, ...sessions]);
       },
@@ -243,7 +224,9 @@ async function sendLog(
       signal.addEventListener('abort', proceed, { once: true });
     });
   }
-  response.end();
+  // A clean end would tell the client that it has the whole log.
+  if (signal.aborted) response.destroy();
+  else response.end();
 }
 
 const podList = (backend: ServerBackend): string =>

@@ -6,6 +6,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { type TestKubelet, testKubelet } from '../../testing/test-kubelet.ts';
 import type { FakeSession, FakeStream } from './fake-runtime.ts';
+import { dataFrame, HeaderWriter, ping } from './spdy/frames.ts';
 
 let kubelet: TestKubelet;
 afterEach(() => kubelet[Symbol.asyncDispose]());
@@ -227,6 +228,8 @@ describe('exec over a WebSocket', () => {
       });
     });
     const client = await websocket(`${exec}&output=1`, ['v5.channel.k8s.io']);
+    let pongs = 0;
+    client.socket.on('pong', () => pongs++);
     client.socket.pause();
     // As long as nobody reads, the runtime gets rid of what the sockets on the way hold, and no more.
     let before = -1;
@@ -238,6 +241,8 @@ describe('exec over a WebSocket', () => {
     client.socket.resume();
     expect(await client.closed).toBe(1000);
     expect(client.text(1).length).toBe(total);
+    // They keep client-go's read deadline from expiring behind the backlog.
+    expect(pongs).toBeGreaterThan(total / (128 * 1024));
   });
 });
 
@@ -300,7 +305,7 @@ function get(path: string, method = 'GET'): Promise<[number, string]> {
 }
 
 describe('SPDY', () => {
-  it('goes to the runtime byte for byte, each version of the protocol on a line of its own', async () => {
+  it('goes to the runtime frame for frame, each version of the protocol on a line of its own', async () => {
     const sessions: FakeSession[] = [];
     kubelet = await testKubelet((session) => sessions.push(session));
     const socket = connectTls({ port: kubelet.port, host: '127.0.0.1', ...kubelet.client, ca: kubelet.ca });
@@ -315,9 +320,9 @@ describe('SPDY', () => {
     expect(sessions[0]?.url).toBe('/attach/token');
     socket.write(Buffer.from('800300060000000400000002', 'hex'));
     while (sessions[0]?.pongs === 0) await new Promise((resolve) => setImmediate(resolve));
-    sessions[0]?.socket.write('anything');
-    const [back] = await once(socket, 'data');
-    expect(String(back)).toBe('anything');
+    const frame = dataFrame(1, Buffer.from('anything'), true);
+    sessions[0]?.socket.write(frame);
+    expect(await once(socket, 'data')).toEqual([frame]);
     socket.destroy();
     while (kubelet.runtime.sockets.size > 0) await new Promise((resolve) => setImmediate(resolve));
   });
@@ -371,7 +376,10 @@ describe('port-forward', () => {
 
   it('of SPDY inside WebSocket messages', async () => {
     const sessions: FakeSession[] = [];
-    kubelet = await testKubelet((session) => sessions.push(session));
+    kubelet = await testKubelet((session) => {
+      sessions.push(session);
+      echo(session);
+    });
     // By hand, since the protocol's name has a slash, which the library takes for a mistake.
     const socket = connectTls({ port: kubelet.port, host: '127.0.0.1', ...kubelet.client, ca: kubelet.ca });
     await once(socket, 'secureConnect');
@@ -383,18 +391,19 @@ describe('port-forward', () => {
     const [head] = await once(socket, 'data');
     expect(String(head)).toMatch(/^HTTP\/1.1 101 /);
     expect(String(head)).toContain('Sec-WebSocket-Protocol: SPDY/3.1+portforward.k8s.io\r\n');
+    const send = (bytes: Buffer) => socket.write(Buffer.from([0x82, 0x80 + bytes.length, 0, 0, 0, 0, ...bytes]));
+    send(ping(1).subarray(0, 8));
+    send(ping(1).subarray(8));
+    expect(await once(socket, 'data')).toEqual([Buffer.from([0x82, 12, ...ping(1)])]);
+    const received: Buffer[] = [];
+    socket.on('data', (chunk: Buffer) => received.push(chunk));
+    const headers = new HeaderWriter();
+    send(headers.synStream(1, { streamType: 'error', port: '80', requestID: '0' }));
+    send(headers.synStream(3, { streamType: 'data', port: '80', requestID: '0' }));
+    send(dataFrame(3, Buffer.from('bye'), false));
+    await expect.poll(() => Buffer.concat(received).includes(dataFrame(3, Buffer.alloc(0), true))).toBe(true);
+    expect(Buffer.concat(received).includes(dataFrame(3, Buffer.from('80:bye'), false))).toBe(true);
     expect(sessions[0]?.protocols).toEqual(['portforward.k8s.io']);
-    const frame = (hex: string) =>
-      Buffer.concat([Buffer.from([0x82, 0x80 + hex.length / 2, 0, 0, 0, 0]), Buffer.from(hex, 'hex')]);
-    socket.write(frame('8003000600000004'));
-    socket.write(frame('00000002'));
-    while (sessions[0]?.pongs === 0) await new Promise((resolve) => setImmediate(resolve));
-    sessions[0]?.socket.write('raw');
-    const [raw] = await once(socket, 'data');
-    expect(raw).toEqual(Buffer.from('\x82\x03raw', 'latin1'));
-    sessions[0]?.socket.end();
-    const [bye] = await once(socket, 'data');
-    expect([...bye]).toEqual([0x88, 2, 0x03, 0xe8]);
     socket.destroy();
   });
 });

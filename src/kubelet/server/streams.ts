@@ -1,14 +1,18 @@
 import type { IncomingMessage } from 'node:http';
-import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { createWebSocketStream, type WebSocket } from 'ws';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
+import type { Clock } from '../../utils/clock.ts';
 import { RpcError } from '../grpc.ts';
 import { containerSpec } from '../pods/pod.ts';
+import { Bridge } from './bridge.ts';
 import { HttpError } from './http-error.ts';
-import { bridgePortForward, tunnelPortForward } from './port-forward.ts';
+import { bridgePortForward } from './port-forward.ts';
 import { bridgeCommand, type StreamFlags } from './remote-command.ts';
-import { StreamRefusedError } from './spdy/dial.ts';
+import { dialSpdy, StreamRefusedError } from './spdy/dial.ts';
+import { relaySpdyCommand } from './spdy-command.ts';
+import { serveSpdyPortForward } from './spdy-port-forward.ts';
 import type { ContainerRef, ServerBackend } from './types.ts';
 import {
   acceptWebSocket,
@@ -33,11 +37,15 @@ export interface StreamRequest {
   readonly handOver: () => void;
   /** The session ends when so long neither side has said anything. Milliseconds. */
   readonly idleMs: number;
+  readonly clock: Clock;
 }
 
+const COMMAND_PROTOCOL = 'v4.channel.k8s.io';
+const PORT_FORWARD_PROTOCOL = 'portforward.k8s.io';
+
 /**
- * Runs a session of exec, attach or port-forward to its end. SPDY goes to the runtime's streaming server as it is;
- * WebSockets are translated to it. Rejects with HttpError while the client has not been answered yet.
+ * Runs a session of exec, attach or port-forward to its end. Rejects with HttpError while the client has not been
+ * answered yet.
  */
 export async function serveStreams(backend: ServerBackend, of: StreamRequest): Promise<void> {
   try {
@@ -74,8 +82,24 @@ async function command(backend: ServerBackend, of: StreamRequest): Promise<void>
     verb === 'exec'
       ? await backend.cri.exec({ containerId: ref.id, cmd: query.getAll('command'), ...flags })
       : await backend.cri.attach({ containerId: ref.id, ...flags });
-  if (!protocol) return relaySpdy(of, url);
-  await bridgeCommand(accept(of, protocol.name), protocol.channels, url, flags, signal);
+  // The runtime comes first: its refusal can still be an HTTP response.
+  const dialed = await dialSpdy(url, protocol ? [COMMAND_PROTOCOL] : spdyProtocols(request), signal);
+  const runtime = dialed.socket;
+  // The runtime does not reveal the ID of an exec, so any exit in the container counts.
+  const exits = `namespace==k8s.io,topic=="/tasks/exit",event.${verb === 'exec' ? 'container_id' : 'id'}==${quote(ref.id)}`;
+  const unsubscribe = backend.cri.subscribeEvents?.(
+    [exits],
+    () => runtime.readAhead(),
+    () => {},
+  );
+  try {
+    if (!protocol) return await relaySpdyCommand(acceptSpdy(of, dialed.protocol), runtime, signal);
+    const client = await accept(of, protocol.name);
+    await bridgeCommand(new Bridge({ client, protocol: protocol.channels, runtime, signal }), protocol.channels, flags);
+  } finally {
+    unsubscribe?.();
+    runtime.destroy();
+  }
 }
 
 async function portForward(backend: ServerBackend, of: StreamRequest): Promise<void> {
@@ -83,15 +107,27 @@ async function portForward(backend: ServerBackend, of: StreamRequest): Promise<v
   const pod = findPod(backend, path[1], path[2]);
   const sandbox = backend.sandbox(pod);
   if (!sandbox) throw new HttpError(500, `pod not found (${quote(`${pod.metadata.name}_${pod.metadata.namespace}`)})`);
-  if (!isWebSocket(request)) return relaySpdy(of, await backend.cri.portForward(sandbox, []));
+  const dial = async (ports: readonly number[] = []) =>
+    (await dialSpdy(await backend.cri.portForward(sandbox, ports), [PORT_FORWARD_PROTOCOL], signal)).socket;
+  const options = { dial, clock: of.clock, signal };
+  if (!isWebSocket(request)) {
+    if (!spdyProtocols(request).includes(PORT_FORWARD_PROTOCOL)) {
+      throw new HttpError(403, `unable to upgrade: X-Stream-Protocol-Version must be ${PORT_FORWARD_PROTOCOL}`);
+    }
+    return serveSpdyPortForward(acceptSpdy(of, PORT_FORWARD_PROTOCOL), options);
+  }
   if (chooseProtocol(request, [TUNNEL_PROTOCOL]) !== undefined) {
-    const url = await backend.cri.portForward(sandbox, []);
-    return tunnelPortForward(accept(of, TUNNEL_PROTOCOL), url, signal);
+    return serveSpdyPortForward(createWebSocketStream(await accept(of, TUNNEL_PROTOCOL)), options);
   }
   const protocol = chosenProtocol(request, portForwardProtocols);
   const ports = parsePorts(query);
-  const url = await backend.cri.portForward(sandbox, ports);
-  await bridgePortForward(accept(of, protocol.name), protocol.channels, url, ports, signal);
+  const runtime = await dial(ports);
+  try {
+    const client = await accept(of, protocol.name);
+    await bridgePortForward(new Bridge({ client, protocol: protocol.channels, runtime, signal }), ports);
+  } finally {
+    runtime.destroy();
+  }
 }
 
 const MOST_PORTS = 100;
@@ -110,11 +146,30 @@ function parsePorts(query: URLSearchParams): number[] {
   });
 }
 
-const accept = (of: StreamRequest, protocol: string) => async () => {
+async function accept(of: StreamRequest, protocol: string): Promise<WebSocket> {
+  of.signal.throwIfAborted();
   const client = await acceptWebSocket(of.request, of.socket, of.head, protocol);
+  of.handOver();
   endWhenIdle(of);
   return client;
-};
+}
+
+function acceptSpdy(of: StreamRequest, protocol: string): Duplex {
+  const { socket, head } = of;
+  of.signal.throwIfAborted();
+  of.handOver();
+  endWhenIdle(of);
+  socket.write(
+    `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: ${protocol}\r\n\r\n`,
+  );
+  if (head.length > 0) socket.unshift(head);
+  return socket.once('end', () => socket.end());
+}
+
+const spdyProtocols = (request: IncomingMessage): string[] =>
+  (request.headersDistinct['x-stream-protocol-version'] ?? [])
+    .flatMap((line) => line.split(','))
+    .map((name) => name.trim());
 
 /** The connection's time was that for answers until now. */
 function endWhenIdle({ request, idleMs }: StreamRequest): void {
@@ -163,51 +218,3 @@ export function findContainer(
 }
 
 const flag = (query: URLSearchParams, name: string): boolean => ['1', 'true'].includes(query.get(name) ?? '');
-
-const CONNECT_TIMEOUT = 30_000;
-
-/** Hands the client's request, and from then on every byte both ways, to the runtime's streaming server. */
-async function relaySpdy(of: StreamRequest, url: string): Promise<void> {
-  const { request, socket, head, signal, handOver } = of;
-  const { hostname, port, host, pathname, search } = new URL(url);
-  const upstream = connect({ host: hostname, port: Number(port || 80) });
-  await new Promise<void>((resolve, reject) => {
-    upstream.setTimeout(CONNECT_TIMEOUT, () => upstream.destroy(new Error('the runtime does not answer')));
-    upstream.once('error', reject);
-    upstream.once('connect', () => {
-      upstream.off('error', reject);
-      resolve();
-    });
-  });
-  handOver();
-  endWhenIdle(of);
-  upstream.setTimeout(0);
-  upstream.setNoDelay(true);
-  // One to a line: older runtimes do not take lists apart.
-  const versions = (request.headersDistinct['x-stream-protocol-version'] ?? [])
-    .flatMap((line) => line.split(','))
-    .map((version) => `X-Stream-Protocol-Version: ${version.trim()}\r\n`);
-  upstream.write(
-    `POST ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n${versions.join('')}Content-Length: 0\r\n\r\n`,
-  );
-  if (head.length > 0) upstream.write(head);
-  const hangUp = () => {
-    socket.destroy();
-    upstream.destroy();
-  };
-  signal.addEventListener('abort', hangUp, { once: true });
-  const closed = Promise.all([
-    new Promise((resolve) => (socket.destroyed ? resolve(undefined) : socket.once('close', resolve))),
-    new Promise((resolve) => upstream.once('close', resolve)),
-  ]);
-  socket.pipe(upstream);
-  upstream.pipe(socket);
-  socket.on('error', hangUp);
-  upstream.on('error', hangUp);
-  socket.once('close', hangUp);
-  // What has been read of it must still reach the client.
-  upstream.once('close', () => socket.end(() => socket.destroy()));
-  if (socket.destroyed) hangUp();
-  await closed;
-  signal.removeEventListener('abort', hangUp);
-}

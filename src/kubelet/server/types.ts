@@ -39,7 +39,8 @@ export interface KubeletBackend {
 
 /** As much of it as the server uses. */
 export interface ServerBackend extends Omit<KubeletBackend, 'cri'> {
-  readonly cri: Pick<CriClient, 'exec' | 'attach' | 'portForward' | 'execSync' | 'listContainerStats' | 'imageFsInfo'>;
+  readonly cri: Pick<CriClient, 'exec' | 'attach' | 'portForward' | 'execSync' | 'listContainerStats' | 'imageFsInfo'> &
+    Partial<Pick<CriClient, 'subscribeEvents'>>;
 }
 
 /** What the other half of the kubelet gives: an HTTPS server that is listening. */

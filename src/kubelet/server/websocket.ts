@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type RawData, type WebSocket, WebSocketServer } from 'ws';
+import { whenClosed } from '../../utils/sockets.ts';
 
 /** How channels are put into messages, and what the last words on the error channel look like. */
 export interface ChannelProtocol {
@@ -37,12 +38,23 @@ const LONGEST_MESSAGE = 1024 * 1024;
 const MOST_UNSENT = 512 * 1024;
 const CLOSE_CHANNEL = 255;
 
-const server = new WebSocketServer({
+/**
+ * client-go gives up after 61 s without a pong, but pings wait behind stdin and pongs behind output. So unsolicited pongs
+ * (RFC 6455, 5.5.3) are mixed into the output, and sent on a timer while input is paused.
+ */
+const PONG_EVERY_BYTES = 32 * 1024;
+const PONG_EVERY_MS = 5_000;
+
+const serverOptions = {
   noServer: true,
   clientTracking: false,
   perMessageDeflate: false,
   maxPayload: LONGEST_MESSAGE,
-});
+  autoPong: false,
+  // A slow reader answers the close frame only after everything before it.
+  closeTimeout: 4 * 3_600_000,
+};
+const server = new WebSocketServer(serverOptions);
 const chosen = new WeakMap<IncomingMessage, string>();
 server.on('headers', (headers, request) => {
   const protocol = chosen.get(request);
@@ -70,9 +82,14 @@ export function acceptWebSocket(
   // The library would choose by itself, and takes no name with a slash (TUNNEL_PROTOCOL has one).
   delete request.headers['sec-websocket-protocol'];
   return new Promise((resolve, reject) => {
-    socket.once('close', () => reject(new Error('the client is gone')));
-    server.handleUpgrade(request, socket, head, resolve);
+    void whenClosed(socket).then(() => reject(new Error('the client is gone')));
+    server.handleUpgrade(request, socket, head, (client) => resolve(client.on('ping', (data) => pong(client, data))));
   });
+}
+
+/** Skipped for a client that does not read, so that pongs cannot pile up. */
+function pong(socket: WebSocket, data?: Buffer): void {
+  if (socket.readyState === socket.OPEN && socket.bufferedAmount < 2 * MOST_UNSENT) socket.pong(data);
 }
 
 export interface ChannelHandler {
@@ -88,6 +105,7 @@ export class Channels {
   readonly #socket: WebSocket;
   readonly #protocol: ChannelProtocol;
   readonly #outgoing: Outgoing;
+  #heartbeat: NodeJS.Timeout | undefined;
 
   constructor(socket: WebSocket, protocol: ChannelProtocol, handler: ChannelHandler, flow: Flow) {
     this.#socket = socket;
@@ -115,6 +133,12 @@ export class Channels {
 
   pause(): void {
     this.#socket.pause();
+    // It outlasts a pause: with a slow container there are many short ones.
+    this.#heartbeat ??= setTimeout(() => {
+      this.#heartbeat = undefined;
+      pong(this.#socket);
+      if (this.#socket.isPaused && this.#socket.readyState === this.#socket.OPEN) this.pause();
+    }, PONG_EVERY_MS).unref();
   }
 
   resume(): void {
@@ -123,7 +147,8 @@ export class Channels {
 
   /** Ends in the ordinary way once everything has been sent. */
   close(): void {
-    closeSoon(this.#socket, 1000);
+    this.#socket.resume();
+    this.#socket.close(1000);
   }
 
   terminate(): void {
@@ -138,10 +163,11 @@ export interface Flow {
 }
 
 /** Sends messages, and stops their source while the client does not keep up. */
-export class Outgoing {
+class Outgoing {
   readonly #socket: WebSocket;
   readonly #flow: Flow;
   #unsent = 0;
+  #sincePong = 0;
   #paused = false;
 
   constructor(socket: WebSocket, flow: Flow) {
@@ -151,6 +177,11 @@ export class Outgoing {
 
   send(message: Uint8Array | string): void {
     if (this.#socket.readyState !== this.#socket.OPEN) return;
+    this.#sincePong += message.length;
+    if (this.#sincePong >= PONG_EVERY_BYTES) {
+      this.#sincePong = 0;
+      pong(this.#socket);
+    }
     this.#unsent += message.length;
     this.#socket.send(message, () => {
       this.#unsent -= message.length;
@@ -164,18 +195,7 @@ export class Outgoing {
   }
 }
 
-const CLOSE_GRACE = 5_000;
-
-/** Says goodbye, and hangs up on a client that does not answer. */
-export function closeSoon(socket: WebSocket, code: number): void {
-  if (socket.readyState === socket.CLOSED) return;
-  socket.close(code);
-  const timer = setTimeout(() => socket.terminate(), CLOSE_GRACE);
-  timer.unref();
-  socket.once('close', () => clearTimeout(timer));
-}
-
-export function bytesOf(raw: RawData): Buffer {
+function bytesOf(raw: RawData): Buffer {
   if (Buffer.isBuffer(raw)) return raw;
   return Array.isArray(raw) ? Buffer.concat(raw) : Buffer.from(raw);
 }

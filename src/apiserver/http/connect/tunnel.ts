@@ -2,6 +2,7 @@ import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { errors } from '../../../api/errors.ts';
+import { joinSockets } from '../../../utils/sockets.ts';
 import type { Exchange } from '../exchange.ts';
 import { forwardableHeaders } from '../forwardable.ts';
 import type { KubeletAddress } from './node-connector.ts';
@@ -16,11 +17,12 @@ export interface Upstream {
 /** How long a backend may take to accept a connection. */
 const CONNECT_MS = 30_000;
 
+export const authorityOf = ({ host, port }: Upstream): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
 /** The client's headers as a backend gets them. */
 export function forwardedHeaders(exchange: Exchange, upstream: Upstream): Record<string, string | string[]> {
   const headers = forwardableHeaders(exchange);
-  const authority = upstream.host.includes(':') ? `[${upstream.host}]` : upstream.host;
-  headers.host = `${authority}:${upstream.port}`;
+  headers.host = authorityOf(upstream);
   headers['x-forwarded-for'] = exchange.connection.remoteAddress;
   headers['x-forwarded-proto'] = 'https';
   if (exchange.headers.host) headers['x-forwarded-host'] = exchange.headers.host;
@@ -43,17 +45,7 @@ export async function tunnel(exchange: Exchange, upstream: Upstream, path: strin
   const client = upgrade.socket;
   backend.write(`${head.join('\r\n')}\r\n\r\n`);
   if (upgrade.head.length > 0) backend.write(upgrade.head);
-  join(client, backend);
-}
-
-/** Each side gets what the other says, at its own pace, and ends when the other does. */
-function join(a: Duplex, b: Duplex): void {
-  a.pipe(b);
-  b.pipe(a);
-  a.once('close', () => b.destroy());
-  b.once('close', () => a.destroy());
-  a.on('error', () => b.destroy());
-  b.on('error', () => a.destroy());
+  joinSockets(client, backend);
 }
 
 function dial(upstream: Upstream, signal: AbortSignal): Promise<Duplex> {

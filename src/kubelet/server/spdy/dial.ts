@@ -1,5 +1,6 @@
 import { type IncomingMessage, request } from 'node:http';
 import type { Socket } from 'node:net';
+import { RuntimeSocket } from './runtime-socket.ts';
 
 const CONNECT_TIMEOUT = 30_000;
 /** As much of a refusal as anybody reads. */
@@ -22,9 +23,9 @@ export class StreamRefusedError extends Error {
  */
 export function dialSpdy(
   url: string,
-  protocol: string,
+  protocols: readonly string[],
   signal: AbortSignal,
-): Promise<{ readonly socket: Socket; readonly head: Buffer }> {
+): Promise<{ readonly socket: RuntimeSocket; readonly protocol: string }> {
   return new Promise((resolve, reject) => {
     const asked = request(url, {
       method: 'POST',
@@ -34,20 +35,24 @@ export function dialSpdy(
       headers: {
         connection: 'Upgrade',
         upgrade: 'SPDY/3.1',
-        'x-stream-protocol-version': protocol,
+        // One per line: older runtimes do not split lists.
+        'x-stream-protocol-version': [...protocols],
         'content-length': '0',
       },
     });
-    asked.once('upgrade', (_response, socket: Socket, head) => {
+    asked.once('upgrade', (response, socket: Socket, head) => {
       socket.setTimeout(0);
       socket.setNoDelay(true);
-      resolve({ socket, head });
+      resolve({
+        socket: new RuntimeSocket(socket, head),
+        protocol: String(response.headers['x-stream-protocol-version'] ?? ''),
+      });
     });
     asked.once('response', (response) => {
       refusal(response).then((text) => reject(new StreamRefusedError(response.statusCode ?? 500, text)), reject);
     });
     asked.once('timeout', () => asked.destroy(new Error('the runtime does not answer')));
-    asked.once('error', reject);
+    asked.on('error', reject);
     asked.end();
   });
 }

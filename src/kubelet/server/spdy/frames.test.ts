@@ -1,7 +1,7 @@
 import { inflateSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { dictionary } from '../fake-runtime.ts';
 import { dataHeader, FLAG_FIN, FrameParser, HeaderWriter, ping, rstStream } from './frames.ts';
+import { dictionary } from './headers.ts';
 
 function parse(bytes: Buffer, pieces: number): string[] {
   const lines: string[] = [];

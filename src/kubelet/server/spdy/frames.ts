@@ -26,7 +26,7 @@ const ZLIB_HEADER = Buffer.from([0x78, 0xbb, 0xe3, 0xc6, 0xa7, 0xc2]);
 /** Control frames are headers of streams and numbers; data frames are passed on as they come and need no limit. */
 const LONGEST_CONTROL_FRAME = 64 * 1024;
 
-function controlFrame(type: number, flags: number, payload: Uint8Array): Buffer {
+export function controlFrame(type: number, flags: number, payload: Uint8Array): Buffer {
   const frame = Buffer.alloc(8 + payload.length);
   frame.writeUInt16BE(0x8000 | VERSION, 0);
   frame.writeUInt16BE(type, 2);
@@ -44,6 +44,9 @@ const words = (...values: readonly number[]): Buffer => {
 export function dataHeader(streamId: number, flags: number, length: number): Buffer {
   return words(streamId & 0x7fffffff, (flags << 24) | length);
 }
+
+export const dataFrame = (streamId: number, data: Uint8Array, fin: boolean): Buffer =>
+  Buffer.concat([dataHeader(streamId, fin ? FLAG_FIN : 0, data.length), data]);
 
 export const rstStream = (streamId: number, status: number): Buffer =>
   controlFrame(FrameType.rstStream, 0, words(streamId, status));

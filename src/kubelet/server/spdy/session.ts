@@ -1,9 +1,10 @@
 import type { Duplex } from 'node:stream';
+import { closeBackend, whenClosed } from '../../../utils/sockets.ts';
 import {
   Cancel,
+  dataFrame,
   dataHeader,
   FLAG_FIN,
-  FrameParser,
   FrameType,
   goAway,
   HeaderWriter,
@@ -11,6 +12,7 @@ import {
   RefusedStream,
   rstStream,
 } from './frames.ts';
+import { readFrames, writeFrame } from './peer.ts';
 
 export interface StreamHandler {
   data(chunk: Buffer): void;
@@ -27,42 +29,17 @@ export class SpdySession {
   readonly #socket: Duplex;
   readonly #streams = new Map<number, SpdyStream>();
   readonly #headers = new HeaderWriter();
-  readonly #drained = new Set<() => void>();
   #next = 1;
 
-  /** `head` is what has been read of the connection already. */
-  constructor(socket: Duplex, head: Buffer) {
+  constructor(socket: Duplex) {
     this.#socket = socket;
-    const parser = new FrameParser({
+    readFrames(socket, {
       data: (id, chunk, fin) => this.#data(id, chunk, fin),
       control: (type, flags, payload) => this.#control(type, flags, payload),
     });
-    const read = (chunk: Buffer) => {
-      try {
-        parser.push(chunk);
-      } catch {
-        socket.destroy(); // what follows cannot be made sense of
-      }
-    };
-    this.closed = new Promise((resolve) => {
-      socket.once('close', () => {
-        for (const stream of [...this.#streams.values()]) stream.finish();
-        this.#streams.clear();
-        this.#drained.clear();
-        resolve();
-      });
-    });
-    socket.on('error', () => {}); // 'close' follows
-    socket.once('end', () => socket.destroy());
-    socket.on('drain', () => {
-      const waiting = [...this.#drained];
-      this.#drained.clear();
-      for (const resume of waiting) resume();
-    });
-    // The streams are opened before the first answer is read.
-    setImmediate(() => {
-      if (head.length > 0) read(head);
-      socket.on('data', read);
+    this.closed = whenClosed(socket).then(() => {
+      for (const stream of [...this.#streams.values()]) stream.finish();
+      this.#streams.clear();
     });
   }
 
@@ -77,7 +54,7 @@ export class SpdySession {
     );
     this.#streams.set(id, stream);
     this.#write(this.#headers.synStream(id, headers));
-    if (this.#socket.destroyed) stream.finish();
+    if (this.#socket.destroyed) queueMicrotask(() => stream.finish());
     return stream;
   }
 
@@ -90,9 +67,8 @@ export class SpdySession {
     this.#socket.resume();
   }
 
-  /** Calls back when what was written has gone out, after a write answered false. */
-  onceDrained(resume: () => void): void {
-    if (!this.#socket.destroyed) this.#drained.add(resume);
+  get destroyed(): boolean {
+    return this.#socket.destroyed;
   }
 
   destroy(): void {
@@ -101,18 +77,13 @@ export class SpdySession {
 
   /** Ends the session when what has been written is out. */
   end(): void {
-    if (this.#socket.destroyed) return;
-    this.#socket.end(goAway(0));
+    if (!this.#socket.writable) return;
+    this.#write(goAway(0));
+    closeBackend(this.#socket);
   }
 
-  #write(bytes: readonly Uint8Array[] | Uint8Array): boolean {
-    if (this.#socket.destroyed || this.#socket.writableEnded) return true;
-    if (bytes instanceof Uint8Array) return this.#socket.write(bytes);
-    this.#socket.cork();
-    let more = true;
-    for (const part of bytes) more = this.#socket.write(part);
-    this.#socket.uncork();
-    return more;
+  #write(frame: Buffer): boolean {
+    return writeFrame(this.#socket, frame);
   }
 
   #data(id: number, chunk: Buffer, fin: boolean): void {
@@ -145,30 +116,25 @@ export class SpdySession {
 export class SpdyStream {
   readonly #id: number;
   readonly #handler: StreamHandler;
-  readonly #write: (bytes: readonly Uint8Array[] | Uint8Array) => boolean;
+  readonly #write: (frame: Buffer) => boolean;
   readonly #forget: (id: number) => void;
   #ended = false;
   #finished = false;
 
-  constructor(
-    id: number,
-    handler: StreamHandler,
-    write: (bytes: readonly Uint8Array[] | Uint8Array) => boolean,
-    forget: (id: number) => void,
-  ) {
+  constructor(id: number, handler: StreamHandler, write: (frame: Buffer) => boolean, forget: (id: number) => void) {
     this.#id = id;
     this.#handler = handler;
     this.#write = write;
     this.#forget = forget;
   }
 
-  /** False: the connection is behind; wait for `onceDrained`. */
+  /** False: the connection is behind; wait for its 'drain'. */
   write(data: Uint8Array): boolean {
     if (this.#ended) return true;
     let more = true;
     for (let at = 0; at < data.length; at += LARGEST_DATA_FRAME) {
       const part = data.subarray(at, at + LARGEST_DATA_FRAME);
-      more = this.#write([dataHeader(this.#id, 0, part.length), part]);
+      more = this.#write(dataFrame(this.#id, part, false));
     }
     return more;
   }
