@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage } from 'node:http';
 import { createServer as createHttpsServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Authorizer } from '../../admission.ts';
 import { everybody, json, TestServer, testCertificate } from '../test-server.ts';
@@ -13,7 +14,7 @@ let kubelet: Server;
 let server: TestServer;
 /** What the kubelet was asked. */
 let asked: IncomingMessage[];
-let answer: (request: IncomingMessage) => { status: number; body: string };
+let answer: (request: IncomingMessage) => { status: number; body: string | Buffer; headers?: Record<string, string> };
 let authorizer: Authorizer;
 
 beforeEach(async () => {
@@ -23,8 +24,8 @@ beforeEach(async () => {
   const tls = testCertificate();
   kubelet = createHttpsServer(tls, (request, response) => {
     asked.push(request);
-    const { status, body } = answer(request);
-    response.writeHead(status).end(body);
+    const { status, body, headers } = answer(request);
+    response.writeHead(status, headers).end(body);
   });
   kubelet.on('upgrade', (request: IncomingMessage, socket, head: Buffer) => {
     asked.push(request);
@@ -252,6 +253,40 @@ test('proxies', async () => {
   answer = (request) => ({ status: 418, body: `${request.method} ${request.url}` });
   const proxied = await server.http2('POST', '/api/v1/nodes/n/proxy/a%3Fb//c?d=e', {}, 'body');
   expect([proxied.status, proxied.body.toString()]).toEqual([418, 'POST /a%3Fb//c?d=e']);
+});
+
+const nodeProxy = '/api/v1/nodes/https:n:/proxy';
+const addNode = () => server.core.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n' } });
+
+test('GET and HEAD of a proxy without a trailing slash answer 301, and nothing else does', async () => {
+  addNode();
+  for (const method of ['GET', 'HEAD']) {
+    const { status, headers } = await server.http2(method, `${nodeProxy}?a=b`);
+    expect([status, headers.location]).toEqual([301, `${nodeProxy}/?a=b`]);
+  }
+  expect((await server.http1('GET', `${nodeProxy}/`)).status).toBe(200);
+  expect((await server.http1('POST', nodeProxy)).status).toBe(200);
+  expect(asked.map(({ method, url }) => `${method} ${url}`)).toEqual(['GET /', 'POST /']);
+});
+
+test.each([
+  ['text/html; charset=utf-8', 'identity', (text: string) => Buffer.from(text), nodeProxy],
+  ['text/html', 'gzip', (text: string) => gzipSync(text), nodeProxy],
+  ['text/html', 'br', (text: string) => brotliCompressSync(text), nodeProxy],
+  ['text/plain', 'identity', (text: string) => Buffer.from(text), ''],
+])('the proxy prefixes redirects, and links in HTML only: %s, %s', async (type, encoding, encode, prefix) => {
+  addNode();
+  const body = encode('<a href="/rewriteme">test</a>');
+  const headers = { 'content-type': type, 'content-encoding': encoding, 'content-length': `${body.length}` };
+  answer = (request) => ({
+    status: 302,
+    body,
+    headers: { ...headers, location: `https://${request.headers.host}/login` },
+  });
+  const got = await server.http1('GET', `${nodeProxy}/`);
+  expect(got.body.toString()).toBe(`<a href="${prefix}/rewriteme">test</a>`);
+  expect(got.headers.location).toBe(`${nodeProxy}/login`);
+  expect(got.headers['content-encoding'] ?? 'identity').toBe('identity');
 });
 
 test('targets of proxies', () => {

@@ -15,11 +15,12 @@ import type { Request } from '../request.ts';
 import { booleanParameter } from '../request-info.ts';
 import { byteProtocols, openStream } from '../websocket-stream.ts';
 import { chooseContainer } from './containers.ts';
-import { ask, refusal, relay, relayedHeaders } from './forward.ts';
+import { ask, refusal, relay } from './forward.ts';
 import type { KubeletAddress, NodeConnector } from './node-connector.ts';
 import { podUpstream, serviceUpstream, splitSchemeNamePort } from './proxy.ts';
+import { relayProxied } from './proxy-response.ts';
 import { type SessionOptions, type Stream, sessionOptions } from './session-options.ts';
-import { tunnel, type Upstream } from './tunnel.ts';
+import { authorityOf, tunnel, type Upstream } from './tunnel.ts';
 
 export interface ConnectorOptions {
   readonly core: ApiCore;
@@ -215,8 +216,24 @@ async function proxy(options: ConnectorOptions, request: Request): Promise<void>
   const upstream = await upstreamOf(options, request, resource);
   const path = forwardablePath(rest, exchange);
   if (exchange.upgrade) return tunnel(exchange, upstream, path);
+  const segments = [
+    'api',
+    'v1',
+    ...(info.namespace ? ['namespaces', info.namespace] : []),
+    info.resource,
+    info.name,
+    'proxy',
+  ];
+  // It goes into HTML attributes, quoted either way.
+  const prefix = `/${segments.map(encodeURIComponent).join('/')}`.replaceAll('%3A', ':').replaceAll("'", '%27');
+  if (info.rest === '' && ['GET', 'HEAD'].includes(exchange.method)) {
+    // Relative links resolve below the prefix only with the trailing slash.
+    const location = prefix + forwardablePath('/', exchange);
+    return exchange.respond(301, { ...commonHeaders(exchange, 'text/plain'), location }, []);
+  }
   const response = await ask(exchange, upstream, exchange.method, path, defaultLimits.bodyBytes);
-  await relay(exchange, response, exchange.stream(response.statusCode ?? 502, relayedHeaders(response)));
+  const authorities = [authorityOf(upstream), ...(exchange.headers.host ? [exchange.headers.host] : [])];
+  await relayProxied(exchange, response, { prefix, authorities });
 }
 
 async function upstreamOf(

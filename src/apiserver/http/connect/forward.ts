@@ -1,5 +1,6 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
+import type { Readable } from 'node:stream';
 import { ApiError, errors } from '../../../api/errors.ts';
 import { readBody } from '../bodies.ts';
 import { type Exchange, hopByHop, type ResponseHeaders, type ResponseStream } from '../exchange.ts';
@@ -43,7 +44,7 @@ export async function ask(
 }
 
 /** Passes an answer on, no faster than the client reads it. */
-export function relay(exchange: Exchange, response: IncomingMessage, stream: ResponseStream): Promise<void> {
+export function relay(exchange: Exchange, response: Readable, stream: ResponseStream): Promise<void> {
   return new Promise((resolve) => {
     stream.onDrain = () => response.resume();
     response.on('data', (chunk: Buffer) => {
