@@ -43,6 +43,8 @@ export interface JoinedNode {
   /** Asks for the serving certificate, and follows the cluster's authority; call it when the node is about to register. */
   start(client: Client): void;
   readonly serving: ServingIdentity;
+  /** Requests a serving certificate for the node's new addresses. */
+  setNodeIPs(ips: readonly string[]): void;
   stop(): Promise<void>;
 }
 
@@ -146,6 +148,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   return {
     config,
     serving: { current, onChange: (listener) => listeners.push(listener) },
+    setNodeIPs: (ips) => serving.setNames({ dns: [nodeName], ips }),
     start(speaker) {
       asNode = speaker;
       serving.start();
