@@ -11,6 +11,7 @@ import {
   prefixEnd,
   type Store,
   type TxnResult,
+  ValueTooLargeError,
 } from './store.ts';
 
 const v = (text: string): Buffer => Buffer.from(text);
@@ -104,6 +105,14 @@ export function storeConformance(
       expect(await store.get('/a')).toBeUndefined();
       const again = ok(await store.txn([put('/a', '3', 0)]));
       expect(show(await store.get('/a'))).toBe(`/a=3 ${again}/${again}/1`);
+    });
+
+    test('a value over its size limit fails the whole transaction', async () => {
+      const { store } = await fresh();
+      const before = await store.revision();
+      const large = store.txn([put('/a', '1'), { type: 'put', key: '/b', value: Buffer.alloc(1001), maxBytes: 1000 }]);
+      await expect(large).rejects.toThrow(ValueTooLargeError);
+      expect(ok(await store.txn([put('/a', '1', 0)]))).toBe(before + 1);
     });
 
     test('an empty value, a binary value and a large value survive', async () => {

@@ -19,3 +19,10 @@ test('what changed long ago is forgotten, what is there stays', async () => {
   const revision = await store.revision();
   expect((await store.range('/', '0', { revision: revision - 5000 })).count).toBe(11);
 });
+
+test('history is bounded in bytes', async () => {
+  const store = new MemoryStore({ clock: new FakeClock() });
+  const value = Buffer.alloc(2 ** 20);
+  for (let i = 0; i < 100; i++) await store.txn([{ type: 'put', key: '/a', value }]);
+  expect((await store.revision()) - store.compactedRevision).toBe(32);
+});

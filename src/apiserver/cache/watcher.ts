@@ -7,7 +7,7 @@ import type { Selection } from './selection.ts';
 /** Events that may wait for a reader that paused; the state a watch starts with is not counted. */
 export const MAX_QUEUED = 4096;
 /** For the queues of all watchers together. An event counts once, however many watchers wait for it. */
-export const MAX_QUEUED_BYTES = 24 * 1024 * 1024;
+export const MAX_QUEUED_BYTES = 16 * 1024 * 1024;
 
 export interface WatcherOptions {
   readonly selection: Selection;

@@ -6,7 +6,7 @@ import { PIECE_BYTES } from './join.ts';
 /** A client that reads nothing of a large frame for this long is stalled. */
 export const STALL_MS = 5000;
 /** For the partly sent frames of all stalled and terminated watches together. */
-export const MAX_STALLED_BYTES = 16 * 1024 * 1024;
+export const MAX_STALLED_BYTES = 8 * 1024 * 1024;
 
 /**
  * Writes watch events. A large one goes out in pieces, because TLS copies whatever is written, once per client. Frames

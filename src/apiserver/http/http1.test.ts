@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
 import { TestServer, testCertificate } from './test-server.ts';
 
@@ -112,4 +112,22 @@ test('who does not say what it wants is not answered', async () => {
   socket.write('GET /version HTTP/1.1\r\nhost:');
   await once(socket, 'close');
   expect(heard).toBe('');
+});
+
+describe('a request that arrives while a large response is draining', () => {
+  const body = JSON.stringify({ metadata: { name: 'large' }, data: { a: 'x'.repeat(1e6) } });
+  const chunks = body.replace(/.{1,500}/g, (text) => `${text.length.toString(16)}\r\n${text}\r\n`);
+
+  test.each([
+    ['a content length', head('POST', configMaps, json, `content-length: ${body.length}`) + body],
+    ['a chunked body', `${head('POST', configMaps, json, 'transfer-encoding: chunked')}${chunks}0\r\n\r\n`],
+  ])('succeeds with %s', async (_, request) => {
+    const patient = await TestServer.start();
+    onTestFinished(() => patient.stop());
+    const { socket } = await open(patient);
+    socket.write(request.repeat(8) + head('GET', '/version', 'connection: close'));
+    const heard = (await socket.toArray()).join('');
+    expect(heard.match(/(?<=HTTP\/1\.1 )\d+/g)).toEqual([...Array(8).fill('201'), '200']);
+    expect(heard.match(/x{100,}/g)?.map(({ length }) => length)).toEqual(Array(8).fill(1e6));
+  });
 });

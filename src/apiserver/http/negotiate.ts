@@ -57,6 +57,7 @@ export const untransformed = (from: Representation): Representation =>
 /** Clients send the same few Accept headers again and again; the bound keeps strange ones from piling up. */
 const parsed = new Map<string, readonly Clause[]>();
 const REMEMBERED = 256;
+const MAX_REMEMBERED_LENGTH = 1024;
 
 function parseAccept(accept: string): readonly Clause[] {
   const known = parsed.get(accept);
@@ -79,6 +80,7 @@ function parseAccept(accept: string): readonly Clause[] {
   }
   const specificity = (c: Clause) => (c.type === '*' ? 0 : c.subtype === '*' ? 1 : 2);
   clauses.sort((a, b) => b.q - a.q || specificity(b) - specificity(a));
+  if (accept.length > MAX_REMEMBERED_LENGTH) return clauses;
   if (parsed.size >= REMEMBERED) parsed.clear();
   parsed.set(accept, clauses);
   return clauses;

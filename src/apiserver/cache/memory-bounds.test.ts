@@ -1,0 +1,86 @@
+import { expect, test } from 'vitest';
+import { configmaps } from '../../api/core/v1.gen.ts';
+import { MemoryStore } from '../../store/memory.ts';
+import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
+import { FakeClock, settle } from '../../utils/clock.ts';
+import { silent } from '../../utils/log.ts';
+import { collectGarbage } from '../../utils/process-memory.ts';
+import { WatchCaches } from './caches.ts';
+import { MAX_RING_BYTES, MAX_TOTAL_RING_BYTES } from './event-ring.ts';
+import { MAX_QUEUED_BYTES } from './watcher.ts';
+
+const MIB = 2 ** 20;
+const large = 'x'.repeat(MIB);
+const rewrite = (f: CoreFixture, i: number) =>
+  f.client.resource(configmaps).patch('one', 'a', { type: 'merge', body: { metadata: { labels: { i: `${i}` } } } });
+
+async function withLargeObject(): Promise<CoreFixture> {
+  const f = coreFixture();
+  await f.client.resource(configmaps).create('one', { metadata: { name: 'a' }, data: { large } });
+  return f;
+}
+
+test('replaced versions of a large object are garbage collected', async () => {
+  await using f = await withLargeObject();
+  (await f.watch('configmaps', '')).session?.pause();
+  const versions: WeakRef<object>[] = [];
+  for (let i = 0; i < 200; i++) versions.push(new WeakRef(await rewrite(f, i)));
+  await settle();
+  collectGarbage();
+  // The store keeps 32 MiB of history.
+  expect(versions.filter((version) => version.deref()).length).toBeLessThanOrEqual(33);
+});
+
+test('paused watchers share one byte limit, and a reading watcher is unaffected', async () => {
+  await using f = await withLargeObject();
+  const reading = await f.watch('configmaps', '');
+  const paused = [];
+  for (let i = 0; i < 100; i++) {
+    // Each of them waits for two events only.
+    const watch = await f.watch('configmaps', '', { labelSelector: `i=${i}` });
+    watch.session?.pause();
+    paused.push(watch);
+    await rewrite(f, i);
+  }
+  expect(paused.filter(({ ended }) => !ended).length).toBeLessThanOrEqual(MAX_QUEUED_BYTES / MIB);
+  expect(paused.at(-1)?.ended).toBe(false);
+  expect(await reading.take()).toHaveLength(101);
+});
+
+test('a watcher that was cut off resumes with each event once', async () => {
+  await using f = await withLargeObject();
+  const first = await f.watch('configmaps', '');
+  first.session?.pause();
+  const expected = [];
+  for (let i = 0; i < 25; i++) expected.push(`MODIFIED a ${(await rewrite(f, i)).metadata.resourceVersion}`);
+  expect([first.ended, first.error, first.lines]).toEqual([true, undefined, ['ADDED a 2']]);
+  const second = await f.watch('configmaps', '', { resourceVersion: '2' });
+  await expect.poll(() => second.lines, { timeout: 20_000 }).toEqual(expected);
+});
+
+test('a burst of large creates does not cut off a paused watcher', async () => {
+  await using f = coreFixture();
+  const watch = await f.watch('configmaps', '');
+  watch.session?.pause();
+  for (let i = 0; i < 50; i++)
+    await f.client.resource(configmaps).create('one', { metadata: { name: `n${i}` }, data: { large } });
+  watch.session?.resume();
+  expect(await watch.take()).toHaveLength(50);
+});
+
+test('event rings are bounded each and together', async () => {
+  const clock = new FakeClock();
+  const store = new MemoryStore({ clock });
+  const caches = new WatchCaches({ store, clock, log: silent });
+  const value = Buffer.from(JSON.stringify({ metadata: { name: 'a' }, large }));
+  const rings = [];
+  for (let i = 0; i < 8; i++) {
+    const prefix = `/registry/example.com/kind${i}/`;
+    const { ring } = await caches.of({ prefix, strategy: {}, data: { namespaced: false } });
+    for (let n = 0; n < 10; n++) await store.txn([{ type: 'put', key: `${prefix}a`, value }]);
+    expect(ring.bytes).toBeGreaterThan(MIB);
+    expect(ring.bytes).toBeLessThanOrEqual(MAX_RING_BYTES);
+    rings.push(ring);
+  }
+  expect(rings.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThanOrEqual(MAX_TOTAL_RING_BYTES);
+});
