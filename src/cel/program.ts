@@ -1,5 +1,6 @@
 /** Expressions from text to answer: compile once, evaluate often. */
 
+import { LruMap } from '../utils/lru-map.ts';
 import { messageOf } from '../utils/message-of.ts';
 import type { CheckedAst } from './checker.ts';
 import { check } from './checker.ts';
@@ -83,21 +84,22 @@ export class Execution {
 /** Compiled, or why not: as a user sees it, a line and a drawing an issue. */
 export type Compiled = { readonly program: Program } | { readonly issues: string };
 
-const caches = new WeakMap<Environment, Map<string, Compiled>>();
+const caches = new WeakMap<Environment, LruMap<string, Compiled>>();
 const CACHE_LIMIT = 1024;
+/** The approximate size of a program, by the length of its source. */
+const BYTES_PER_CHARACTER = 32;
 
 /** Parses, checks and plans an expression. The latest of an environment are kept. */
 export function compile(source: string, env: Environment): Compiled {
   let cache = caches.get(env);
   if (!cache) {
-    cache = new Map();
+    cache = new LruMap(CACHE_LIMIT);
     caches.set(env, cache);
   }
   const known = cache.get(source);
   if (known) return known;
   const compiled = compileNow(source, env);
-  if (cache.size >= CACHE_LIMIT) cache.clear();
-  cache.set(source, compiled);
+  cache.set(source, compiled, source.length * BYTES_PER_CHARACTER);
   return compiled;
 }
 

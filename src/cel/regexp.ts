@@ -6,6 +6,7 @@
  * is the order of preference, so that matches are the ones a backtracking engine would find. Where it only matters whether
  * there is a match, an automaton made of the program while it runs answers many times faster (regexp-automaton.ts).
  */
+import { LruMap } from '../utils/lru-map.ts';
 import { RegExpAutomaton } from './regexp-automaton.ts';
 import { parseRegExp, RegExpError } from './regexp-parser.ts';
 import { compileProgram, type Instruction } from './regexp-program.ts';
@@ -126,21 +127,23 @@ function codeBefore(text: string, at: number): number {
   return text.codePointAt(pair ? at - 2 : at - 1) as number;
 }
 
-const cache = new Map<string, LinearRegExp | CelError>();
-const CACHE_LIMIT = 512;
+const cache = new LruMap<string, LinearRegExp | CelError>(512);
+const BYTES_PER_INSTRUCTION = 64;
 
 /** A pattern compiled, or why it is none, in the words of Go's regexp. Compiled patterns are kept. */
 export function compileRegExp(pattern: string): LinearRegExp | CelError {
   const known = cache.get(pattern);
   if (known) return known;
   let made: LinearRegExp | CelError;
+  let bytes = pattern.length;
   try {
-    made = new LinearRegExp(compileProgram(parseRegExp(pattern)));
+    const program = compileProgram(parseRegExp(pattern));
+    bytes += program.length * BYTES_PER_INSTRUCTION;
+    made = new LinearRegExp(program);
   } catch (error) {
     if (!(error instanceof RegExpError)) throw error;
     made = new CelError(`error parsing regexp: ${error.message}`);
   }
-  if (cache.size >= CACHE_LIMIT) cache.clear();
-  cache.set(pattern, made);
+  cache.set(pattern, made, bytes);
   return made;
 }

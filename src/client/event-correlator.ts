@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import type { Event } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/resource.ts';
 import { formatTime } from '../schema/time.ts';
@@ -34,7 +35,7 @@ interface Observation {
 export class EventCorrelator {
   readonly #clock: Clock;
   readonly #spam = new LruMap<string, TokenBucket>(RECORDS);
-  readonly #aggregates = new LruMap<string, { messages: Set<string>; at: number }>(RECORDS);
+  readonly #aggregates = new LruMap<string, { messages: Set<number>; at: number }>(RECORDS);
   readonly #observed = new LruMap<string, Observation>(RECORDS);
 
   constructor(clock: Clock) {
@@ -85,7 +86,8 @@ export class EventCorrelator {
       this.#aggregates.set(key, record);
     }
     record.at = now;
-    record.messages.add(event.message ?? '');
+    // Only the number of different messages matters, and they can be long.
+    record.messages.add(crc32(event.message ?? ''));
     if (record.messages.size < AGGREGATE_MESSAGES) {
       return {
         key: `${key} ${event.involvedObject?.fieldPath ?? ''} ${event.message}`,

@@ -111,3 +111,10 @@ test('the events of thousands of pods are all written, and a warning does not wa
   );
   expect(first?.reason).toBe('Failed');
 });
+
+test('the queue is bounded in bytes', async () => {
+  const { recorder, all } = await setUp();
+  for (let i = 0; i < 20; i++) recorder.event({ ...about, name: `p${i}` }, 'Normal', 'Long', 'x'.repeat(2 ** 20));
+  await recorder.stop();
+  expect(await all()).toHaveLength(8);
+});

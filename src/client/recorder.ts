@@ -5,6 +5,7 @@ import type { Draft, KubeObject } from '../api/resource.ts';
 import { formatMicroTime, formatTime } from '../schema/time.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import { SizedQueue } from '../utils/sized-queue.ts';
 import type { Client } from './client.ts';
 import { type Correlated, EventCorrelator } from './event-correlator.ts';
 import { EventSeries, noteOf } from './event-series.ts';
@@ -50,6 +51,11 @@ export interface EventRecorderOptions {
  * thousands of pods follow it by seconds.
  */
 const QUEUE_LENGTH = 20_000;
+/** Of the messages of each type. */
+const QUEUE_BYTES = 8 * 1024 * 1024;
+
+type Queued = Correlated & { readonly bytes: number };
+
 /** Of each type, the newest: a process that stops does not wait for more. */
 const WRITTEN_AT_STOP = 500;
 const TRIES = 12;
@@ -67,8 +73,8 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
   const series = new EventSeries(clock, enqueue);
   const machine = options.host ?? hostname();
   // All controllers share the recorder: what went wrong must not wait behind the news of thousands of pods.
-  const warnings: Correlated[] = [];
-  const others: Correlated[] = [];
+  const warnings = new SizedQueue<Queued>();
+  const others = new SizedQueue<Queued>();
   const abort = new AbortController();
   let writing: Promise<void> | undefined;
   /** Since the queue was last empty. */
@@ -121,7 +127,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
   function enqueue(event: Draft<Event>): void {
     if (abort.signal.aborted) return;
     const queue = event.type === 'Warning' ? warnings : others;
-    if (queue.length >= QUEUE_LENGTH) {
+    if (queue.length >= QUEUE_LENGTH || queue.bytes >= QUEUE_BYTES) {
       // Told once for each flood: a line for every event would cost more than the event.
       const { involvedObject: about, reason, message } = event;
       if (dropped++ === 0) log.error({ about, reason, message }, 'too many queued events, event dropped');
@@ -129,7 +135,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     }
     const correlated = (event.eventTime ? series : correlator).correlate(event);
     if (!correlated) return;
-    queue.push(correlated);
+    queue.push({ ...correlated, bytes: event.message?.length ?? 0 });
     writing ??= Promise.resolve().then(drain);
   }
 
@@ -185,7 +191,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     ...recorder(options.component),
     async stop() {
       abort.abort();
-      for (const queue of [warnings, others]) queue.splice(0, queue.length - WRITTEN_AT_STOP);
+      for (const queue of [warnings, others]) while (queue.length > WRITTEN_AT_STOP) queue.shift();
       await writing;
     },
   };

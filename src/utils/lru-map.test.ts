@@ -19,3 +19,11 @@ it('drops what was not used for longest, and says so', () => {
   ]);
   expect(dropped).toEqual([2]);
 });
+
+it('entries are evicted by size as well as by count', () => {
+  const map = new LruMap<string, number>(100);
+  for (const i of [1, 2, 3, 3, 3]) map.set(String(i).repeat(3e6), i);
+  expect(map.entries().map(([, value]) => value)).toEqual([2, 3]);
+  map.set('large', 4, 9e6);
+  expect(map.entries()).toEqual([['large', 4]]);
+});

@@ -1,18 +1,22 @@
 interface Entry<K, V> {
   readonly key: K;
   readonly value: V;
+  readonly bytes: number;
   older: Entry<K, V> | undefined;
   newer: Entry<K, V> | undefined;
 }
 
+const MAX_BYTES = 8 * 1024 * 1024;
+
 /**
- * A map that keeps so many entries, those got or set last. The order is a linked list: deleting from a Map and setting again
- * leaves holes in it, which V8 walks over until it next rehashes.
+ * A least-recently-used cache of at most `capacity` entries and 8 MiB. The order is a linked list: deleting from a
+ * Map and setting again leaves holes in it, which V8 walks over until it next rehashes.
  */
 export class LruMap<K, V> {
   readonly #entries = new Map<K, Entry<K, V>>();
   readonly #capacity: number;
   readonly #onDropped: ((value: V) => void) | undefined;
+  #bytes = 0;
   #oldest: Entry<K, V> | undefined;
   #newest: Entry<K, V> | undefined;
 
@@ -30,16 +34,18 @@ export class LruMap<K, V> {
     return entry?.value;
   }
 
-  set(key: K, value: V): void {
+  /** `bytes`: the approximate size of the entry; by default the length of a string key. The newest entry always stays. */
+  set(key: K, value: V, bytes = typeof key === 'string' ? key.length : 0): void {
     const before = this.#entries.get(key);
     if (before) this.#unlink(before);
-    const entry = { key, value, older: undefined, newer: undefined };
+    const entry = { key, value, bytes, older: undefined, newer: undefined };
     this.#entries.set(key, entry);
     this.#append(entry);
-    const oldest = this.#oldest;
-    if (!oldest || this.#entries.size <= this.#capacity) return;
-    this.delete(oldest.key);
-    this.#onDropped?.(oldest.value);
+    for (let oldest = this.#oldest; oldest && oldest !== entry; oldest = this.#oldest) {
+      if (this.#entries.size <= this.#capacity && this.#bytes <= MAX_BYTES) return;
+      this.delete(oldest.key);
+      this.#onDropped?.(oldest.value);
+    }
   }
 
   delete(key: K): void {
@@ -47,6 +53,10 @@ export class LruMap<K, V> {
     if (!entry) return;
     this.#entries.delete(key);
     this.#unlink(entry);
+  }
+
+  clear(): void {
+    for (const key of this.#entries.keys()) this.delete(key);
   }
 
   /** A copy, the one not used for longest first. */
@@ -57,6 +67,7 @@ export class LruMap<K, V> {
   }
 
   #append(entry: Entry<K, V>): void {
+    this.#bytes += entry.bytes;
     entry.older = this.#newest;
     if (this.#newest) this.#newest.newer = entry;
     else this.#oldest = entry;
@@ -64,6 +75,7 @@ export class LruMap<K, V> {
   }
 
   #unlink(entry: Entry<K, V>): void {
+    this.#bytes -= entry.bytes;
     const { older, newer } = entry;
     if (older) older.newer = newer;
     else this.#oldest = newer;

@@ -6,8 +6,7 @@
 const SHARE_MS = 5;
 
 class Turns {
-  #waiting: (() => void)[] = [];
-  #next = 0;
+  readonly #waiting: (() => void)[] = [];
   /** Turns given so far. */
   given = 0;
 
@@ -31,11 +30,8 @@ class Turns {
   }
 
   readonly #give = (): void => {
-    const resolve = this.#waiting[this.#next++];
-    if (this.#next === this.#waiting.length) {
-      this.#waiting = [];
-      this.#next = 0;
-    } else setImmediate(this.#give);
+    const resolve = this.#waiting.shift();
+    if (this.busy) setImmediate(this.#give);
     this.given++;
     resolve?.();
   };

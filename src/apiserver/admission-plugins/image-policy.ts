@@ -1,6 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
 import { readWebhookKubeconfig, type WebhookKubeconfig } from '../config-file/kubeconfig.ts';
@@ -93,24 +94,16 @@ export interface ImagePolicyOptions {
  */
 export function imagePolicyWebhook({ settings, clock, ask }: ImagePolicyOptions): AdmissionPlugin {
   /** By what was asked, in order of their last use. */
-  const answers = new Map<string, { readonly answer: Answer; readonly until: number }>();
+  const answers = new LruMap<string, { readonly answer: Answer; readonly until: number }>(MOST_ANSWERS);
 
   const answered = async (spec: object): Promise<Answer> => {
     const key = JSON.stringify(spec);
     const known = answers.get(key);
-    answers.delete(key);
-    if (known && clock.now() < known.until) {
-      answers.set(key, known);
-      return known.answer;
-    }
+    if (known && clock.now() < known.until) return known.answer;
     const review = { kind: 'ImageReview', apiVersion: 'imagepolicy.k8s.io/v1alpha1', metadata: {}, spec };
     const answer = readAnswer(await ask({ ...review, status: { allowed: false } }));
     const ttl = answer.allowed ? settings.allowTtlMs : settings.denyTtlMs;
     if (ttl > 0) answers.set(key, { answer, until: clock.now() + ttl });
-    if (answers.size > MOST_ANSWERS) {
-      const [oldest = ''] = answers.keys();
-      answers.delete(oldest);
-    }
     return answer;
   };
 

@@ -96,6 +96,23 @@ describe('batches', () => {
     expect(kept.sizes).toEqual([2, 1]);
   });
 
+  it('count against the byte limit until the backend has answered', async () => {
+    const kept = new Kept();
+    kept.pending = [];
+    const batching = new BatchingBackend(kept, { ...options, maxBatchSize: 1 }, clock, losses);
+    const large = event({ responseObject: 'x'.repeat(30e6) });
+    for (let i = 0; i < 4; i++) {
+      batching.process([large]);
+      await settle();
+    }
+    expect(kept.sizes).toEqual([1, 1]);
+    kept.pending[0]?.(true);
+    await settle();
+    batching.process([large]);
+    await settle();
+    expect(kept.sizes).toEqual([1, 1, 1]);
+  });
+
   it('are throttled', async () => {
     const kept = new Kept();
     const batching = new BatchingBackend(kept, { ...options, throttle: { qps: 1, burst: 1 } }, clock, losses);

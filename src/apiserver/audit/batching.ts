@@ -12,7 +12,7 @@ export interface BatchOptions {
   readonly throttle?: { readonly qps: number; readonly burst: number };
 }
 
-/** Bytes of objects in events that may wait, whatever their number. */
+/** Bytes of events that wait or are being sent, whatever their number. */
 const MOST_BYTES = 64 * 1024 * 1024;
 /** Batches that a slow backend has at a time; more wait in the buffer. */
 const MOST_UNDER_WAY = 8;
@@ -93,17 +93,19 @@ export class BatchingBackend implements Backend {
         }
       }
       const batch = this.#waiting.splice(0, maxBatchSize);
-      for (const event of batch) this.#bytes -= weightOf(event);
+      const bytes = batch.reduce((sum, event) => sum + weightOf(event), 0);
       const stored = this.#inner.process(batch);
-      if (stored instanceof Promise) this.#follow(stored);
+      if (stored instanceof Promise) this.#follow(stored, bytes);
+      else this.#bytes -= bytes;
     } while (this.#waiting.length >= maxBatchSize || (this.#closed && this.#waiting.length > 0));
     if (!this.#closed) this.#schedule();
   }
 
-  #follow(stored: Promise<boolean>): void {
+  #follow(stored: Promise<boolean>, bytes: number): void {
     this.#underWay++;
     void stored.finally(() => {
       this.#underWay--;
+      this.#bytes -= bytes;
       if (this.#closed) {
         this.#send();
         if (this.#underWay === 0 && this.#waiting.length === 0) this.#idle?.();

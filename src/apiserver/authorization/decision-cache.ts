@@ -1,4 +1,5 @@
 import type { Clock } from '../../utils/clock.ts';
+import { LruMap } from '../../utils/lru-map.ts';
 import type { WebhookStatus } from './webhook.ts';
 
 /** As many answers as Kubernetes keeps of one webhook. */
@@ -7,8 +8,7 @@ const MOST = 8192;
 /** The latest answers by question, each for a time. */
 export class DecisionCache {
   readonly #clock: Clock;
-  /** In the order of their last use. */
-  readonly #entries = new Map<string, { readonly status: WebhookStatus; readonly expires: number }>();
+  readonly #entries = new LruMap<string, { readonly status: WebhookStatus; readonly expires: number }>(MOST);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -16,11 +16,7 @@ export class DecisionCache {
 
   get(key: string): WebhookStatus | undefined {
     const entry = this.#entries.get(key);
-    if (!entry) return undefined;
-    this.#entries.delete(key);
-    if (this.#clock.now() >= entry.expires) return undefined;
-    this.#entries.set(key, entry);
-    return entry.status;
+    return entry && this.#clock.now() < entry.expires ? entry.status : undefined;
   }
 
   /** `ttl` in milliseconds; 0 keeps nothing. */
@@ -28,8 +24,5 @@ export class DecisionCache {
     this.#entries.delete(key);
     if (ttl <= 0) return;
     this.#entries.set(key, { status, expires: this.#clock.now() + ttl });
-    if (this.#entries.size <= MOST) return;
-    const [oldest = ''] = this.#entries.keys();
-    this.#entries.delete(oldest);
   }
 }

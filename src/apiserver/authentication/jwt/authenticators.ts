@@ -3,6 +3,7 @@ import { aggregate, fieldErrors, Path } from '../../../schema/field-error.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import { ConfigurationError } from '../../../utils/configuration-error.ts';
 import type { Logger } from '../../../utils/log.ts';
+import { LruMap } from '../../../utils/lru-map.ts';
 import { labelText, type Registry } from '../../../utils/metrics.ts';
 import { configHash, decodeConfig } from '../../config-file/read.ts';
 import { reloadConfig } from '../../config-file/reload.ts';
@@ -48,7 +49,7 @@ interface Remembered {
 export class JwtAuthenticators implements TokenAuthenticator {
   readonly #options: JwtAuthenticatorsOptions;
   #byIssuer: ReadonlyMap<string, JwtAuthenticator>;
-  readonly #remembered = new Map<string, Remembered>();
+  readonly #remembered = new LruMap<string, Remembered>(MOST_REMEMBERED);
   readonly #watched: WatchedFile | undefined;
   readonly #latency;
   #closed = false;
@@ -128,10 +129,6 @@ export class JwtAuthenticators implements TokenAuthenticator {
   }
 
   #remember(token: string, user: UserInfo, expiresSeconds: number): void {
-    if (this.#remembered.size >= MOST_REMEMBERED) {
-      const [oldest] = this.#remembered.keys();
-      if (oldest !== undefined) this.#remembered.delete(oldest);
-    }
     const until = Math.min(this.#options.clock.now() + REMEMBER, expiresSeconds * 1000);
     this.#remembered.set(token, { user, until });
   }
