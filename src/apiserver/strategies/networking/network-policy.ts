@@ -6,6 +6,8 @@ import { warnOfCidr } from '../core/ip-warnings.ts';
 import { define } from '../define.ts';
 import { countsChanges } from '../spec-and-status.ts';
 
+const NOT_ENFORCED = "NetworkPolicy is stored but not enforced: Skiff's pod network allows all traffic";
+
 function policyWarnings({ spec }: NetworkPolicy): readonly string[] {
   const found: string[] = [];
   const ways = [
@@ -20,7 +22,7 @@ function policyWarnings({ spec }: NetworkPolicy): readonly string[] {
       for (const [j, range] of (ipBlock.except ?? []).entries()) warnOfCidr(range, at.child('except').index(j), found);
     }
   }
-  return found;
+  return [...found, NOT_ENFORCED];
 }
 
 /** https://kubernetes.io/docs/concepts/services-networking/network-policies/ */

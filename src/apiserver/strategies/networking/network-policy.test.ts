@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest';
+import { networkpolicies } from '../../../api/networking/v1.gen.ts';
+import { coreFixture } from '../../../testing/core-fixture.ts';
+import { strategies } from '../index.ts';
+
+it('warns that a NetworkPolicy is not enforced', async () => {
+  await using fixture = coreFixture({ strategies });
+  await fixture.client.resource(networkpolicies).create('default', { metadata: { name: 'deny-all' }, spec: {} });
+  expect(fixture.warnings).toEqual([expect.stringContaining('not enforced')]);
+});
