@@ -35,11 +35,15 @@ import { PodWorkers } from './pods/workers.ts';
 import { ProbeManager, runProbe } from './probes/manager.ts';
 import { RuntimeCache } from './runtime/cache.ts';
 import { Executor } from './runtime/executor.ts';
+import { checkResolvConf } from './runtime/host-resolvers.ts';
 import { resizePod } from './runtime/resizer.ts';
+import { startResolvConfSync } from './runtime/resolv-conf-sync.ts';
+import { runtimeHandler } from './runtime/runtime-class.ts';
 import { podLogDir } from './runtime/sandbox-config.ts';
 import type { RuntimePod } from './runtime/state.ts';
 import { Terminator } from './runtime/terminator.ts';
 import type { KubeletBackend } from './server/types.ts';
+import { detectNodeSupport } from './support/node-support.ts';
 import { systemMounter } from './volumes/mounter.ts';
 import { ensureSharedMount } from './volumes/shared-mount.ts';
 
@@ -71,6 +75,8 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const { client, clock, nodeName, rootDir, logDir, resolveEnv, volumes, random = Math.random } = options;
   const log = options.log.child({ component: 'kubelet' });
   let { nodeIPs } = options;
+  const support = await detectNodeSupport(options.allowedUnsafeSysctls ?? []);
+  if (options.resolvConf) checkResolvConf(options.resolvConf);
   const podsDir = join(rootDir, 'pods');
   for (const dir of [podsDir, logDir]) await mkdir(dir, { recursive: true, mode: 0o750 });
   await ensureSharedMount(rootDir).catch((error: unknown) =>
@@ -129,12 +135,9 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     resolveEnv,
     clock,
     terminator,
-    settings: {
-      clusterDns: options.clusterDns,
-      clusterDomain: options.clusterDomain,
-      resolvConf: options.resolvConf ?? '/etc/resolv.conf',
-      logDir,
-    },
+    settings: options,
+    seccompDir: join(rootDir, 'seccomp'),
+    runtimeHandler: (pod) => runtimeHandler(client, pod),
     podsDir,
     hostIPs: () => nodeIPs,
     memoryCapacity: machine().memoryBytes,
@@ -202,6 +205,8 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const context: WorkerContext = {
     cache,
     executor,
+    support,
+    runtimeHandler: (pod) => runtimeHandler(client, pod),
     terminator,
     probes,
     statuses,
@@ -268,6 +273,17 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   });
   garbage.start();
   eviction.start();
+  const resolvConfs =
+    containerd &&
+    startResolvConfSync({
+      settings: options,
+      podsDir,
+      containerdDir: imageDir,
+      pods: () => workers.activePods(),
+      sandbox: backend.sandbox,
+      clock,
+      log,
+    });
   const jumps = watchClockJumps(clock, () => {
     agent.wake();
     volumes.refresh();
@@ -288,6 +304,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       if (stopped) return;
       stopped = true;
       for (const part of [informer, ownNode, allocation, agent, garbage, eviction, probes, cache, jumps]) part.stop();
+      resolvConfs?.stop();
       await Promise.all(workers.list().map((worker) => worker.stop()));
       statuses.stop();
       await server?.stop();

@@ -33,7 +33,9 @@ export interface KubeletOptions {
   readonly clusterDns: readonly string[];
   /** "cluster.local" */
   readonly clusterDomain: string;
-  /** Default /etc/resolv.conf. */
+  /** Sysctls that pods may set beyond the safe ones: names, or prefixes that end in `*`. */
+  readonly allowedUnsafeSysctls?: readonly string[];
+  /** The resolvers that pods inherit. Default: /etc/resolv.conf, or the servers behind a loopback stub in it. */
   readonly resolvConf?: string;
   readonly clock: Clock;
   readonly log: Logger;

@@ -7,6 +7,7 @@ import type {
   WindowsSecurityContextOptions,
 } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems } from '../../api/names.ts';
+import { dottedSysctl, ipcSysctl, netSysctl } from '../../api/sysctls.ts';
 import { asJson, fieldErrors, type Path } from '../../schema/field-error.ts';
 import { goValue } from './go-value.ts';
 import { addAll, checkDescendingPath, checkOptionalEnum, type Found, idProblems } from './values.ts';
@@ -139,8 +140,6 @@ function checkWindows(options: WindowsSecurityContextOptions, path: Path, found:
 }
 
 /** Whose namespace a kernel parameter is of; what has none cannot be set for a pod by itself. */
-const netSysctl = (name: string): boolean => name.startsWith('net.');
-const ipcSysctl = (name: string): boolean => /^(kernel\.(sem$|shm|msg)|fs\.mqueue\.)/.test(name);
 
 export function checkPodSecurityContext(spec: PodSpec, path: Path, found: Found): void {
   const context = spec.securityContext;
@@ -169,8 +168,7 @@ function checkSysctls(sysctls: readonly Sysctl[], spec: PodSpec, path: Path, fou
   const names = new Set<string>();
   for (const [i, { name }] of sysctls.entries()) {
     const at = path.index(i).child('name');
-    const dotted =
-      name.includes('.') && name.indexOf('.') < (name.indexOf('/') + 1 || Infinity) ? name : name.replaceAll('/', '.');
+    const dotted = dottedSysctl(name);
     if (!name) found.push(fieldErrors.required(at));
     else if (name.length > MAX_SYSCTL || !sysctlPattern.test(name)) {
       const why = `must have at most ${MAX_SYSCTL} characters and match regex ${sysctl}`;

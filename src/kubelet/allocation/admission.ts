@@ -28,13 +28,6 @@ export function checkNode(pod: Pod, others: readonly Pod[], node: Node): Refusal
     const message = "Failed to admit pod as the OS field doesn't match node OS";
     return { reason: 'PodOSNotSupported', message };
   }
-  if (
-    pod.spec.securityContext?.supplementalGroupsPolicy === 'Strict' &&
-    !node.status.features?.supplementalGroupsPolicy
-  ) {
-    const message = 'SupplementalGroupsPolicy=Strict is not supported in this node';
-    return { reason: 'SupplementalGroupsPolicyNotSupported', message };
-  }
   const info = new NodeInfo(node.metadata.name);
   info.setNode(node);
   for (const other of others) info.addPod(podInfo(withActual(other)));

@@ -1,4 +1,5 @@
-import type { Container, EphemeralContainer, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
+import type { AppArmorProfile, Container, EphemeralContainer, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
+import { APPARMOR_PREFIX, profileOfAnnotation } from '../../apiserver/strategies/core/app-armor.ts';
 import type { RuntimeContainer } from '../runtime/state.ts';
 
 export type AnyContainer = Container | EphemeralContainer;
@@ -73,4 +74,10 @@ export function containerReference(pod: Pod, container: string): ObjectReference
   const { name, namespace, uid, resourceVersion } = pod.metadata;
   const fieldPath = containerFieldPath(pod, container);
   return { kind: 'Pod', apiVersion: 'v1', name, namespace, uid, resourceVersion, fieldPath };
+}
+
+/** The container's field wins over its legacy annotation, and that over the pod's field. */
+export function appArmorProfile(pod: Pod, { name, securityContext }: AnyContainer): AppArmorProfile | undefined {
+  const annotated = profileOfAnnotation(pod.metadata.annotations?.[APPARMOR_PREFIX + name] ?? '');
+  return securityContext?.appArmorProfile ?? annotated ?? pod.spec.securityContext?.appArmorProfile;
 }

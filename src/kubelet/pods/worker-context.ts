@@ -11,11 +11,12 @@ import type { ProbeManager } from '../probes/manager.ts';
 import type { RuntimeCache } from '../runtime/cache.ts';
 import type { Executor } from '../runtime/executor.ts';
 import type { Terminator } from '../runtime/terminator.ts';
+import type { StartGateOptions } from '../support/start-gate.ts';
 import type { MountImage, VolumeManager } from '../volumes/types.ts';
 import type { StatusManager } from './status-manager.ts';
 
 /** What all pods' workers share. */
-export interface WorkerContext {
+export interface WorkerContext extends StartGateOptions {
   readonly cache: RuntimeCache;
   readonly executor: Executor;
   readonly terminator: Terminator;

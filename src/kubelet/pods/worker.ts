@@ -12,6 +12,7 @@ import { ImageError } from '../images/manager.ts';
 import { StartError } from '../runtime/executor.ts';
 import { containerHash } from '../runtime/labels.ts';
 import { findContainer, isStopped, type RuntimePod } from '../runtime/state.ts';
+import { StartGate } from '../support/start-gate.ts';
 import type { PodVolumes } from '../volumes/types.ts';
 import { computePodActions } from './actions.ts';
 import { type AnyContainer, containerReference, containerSpec, isTerminal, podDescription, podUid } from './pod.ts';
@@ -33,6 +34,7 @@ const EVICTION_GRACE = 1;
 export class PodWorker {
   readonly #context: WorkerContext;
   readonly #uid: string;
+  readonly #gate: StartGate;
   #pod: Pod;
   #removed = false;
   #stage: 'running' | 'terminating' | 'terminated' = 'running';
@@ -62,6 +64,7 @@ export class PodWorker {
     this.#context = context;
     this.#pod = pod;
     this.#uid = podUid(pod);
+    this.#gate = new StartGate(context);
   }
 
   get pod(): Pod {
@@ -160,7 +163,7 @@ export class PodWorker {
   async #admit(runs: boolean): Promise<void> {
     if (this.#admitted) return;
     const { admit, recorder } = this.#context;
-    const refusal = await admit(this.#pod, runs);
+    const refusal = (runs ? undefined : this.#gate.rejection(this.#pod)) ?? (await admit(this.#pod, runs));
     this.#admitted = true;
     if (!refusal) return;
     this.#rejected = true;
@@ -189,6 +192,7 @@ export class PodWorker {
 
   async #keepRunning(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
     const { allocation, cache, probes, recorder, terminator } = this.#context;
+    await this.#gate.update(this.#pod, runtime);
     probes.update(pod, runtime, this.#podIPs(runtime));
     if (this.#report(pod, runtime)) return this.#terminate(this.#context.statuses.current(this.#pod), runtime);
     if (runtime) await terminator.releaseDeadSandboxes(runtime);
@@ -198,7 +202,7 @@ export class PodWorker {
       container: (name) => allocation.actuated(this.#uid, name),
       pod: allocation.actuatedPod(this.#uid),
     });
-    const actions = computePodActions(pod, runtime, probes, plan.restart);
+    const actions = this.#gate.filter(computePodActions(pod, runtime, probes, plan.restart), runtime);
     const { signal } = this.#step;
     const resizes = !isEmptyPlan(plan) && !actions.killPod;
     const idle = !actions.killPod && !actions.createSandbox && !actions.start.length && !actions.kill.length;
@@ -312,21 +316,29 @@ export class PodWorker {
       this.#volumes = await volumes.mount(pod, this.#step.signal, mountImage);
     } catch (error) {
       if (this.#step.signal.aborted) throw error;
-      if (error instanceof ImageError) {
-        const { reason, message } = error;
-        for (const { name } of pod.spec.containers) this.#waiting.set(name, { reason, message });
-        this.#report(pod, this.#context.cache.get(this.#uid));
-        return undefined;
-      }
-      recorder.event(pod, 'Warning', 'FailedMount', messageOf(error));
+      if (error instanceof ImageError) this.#reportWaiting(pod, error.reason, error.message);
+      else recorder.event(pod, 'Warning', 'FailedMount', messageOf(error));
       return undefined;
     }
     try {
-      return { id: id ?? (await executor.createSandbox(pod, attempt)), attempt };
+      const sandbox = { id: id ?? (await executor.createSandbox(pod, attempt)), attempt };
+      if (!id) this.#waiting.clear();
+      return sandbox;
     } catch (error) {
       this.#context.log.warn({ ...causeOf(error), pod: podDescription(pod) }, 'cannot create a sandbox');
+      if (pod.spec.runtimeClassName)
+        this.#reportWaiting(
+          pod,
+          'CreatePodSandboxError',
+          `no sandbox with RuntimeClass ${pod.spec.runtimeClassName}; see the FailedCreatePodSandBox event`,
+        );
       return undefined;
     }
+  }
+
+  #reportWaiting(pod: Pod, reason: string, message: string): void {
+    for (const { name } of pod.spec.containers) this.#waiting.set(name, { reason, message });
+    this.#report(pod, this.#context.cache.get(this.#uid));
   }
 
   /** Starts a container unless it must wait; answers for how many milliseconds, where it did not start. */
@@ -450,7 +462,7 @@ export class PodWorker {
     const status = podStatus({
       pod,
       runtime,
-      waiting: this.#waiting,
+      waiting: this.#stage === 'running' ? new Map([...this.#waiting, ...this.#gate.refused]) : this.#waiting,
       started: (id) => (runtime && hasStartupProbe(pod, runtime, id) ? (probes.startup(id) ?? false) : undefined),
       ready: (id) => probes.readiness(id),
       hostIPs: hostIPs(),

@@ -182,6 +182,7 @@ export class RuntimeCache {
       id: sandbox.id,
       attempt: sandbox.metadata.attempt,
       ready,
+      handler: sandbox.annotations[annotations.runtimeHandler],
       createdAt: milliseconds(sandbox.createdAt),
     };
     if (!ready) return { ...base, ips: known?.ips ?? [] };

@@ -117,6 +117,7 @@ describe('containers', () => {
       mounts: [],
       devices: [],
       volumeGroups: [7],
+      seccompDir: '/seccomp',
       memoryCapacity: 1024 ** 3,
       terminationMessageFile: '/x/y',
       targetId: undefined,

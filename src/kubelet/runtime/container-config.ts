@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { ContainerConfig, Image } from '../cri/types.ts';
 import { expand } from '../expand.ts';
-import { type AnyContainer, podDescription } from '../pods/pod.ts';
+import { type AnyContainer, appArmorProfile, podDescription } from '../pods/pod.ts';
 import { containerResources } from '../resources.ts';
 import { ContainerConfigError, type ContainerDevice, type ContainerMount } from '../volumes/types.ts';
 import { annotations, containerHash, labels, podLabels } from './labels.ts';
@@ -18,6 +18,8 @@ export interface ContainerInput {
   readonly volumeGroups: readonly number[];
   /** The node's memory in bytes. */
   readonly memoryCapacity: number;
+  /** Localhost seccomp profiles are named relative to it. */
+  readonly seccompDir: string;
   /** File on the node that is mounted for the container's termination message. */
   readonly terminationMessageFile: string | undefined;
   /** The container whose processes an ephemeral container sees. */
@@ -104,6 +106,7 @@ function securityContext(input: ContainerInput): ContainerConfig['linux']['secur
   const imageUser = image.uid ? Number(image.uid.value) : undefined;
   verifyNonRoot(input, user, imageUser);
   const unmasked = privileged || own.procMount === 'Unmasked';
+  const appArmor = appArmorProfile(pod, container);
   const runAs =
     user !== undefined
       ? { runAsUser: { value: user } }
@@ -126,7 +129,10 @@ function securityContext(input: ContainerInput): ContainerConfig['linux']['secur
     noNewPrivs: own.allowPrivilegeEscalation === false,
     maskedPaths: unmasked ? [] : MASKED_PATHS,
     readonlyPaths: unmasked ? [] : READONLY_PATHS,
-    seccomp: privileged ? { profileType: 'Unconfined' } : securityProfile(own.seccompProfile ?? shared.seccompProfile),
+    seccomp: privileged
+      ? { profileType: 'Unconfined' }
+      : securityProfile(own.seccompProfile ?? shared.seccompProfile, input.seccompDir),
+    ...(appArmor && { apparmor: { profileType: appArmor.type, localhostRef: appArmor.localhostProfile } }),
   };
 }
 

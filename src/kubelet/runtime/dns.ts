@@ -1,19 +1,13 @@
-import { readFile } from 'node:fs/promises';
 import type { Pod } from '../../api/core/v1.gen.ts';
-
-export interface DnsConfig {
-  readonly servers: readonly string[];
-  readonly searches: readonly string[];
-  readonly options: readonly string[];
-}
+import { type DnsConfig, type HostResolvers, hostResolvers } from './host-resolvers.ts';
 
 export interface DnsSettings {
   /** Addresses of the cluster's DNS service; empty: there is none. */
   readonly clusterDns: readonly string[];
   /** "cluster.local" */
   readonly clusterDomain: string;
-  /** The node's own configuration: "/etc/resolv.conf". */
-  readonly resolvConf: string;
+  /** --resolv-conf. Default: the host's. */
+  readonly resolvConf?: string;
 }
 
 const MOST_SERVERS = 3;
@@ -24,8 +18,15 @@ const MOST_SEARCH_CHARACTERS = 2048;
  * A pod's resolver configuration. https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
  */
 export async function dnsConfig(pod: Pod, settings: DnsSettings): Promise<DnsConfig> {
-  const { clusterDns, clusterDomain } = settings;
-  const host = parseResolvConf(await readFile(settings.resolvConf, 'utf8').catch(() => ''));
+  return podDnsConfig(pod, settings, await hostResolvers(settings));
+}
+
+export function podDnsConfig(
+  pod: Pod,
+  { clusterDns, clusterDomain }: DnsSettings,
+  resolvers: HostResolvers,
+): DnsConfig {
+  const host = pod.spec.hostNetwork ? resolvers.hostNetwork : resolvers.podNetwork;
   const policy = pod.spec.dnsPolicy ?? 'ClusterFirst';
   const cluster =
     clusterDns.length > 0 &&
@@ -67,18 +68,4 @@ function mergeOptions(
   }
   for (const { name = '', value } of own.options ?? []) options.set(name, value ? `${name}:${value}` : name);
   return [...options.values()];
-}
-
-/** resolv.conf(5), as far as pods inherit it. */
-function parseResolvConf(text: string): DnsConfig {
-  const servers: string[] = [];
-  let searches: string[] = [];
-  let options: string[] = [];
-  for (const line of text.split('\n')) {
-    const [keyword, ...values] = line.trim().split(/\s+/);
-    if (keyword === 'nameserver' && values[0]) servers.push(values[0]);
-    else if (keyword === 'search') searches = values.map((v) => (v === '.' ? v : v.replace(/\.$/, '')));
-    else if (keyword === 'options') options = [...new Set([...options, ...values])];
-  }
-  return { servers, searches, options };
 }

@@ -17,6 +17,8 @@ import { ContainerConfigError, type PodVolumes, type ResolveEnv } from '../volum
 import { containerConfig } from './container-config.ts';
 import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
+import { annotations } from './labels.ts';
+import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 import { ignoreNotFound, type Terminator } from './terminator.ts';
@@ -47,6 +49,8 @@ export interface ExecutorOptions {
   readonly podsDir: string;
   readonly hostIPs: () => readonly string[];
   readonly memoryCapacity: number;
+  readonly seccompDir: string;
+  readonly runtimeHandler: (pod: Pod) => Promise<string>;
   readonly cgroupPath: (pod: Pod) => string;
 }
 
@@ -60,11 +64,14 @@ export class Executor {
 
   /** Makes a sandbox; answers with its id. Rejects with the runtime's error after telling the event. */
   async createSandbox(pod: Pod, attempt: number): Promise<string> {
-    const { cri, recorder } = this.#options;
+    const { cri, podsDir, recorder, runtimeHandler } = this.#options;
     try {
       const config = await this.#sandboxConfig(pod, attempt);
       await mkdir(config.logDirectory, { recursive: true, mode: 0o755 });
-      return await cri.runPodSandbox(config, '');
+      await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
+      const handler = await runtimeHandler(pod);
+      const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
+      return await cri.runPodSandbox({ ...config, annotations: marked }, handler);
     } catch (error) {
       recorder.event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${rpcMessage(error)}`);
       throw error;
@@ -115,6 +122,7 @@ export class Executor {
         devices,
         volumeGroups: volumes.groups ?? [],
         memoryCapacity,
+        seccompDir: this.#options.seccompDir,
         terminationMessageFile: await this.#terminationMessageFile(directory, container),
         targetId: 'targetContainerName' in container ? targetOf(runtime, container.targetContainerName) : undefined,
       });

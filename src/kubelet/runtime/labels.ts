@@ -14,6 +14,7 @@ export const annotations = {
   terminationMessagePath: 'io.kubernetes.container.terminationMessagePath',
   terminationMessagePolicy: 'io.kubernetes.container.terminationMessagePolicy',
   terminationGracePeriod: 'io.kubernetes.pod.terminationGracePeriod',
+  runtimeHandler: 'skiff.dev/runtime-handler',
   /** Where on the node the container's termination message is written. */
   terminationMessageFile: 'skiff.dev/termination-message-file',
 } as const;

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Pod, SeccompProfile } from '../../api/core/v1.gen.ts';
+import { dottedSysctl } from '../../api/sysctls.ts';
 import type { NamespaceOption, PodSandboxConfig, SecurityProfile } from '../cri/types.ts';
 import { podUid } from '../pods/pod.ts';
 import { type DnsSettings, dnsConfig } from './dns.ts';
@@ -60,9 +61,7 @@ export async function sandboxConfig(
         privileged,
         seccomp: privileged ? { profileType: 'Unconfined' } : { profileType: 'RuntimeDefault' },
       },
-      sysctls: Object.fromEntries(
-        (security.sysctls ?? []).map(({ name, value }) => [name.replaceAll('/', '.'), value]),
-      ),
+      sysctls: Object.fromEntries((security.sysctls ?? []).map(({ name, value }) => [dottedSysctl(name), value])),
     },
   };
 }
@@ -84,8 +83,8 @@ export function podGroups(pod: Pod): number[] {
   return fsGroup === undefined ? [...supplementalGroups] : [fsGroup, ...supplementalGroups];
 }
 
-export function securityProfile(profile: SeccompProfile | undefined): SecurityProfile {
+export function securityProfile(profile: SeccompProfile | undefined, seccompDir: string): SecurityProfile {
   if (!profile) return { profileType: 'Unconfined' };
   if (profile.type !== 'Localhost') return { profileType: profile.type };
-  return { profileType: 'Localhost', localhostRef: profile.localhostProfile ?? '' };
+  return { profileType: 'Localhost', localhostRef: join(seccompDir, profile.localhostProfile ?? '') };
 }

@@ -17,6 +17,8 @@ export interface RuntimeSandbox {
   readonly attempt: number;
   readonly ready: boolean;
   readonly createdAt: number;
+  /** Of the pod's RuntimeClass, if it was created with one. */
+  readonly handler?: string;
   /** Empty for pods on the host's network. */
   readonly ips: readonly string[];
 }

@@ -1,4 +1,5 @@
 import type { Container, EphemeralContainer, Pod, SecurityContext } from '../../../api/core/v1.gen.ts';
+import { safeSysctls } from '../../../api/sysctls.ts';
 import { quote } from '../../../schema/quote.ts';
 
 /*
@@ -239,21 +240,6 @@ export const seccompBaseline: Check = ({ spec }) => {
     : undefined;
 };
 
-/** Sysctls that reach no further than their pod, by the minor version from which on they were known as such. */
-const safeSysctls: readonly (readonly [since: number, name: string])[] = [
-  [0, 'kernel.shm_rmid_forced'],
-  [0, 'net.ipv4.ip_local_port_range'],
-  [0, 'net.ipv4.tcp_syncookies'],
-  [0, 'net.ipv4.ping_group_range'],
-  [0, 'net.ipv4.ip_unprivileged_port_start'],
-  [27, 'net.ipv4.ip_local_reserved_ports'],
-  [29, 'net.ipv4.tcp_keepalive_time'],
-  [29, 'net.ipv4.tcp_fin_timeout'],
-  [29, 'net.ipv4.tcp_keepalive_intvl'],
-  [29, 'net.ipv4.tcp_keepalive_probes'],
-  [32, 'net.ipv4.tcp_rmem'],
-  [32, 'net.ipv4.tcp_wmem'],
-];
 export const sysctls = (minor: number): Check => {
   const safe = new Set(safeSysctls.filter(([since]) => since <= minor).map(([, name]) => name));
   return ({ spec }) => {

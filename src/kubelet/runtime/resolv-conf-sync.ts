@@ -1,0 +1,79 @@
+import { mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Pod } from '../../api/core/v1.gen.ts';
+import type { Clock } from '../../utils/clock.ts';
+import { ignoreErrno } from '../../utils/errno.ts';
+import type { Logger } from '../../utils/log.ts';
+import { podUid } from '../pods/pod.ts';
+import { SyncLoop } from '../sync-loop.ts';
+import { type DnsSettings, podDnsConfig } from './dns.ts';
+import { hasContent } from './has-content.ts';
+import { type DnsConfig, hostResolvers } from './host-resolvers.ts';
+
+export interface ResolvConfSyncOptions {
+  readonly settings: DnsSettings;
+  readonly podsDir: string;
+  /** Of the containerd that Skiff runs. */
+  readonly containerdDir: string;
+  readonly pods: () => readonly Pod[];
+  /** The ID of a pod's ready sandbox. */
+  readonly sandbox: (pod: Pod) => string | undefined;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** The host's files are symlinks that are replaced and re-pointed, which a file watch would lose. */
+const CHECK_EVERY = 5_000;
+/** In the pod's directory: what the pod was last given. */
+const RECORD = 'resolv.conf';
+
+export async function recordResolvConf(podDir: string, config: Partial<DnsConfig> = {}): Promise<void> {
+  await mkdir(podDir, { recursive: true, mode: 0o750 });
+  await writeFile(join(podDir, RECORD), render(config), { mode: 0o600 });
+}
+
+/**
+ * Keeps /etc/resolv.conf of running pods in step with the host's resolvers. CRI has no call for that, so the file that
+ * containerd bind-mounts is rewritten in place. A file that the pod has edited is left alone.
+ */
+export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
+  const { containerdDir, pods, podsDir, sandbox, settings } = options;
+  let checked = new Map<string, string>();
+  const loop = new SyncLoop(options, "cannot update pods' resolv.conf", async () => {
+    const resolvers = await hostResolvers(settings);
+    const next = new Map<string, string>();
+    for (const pod of pods()) {
+      const id = sandbox(pod);
+      if (!id) continue;
+      const wanted = render(podDnsConfig(pod, settings, resolvers));
+      next.set(id, wanted);
+      if (checked.get(id) === wanted) continue;
+      const file = join(containerdDir, 'root', 'io.containerd.grpc.v1.cri', 'sandboxes', id, 'resolv.conf');
+      await update(file, join(podsDir, podUid(pod), RECORD), wanted).catch(ignoreErrno('ENOENT'));
+    }
+    checked = next;
+    return CHECK_EVERY;
+  });
+  loop.wake();
+  return loop;
+}
+
+async function update(file: string, record: string, wanted: string): Promise<void> {
+  const given = await readFile(record, 'utf8');
+  if (given === wanted) return;
+  if (await hasContent(file, given)) {
+    // Truncating first would show resolvers an empty file.
+    await writeFile(file, wanted, { flag: 'r+' });
+    await truncate(file, Buffer.byteLength(wanted));
+  }
+  await writeFile(record, wanted);
+}
+
+/** Byte for byte as containerd writes it. */
+function render({ searches = [], servers = [], options = [] }: Partial<DnsConfig>): string {
+  const line = (keyword: string, values: readonly string[]) =>
+    values.length ? `${keyword} ${values.join(' ')}\n` : '';
+  return (
+    line('search', searches) + servers.map((server) => line('nameserver', [server])).join('') + line('options', options)
+  );
+}

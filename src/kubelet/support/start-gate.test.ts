@@ -1,0 +1,57 @@
+import { beforeEach, expect, it } from 'vitest';
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { computePodActions } from '../pods/actions.ts';
+import { container, instance, pod, runtime, sandbox } from '../pods/fixtures.ts';
+import type { RuntimePod } from '../runtime/state.ts';
+import { StartGate } from './start-gate.ts';
+
+let events: string[];
+let gate: StartGate;
+beforeEach(() => {
+  events = [];
+  gate = new StartGate({
+    support: { sysctls: [], appArmor: false, seLinux: false },
+    recorder: { event: (_pod, _type, reason) => void events.push(reason) },
+    runtimeHandler: async ({ spec }) => spec.runtimeClassName ?? '',
+  });
+});
+
+async function actions(of: Pod, state?: RuntimePod) {
+  await gate.update(of, state);
+  return gate.filter(computePodActions(of, state, { liveness: () => true, startup: () => true }), state);
+}
+const nothing = { killPod: false, createSandbox: false, start: [], kill: [] };
+const a = container('a');
+const spec = { hostUsers: false };
+
+it('fails only new pods without a controller', () => {
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'r', uid: 'r', controller: true }];
+  expect(gate.rejection(pod(spec))?.reason).toBe('UserNamespacesNotSupported');
+  expect(gate.rejection(pod(spec, { ownerReferences }))).toBeUndefined();
+  expect(gate.rejection(pod(spec, {}, { startTime: '2026-01-01T00:00:00Z' }))).toBeUndefined();
+});
+
+it('neither starts nor stops containers of a refused pod, and records one event', async () => {
+  for (const state of [undefined, runtime([instance(a, 'running')]), runtime([instance(a, 'exited')])])
+    expect(await actions(pod(spec), state)).toMatchObject(nothing);
+  expect(events).toEqual(['UserNamespacesNotSupported']);
+});
+
+it('starts a pod once the refused annotation is removed', async () => {
+  expect(await actions(pod({}, { annotations: { 'kubernetes.io/ingress-bandwidth': '1M' } }))).toMatchObject(nothing);
+  expect(await actions(pod())).toMatchObject({ createSandbox: true, start: [a] });
+});
+
+it('refuses an ephemeral container without holding up the others', async () => {
+  const debug = container('debug', { securityContext: { appArmorProfile: { type: 'RuntimeDefault' } } });
+  expect((await actions(pod({ ephemeralContainers: [debug] }), runtime([]))).start).toEqual([a]);
+  expect([[...gate.refused.keys()], events]).toEqual([['debug'], ['AppArmor']]);
+});
+
+it.each([
+  ['runsc', undefined, 0],
+  ['runsc', 'runsc', 1],
+  ['runc', undefined, 1],
+])('with handler %s in a sandbox of handler %s starts %i containers', async (runtimeClassName, handler, count) => {
+  expect((await actions(pod({ runtimeClassName }), runtime([], [sandbox({ handler })]))).start).toHaveLength(count);
+});

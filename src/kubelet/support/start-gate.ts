@@ -1,0 +1,75 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import type { EventRecorder } from '../../client/recorder.ts';
+import { quote } from '../../schema/quote.ts';
+import type { Refusal } from '../allocation/admission.ts';
+import type { PodActions } from '../pods/actions.ts';
+import { allContainers } from '../pods/pod.ts';
+import { isStopped, type RuntimePod } from '../runtime/state.ts';
+import type { NodeSupport } from './node-support.ts';
+import { containerRefusal, podRefusal, podWarning } from './unsupported.ts';
+
+export interface StartGateOptions {
+  readonly support: NodeSupport;
+  readonly recorder: Pick<EventRecorder, 'event'>;
+  /** The handler of the pod's RuntimeClass. */
+  readonly runtimeHandler: (pod: Pod) => Promise<string>;
+}
+
+/** Keeps one pod's containers from starting with less than they ask for. It never stops a running container. */
+export class StartGate {
+  readonly #options: StartGateOptions;
+  #reported = new Set<string>();
+  #ofPod: Refusal | undefined;
+  #refused = new Map<string, Refusal>();
+  #handler: string | undefined;
+
+  constructor(options: StartGateOptions) {
+    this.#options = options;
+  }
+
+  /** By container name, as of the last `update`. */
+  get refused(): ReadonlyMap<string, Refusal> {
+    return this.#refused;
+  }
+
+  /**
+   * Why the pod fails at admission. Only new pods without a controller do: a controller would replace a failed pod in
+   * a hot loop, and failing a pod that has run would delete its emptyDirs. The others wait.
+   */
+  rejection(pod: Pod): Refusal | undefined {
+    const waits = pod.status.startTime || pod.metadata.ownerReferences?.some((owner) => owner.controller);
+    return waits ? undefined : podRefusal(pod, this.#options.support);
+  }
+
+  /** Decides again, since annotations and ephemeral containers change, and records an event for each new finding. */
+  async update(pod: Pod, runtime: RuntimePod | undefined): Promise<void> {
+    const { recorder, support } = this.#options;
+    this.#ofPod = podRefusal(pod, support) ?? (await this.#wrongHandler(pod, runtime));
+    this.#refused = new Map();
+    for (const container of allContainers(pod)) {
+      const refusal = this.#ofPod ?? containerRefusal(pod, container, support);
+      if (refusal) this.#refused.set(container.name, refusal);
+    }
+    const findings = this.#ofPod ? [this.#ofPod] : [...this.#refused.values(), podWarning(pod) ?? []].flat();
+    for (const { reason, message } of findings)
+      if (!this.#reported.has(message)) recorder.event(pod, 'Warning', reason, message);
+    this.#reported = new Set(findings.map(({ message }) => message));
+  }
+
+  /** The actions without the starts that are refused. */
+  filter(actions: PodActions, runtime: RuntimePod | undefined): PodActions {
+    const start = actions.start.filter(({ name }) => !this.#refused.has(name));
+    if (!this.#ofPod || !actions.createSandbox) return { ...actions, start };
+    return { ...actions, start, createSandbox: false, killPod: !isStopped(runtime) };
+  }
+
+  /** A sandbox without a recorded handler was created by an agent that ran every RuntimeClass under runc. */
+  async #wrongHandler(pod: Pod, runtime: RuntimePod | undefined): Promise<Refusal | undefined> {
+    const sandbox = runtime?.sandboxes[0];
+    if (!pod.spec.runtimeClassName || !sandbox?.ready || sandbox.handler) return undefined;
+    this.#handler ??= await this.#options.runtimeHandler(pod).catch(() => undefined);
+    if (this.#handler === 'runc') return undefined;
+    const message = `the sandbox was created without RuntimeClass ${quote(pod.spec.runtimeClassName)}; recreate the pod`;
+    return { reason: 'RuntimeClassNotApplied', message };
+  }
+}

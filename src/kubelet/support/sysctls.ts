@@ -1,0 +1,25 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { dottedSysctl, ipcSysctl, netSysctl, safeSysctls } from '../../api/sysctls.ts';
+import { quote } from '../../schema/quote.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+
+/** The safe sysctls and those of --allowed-unsafe-sysctls: names, or prefixes that end in `*`. */
+export function sysctlAllowlist(unsafe: readonly string[]): string[] {
+  const patterns = unsafe.map(dottedSysctl);
+  for (const pattern of patterns) {
+    const prefix = pattern.replace(/\*$/, '');
+    if (/^[a-z0-9_./-]+$/.test(prefix) && (netSysctl(prefix) || ipcSysctl(prefix))) continue;
+    throw new ConfigurationError(
+      `--allowed-unsafe-sysctls: ${quote(pattern)} is not a namespaced sysctl. Use names or prefixes within kernel.shm*, kernel.msg*, kernel.sem, fs.mqueue.* and net.*`,
+    );
+  }
+  return [...safeSysctls.map(([, name]) => name), ...patterns];
+}
+
+/** Why the pod may not set its sysctls, if so. API validation has already excluded those of host namespaces. */
+export function forbiddenSysctl({ spec }: Pod, allowlist: readonly string[]): string | undefined {
+  const isAllowed = (name: string) =>
+    allowlist.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
+  const name = spec.securityContext?.sysctls?.map((sysctl) => dottedSysctl(sysctl.name)).find((one) => !isAllowed(one));
+  return name && `forbidden sysctl: ${quote(name)} not allowlisted; see --allowed-unsafe-sysctls`;
+}

@@ -1,0 +1,68 @@
+import { expect, it } from 'vitest';
+import type { Container, PodSpec } from '../../api/core/v1.gen.ts';
+import { container, pod } from '../pods/fixtures.ts';
+import { sysctlAllowlist } from './sysctls.ts';
+import { containerRefusal, podRefusal, podWarning } from './unsupported.ts';
+
+const node = { sysctls: sysctlAllowlist(['net/core/*', 'kernel.sem']), appArmor: false, seLinux: false };
+const sysctl = (name: string) => ({ securityContext: { sysctls: [{ name, value: '1' }] } });
+const localhost = { securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'x' } } } as const;
+const unconfined = { securityContext: { appArmorProfile: { type: 'Unconfined' } } } as const;
+
+it.each<[Partial<PodSpec>, string | undefined]>([
+  [{ hostUsers: false }, 'UserNamespacesNotSupported'],
+  [{ hostUsers: true, resourceClaims: [] }, undefined],
+  [sysctl('kernel.msgmax'), 'SysctlForbidden'],
+  [sysctl('net/ipv4/ip_forward'), 'SysctlForbidden'],
+  [sysctl('kernel/shm_rmid_forced'), undefined],
+  [sysctl('net.core.somaxconn'), undefined],
+  [sysctl('kernel.sem'), undefined],
+  [{ resourceClaims: [{ name: 'gpu' }] }, 'ResourceClaimsNotSupported'],
+  [{ volumes: [{ name: 'v', emptyDir: { medium: 'HugePages-2Mi' } }] }, 'EmptyDirMediumNotSupported'],
+  [{ volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] }, undefined],
+  [{ securityContext: { supplementalGroupsPolicy: 'Strict' } }, 'SupplementalGroupsPolicyNotSupported'],
+  [{ securityContext: { seLinuxOptions: { user: 'user_u' } } }, 'SELinuxNotSupported'],
+  [localhost, 'AppArmor'],
+  [{ ...localhost, containers: [container('a', unconfined)] }, undefined],
+])('pod %j: %s', (spec, reason) => expect(podRefusal(pod(spec), node)?.reason).toBe(reason));
+
+it.each<[Partial<Container>, string | undefined]>([
+  [localhost, 'AppArmor'],
+  [unconfined, undefined],
+  [{ securityContext: { seLinuxOptions: { type: 'container_t' } } }, 'SELinuxNotSupported'],
+  [{ securityContext: { seLinuxOptions: { type: 'spc_t' } } }, undefined],
+  [{ securityContext: { seLinuxOptions: {} } }, undefined],
+  [{ volumeMounts: [{ name: 'v', mountPath: '/v', recursiveReadOnly: 'Enabled' }] }, 'RecursiveReadOnlyNotSupported'],
+  [{ volumeMounts: [{ name: 'v', mountPath: '/v', recursiveReadOnly: 'IfPossible' }] }, undefined],
+  [{ lifecycle: { stopSignal: 'SIGUSR1' } }, 'StopSignalNotSupported'],
+])('container of any kind %j: %s', (fields, reason) => {
+  const one = container('c', fields);
+  expect(podRefusal(pod({ containers: [one] }), node)?.reason).toBe(reason);
+  expect(podRefusal(pod({ initContainers: [one] }), node)?.reason).toBe(reason);
+  const debugged = pod({ ephemeralContainers: [one] });
+  expect([podRefusal(debugged, node), containerRefusal(debugged, one, node)?.reason]).toEqual([undefined, reason]);
+});
+
+it.each([
+  ['container.apparmor.security.beta.kubernetes.io/a', 'localhost/x', 'AppArmor'],
+  ['container.apparmor.security.beta.kubernetes.io/a', 'unconfined', undefined],
+  ['kubernetes.io/egress-bandwidth', '1M', 'BandwidthNotSupported'],
+])('annotation %s=%s: %s', (key, value, reason) => {
+  expect(podRefusal(pod({}, { annotations: { [key]: value } }), node)?.reason).toBe(reason);
+});
+
+it('runs the default AppArmor profile only on a host with AppArmor', () => {
+  const confined = pod({ securityContext: { appArmorProfile: { type: 'RuntimeDefault' } } });
+  expect(podRefusal(confined, node)?.reason).toBe('AppArmor');
+  expect(podRefusal(confined, { ...node, appArmor: true })).toBeUndefined();
+});
+
+it('warns about an SELinux level on a host without SELinux, and refuses it on others', () => {
+  const labelled = pod({ securityContext: { seLinuxOptions: { level: 's0:c0,c1' } } });
+  expect([podRefusal(labelled, node), podWarning(labelled)?.reason]).toEqual([undefined, 'SELinuxNotApplied']);
+  expect(podRefusal(labelled, { ...node, seLinux: true })?.reason).toBe('SELinuxNotSupported');
+});
+
+it.each(['*', 'kernel.*', 'vm.swappiness', 'net.*.x', ''])('rejects --allowed-unsafe-sysctls=%s', (pattern) => {
+  expect(() => sysctlAllowlist([pattern])).toThrow('is not a namespaced sysctl');
+});
