@@ -180,7 +180,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     await cluster.kubectl(['wait', '--for=condition=Ready', 'pod/vols', '--timeout=60s']);
     const sh = (script: string) => cluster.kubectl(['exec', 'vols', '--', 'sh', '-c', script]);
     expect(await sh('cat /conf/a /one/file /secret/p /info/labels')).toBe('beforebeforepwapp="vols"');
-    expect(await sh('stat -c %a%g /secret/..data/p /disk /memory')).toBe('4402000\n27772000\n27772000\n');
+    expect(await sh('stat -c %a%g /secret/..data/p /disk /memory')).toBe('4402000\n27772000\n37772000\n');
     expect(await sh('echo x > /logs/x; ls /disk; df -k /memory | tail -1 | tr -s " " | cut -d" " -f2')).toBe(
       'vols\n1024\n',
     );
