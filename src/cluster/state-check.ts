@@ -38,7 +38,7 @@ export function checkDriver(flags: EtcdFlags, paths: ClusterPaths): void {
   }
   if (recorded && usesEtcd(recorded)) {
     throw new ConfigurationError(
-      `the cluster of ${paths.dataDir} is stored in etcd: start it with --${etcdLocationFlags(recorded).join(' --')}. ` +
+      `the cluster of ${paths.dataDir} is stored in etcd: start it with ${etcdLocationFlags(recorded).join(' ')}. ` +
         `To move it to the embedded store, back it up and run "${commandFor(paths, 'restore FILE --embedded')}".`,
     );
   }

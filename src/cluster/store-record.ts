@@ -21,10 +21,10 @@ function etcdLocation(flags: EtcdFlags): EtcdFlags {
   return { etcdServers, ...(etcdPrefix !== undefined && { etcdPrefix }), ...Object.fromEntries(files) };
 }
 
-/** The same as "NAME=VALUE" flags of `skiff server`. */
+/** The same as arguments of `skiff server`. */
 export const etcdLocationFlags = (flags: EtcdFlags): string[] =>
   Object.entries(etcdLocation(flags)).map(
-    ([name, value]) => `etcd-${name.slice('etcd'.length).toLowerCase()}=${value}`,
+    ([name, value]) => `--etcd-${name.slice('etcd'.length).toLowerCase()}=${value}`,
   );
 
 export function writeStoreRecord(dataDir: string, flags: EtcdFlags): void {

@@ -1,11 +1,12 @@
-// The entries of a backup, in order: manifest.json, cluster.json, pki/*, store/NNNNNN, volumes/**.
+// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, volumes/**.
 import type { SnapshotRecord } from '../../store/snapshot.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { Fields } from '../host/files.ts';
 
 export const BACKUP_FORMAT = 1;
 export const MANIFEST_ENTRY = 'manifest.json';
-export const SETTINGS_ENTRY = 'cluster.json';
+/** The options of `skiff up`, and the flags of a server that was started by hand. */
+export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];
 /** Leaf certificates are left out: the server reissues them for the host it starts on. */
 export const PKI_ENTRY = /^pki\/((front-proxy-)?ca(\.key|(-previous|-cross)?\.crt)|sa\.(key|pub))$/;
 export const STORE_ENTRY = /^store\/\d+$/;

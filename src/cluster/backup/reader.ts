@@ -12,7 +12,7 @@ import {
   MANIFEST_ENTRY,
   type Manifest,
   PKI_ENTRY,
-  SETTINGS_ENTRY,
+  SETTINGS_ENTRIES,
   STORE_ENTRY,
 } from './format.ts';
 import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from './keys.ts';
@@ -99,7 +99,7 @@ export class BackupReader implements AsyncDisposable {
     const tree = new VolumeTree();
     const store = new StoreSummary();
     for await (const entry of this.#entries()) {
-      if (entry.name === SETTINGS_ENTRY || PKI_ENTRY.test(entry.name)) {
+      if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
         files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
       } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length === 0) {
         for (const record of decodeRecords(await readBody(entry, MAX_RECORDS_BYTES))) store.add(record);

@@ -67,8 +67,9 @@ function relocatedVolume(name: string, value: Buffer, volumes: VolumePlacement):
   return Buffer.from(text.replaceAll(field(path), () => field(join(volumes.dir, name))));
 }
 
-/** The server flags of `skiff up`, pointed at the store that was restored into. `location` is empty for the embedded one. */
-export function restoredServerFlags(flags: readonly string[], location: readonly string[]): string[] {
-  const replaced = location.length > 0 ? /^etcd-(servers|prefix|cafile|certfile|keyfile)=/ : /^etcd-/;
-  return [...flags.filter((flag) => !replaced.test(flag)), ...location];
+/** Server arguments, pointed at the store that was restored into. `location` is empty for the embedded one. */
+export function restoredArgs(args: readonly string[], location: readonly string[]): string[] {
+  const replaced = location.length > 0 ? /^--etcd-(servers|prefix|cafile|certfile|keyfile)(=|$)/ : /^--etcd-/;
+  const takesNext = (arg = '') => replaced.test(arg) && !arg.includes('=');
+  return [...args.filter((arg, i) => !replaced.test(arg) && !takesNext(args[i - 1])), ...location];
 }

@@ -12,7 +12,9 @@ import { commandFor } from '../host/invocation.ts';
 import { isOwned, scanByRecord } from '../host/ownership.ts';
 import type { OwnershipRecord } from '../host/ownership-record.ts';
 import { read } from '../key-pairs.ts';
+import { type EtcdFlags, usesEtcd } from '../open-etcd.ts';
 import type { ClusterPaths } from '../paths.ts';
+import { etcdLocationFlags, readStoreRecord } from '../store-record.ts';
 import { PKI_ENTRY } from './format.ts';
 import type { BackupContents } from './reader.ts';
 import type { Area } from './staging.ts';
@@ -28,6 +30,24 @@ export function requireStopped(paths: ClusterPaths, { volumes }: BackupContents)
     ({ component }) => component === 'server' || volumes.length > 0,
   );
   if (running) throw stillRunning(paths, running.component, running.pid);
+}
+
+/** A forgotten --etcd-servers must not split one server off a cluster in etcd. */
+export function requireDriverChoice(
+  flags: EtcdFlags & { readonly embedded?: boolean },
+  { dataDir }: ClusterPaths,
+): void {
+  if (usesEtcd(flags)) return;
+  if (existsSync(join(dataDir, 'join'))) {
+    throw new ConfigurationError(
+      `${dataDir} has joined a cluster in etcd: pass --etcd-servers to restore there, or a new --data-dir for the embedded store`,
+    );
+  }
+  const recorded = flags.embedded ? [] : etcdLocationFlags(readStoreRecord(dataDir) ?? {});
+  if (recorded.length === 0) return;
+  throw new ConfigurationError(
+    `the cluster of ${dataDir} is stored in etcd: pass ${recorded.join(' ')} to restore there, or --embedded to leave etcd`,
+  );
 }
 
 /** The revision of the embedded store; 0 where it is unreadable. Also finds a server in another PID namespace. */

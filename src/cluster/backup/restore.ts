@@ -1,23 +1,26 @@
 import { existsSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { importFile } from '../../store/lmdb-build.ts';
 import type { RestoredRecord } from '../../store/snapshot.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { commandFor, shellQuote } from '../host/invocation.ts';
+import { findInstallation, startCommand } from '../host/installation.ts';
+import { commandFor } from '../host/invocation.ts';
 import { claimDataDir } from '../host/ownership.ts';
 import type { OwnershipRecord } from '../host/ownership-record.ts';
 import { withLock } from '../lock.ts';
 import { usesEtcd } from '../open-etcd.ts';
 import { type ClusterPaths, clusterPaths } from '../paths.ts';
-import { replaceFile } from '../replace-file.ts';
-import { readSettings, storeSettings } from '../settings.ts';
-import { etcdLocationFlags, readStoreRecord, writeStoreRecord } from '../store-record.ts';
 import type { CommandOptions } from './backup.ts';
-import { SETTINGS_ENTRY } from './format.ts';
 import { type BackupContents, BackupReader, describeContents } from './reader.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
-import { restoredRecord, restoredRevision, restoredServerFlags, type VolumePlacement } from './restore-plan.ts';
-import { embeddedRevision, obsoleteEntries, requireReplaceable, requireStopped } from './restore-target.ts';
+import { stageFiles } from './restore-files.ts';
+import { restoredRecord, restoredRevision, type VolumePlacement } from './restore-plan.ts';
+import {
+  embeddedRevision,
+  obsoleteEntries,
+  requireDriverChoice,
+  requireReplaceable,
+  requireStopped,
+} from './restore-target.ts';
 import { finishInterruptedRestore, Staging } from './staging.ts';
 import { unpackVolumes } from './unpack-volumes.ts';
 import { fileTimestamp } from './writer.ts';
@@ -47,7 +50,7 @@ export async function restore(options: RestoreOptions): Promise<void> {
   if (options.verifyOnly) return;
   const paths = clusterPaths(options.dataDir);
   requireStopped(paths, contents);
-  const ownership = claimDataDir(paths, 'server', ...(contents.files.has(SETTINGS_ENTRY) ? ['up' as const] : []));
+  const ownership = claimDataDir(paths, 'server', ...(contents.files.has('cluster.json') ? ['up' as const] : []));
   const notes: string[] = [];
   const done = await withLock(paths.dataDir, progress, async () => {
     finishInterruptedRestore(paths);
@@ -59,26 +62,16 @@ export async function restore(options: RestoreOptions): Promise<void> {
   });
   if (!done) throw new Error(`${paths.dataDir} was removed by another command: run the restore again`);
   for (const note of notes) progress.say(note);
-  const server = ['server', ...etcdLocationFlags(options).map((flag) => shellQuote(`--${flag}`))].join(' ');
-  const start = readSettings(paths.dataDir)
-    ? `: ${commandFor(paths, 'up')}`
-    : ` its usual flags: ${commandFor(paths, server)}`;
-  progress.say(`The cluster is restored. Start it with${start}`);
-}
-
-function requireDriverChoice(options: RestoreOptions, paths: ClusterPaths): void {
-  const recorded = usesEtcd(options) || options.embedded ? undefined : readStoreRecord(paths.dataDir);
-  if (!recorded || !usesEtcd(recorded)) return;
-  throw new ConfigurationError(
-    `the cluster of ${paths.dataDir} is stored in etcd: pass --${etcdLocationFlags(recorded).join(' --')} to restore there, or --embedded to leave etcd`,
-  );
+  const installation = findInstallation(paths);
+  const start = installation?.launches.server ? startCommand(installation) : commandFor(paths, 'server FLAGS');
+  progress.say(`The cluster is restored. Start it with: ${start}`);
 }
 
 async function replaceState(restore: Restore, ownership: OwnershipRecord): Promise<void> {
   const { options, paths, reader, contents, staging, notes } = restore;
   const { progress, clock, signal } = options;
   const revision = Math.max(restoredRevision(contents.manifest, clock.now()), await embeddedRevision(paths));
-  stageFiles(restore);
+  notes.push(...stageFiles(contents.files, options, paths, staging));
   if (contents.volumes.length > 0) {
     let count = 0;
     await progress.step('Restore local volumes', (detail) =>
@@ -113,25 +106,6 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
     });
     if (existsSync(previousFile)) notes.push(`The previous contents of etcd are backed up in ${previousFile}.`);
   });
-}
-
-function stageFiles({ options, paths, contents, staging, notes }: Restore): void {
-  const top = staging.directory('.');
-  for (const [name, text] of contents.files) {
-    replaceFile(join(name === SETTINGS_ENTRY ? top : staging.directory('pki'), basename(name)), text);
-  }
-  writeStoreRecord(top, options);
-  const settings = readSettings(top) ?? readSettings(paths.dataDir);
-  if (!settings) return;
-  const serverFlags = restoredServerFlags(settings.serverFlags ?? [], etcdLocationFlags(options));
-  storeSettings(top, { ...settings, serverFlags: serverFlags.length > 0 ? serverFlags : undefined });
-  if (settings.nodeIp)
-    notes.push(`The settings pin --node-ip to ${settings.nodeIp}; on another host, pass its address to "skiff up".`);
-  for (const flag of serverFlags) {
-    const path = /^[\w-]+(?:file|config)=(\/.*)/.exec(flag)?.[1];
-    if (path && !existsSync(path))
-      notes.push(`Warning: --${flag} names a file that is not in the backup and not on this host.`);
-  }
 }
 
 async function* restoredRecords(

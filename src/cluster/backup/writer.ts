@@ -12,7 +12,7 @@ import type { ClusterPaths } from '../paths.ts';
 import { checkPki } from '../pki-check.ts';
 import { recordOf } from '../process.ts';
 import { type AddEntry, fileEntry, writeArchive } from './archive.ts';
-import { BACKUP_FORMAT, encodeRecords, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRY } from './format.ts';
+import { BACKUP_FORMAT, encodeRecords, MANIFEST_ENTRY, type Manifest, PKI_ENTRY, SETTINGS_ENTRIES } from './format.ts';
 import { backupRecords } from './keys.ts';
 import { packVolumes } from './pack-volumes.ts';
 import { type BackupContents, BackupReader } from './reader.ts';
@@ -39,7 +39,7 @@ export const fileTimestamp = (now: number): string => new Date(now).toISOString(
 export function readClusterFiles({ dataDir, certificates }: ClusterPaths): Map<string, string> {
   const pki = existsSync(certificates) ? readdirSync(certificates).map((name) => `pki/${name}`) : [];
   const files = new Map<string, string>();
-  for (const name of [SETTINGS_ENTRY, ...pki.filter((name) => PKI_ENTRY.test(name))]) {
+  for (const name of [...SETTINGS_ENTRIES, ...pki.filter((name) => PKI_ENTRY.test(name))]) {
     const text = read(join(dataDir, name));
     if (text !== undefined) files.set(name, text);
   }

@@ -1,0 +1,57 @@
+import { existsSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { flagValue } from '../host/component-processes.ts';
+import { commandFor } from '../host/invocation.ts';
+import { type Launch, readLaunch, writeLaunch } from '../host/launch-record.ts';
+import { hasUnit } from '../host/systemd.ts';
+import type { EtcdFlags } from '../open-etcd.ts';
+import type { ClusterPaths } from '../paths.ts';
+import { replaceFile } from '../replace-file.ts';
+import { componentArgs, readSettings, storeSettings } from '../settings.ts';
+import { etcdLocationFlags, writeStoreRecord } from '../store-record.ts';
+import { restoredArgs } from './restore-plan.ts';
+import type { Staging } from './staging.ts';
+
+/** Stages the keys and the settings, pointed at the target store. Returns what the operator should check. */
+export function stageFiles(
+  files: ReadonlyMap<string, string>,
+  target: EtcdFlags,
+  paths: ClusterPaths,
+  staging: Staging,
+): string[] {
+  const top = staging.directory('.');
+  for (const [name, text] of files)
+    replaceFile(join(name.startsWith('pki/') ? staging.directory('pki') : top, basename(name)), text);
+  writeStoreRecord(top, target);
+  const location = etcdLocationFlags(target);
+  // Flags name addresses and files of one host, so a server that has run here keeps its own.
+  let launch = readLaunch(paths.dataDir, 'server') ?? readLaunch(top, 'server');
+  if (launch) {
+    launch = { ...launch, args: restoredArgs(launch.args, location) };
+    writeLaunch(top, 'server', launch);
+  }
+  const settings = readSettings(top) ?? readSettings(paths.dataDir);
+  if (settings) {
+    const args = restoredArgs(
+      (settings.serverFlags ?? []).map((flag) => `--${flag}`),
+      location,
+    );
+    const restored = { ...settings, serverFlags: args.length > 0 ? args.map((arg) => arg.slice(2)) : undefined };
+    storeSettings(top, restored);
+    launch = { cwd: '/', args: [...componentArgs(restored, 'server'), ...componentArgs(restored, 'agent')] };
+  }
+  const notes = launch ? hostSpecificFlags(launch) : [];
+  if (hasUnit(paths, 'server'))
+    notes.push(`If the flags changed, update the systemd unit: ${commandFor(paths, 'service install')}`);
+  return notes;
+}
+
+function hostSpecificFlags({ args, cwd }: Launch): string[] {
+  return [...new Set(args.map((arg) => arg.split('=', 1)[0] ?? ''))].flatMap((flag) => {
+    const value = flagValue(args, flag) ?? '';
+    if (/^--(node-ip|advertise-address)$/.test(flag))
+      return `The settings include ${flag}=${value}; change that on another host.`;
+    if (!/^--[\w-]+(file|config)$/.test(flag) || existsSync(resolve(cwd, value))) return [];
+    return `Warning: ${resolve(cwd, value)} (${flag}) is not in the backup and not on this host.`;
+  });
+}
