@@ -1,0 +1,129 @@
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { clusterPaths } from '../../src/cluster/paths.ts';
+import { busyboxImageName } from './busybox-image.ts';
+import { whyNoContainers, whyNoKubectl } from './requirements.ts';
+import { eventually, SkiffCluster } from './skiff-cluster.ts';
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node', { timeout: 240_000 }, () => {
+  let cluster: SkiffCluster;
+  const kubectl = (line: string) => cluster.kubectl(line.split(' '));
+  const get = (object: string, path: string) => kubectl(`get ${object} -o jsonpath={${path}}`);
+  const sh = (pod: string, script: string) => cluster.kubectl(['exec', pod, '--', 'sh', '-c', script]);
+  const becomes = (read: () => Promise<string>, expected: string | RegExp) =>
+    eventually(async () => expect(await read()).toMatch(expected));
+  const ready = (object: string) => kubectl(`wait ${object} --for=condition=Ready --timeout=100s`);
+  const resolvConf = () => join(cluster.home, 'resolv.conf');
+  const spec = (fields: object, container: object = {}) => ({
+    terminationGracePeriodSeconds: 0,
+    containers: [{ name: 'main', image: busyboxImageName, command: ['sleep', '9999'], ...container }],
+    ...fields,
+  });
+  const run = (name: string, fields: object, container?: object) =>
+    cluster.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: spec(fields, container) });
+  const runtimeClass = (handler: string) =>
+    cluster.apply({ apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler });
+
+  beforeAll(async () => {
+    cluster = await SkiffCluster.create('node');
+    writeFileSync(resolvConf(), 'nameserver 192.168.77.53\nsearch office.example\noptions edns0\n');
+    await cluster.up('--resolv-conf', resolvConf(), '--agent-flag', 'allowed-unsafe-sysctls=kernel.msg*');
+    await eventually(() => run('plain', { dnsPolicy: 'Default' }));
+    await run('edited', { dnsPolicy: 'Default' });
+    await ready('pod/plain pod/edited');
+  }, 240_000);
+  afterAll(() => cluster?.remove(), 120_000);
+
+  it('applies the isolation that it supports', async () => {
+    const profiles = join(clusterPaths(cluster.dataDir).agentDir, 'kubelet', 'seccomp');
+    const syscalls = [{ names: ['symlink', 'symlinkat'], action: 'SCMP_ACT_ERRNO' }];
+    mkdirSync(profiles);
+    writeFileSync(join(profiles, 'no-symlink.json'), JSON.stringify({ defaultAction: 'SCMP_ACT_ALLOW', syscalls }));
+    await runtimeClass('runc');
+    const securityContext = {
+      sysctls: [
+        { name: 'kernel.msgmax', value: '9000' },
+        { name: 'kernel/shm_rmid_forced', value: '1' },
+      ],
+      appArmorProfile: { type: 'Unconfined' },
+      seccompProfile: { type: 'Localhost', localhostProfile: 'no-symlink.json' },
+    };
+    const volumes = [{ name: 'v', emptyDir: {} }];
+    const mount = { name: 'v', mountPath: '/v' };
+    await run(
+      'confined',
+      { runtimeClassName: 'runc', securityContext, volumes },
+      { volumeMounts: [{ ...mount, readOnly: true, recursiveReadOnly: 'IfPossible' }] },
+    );
+    await run(
+      'plugin',
+      { volumes },
+      { securityContext: { privileged: true }, volumeMounts: [{ ...mount, mountPropagation: 'Bidirectional' }] },
+    );
+    await ready('pod/confined pod/plugin');
+    expect(await sh('confined', 'cd /proc/sys/kernel; cat msgmax shm_rmid_forced')).toBe('9000\n1\n');
+    await expect(sh('confined', 'ln -s a /b')).rejects.toThrow('Operation not permitted');
+  });
+
+  it('refuses the rest, without making a Deployment loop', async () => {
+    const labels = { app: 'userns' };
+    await cluster.apply({
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'userns' },
+      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: spec({ hostUsers: false }) } },
+    });
+    await runtimeClass('absent');
+    await run('sandboxed', { runtimeClassName: 'absent' });
+    await run('sysctl', { securityContext: { sysctls: [{ name: 'net.core.somaxconn', value: '9' }] } });
+    await becomes(() => get('pod/sysctl', ".status['phase','reason']"), 'Failed SysctlForbidden');
+    await becomes(() => kubectl('events --for pod/sandboxed'), /FailedCreatePodSandBox.*"absent"/);
+    await becomes(() => kubectl('events --types=Warning'), /UserNamespacesNotSupported.*hostUsers/);
+    await becomes(() => get('pods -l app=userns', '..waiting.reason'), 'UserNamespacesNotSupported');
+    expect(await get('pods -l app=userns', '..phase')).toBe('Pending');
+    await kubectl('delete deployment/userns pod/sandboxed pod/sysctl --cascade=foreground');
+  });
+
+  it("updates a running pod's resolv.conf unless the pod has edited it", async () => {
+    await sh('edited', 'echo nameserver 192.168.77.99 >/etc/resolv.conf');
+    writeFileSync(resolvConf(), 'nameserver 192.168.77.54\n');
+    await becomes(() => sh('plain', 'cat /etc/resolv.conf'), /^nameserver 192.168.77.54\n$/);
+    expect(await sh('edited', 'cat /etc/resolv.conf')).toBe('nameserver 192.168.77.99\n');
+  });
+
+  it('repairs overwritten statuses and a deleted Node', async () => {
+    const patch = JSON.stringify({ status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } });
+    for (const object of ['node/node-a', 'pod/plain'])
+      await kubectl(`patch ${object} --subresource=status -p ${patch}`);
+    await ready('node/node-a pod/plain');
+    const podCIDR = await get('node/node-a', '.spec.podCIDR');
+    await kubectl('delete node/node-a --wait=false');
+    await becomes(() => get('node/node-a', '.spec.podCIDR'), podCIDR);
+    await ready('node/node-a pod/plain');
+  });
+
+  it('releases the address of a sandbox that died', async () => {
+    const leases = () =>
+      readdirSync(clusterPaths(cluster.dataDir).cniStateDir, { recursive: true, encoding: 'utf8' }).map((file) =>
+        basename(file),
+      );
+    const address = await get('pod/plain', '.status.podIP');
+    expect(leases()).toContain(address);
+    for (const pid of processesOfPod(await get('pod/plain', '.metadata.uid'))) process.kill(pid, 'SIGKILL');
+    await becomes(() => get('pod/plain', '..restartCount'), /[1-9]/);
+    await eventually(async () => expect(leases()).not.toContain(address));
+  });
+});
+
+function processesOfPod(uid: string): number[] {
+  return readdirSync('/proc')
+    .map(Number)
+    .filter((pid) => {
+      try {
+        return readFileSync(`/proc/${pid}/cgroup`, 'utf8').includes(`/pod${uid}/`);
+      } catch {
+        return false;
+      }
+    });
+}
