@@ -43,6 +43,8 @@ export interface AgentOptions extends RegistryFlags {
   readonly nodeName?: string;
   readonly nodeIp?: string;
   readonly containerRuntimeEndpoint?: string;
+  readonly resolvConf?: string;
+  readonly allowedUnsafeSysctls?: readonly string[];
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
 }
@@ -104,6 +106,9 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
         },
     rootDir,
     logDir,
+    nodeReader: proxyClient,
+    resolvConf: options.resolvConf,
+    allowedUnsafeSysctls: options.allowedUnsafeSysctls,
     cgroupRoot: `/${paths.instance}`,
     volumes: createVolumeManager({
       client,

@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import type { AgentOptions } from '../../cluster/agent.ts';
 import { defaultDataDir } from '../../cluster/paths.ts';
 import { registryOptions } from '../flags/registries.ts';
-import { logLevelOption } from '../flags/values.ts';
+import { listOption, logLevelOption } from '../flags/values.ts';
 
 export function agentCommand(): Command {
   const command = new Command('agent')
@@ -19,6 +19,13 @@ export function agentCommand(): Command {
     .option('--node-name <name>', 'name of this node (default: the host name)')
     .option('--node-ip <address>', 'address of this node (default: the one of the default route)')
     .option('--container-runtime-endpoint <socket>', 'a CRI socket to use instead of a containerd of its own')
+    .option('--resolv-conf <file>', "resolvers for pods and cluster DNS (default: the host's)")
+    .addOption(
+      listOption(
+        '--allowed-unsafe-sysctls <names>',
+        'unsafe sysctls that pods may set, such as "kernel.msg*,net.core.somaxconn"',
+      ),
+    )
     .option('--cluster-cidr <cidr>', 'addresses of pods', '10.244.0.0/16')
     .option('--service-cluster-ip-range <cidr>', 'addresses of services', '10.96.0.0/16')
     .addOption(logLevelOption())
