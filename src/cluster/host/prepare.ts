@@ -1,11 +1,12 @@
-import { existsSync } from 'node:fs';
 import { findConflict, pickRanges, readUsedRanges, type UsedRange } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { finishInterruptedRestore } from '../backup/staging.ts';
 import { withLock } from '../lock.ts';
 import { type ClusterPaths, clusterPaths } from '../paths.ts';
 import { checkNode, checkNodeIp, checkPort, checkPrograms } from '../preflight.ts';
 import type { Progress } from '../progress.ts';
 import { type ClusterSettings, componentArgs, rangeSettings, settleSettings, storeSettings } from '../settings.ts';
+import { isInitialized } from '../store-record.ts';
 import { flagValue } from './component-processes.ts';
 import {
   componentTitles,
@@ -52,6 +53,7 @@ export async function withPrepared(
     const isNew = findOwnership(paths) === undefined;
     claimDataDir(paths, 'up');
     const locked = await withLock(paths.dataDir, options.progress, async () => {
+      finishInterruptedRestore(paths);
       const ownership = claimDataDir(paths, 'up');
       const found = findInstallation(paths);
       const standalone = found && isStandalone(found, options.keepStandalone ?? false);
@@ -106,7 +108,7 @@ async function prepareCluster(
   const used = await readUsedRanges(paths.clusterId);
   let settings = settleSettings(stored, { ...inheritedRanges(found), ...options.settings }, { running });
   // Objects in an existing store have addresses already.
-  if (stored || existsSync(paths.adminKubeconfig)) reportRangeConflicts(settings, used, options.progress);
+  if (stored || isInitialized(paths)) reportRangeConflicts(settings, used, options.progress);
   else settings = settleSettings(undefined, { ...settings, ...pickRanges(options.settings, used) }, { running });
   if (settings.nodeIp) await checkNodeIp(settings.nodeIp);
   if (states[0]?.mode === 'stopped')
