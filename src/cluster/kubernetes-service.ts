@@ -10,6 +10,7 @@ import { WorkQueue } from '../client/work-queue.ts';
 import { deepEqual } from '../schema/equal.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import { SERVERS_ANNOTATION, serverUrl } from './ha/server-url.ts';
 
 const NAMESPACE = 'default';
 const NAME = 'kubernetes';
@@ -98,14 +99,22 @@ export async function ensureKubernetesService(client: Client, options: Kubernete
     endpoints: addresses.map((address) => ({ addresses: [address], conditions: { ready: true } })),
     ports: [{ name: 'https', port, protocol: 'TCP' }],
   };
+  // Agents fail over to these. A cluster that never had a second server goes without the annotation.
+  const urls = servers.map(serverUrl).join();
+  const announce = (known?: Readonly<Record<string, string>>) =>
+    servers.length > 1 || known?.[SERVERS_ANNOTATION] ? { ...known, [SERVERS_ANNOTATION]: urls } : known;
   await ensure(
     client.resource(endpointslices),
     NAMESPACE,
-    { metadata: { ...meta, labels: { 'kubernetes.io/service-name': 'kubernetes' } }, ...slice },
-    (current) =>
-      deepEqual(current.endpoints, slice.endpoints) && deepEqual(current.ports, slice.ports)
-        ? undefined
-        : { ...current, ...slice },
+    {
+      metadata: { ...meta, labels: { 'kubernetes.io/service-name': 'kubernetes' }, annotations: announce() },
+      ...slice,
+    },
+    (current) => {
+      const annotations = announce(current.metadata.annotations);
+      const wanted = { ...current, ...slice, metadata: { ...current.metadata, ...(annotations && { annotations }) } };
+      return deepEqual(current, wanted) ? undefined : wanted;
+    },
   );
 }
 
