@@ -32,7 +32,7 @@ export class CertificateKeeper {
   constructor(options: KeeperOptions) {
     this.#options = options;
     const { clock, dir, names } = options;
-    this.#current = ensureCertificates(dir, names, clock);
+    this.#current = ensureCertificates(dir, names, clock, { log: options.log });
     this.#timer = clock.after(INTERVAL, () => this.#regularly());
     try {
       this.#watcher = watch(dir, { persistent: false }, () => {
@@ -66,7 +66,7 @@ export class CertificateKeeper {
   check(): void {
     const { dir, names, clock, log } = this.#options;
     try {
-      const found = ensureCertificates(dir, names, clock);
+      const found = ensureCertificates(dir, names, clock, { existing: true, log });
       if (deepEqual(found, this.#current)) return;
       const authority = found.ca.cert !== this.#current.ca.cert;
       this.#current = found;
