@@ -14,17 +14,24 @@ import { quote } from './quote.ts';
 const MAX_KNOWN = 4_000;
 /** Larger ones are hardly seen twice. */
 const MAX_KNOWN_CHILDREN = 200;
+/** A set keeps all sets below it alive, so the table is bounded by their size too. */
+const MAX_KNOWN_BYTES = 2 * 1024 * 1024;
+const MAX_KNOWN_SET_BYTES = 32 * 1024;
 /** Among so few children one is found without a map, which every pod's own sets would have to keep. */
 const SEARCHED = 16;
 let known = new Map<number, FieldSet>();
 let knownBefore = new Map<number, FieldSet>();
+let knownBytes = 0;
 
 function remember(hash: number, set: FieldSet): void {
-  if (known.size >= MAX_KNOWN) {
+  if (set.bytes > MAX_KNOWN_SET_BYTES) return;
+  if (known.size >= MAX_KNOWN || knownBytes >= MAX_KNOWN_BYTES) {
+    knownBytes = 0;
     knownBefore = known;
     known = new Map();
   }
   known.set(hash, set);
+  knownBytes += set.bytes;
 }
 
 const mix = (hash: number, value: number): number => Math.imul(hash ^ value, 0x01000193);
@@ -59,6 +66,8 @@ export class FieldSet {
   readonly steps: readonly string[];
   readonly sets: readonly FieldSet[];
   readonly hash: number;
+  /** The approximate length of its JSON. */
+  readonly bytes: number;
   #children: ReadonlyMap<string, FieldSet> | undefined;
   #json: JsonObject | undefined;
   #text: string | undefined;
@@ -68,6 +77,7 @@ export class FieldSet {
     this.steps = steps;
     this.sets = sets;
     this.hash = hash;
+    this.bytes = steps.reduce((sum, step, i) => sum + step.length + (sets[i]?.bytes ?? 0), '"":{},'.length);
   }
 
   static readonly none = new FieldSet(false, [], [], 3);

@@ -144,6 +144,8 @@ function itemStep(keys: readonly Key[], item: unknown): string {
 export const stepIn = (shape: ListShape, item: unknown): string =>
   shape.kind === 'set' ? valueStep(item) : itemStep(shape.keys, item);
 
+const MAX_CACHED_NAME = 253;
+
 /** The same with its hash. */
 export function knownStep(shape: ListShape, item: unknown): Step {
   const only = shape.kind === 'keyed' && shape.keys.length === 1 ? shape.keys[0] : undefined;
@@ -152,7 +154,7 @@ export function knownStep(shape: ListShape, item: unknown): Step {
   if (known) return known;
   const text = stepIn(shape, item);
   const step = { text, hash: stepHash(text) };
-  if (only && typeof name === 'string') {
+  if (only && typeof name === 'string' && name.length <= MAX_CACHED_NAME) {
     if (only.steps.size >= MAX_STEPS) only.steps.clear();
     only.steps.set(name, step);
   }
