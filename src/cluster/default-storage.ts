@@ -1,1 +1,0 @@
-export { ensureDefaultStorageClass } from '../controllers/localpath/default-class.ts';
