@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { isIP, isIPv4 } from 'node:net';
-import { readTextFile } from '../../apiserver/config-file/read.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { readTextFile } from '../../utils/text-file.ts';
 
 export interface DnsConfig {
   readonly servers: readonly string[];
