@@ -2,10 +2,10 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { readTextFile } from '../../apiserver/config-file/read.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
+import { readTextFile } from '../../utils/text-file.ts';
 import { tomlTable } from './config.ts';
 import { parseMirror, parseRegistry, parseRegistryCa, type RegistryFlags } from './registry-flags.ts';
 
