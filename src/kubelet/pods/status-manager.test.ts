@@ -29,6 +29,7 @@ it.each<PodStatus>([
   { conditions: [{ type: 'Ready', status: 'False', reason: 'NodeNotReady' }] },
   { phase: 'Unknown' },
   { reason: 'NodeLost' },
+  { podIP: '10.0.0.9', podIPs: [{ ip: '10.0.0.9' }] },
   { hostIPs: [{ ip: '192.0.2.9' }] },
 ])('repairs a status overwritten with %j', async (status) => {
   const before = await settled();

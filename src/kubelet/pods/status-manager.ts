@@ -171,7 +171,8 @@ function patchBody(status: PodStatus, before: PodStatus | undefined): object {
       ...(status.conditions ?? []).map((c) => ({ ...c, reason: c.reason ?? null, message: c.message ?? null })),
     ],
     // Merged by address otherwise, which would keep those of an earlier sandbox.
-    ...(status.podIPs && { podIPs: [...status.podIPs, { $patch: 'replace' }] }),
+    podIPs: status.podIPs ? [...status.podIPs, { $patch: 'replace' }] : null,
+    podIP: status.podIP ?? null,
     ...(status.hostIPs && { hostIPs: [...status.hostIPs, { $patch: 'replace' }] }),
     allocatedResources: withoutOthers(status.allocatedResources, before?.allocatedResources),
     ...(status.resources && {
@@ -197,7 +198,7 @@ function withoutOthers(
 }
 
 function same(a: PodStatus, b: PodStatus | undefined): boolean {
-  if (!b || a.reason !== b.reason || a.message !== b.message) return false;
+  if (!b || a.reason !== b.reason || a.message !== b.message || a.podIP !== b.podIP) return false;
   const sorted = (status: PodStatus) =>
     [...(status.conditions ?? [])]
       .sort((x, y) => (x.type < y.type ? -1 : 1))

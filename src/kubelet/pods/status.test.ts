@@ -179,3 +179,9 @@ it('keeps addresses when the sandbox has gone, and reports those of the host', (
   });
   expect(after.podIPs).toEqual([{ ip: '10.0.0.5' }]);
 });
+
+it('drops the address of a pod that waits for a new sandbox', () => {
+  const waiting = pod({}, {}, { podIP: '10.0.0.5', podIPs: [{ ip: '10.0.0.5' }] });
+  expect(status(waiting, undefined).podIP).toBeUndefined();
+  expect(status(waiting, undefined, { terminal: true }).podIP).toBe('10.0.0.5');
+});

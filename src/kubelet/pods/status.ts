@@ -2,7 +2,7 @@ import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } fr
 import { qosClass } from '../../api/pod-qos.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { PodLimits } from '../cgroups.ts';
-import { findContainer, type RuntimeContainer, type RuntimePod } from '../runtime/state.ts';
+import { findContainer, isStopped, type RuntimeContainer, type RuntimePod } from '../runtime/state.ts';
 import { type AnyContainer, isSidecar, restartsAfterExit, shouldStart } from './pod.ts';
 import { containerResourcesStatus, podResourcesStatus } from './resources-status.ts';
 import { ALL_RESTARTING, hasRestartAllRule, planRestartAll, removedForRestart } from './restart-all.ts';
@@ -56,7 +56,10 @@ export function podStatus(input: StatusInput): PodStatus {
       ? old.phase
       : acrossRestarts(input, podPhase(pod, init, containers, input.terminal));
   const podIPs = pod.spec.hostNetwork ? hostIPs : (runtime?.sandboxes.find((s) => s.ready)?.ips ?? []);
-  const kept = podIPs.length ? podIPs : (old.podIPs ?? []).map((p) => p.ip);
+  // An ending pod keeps its last address. One that waits for a new sandbox must not: another pod may get it.
+  const isEnding = input.failed || pod.metadata.deletionTimestamp || phase === 'Failed' || phase === 'Succeeded';
+  const isReleased = !isEnding && isStopped(runtime);
+  const kept = podIPs.length || isReleased ? podIPs : (old.podIPs ?? []).map((p) => p.ip);
   const failed = ended ?? (old.reason ? { reason: old.reason, message: old.message ?? '' } : undefined);
   const status: PodStatus = {
     ...(pod.metadata.generation !== undefined && { observedGeneration: pod.metadata.generation }),

@@ -642,3 +642,12 @@ describe('the end of a pod', () => {
     expect(await manager.mountedPods()).toEqual([]);
   });
 });
+
+it.each([3_600_000, -3_600_000])('fetches a new token after the clock jumps by %i ms', async (jump) => {
+  await mount(pod([{ name: 'v', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } }]));
+  const before = await text('projected', 'token');
+  const now = fixture.clock.now();
+  fixture.clock.now = () => now + jump;
+  manager.refresh();
+  await expect.poll(() => text('projected', 'token')).not.toBe(before);
+});
