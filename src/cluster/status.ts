@@ -17,6 +17,7 @@ import type { Component } from './host/layout.ts';
 import { logFile } from './host/log-files.ts';
 import { failureMessage, recentLines } from './host/log-reader.ts';
 import { type ComponentState, componentState } from './host/supervision.ts';
+import { checkNetwork } from './network-checks.ts';
 import { type ClusterPaths, clusterPaths } from './paths.ts';
 import { isSuspended } from './process.ts';
 
@@ -55,7 +56,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     return report('stopped', [
       failed('cluster', `The cluster in ${paths.dataDir} is stopped.`, `Start it: ${startCommand(installation)}`),
     ]);
-  const nodeChecks = states.agent.mode === 'stopped' ? [] : [checkRuntime(installation)];
+  const nodeChecks = states.agent.mode === 'stopped' ? [] : [checkRuntime(installation), checkNetwork(paths)];
   const checks = await Promise.all([
     components.map((component) => checkComponent(installation, component, states[component])),
     checkApi(installation),

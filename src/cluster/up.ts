@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ensureDefaultStorageClass } from '../controllers/localpath/default-class.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { withClient } from './connect.ts';
@@ -15,8 +16,13 @@ import { claimRunDir } from './host/run-dir.ts';
 import { componentState, startComponent, stopComponent } from './host/supervision.ts';
 import { hasUnit, writeUnit } from './host/systemd.ts';
 import { addUserContext } from './host/user-kubeconfig.ts';
+import { checkNetwork } from './network-checks.ts';
+import type { ClusterPaths } from './paths.ts';
 import { type Progress, silentProgress } from './progress.ts';
 import { componentArgs, flagName, storeSettings } from './settings.ts';
+
+/** For Service rules and DNS endpoints to appear after the node is Ready. */
+const DATA_PATH_DEADLINE_MS = 15_000;
 
 /** Starts whatever is not running and waits until it works. Idempotent; concurrent calls take turns. */
 export const up = (options: UpOptions): Promise<void> =>
@@ -26,6 +32,9 @@ export async function startInstallation(installation: Prepared, progress: Progre
   const { paths, settings, components } = installation;
   const started = await startComponents(installation, progress);
   const access = settings && `https://127.0.0.1:${settings.securePort}, ${configureKubectl(installation, started)}`;
+  if (started && components.includes('agent')) await progress.step('Pod network and DNS', () => waitForDataPath(paths));
+  const failure = !started && components.includes('agent') && (await dataPathFailure(paths));
+  if (failure) progress.say(`Warning: ${failure}`);
   const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
   progress.say(
     `The ${subject} ${started ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
@@ -97,4 +106,21 @@ function configureKubectl({ paths, ownership }: Prepared, started: boolean): str
         `Fix that file and run "${commandFor(paths, 'up')}" again, or: export KUBECONFIG=${shellQuote(paths.adminKubeconfig)}`,
     );
   }
+}
+
+async function waitForDataPath(paths: ClusterPaths): Promise<void> {
+  const deadline = performance.now() + DATA_PATH_DEADLINE_MS;
+  for (;;) {
+    const failure = await dataPathFailure(paths);
+    if (!failure) return;
+    if (performance.now() > deadline) throw new Error(`The node is running, but ${failure}`);
+    await sleep(100);
+  }
+}
+
+/** Cause and remedy of the first failed check. Overlapping ranges have their own warning. */
+async function dataPathFailure(paths: ClusterPaths): Promise<string | undefined> {
+  const checks = (await checkNetwork(paths)).filter(({ name }) => name !== 'address ranges');
+  const failed = checks.find((check) => !check.healthy);
+  return failed && `${failed.message}. ${failed.remedy}`;
 }

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { scratchDir, writeFiles } from '../../cluster/host/test-files.ts';
 import { componentArgs, settleSettings } from '../../cluster/settings.ts';
-import { addUpFlags, readUpFlags } from './up.ts';
+import { addUpFlags, forwardedFlags, readUpFlags } from './up.ts';
 
 function read(config: string, ...args: string[]) {
   const dir = scratchDir();
@@ -39,6 +39,11 @@ it('lets the command line override the file, flag by flag', () => {
     '--tls-san=c',
   );
   expect(settings).toEqual({ nodeName: 'b', securePort: 1, serverFlags: ['log-level=warn', 'tls-san=c'] });
+});
+
+it('offers every forwarded flag', () => {
+  const names = addUpFlags(new Command()).options.map((option) => option.name());
+  expect(names).toEqual(expect.arrayContaining(Object.values(forwardedFlags).flat()));
 });
 
 it('takes an empty file as no flags', () => expect(read('# nothing\n').settings).toStrictEqual({}));

@@ -19,7 +19,7 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
     'backup-retention',
     'backup-dir',
   ],
-  agent: ['registry-mirror', 'insecure-registry', 'registry-ca', 'resolv-conf'],
+  agent: ['registry-mirror', 'insecure-registry', 'registry-ca', 'resolv-conf', 'allowed-unsafe-sysctls'],
 };
 
 /** Adds the flags of `skiff up` and `skiff service install`. Their values stay text until `readUpFlags`. */
