@@ -6,6 +6,7 @@ import { removeTree } from '../utils/remove-tree.ts';
 import { unlessErrno } from './host/files.ts';
 import { findInstallation, type Installation, nodeIdentity, startCommand } from './host/installation.ts';
 import { commandFor } from './host/invocation.ts';
+import { claimDataDir } from './host/ownership.ts';
 import { readOwnership, writeOwnership } from './host/ownership-record.ts';
 import { removeDataDir } from './host/remove-data-dir.ts';
 import { requireOwnInstance } from './host/run-dir.ts';
@@ -14,7 +15,7 @@ import { hasUnit, removeUnits } from './host/systemd.ts';
 import { removeUserContexts } from './host/user-kubeconfig.ts';
 import { withLock } from './lock.ts';
 import { tearDownNode } from './node-teardown.ts';
-import { clusterPaths } from './paths.ts';
+import { type ClusterPaths, clusterPaths } from './paths.ts';
 import type { Progress } from './progress.ts';
 
 const MAX_LISTED_NAMES = 10;
@@ -100,8 +101,24 @@ async function withInstallation(
     throw new ConfigurationError(
       `This command needs Linux. Stop "skiff server" with Ctrl-C; its data is in ${paths.dataDir}.`,
     );
+  if (!exists && existsSync(paths.runDir) && process.getuid?.() === 0) return stopWithoutData(paths, options.progress);
   const done = exists && (await withLock(paths.dataDir, options.progress, lockedWork))?.result;
   if (!done) options.progress.say(`There is no cluster in ${paths.dataDir}: nothing to ${verb}.`);
+}
+
+/** The data directory was deleted under a running cluster. The run directory still identifies what to stop. */
+async function stopWithoutData(paths: ClusterPaths, progress: Progress): Promise<void> {
+  requireOwnInstance(paths);
+  const ownership = claimDataDir(paths, 'agent');
+  await withLock(paths.dataDir, progress, async () => {
+    await stopInstallation(
+      { paths, ownership, settings: undefined, components: ['server', 'agent'], launches: {} },
+      progress,
+    );
+    await removeUnits(paths);
+    await removeDataDir(ownership);
+  });
+  progress.say(`Stopped a cluster whose data in ${paths.dataDir} had been deleted.`);
 }
 
 export async function stopInstallation(installation: Installation, progress: Progress): Promise<void> {

@@ -11,11 +11,12 @@ import { createLogger } from '../utils/log.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { unmountBelow } from '../utils/mount.ts';
 import { untilAborted } from '../utils/until-aborted.ts';
+import { removeCniCacheEntries } from './host/cni-cache.ts';
 import { flagValue } from './host/component-processes.ts';
 import { readIfPresent, resolveSymlinks } from './host/files.ts';
 import type { OwnershipRecord } from './host/ownership-record.ts';
 import { unmountPodVolumes } from './host/pod-mounts.ts';
-import { podProcesses, removeCgroups } from './host/run-dir.ts';
+import { podProcesses, removeCgroups, removeRuntimeDirs } from './host/run-dir.ts';
 import type { ClusterPaths } from './paths.ts';
 import { findCniBinDir } from './preflight.ts';
 
@@ -35,6 +36,8 @@ export async function tearDownNode(paths: ClusterPaths, ownership: OwnershipReco
   await unmountPodVolumes(ownership);
   await unmountBelow(paths.runDir, { keepSelf: true });
   await tearDownNetwork(paths);
+  removeCniCacheEntries(paths.instance);
+  removeRuntimeDirs(paths);
   if (busyCgroups.length > 0)
     throw new Error(`Processes in ${busyCgroups[0]} survived SIGKILL, probably blocked on I/O. Try again, or reboot.`);
 }

@@ -6,7 +6,7 @@ import { messageOf } from '../../utils/message-of.ts';
 import type { ClusterPaths } from '../paths.ts';
 import { resolveSymlinks, unlessErrno } from './files.ts';
 import { type FoundEntry, isDirectory, matchesLayout, scanDataDir, type Writer } from './layout.ts';
-import { isLegacyDataDir } from './legacy-data-dir.ts';
+import { isLegacyDataDir, legacySpelling } from './legacy-data-dir.ts';
 import { type OwnershipRecord, readOwnership, writeOwnership } from './ownership-record.ts';
 
 /** The agent runs with umask 022, so only these directories' modes keep other users away from pods' data. */
@@ -39,9 +39,12 @@ export function findOwnership(paths: ClusterPaths): OwnershipRecord | undefined 
   if (record && resolveSymlinks(record.dataDir) === dataDir) return { ...record, dataDir };
   // A copy: whatever lies outside the directory belongs to the original.
   if (record) return { ...emptyRecord(paths), preexisting: record.preexisting, modes: record.modes };
-  if (!isLegacyDataDir(dataDir)) return undefined;
+  // "rm -rf" under a running cluster takes the record, but not the pods' mount points.
+  const isGutted = existsSync(paths.runDir) && existsSync(join(paths.agentDir, 'kubelet'));
+  if (!isGutted && !isLegacyDataDir(dataDir)) return undefined;
+  const symlinked = paths.symlinked || (legacySpelling(dataDir) ?? dataDir) !== dataDir;
   const links = linksIn(scanDataDir(dataDir, () => true));
-  return { ...emptyRecord(paths), links, preexisting: paths.symlinked ? ['.'] : [] };
+  return { ...emptyRecord(paths), links, preexisting: symlinked ? ['.'] : [] };
 }
 
 /**

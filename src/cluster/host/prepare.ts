@@ -5,7 +5,14 @@ import { withLock } from '../lock.ts';
 import { type ClusterPaths, clusterPaths } from '../paths.ts';
 import { checkNode, checkNodeIp, checkPort, checkPrograms } from '../preflight.ts';
 import type { Progress } from '../progress.ts';
-import { type ClusterSettings, componentArgs, rangeSettings, settleSettings, storeSettings } from '../settings.ts';
+import {
+  type ClusterSettings,
+  componentArgs,
+  flagName,
+  rangeSettings,
+  settleSettings,
+  storeSettings,
+} from '../settings.ts';
 import { isInitialized } from '../store-record.ts';
 import { flagValue } from './component-processes.ts';
 import {
@@ -97,10 +104,11 @@ async function prepareCluster(
   checkNode();
   await checkPrograms();
   const states = await Promise.all(components.map((component) => componentState(paths, component)));
-  const foreground = components.find((_, i) => states[i]?.mode === 'foreground');
-  if (foreground && !found?.settings) {
+  const active = components.find((_, i) => states[i]?.mode !== 'stopped');
+  // Started in the foreground, or left over from a deleted data directory.
+  if (active && !found?.settings) {
     throw new ConfigurationError(
-      `A ${componentTitles[foreground]} is running in the foreground on ${paths.dataDir}. Stop it first: ${commandFor(paths, 'down')}`,
+      `A ${componentTitles[active]} is already running on ${paths.dataDir}. Stop it first: ${commandFor(paths, 'down')}`,
     );
   }
   const stored = found?.settings;
@@ -114,6 +122,7 @@ async function prepareCluster(
   if (states[0]?.mode === 'stopped')
     await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');
   const ownership = claimDataDir(paths, ...components);
+  if (!stored) reportDroppedFlags(found?.launches.server?.args ?? [], settings, options.progress);
   storeSettings(paths.dataDir, settings);
   return withSettings({ paths, ownership }, settings);
 }
@@ -122,6 +131,15 @@ async function prepareCluster(
 function inheritedRanges(found: Installation | undefined): Partial<ClusterSettings> {
   const args = found?.launches.server?.args ?? [];
   return Object.fromEntries(rangeSettings.map(({ key, flag }) => [key, flagValue(args, `--${flag}`)]));
+}
+
+function reportDroppedFlags(serverArgs: readonly string[], settings: ClusterSettings, progress: Progress): void {
+  const kept = componentArgs(settings, 'server').map(flagName);
+  const dropped = serverArgs.map(flagName).filter((name) => name.startsWith('--') && !kept.includes(name));
+  if (dropped.length > 0)
+    progress.say(
+      `Warning: "skiff server" last ran here with ${dropped.join(', ')}. To keep a flag, pass it as --server-flag.`,
+    );
 }
 
 /** The ranges cannot change, and refusing to start would lock the user out of the cluster on this network. */

@@ -3,11 +3,16 @@ import { join } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { ClusterPaths } from '../paths.ts';
 import { replaceFile } from '../replace-file.ts';
+import { CNI_CACHE_DIR } from './cni-cache.ts';
 import { readIfPresent, readStateFile, removeIfEmpty, resolveSymlinks, stateFileText, unlessErrno } from './files.ts';
+import { missingPaths } from './ownership.ts';
 
 type RunPaths = Pick<ClusterPaths, 'dataDir' | 'runDir' | 'instance'>;
 
 const CGROUP_MOUNT = '/sys/fs/cgroup';
+
+/** containerd creates these whatever its configuration says. */
+const runtimeDirs = [CNI_CACHE_DIR, '/run/containerd/s'];
 
 const ownerFile = (paths: RunPaths) => join(paths.runDir, 'owner.json');
 
@@ -15,7 +20,11 @@ const ownerFile = (paths: RunPaths) => join(paths.runDir, 'owner.json');
 const readOwner = (paths: RunPaths) =>
   readStateFile(
     ownerFile(paths),
-    (fields) => ({ dataDir: fields.string('dataDir'), preexistingCgroups: fields.strings('preexistingCgroups') }),
+    (fields) => ({
+      dataDir: fields.string('dataDir'),
+      preexistingCgroups: fields.strings('preexistingCgroups'),
+      createdDirs: fields.strings('createdDirs'),
+    }),
     'delete it',
   );
 
@@ -45,7 +54,13 @@ export function claimRunDir(paths: RunPaths, cgroupMount = CGROUP_MOUNT): void {
   const preexistingCgroups =
     readOwner(paths)?.preexistingCgroups ??
     instanceCgroups(paths, cgroupMount).filter((dir) => !existsSync(join(dir, 'kubepods')));
-  replaceFile(ownerFile(paths), stateFileText({ dataDir: paths.dataDir, preexistingCgroups }));
+  const createdDirs = readOwner(paths)?.createdDirs ?? runtimeDirs.flatMap(missingPaths);
+  replaceFile(ownerFile(paths), stateFileText({ dataDir: paths.dataDir, preexistingCgroups, createdDirs }));
+}
+
+/** Removes containerd's host-wide directories, if they are empty and were missing when the cluster started. */
+export function removeRuntimeDirs(paths: RunPaths): void {
+  readOwner(paths)?.createdDirs.forEach(removeIfEmpty);
 }
 
 /** Removes the pods' cgroups, and the instance's if Skiff created it. Returns those that still hold processes. */
