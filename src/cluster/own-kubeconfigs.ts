@@ -1,4 +1,6 @@
+import { API_SERVER_NAME } from '../client/http/config.ts';
 import type { ClusterCertificates } from './certificates.ts';
+import { serverUrl } from './ha/server-url.ts';
 import { buildKubeconfig } from './kubeconfig.ts';
 import type { ClusterPaths } from './paths.ts';
 import { replaceFile } from './replace-file.ts';
@@ -7,13 +9,21 @@ import { replaceFile } from './replace-file.ts';
 export function writeOwnKubeconfigs(
   paths: ClusterPaths,
   certificates: ClusterCertificates,
-  options: { readonly port: number; readonly nodeName: string | undefined; readonly serverName?: string },
+  options: {
+    readonly port: number;
+    readonly bindAddress?: string;
+    readonly nodeName: string | undefined;
+    readonly serverName?: string;
+  },
 ): void {
-  const { port, nodeName, serverName } = options;
+  const { port, nodeName, bindAddress = '' } = options;
+  // A server bound to one address does not listen on loopback, and its certificate may not name that address.
+  const onLoopback = ['', '0.0.0.0', '::', '127.0.0.1'].includes(bindAddress);
+  const serverName = onLoopback ? options.serverName : API_SERVER_NAME;
   const write = (file: string, name: string, certificate: ClusterCertificates['admin']) => {
     const text = buildKubeconfig({
       name,
-      server: `https://127.0.0.1:${port}`,
+      server: serverUrl({ address: onLoopback ? '127.0.0.1' : bindAddress, port }),
       certificateAuthority: certificates.caBundle,
       ...(serverName !== undefined && { serverName }),
       credentials: { certificate },

@@ -37,7 +37,7 @@ describe.skipIf(etcdMissing !== undefined)(`several servers${etcdMissing ? `: ${
       etcdServers: [etcd.url],
       log: silent,
     });
-    const config = { ...loadKubeconfig(join(dataDir, 'admin.kubeconfig')), server: `https://${address}:${PORT}` };
+    const config = loadKubeconfig(join(dataDir, 'admin.kubeconfig'));
     clients[i] = createHttpClient({ config, userAgent: 'test', clock: realClock });
   };
   const client = (i: number): Client => {
