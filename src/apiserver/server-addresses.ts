@@ -8,7 +8,7 @@ export interface ServerAddress {
   readonly port: number;
 }
 
-/** The master leases: one key for each server's address. Servers of version 0.1.0 find each other only here. */
+/** The master leases: one key for each server's address. Servers of the first release find each other only here. */
 export class ServerAddresses {
   readonly #store: Store;
   readonly #own: () => ServerAddress;

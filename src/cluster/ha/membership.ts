@@ -47,8 +47,10 @@ export interface MembershipOptions {
 
 /** This server's place among those that share an etcd: its address, its credentials, and CA rotations. */
 export class Membership {
+  /** Of the servers last listed. No node may get a serving certificate for one of them. */
+  addresses: readonly string[] = [];
   readonly #options: MembershipOptions;
-  readonly #addresses: ServerAddresses;
+  readonly #masterLeases: ServerAddresses;
   #recorded: Buffer | undefined;
   #wake = new AbortController();
   #stopped = false;
@@ -56,7 +58,7 @@ export class Membership {
 
   private constructor(options: MembershipOptions) {
     this.#options = options;
-    this.#addresses = new ServerAddresses(options.store, options.own);
+    this.#masterLeases = new ServerAddresses(options.store, options.own);
   }
 
   /** Throws a ConfigurationError if this server's credentials do not fit the cluster's. */
@@ -78,7 +80,8 @@ export class Membership {
 
   /** All running servers, in the same order on each of them. */
   async list(): Promise<readonly ServerAddress[]> {
-    const all = [this.#options.own(), ...(await this.#peers()), ...(await this.#addresses.others())];
+    const all = [this.#options.own(), ...(await this.#peers()), ...(await this.#masterLeases.others())];
+    this.addresses = all.map(({ address }) => address);
     const byUrl = new Map(all.map(({ address, port }) => [serverUrl({ address, port }), { address, port }]));
     return [...byUrl.values()].sort((a, b) =>
       a.address === b.address ? a.port - b.port : a.address < b.address ? -1 : 1,
@@ -136,7 +139,7 @@ export class Membership {
   }
 
   #announcement(): Operation[] {
-    const entries = [{ key: this.#key, value: this.#record() }, this.#addresses.entry()];
+    const entries = [{ key: this.#key, value: this.#record() }, this.#masterLeases.entry()];
     return entries.map((entry) => ({ type: 'put', ...entry, ttlSeconds: TTL_SECONDS }));
   }
 
