@@ -251,6 +251,7 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
     writeOwnKubeconfigs(paths, keeper.current, {
       port,
       nodeName: options.nodeName,
+      bindAddress: options.bindAddress,
       // Under its address the server may show a certificate of another authority.
       ...(options.tlsCertFile && { serverName: 'kubernetes' }),
     });
@@ -295,7 +296,7 @@ async function startOnce(options: ServerOptions & { readonly log: Logger }): Pro
     signing: {
       authority: () => keeper.current.ca,
       duration: options.clusterSigningDuration ?? yearMs,
-      reservedNames: () => [...ownNames().dns, ...ownNames().ips],
+      reservedNames: () => [...ownNames().dns, ...ownNames().ips, ...(membership?.addresses ?? [])],
     },
     features,
     extensions: extensionResources(plane.aggregator),
