@@ -1,3 +1,4 @@
+import { accessSync, constants, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Database, type Key, open } from 'lmdb';
 import { StoreDamagedError } from './lmdb-checksum.ts';
@@ -31,6 +32,7 @@ export interface Environment {
 
 /** Maps the store file. An existing file must have passed lmdb-verify.ts. */
 export function openEnvironment(directory: string, mode: Mode): Environment {
+  requireAccess(directory, mode);
   const root = openRoot(directory, mode);
   const file = dataFile(directory);
   const raw = <K extends Key>(name: (typeof TABLE_NAMES)[number], keyEncoder: KeyEncoder<K>) => {
@@ -55,6 +57,16 @@ export function openEnvironment(directory: string, mode: Mode): Environment {
   } catch (error) {
     void root.close();
     throw error;
+  }
+}
+
+/** lmdb 3.5.6 aborts the process when it cannot open one of its files. */
+function requireAccess(directory: string, mode: Mode): void {
+  for (const file of [dataFile(directory), lockFile(directory)]) {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    if (stats && !stats.isFile()) throw new StoreDamagedError(file, 'it is not a regular file');
+    const onlyRead = mode === 'read' && file === dataFile(directory);
+    accessSync(stats ? file : directory, constants.R_OK | (onlyRead ? 0 : constants.W_OK));
   }
 }
 

@@ -78,6 +78,16 @@ test('a deleted data file is not recreated', async () => {
   await expect(openStore()).rejects.toThrow(`${file} is damaged: it is missing`);
 });
 
+test('a corrupt lock file is rebuilt, and one that cannot be opened is named', async () => {
+  install(healthy);
+  const lock = join(path, 'lock.mdb');
+  writeFileSync(lock, Buffer.alloc(9000, 7));
+  await (await openStore()).close();
+  rmSync(lock);
+  mkdirSync(lock);
+  await expect(openStore()).rejects.toThrow(`${lock} is damaged: it is not a regular file`);
+});
+
 test('an interrupted creation is not damage', async () => {
   rmSync(path, { recursive: true });
   mkdirSync(join(path, '.build-abc123'), { recursive: true });
