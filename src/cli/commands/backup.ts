@@ -18,7 +18,7 @@ export function backupCommand(): Command {
     .argument('<file>', 'Archive to write (tar.gz, mode 0600); replaces an older backup')
     .option('--data-dir <dir>', 'Data directory of the server', defaultDataDir)
     .option('--volumes', "Include this node's local volumes, copied file by file while pods may write");
-  return addEtcdLocation(command, 'etcd (default: as the server last used it):').action(
+  return addEtcdLocation(command, 'etcd (only to override the flags that the server last ran with):').action(
     async (file: string, flags: Flags) => {
       const { backup } = await import('../../cluster/backup/backup.ts');
       await run(backup, file, flags);
