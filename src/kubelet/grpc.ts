@@ -37,6 +37,13 @@ export function openChannel(socket: string): Client {
   });
 }
 
+/** For calls to containerd's own services: selects the namespace of its CRI plugin. */
+export function containerdNamespace(): Metadata {
+  const metadata = new Metadata();
+  metadata.set('containerd-namespace', 'k8s.io');
+  return metadata;
+}
+
 export type Methods = Readonly<Record<string, MethodDefinition<object, object>>>;
 
 export function methods(loaded: PackageDefinition, service: string): Methods {

@@ -1,7 +1,7 @@
-import { type Client, Metadata } from '@grpc/grpc-js';
+import type { Client } from '@grpc/grpc-js';
 import { loadProto } from '../../utils/proto.ts';
 import { isCriNotFound } from '../cri/client.ts';
-import { callUnary, methods, openChannel, RpcError } from '../grpc.ts';
+import { callUnary, containerdNamespace, methods, openChannel, RpcError } from '../grpc.ts';
 
 const PACKAGE = 'containerd.services.images.v1';
 const proto = `
@@ -67,8 +67,6 @@ export class ImageStore {
   }
 
   #call<R>(name: string, request: object): Promise<R> {
-    const metadata = new Metadata();
-    metadata.set('containerd-namespace', 'k8s.io');
-    return callUnary(this.#channel, this.#methods, name, request, CALL_TIMEOUT, metadata);
+    return callUnary(this.#channel, this.#methods, name, request, CALL_TIMEOUT, containerdNamespace());
   }
 }

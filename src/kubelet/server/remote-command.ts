@@ -19,13 +19,19 @@ const RESIZE = 4;
  *
  *     channel 0 -> stdin     1 <- stdout     2 <- stderr     3 <- error (how it ended)     4 -> resize
  */
-export async function bridgeCommand(bridge: Bridge, protocol: ChannelProtocol, flags: StreamFlags): Promise<void> {
+export async function bridgeCommand(
+  bridge: Bridge,
+  protocol: ChannelProtocol,
+  flags: StreamFlags,
+  onOutputEnd?: () => void,
+): Promise<void> {
   const { session, channels, streams } = bridge;
   let said = '';
   let open = 0;
   const output = (channel: number, name: string) => {
     open++;
     const end = () => {
+      onOutputEnd?.();
       if (--open === 0) finish();
     };
     session.open({ streamType: name }, { data: (chunk) => channels.send(channel, chunk), end });

@@ -13,7 +13,12 @@ const INTERRUPTED = JSON.stringify({
 const SHUTDOWN_GRACE = 1_000;
 
 /** Relays an exec or attach session between a SPDY client and the runtime. Resolves when both are closed. */
-export async function relaySpdyCommand(client: Duplex, runtime: Duplex, signal: AbortSignal): Promise<void> {
+export async function relaySpdyCommand(
+  client: Duplex,
+  runtime: Duplex,
+  signal: AbortSignal,
+  onOutputEnd?: () => void,
+): Promise<void> {
   const headers = new HeaderReader();
   const toRuntime = forwarder(client, runtime);
   const toClient = forwarder(runtime, client);
@@ -39,6 +44,7 @@ export async function relaySpdyCommand(client: Duplex, runtime: Duplex, signal: 
   readFrames(runtime, {
     data(id, chunk, fin) {
       outputSincePing = true;
+      if (fin) onOutputEnd?.();
       completed ||= id === errorStream;
       toClient(dataFrame(id, chunk, fin));
     },

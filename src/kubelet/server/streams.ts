@@ -9,6 +9,7 @@ import { containerSpec } from '../pods/pod.ts';
 import { Bridge } from './bridge.ts';
 import { HttpError } from './http-error.ts';
 import { bridgePortForward } from './port-forward.ts';
+import { watchAttachExit, watchExecExit } from './process-exit.ts';
 import { bridgeCommand, type StreamFlags } from './remote-command.ts';
 import { dialSpdy, StreamRefusedError } from './spdy/dial.ts';
 import { relaySpdyCommand } from './spdy-command.ts';
@@ -85,19 +86,21 @@ async function command(backend: ServerBackend, of: StreamRequest): Promise<void>
   // The runtime comes first: its refusal can still be an HTTP response.
   const dialed = await dialSpdy(url, protocol ? [COMMAND_PROTOCOL] : spdyProtocols(request), signal);
   const runtime = dialed.socket;
-  // The runtime does not reveal the ID of an exec, so any exit in the container counts.
-  const exits = `namespace==k8s.io,topic=="/tasks/exit",event.${verb === 'exec' ? 'container_id' : 'id'}==${quote(ref.id)}`;
-  const unsubscribe = backend.cri.subscribeEvents?.(
-    [exits],
-    () => runtime.readAhead(),
-    () => {},
-  );
+  const over = new AbortController();
+  const session = { cri: backend.cri, containerId: ref.id, runtime, clock: of.clock, signal: over.signal };
   try {
-    if (!protocol) return await relaySpdyCommand(acceptSpdy(of, dialed.protocol), runtime, signal);
-    const client = await accept(of, protocol.name);
-    await bridgeCommand(new Bridge({ client, protocol: protocol.channels, runtime, signal }), protocol.channels, flags);
+    if (verb === 'attach') await watchAttachExit(session);
+    const onOutputEnd = verb === 'exec' ? watchExecExit(session) : undefined;
+    if (!protocol) return await relaySpdyCommand(acceptSpdy(of, dialed.protocol), runtime, signal, onOutputEnd);
+    const bridge = new Bridge({
+      client: await accept(of, protocol.name),
+      protocol: protocol.channels,
+      runtime,
+      signal,
+    });
+    await bridgeCommand(bridge, protocol.channels, flags, onOutputEnd);
   } finally {
-    unsubscribe?.();
+    over.abort();
     runtime.destroy();
   }
 }

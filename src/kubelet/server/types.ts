@@ -1,6 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { GroupUsage } from '../stats/group-usage.ts';
+import type { ExitSource } from './process-exit.ts';
 
 /** A container as the servers of logs and streams find it. */
 export interface ContainerRef {
@@ -40,7 +41,7 @@ export interface KubeletBackend {
 /** As much of it as the server uses. */
 export interface ServerBackend extends Omit<KubeletBackend, 'cri'> {
   readonly cri: Pick<CriClient, 'exec' | 'attach' | 'portForward' | 'execSync' | 'listContainerStats' | 'imageFsInfo'> &
-    Partial<Pick<CriClient, 'subscribeEvents'>>;
+    ExitSource;
 }
 
 /** What the other half of the kubelet gives: an HTTPS server that is listening. */

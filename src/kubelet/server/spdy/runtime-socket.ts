@@ -26,10 +26,15 @@ export class RuntimeSocket extends Duplex {
     this.once('end', () => this.destroy());
   }
 
-  /** For when the process has exited: containerd waits only seconds before it drops the output that it still holds. */
+  /** Buffers more, so that the runtime can finish: output is not safe there for long after its process has exited. */
   readAhead(): void {
     this.#readAheadBytes = READ_AHEAD_BYTES;
     if (this.readableLength < READ_AHEAD_BYTES) this.#socket.resume();
+  }
+
+  /** Ends the stream early, and so without an exit status, if even reading ahead has not kept up with the runtime. */
+  cutIfBacklogged(): void {
+    if (this.readableLength > 0.75 * READ_AHEAD_BYTES) this.#socket.destroy();
   }
 
   override _read(): void {

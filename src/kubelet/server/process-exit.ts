@@ -1,0 +1,75 @@
+import { quote } from '../../schema/quote.ts';
+import type { Clock } from '../../utils/clock.ts';
+import { discardExecStdin } from '../containerd/exec-stdin.ts';
+import type { CriClient } from '../cri/client.ts';
+import { eventIds } from '../runtime/cache.ts';
+import type { RuntimeSocket } from './spdy/runtime-socket.ts';
+
+/** Parts that only a real runtime has. */
+export type ExitSource = Partial<Pick<CriClient, 'subscribeEvents' | 'version' | 'endpoint'>>;
+
+interface Session {
+  readonly cri: ExitSource;
+  readonly containerId: string;
+  readonly runtime: RuntimeSocket;
+  readonly clock: Clock;
+  /** Aborts when the session is over. */
+  readonly signal: AbortSignal;
+}
+
+const MAX_REMEMBERED_EXITS = 64;
+/** The exit code normally follows the end of the output at once. */
+const STATUS_WAIT = 500;
+
+/** Whether the runtime discards a container's buffered output the moment that it exits: fixed in 1.6.22 and 1.7.3. */
+export const dropsOutputAtExit = (name: string, version: string): boolean =>
+  name === 'containerd' && /^v?1\.(6\.(1?\d|2[01])|7\.[0-2])(?!\d)/.test(version);
+
+/** Gets the last output of an attached container out of the runtime, or makes the session fail where that is too late. */
+export async function watchAttachExit(session: Session): Promise<void> {
+  const { cri, containerId, runtime } = session;
+  const about = await cri.version?.();
+  const lossy = about !== undefined && dropsOutputAtExit(about.runtimeName, about.runtimeVersion);
+  if (lossy) runtime.readAhead();
+  onExit(session, (id) => {
+    if (id !== containerId) return;
+    if (lossy) runtime.cutIfBacklogged();
+    else runtime.readAhead();
+  });
+}
+
+/**
+ * Gets the last output and the exit code of an exec out of the runtime. CRI does not reveal the exec's ID, so every exit in
+ * the container counts. Returns the function to call when the command's output has ended.
+ */
+export function watchExecExit(session: Session): () => void {
+  const { cri, containerId, runtime, clock, signal } = session;
+  const exited: string[] = [];
+  let outputEnded = false;
+  const unblock = () => {
+    if (signal.aborted || runtime.destroyed || !cri.endpoint) return;
+    // Most of these are finished and forgotten by the runtime.
+    for (const execId of exited.splice(0))
+      discardExecStdin(cri.endpoint, { containerId, execId }, signal).catch(() => {});
+  };
+  onExit(session, (id) => {
+    runtime.readAhead();
+    if (exited.push(id) > MAX_REMEMBERED_EXITS) exited.shift();
+    if (outputEnded) clock.after(STATUS_WAIT, unblock);
+  });
+  return () => {
+    outputEnded = true;
+    if (exited.length > 0) clock.after(STATUS_WAIT, unblock);
+  };
+}
+
+/** `id` is an exec's, or the container's for its main process. */
+function onExit({ cri, containerId, signal }: Session, exited: (id: string) => void): void {
+  const filter = `namespace==k8s.io,topic=="/tasks/exit",event.container_id==${quote(containerId)}`;
+  const unsubscribe = cri.subscribeEvents?.(
+    [filter],
+    ({ event }) => event && exited(eventIds(event.value).id),
+    () => {},
+  );
+  signal.addEventListener('abort', () => unsubscribe?.(), { once: true });
+}
