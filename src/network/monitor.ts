@@ -16,6 +16,8 @@ export interface MonitorOptions {
 
 const LINE_BYTES = 256;
 const RESTART_MS = 3000;
+/** `nft monitor` grows with the events it has seen, so a monitor is replaced after this much output. */
+const LIFETIME_BYTES = 32 << 20;
 
 /** Keeps a program running that prints kernel events. One that cannot run at all degrades to polling by `onRestart`. */
 export function startMonitor({ command, onLine, onRestart, clock, log }: MonitorOptions): { stop(): Promise<void> } {
@@ -31,11 +33,14 @@ export function startMonitor({ command, onLine, onRestart, clock, log }: Monitor
       env: systemEnv(),
     });
     let partial = '';
+    let received = 0;
     child.stdout?.setEncoding('latin1').on('data', (chunk: string) => {
       const lines = `${partial}${chunk}`.split('\n').map((line) => line.slice(0, LINE_BYTES));
       partial = lines.pop() ?? '';
       reported = false;
       for (const line of lines) onLine(line);
+      received += chunk.length;
+      if (received > LIFETIME_BYTES) child.kill('SIGKILL');
     });
     let failure: string | undefined;
     child.on('error', (error) => {
@@ -45,7 +50,8 @@ export function startMonitor({ command, onLine, onRestart, clock, log }: Monitor
       child.on('close', (code, signal) => {
         resolve();
         if (stopped) return;
-        if (!reported) log.warn(`"${command.join(' ')}" exited (${failure ?? signal ?? code}), restarting it`);
+        if (!reported && !child.killed)
+          log.warn(`"${command.join(' ')}" exited (${failure ?? signal ?? code}), restarting it`);
         reported = true;
         restart = clock.after(RESTART_MS, () => {
           start();

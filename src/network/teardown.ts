@@ -34,8 +34,6 @@ export async function tearDownNetwork(
   const host = await readHostState(execute);
 
   await removeCniConfig(paths.cniConfDir);
-  await syncAcceptRules(await readFirewall(execute), table, 'absent');
-  await removePortmapLeftovers(execute, table, predatesRecord(stateDir));
   // "add" first, so that "delete" succeeds where the table is gone.
   await execute('nft', ['-f', '-'], `add table ip ${table}\ndelete table ip ${table}\n`);
 
@@ -52,6 +50,10 @@ export async function tearDownNetwork(
         throw error;
     });
   }
+
+  // After the rest, which should not stay because the host's firewall cannot be read.
+  await syncAcceptRules(await readFirewall(execute), table, 'absent');
+  await removePortmapLeftovers(execute, table, predatesRecord(stateDir));
 
   await removeTree(leasesDir(stateDir));
   await removeNetworkRecord(stateDir);

@@ -19,10 +19,13 @@ const PROTOCOLS = { TCP: 'tcp', UDP: 'udp', SCTP: 'sctp' } as const;
 export function hostPortsOf(pod: Pod): HostPort[] {
   const { podIP = '' } = pod.status;
   if (pod.spec.hostNetwork || isPodTerminal(pod) || familyOf(podIP) !== 'IPv4') return [];
+  // Without a sandbox podIP is left over from the last one, and may be another pod's by now.
+  const sandbox = pod.status.conditions?.find(({ type }) => type === 'PodReadyToStartContainers');
+  if (sandbox?.status === 'False') return [];
   const sidecars = (pod.spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   return [...sidecars, ...pod.spec.containers]
     .flatMap(({ ports = [] }) => ports)
-    .flatMap(({ hostPort, hostIP, containerPort, protocol = 'TCP' }) => {
+    .flatMap(({ hostPort, hostIP, containerPort, protocol }) => {
       const address = hostIP && hostIP !== '0.0.0.0' ? hostIP : undefined;
       // The API does not validate hostIP, and it ends up in a rule.
       if (!hostPort || (address && familyOf(address) !== 'IPv4')) return [];

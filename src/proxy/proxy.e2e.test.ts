@@ -216,6 +216,23 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     expect(new Set(names)).toEqual(new Set(['node', 'outside']));
   });
 
+  test("a pod that routes 127.0.0.1 to the node reaches nothing on the node's loopback", async () => {
+    const pod = await network.pod('node', 'pod3', '10.244.0.7', '10.244.0.1');
+    await pod('sysctl', ['-qw', 'net.ipv4.conf.all.route_localnet=1']);
+    await pod('ip', ['address', 'flush', 'lo']);
+    expect(await ask(node, '127.0.0.1', 8080)).toEqual(['node 127.0.0.1']);
+    const answers = await Promise.all([8080, 30080].map((port) => ask(pod, '127.0.0.1', port)));
+    expect(answers.flat()).toEqual(['timeout', 'timeout']);
+  });
+
+  test('a LAN inside the Service range stays reachable', async () => {
+    await node('ip', ['address', 'add', '10.100.0.10/24', 'dev', 'eth0']);
+    await outside('ip', ['address', 'add', '10.100.0.1/24', 'dev', 'eth0']);
+    await node('nft', ['insert rule ip probe out ip daddr 10.100.0.1 accept']);
+    expect(await ask(node, '10.100.0.1', 8080)).toEqual(['outside 10.100.0.10']);
+    expect(await ask(outside, '10.100.0.10', 8080)).toEqual(['node 10.100.0.1']);
+  });
+
   test('host ports keep the client address and honour hostIP', async () => {
     const pod = { protocol: 'tcp', podIP: '10.244.0.5', podPort: 8080 } as const;
     proxy.setHostPorts([
@@ -258,6 +275,12 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
       proxy.setHostPorts([{ protocol: 'udp', hostPort: 515, podIP: ip, podPort: 8080 }]);
       await expect.poll(answers, { timeout: 20_000 }).toEqual(flows.map(() => name));
     }
+  });
+
+  test('a saved ruleset that contains the table can be loaded again', async () => {
+    const other = await network.namespace('restored');
+    await other('nft', ['-f', '-'], await node('nft', ['list', 'ruleset']));
+    expect(await other('nft', ['list', 'tables'])).toContain('table ip skiff');
   });
 
   test('clients with affinity stay with their endpoint, also when the proxy starts again', async () => {
