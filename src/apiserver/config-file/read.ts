@@ -10,8 +10,6 @@ import { readTextFile } from '../../utils/text-file.ts';
 import { strictError } from '../registry/body.ts';
 import type { ConfigKind } from './kinds.ts';
 
-export { fileProblem, readTextFile } from '../../utils/text-file.ts';
-
 /** A configuration file that has been read. */
 export interface ConfigFile<T> {
   readonly object: T;
