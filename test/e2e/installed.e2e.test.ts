@@ -1,0 +1,119 @@
+import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { clusterPaths } from '../../src/cluster/paths.ts';
+import { installTarball, packTarball, pathWithNode } from './package.ts';
+import { startRegistry, type TestRegistry } from './registry.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';
+import { eventually, SkiffCluster } from './skiff-cluster.ts';
+
+const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('docker-registry', 'skopeo');
+if (reason) console.log(`the test of the installed package is skipped: ${reason}`);
+
+// Not root, so that files made unreadable by the umask would show.
+const podDefaults =
+  'imagePullSecrets: [{name: registry}], securityContext: {runAsUser: 1000}, terminationGracePeriodSeconds: 1';
+const application = (image: string) => `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: site}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Mi}}}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: site}
+spec:
+  selector: {matchLabels: {app: site}}
+  template:
+    metadata: {labels: {app: site}}
+    spec: {${podDefaults},
+      volumes: [{name: site, persistentVolumeClaim: {claimName: site}}],
+      containers: [{name: main, image: "${image}", volumeMounts: [{name: site, mountPath: /www, subPath: www}],
+        ports: [{containerPort: 8080, hostPort: 8088}],
+        command: [sh, -c, "echo started >> /www/index.html && exec httpd -f -p 8080 -h /www"]}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: site}
+spec: {type: LoadBalancer, selector: {app: site}, ports: [{port: 80, targetPort: 8080, nodePort: 30080}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: client}
+spec: {${podDefaults}, containers: [{name: main, image: "${image}", command: [sleep, "9999"]}]}
+`;
+
+describe.skipIf(reason !== undefined)(
+  'the installed package with FORWARD DROP, umask 077 and a symlinked data directory',
+  () => {
+    let cluster: SkiffCluster;
+    let registry: TestRegistry;
+    let disk: string;
+    let networkBefore: string;
+
+    async function onHost(script: string) {
+      const result = await cluster.namespace.run('bash', ['-ec', script, cluster.command], { env: cluster.env });
+      expect(result, result.stderr).toMatchObject({ code: 0 });
+      return result.stdout;
+    }
+    const networkState = () =>
+      onHost('nft --stateless list ruleset; ip -brief link | cut -d" " -f1; ip -4 route show table all; ip rule');
+    const page = () => cluster.kubectl(['exec', 'client', '--', 'timeout', '5', 'wget', '-qO-', 'http://site/']);
+
+    beforeAll(async () => {
+      cluster = await SkiffCluster.create('installed');
+      cluster.command = await installTarball(await packTarball(cluster.home), join(cluster.home, 'project'));
+      cluster.env.PATH = pathWithNode;
+      registry = await startRegistry(cluster.namespace);
+      disk = join(cluster.home, 'big disk');
+      mkdirSync(disk);
+      symlinkSync(disk, cluster.dataDir);
+      await onHost('iptables -P FORWARD DROP');
+      networkBefore = await networkState();
+      await onHost(`umask 077; cd; "$0" up --data-dir data --registry-ca ${registry.host}=${registry.caFile}`);
+    }, 300_000);
+    afterAll(async () => {
+      await registry?.stop();
+      await cluster?.remove();
+    });
+
+    it('serves a Deployment from a private registry by DNS name', async () => {
+      await cluster.apply(registry.pullSecret('registry'));
+      await cluster.kubectl(['apply', '-f', '-'], application(registry.image));
+      expect(await eventually(page)).toBe('started\n');
+      expect(await onHost('iptables -S FORWARD')).toContain('-P FORWARD DROP');
+    });
+
+    it.each([80, 30080, 8088])('answers on localhost:%d', async (port) => {
+      expect(await eventually(() => cluster.fetch(`http://localhost:${port}/`))).toBe('started\n');
+    });
+
+    it('keeps the volume when the pod is replaced', async () => {
+      await cluster.kubectl(['delete', 'pods', '-l', 'app=site']);
+      await eventually(async () => expect(await page()).toBe('started\nstarted\n'));
+    });
+
+    it('reports a healthy cluster', async () => {
+      const { code, stdout } = await cluster.skiff('status', '-o', 'json');
+      expect(JSON.parse(stdout), stdout).toMatchObject({ healthy: true });
+      expect(code).toBe(0);
+    });
+
+    it('prints its version and completes commands in bash', async () => {
+      expect(await onHost('"$0" --version')).toMatch(/^skiff \d/);
+      const script = 'source <("$0" completion bash); COMP_WORDS=(skiff image loa) COMP_CWORD=2; _skiff "$0" loa';
+      expect(await onHost(`${script}; echo $COMPREPLY`)).toBe('load\n');
+    });
+
+    it("resets without a trace and keeps the user's files", async () => {
+      const { runDir, instance } = clusterPaths(cluster.dataDir);
+      writeFileSync(join(disk, 'notes.txt'), 'mine');
+      expect(await cluster.skiff('reset', '--yes')).toMatchObject({ code: 0 });
+      expect(readdirSync(cluster.dataDir)).toEqual(['notes.txt']);
+      expect(await cluster.leftovers()).toEqual([]);
+      expect(await networkState()).toBe(networkBefore);
+      expect(existsSync(runDir)).toBe(false);
+      expect(await cluster.kubectl(['config', 'view'])).not.toContain(instance);
+    });
+  },
+);
