@@ -10,10 +10,10 @@ import { addressInRange } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 
 export const clusterDomain = 'cluster.local';
-export const dnsPort = 53;
+const dnsPort = 53;
 
 /** Where a node's name server listens: on the first address of its pod range, which pods and other nodes reach. */
-export function dnsAddress(podCIDR: string): string {
+function dnsAddress(podCIDR: string): string {
   return addressInRange(podCIDR, 1);
 }
 
