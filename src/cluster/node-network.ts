@@ -100,7 +100,10 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     // Last, because it makes the node Ready.
     if (rulesApplied) await podNetwork.syncCniConfig();
   });
-  const portmap = new SyncLoop('portmap leftovers', common, () => removePortmapLeftovers(run, names.table, true));
+  const portmap = new SyncLoop('portmap leftovers', common, async () => {
+    await removePortmapLeftovers(run, names.table, true);
+    await podNetwork.setPodLinkSysctl('route_localnet', '0');
+  });
 
   async function moveTo(next: string): Promise<void> {
     const previous = nodeIP;

@@ -174,6 +174,18 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
     expect(await say(node, lookUp)).toBe("[ '10.96.0.50' ]");
   });
 
+  test("sysctls of a pod's link are corrected", async () => {
+    const link = /veth\w+/.exec(await node('ip', ['route', 'show', '10.244.3.2']))?.[0];
+    const file = (name = '') => join(folder, `sys/net/ipv4/conf/${link}`, name);
+    await mkdir(file(), { recursive: true });
+    await writeFile(file('forwarding'), '0');
+    await writeFile(file('route_localnet'), '1');
+    await podNetwork.sync(wanted);
+    await podNetwork.setPodLinkSysctl('route_localnet', '0');
+    expect(await readFile(file('forwarding'), 'utf8')).toBe('1');
+    expect(await readFile(file('route_localnet'), 'utf8')).toBe('0');
+  });
+
   test('the CNI configuration is one private file', async () => {
     expect(await readdir(join(folder, 'net.d'))).toEqual(['10-skiff.conflist']);
     expect((await stat(join(folder, 'net.d/10-skiff.conflist'))).mode & 0o777).toBe(0o600);

@@ -65,7 +65,8 @@ export class PodNetwork {
     const host = await readHostState(run);
     this.#mtu = uplinkMtu(host);
     this.#trackPods(host);
-    await this.#enableForwarding();
+    await this.#sysctls.set({ [IP_FORWARD]: '1' });
+    await this.setPodLinkSysctl('forwarding', '1');
     const routing = { ...wanted, device: this.#device, clusterCIDR, gateway: this.gateway, pods: this.#pods };
     await applyRouting(run, planRouting(host, routing));
   }
@@ -90,11 +91,12 @@ export class PodNetwork {
     }
   }
 
-  async #enableForwarding(): Promise<void> {
-    await this.#sysctls.set({ [IP_FORWARD]: '1' });
+  /** Not saved for teardown: the links go with their pods. */
+  async setPodLinkSysctl(setting: 'forwarding' | 'route_localnet', value: '0' | '1'): Promise<void> {
     for (const link of this.#pods.values()) {
-      const name = `net/ipv4/conf/${link}/forwarding`;
-      if ((await this.#sysctls.get(name).catch(ignoreErrno('ENOENT'))) === '0') await this.#sysctls.write(name, '1');
+      const name = `net/ipv4/conf/${link}/${setting}`;
+      const current = await this.#sysctls.get(name).catch(ignoreErrno('ENOENT'));
+      if (current !== undefined && current !== value) await this.#sysctls.write(name, value);
     }
   }
 }
