@@ -30,6 +30,9 @@ export function runWhileLeading(options: LeadershipOptions, start: () => Running
       let running: Running | undefined;
       elector = new LeaderElector({
         namespace: 'kube-system',
+        // Below Kubernetes' 15 s, so that a busy successor has its controllers working within 20 s.
+        leaseDurationMs: 12_000,
+        renewDeadlineMs: 9_000,
         ...options,
         onStartedLeading: () => {
           running = start();

@@ -31,7 +31,7 @@ export interface Recovery {
 export interface RunOptions {
   readonly seed: number;
   readonly faults: number;
-  /** A leader takeover makes a fault last up to 17 s. */
+  /** A leader takeover makes a fault last up to 14 s. */
   readonly waitForControllers: boolean;
   /** One workload for each entry, all at once. */
   readonly workloads: readonly (readonly PlantedBug[])[];
