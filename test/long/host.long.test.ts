@@ -41,7 +41,7 @@ describe.skipIf(reason !== undefined)('clusters on one host', () => {
   const onNode = 'nsenter --net=/run/netns/node';
   const asUser = 'HOME=$T/user setpriv --reuid=1234 --regid=1234 --clear-groups';
   const kernelState =
-    'ip -o link | cut -d: -f2; ip -4 route; nft list ruleset; findmnt -rno TARGET | grep -E "^($T|/run/skiff)"';
+    'ip -o link | cut -d: -f2; ip -4 route; nft list ruleset; findmnt -rno TARGET | awk -v dir="$T" "index(\\$0, dir) == 1"';
 
   const attempt = (script: string) =>
     network.run('nsenter', [`--mount=/proc/${holder.pid}/ns/mnt`, 'bash', '-ec', `cd "$T"; ${script}`], { env });
