@@ -1,6 +1,6 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { FakeClock } from './clock.ts';
-import { RECLAIM_INTERVAL_MS, startMemoryReclaimer } from './memory-reclaimer.ts';
+import { RECLAIM_INTERVAL_MS, reportGarbage, startMemoryReclaimer } from './memory-reclaimer.ts';
 import { processMemory } from './process-memory.ts';
 
 /** Returns a function that runs one interval, and resolves with what the reclaimer did. */
@@ -10,6 +10,7 @@ function setUp(collectionMs = 10) {
   let bytes = 50e6;
   let cpu = 0;
   const memory = {
+    heapUsedBytes: () => bytes,
     residentBytes: () => bytes,
     allocatedBytes: () => bytes,
     cpuMs: () => cpu,
@@ -19,7 +20,7 @@ function setUp(collectionMs = 10) {
       cpu += collectionMs;
     },
   };
-  startMemoryReclaimer(memory, clock);
+  onTestFinished(startMemoryReclaimer(memory, clock).stop);
   return async (cpuMs: number, megabytes: number) => {
     cpu += cpuMs;
     bytes = megabytes * 1e6;
@@ -51,6 +52,18 @@ test('trims a busy process whose heap has shrunk', async () => {
 test('an expensive collection is not repeated soon', async () => {
   const run = setUp(1000);
   expect([await run(900, 500), await run(900, 500), await run(900, 500)]).toEqual(['gc', 'trim', '']);
+});
+
+test.each([
+  ['once for large objects in a small heap', 1e6, 100, 'gc'],
+  ['never without growth', 1e6, 50, ''],
+  ['never for small objects', 1e4, 100, ''],
+  ['never in a large heap', 1e6, 500, ''],
+])('under load, collects %s', async (_, bytes, heapMegabytes, expected) => {
+  const run = setUp();
+  await run(9000, heapMegabytes);
+  for (let total = 0; total < 200e6; total += bytes) reportGarbage(bytes);
+  expect(await run(9000, heapMegabytes)).toBe(expected);
 });
 
 test.runIf(process.platform === 'linux')('malloc_trim can be called', () => {

@@ -1,3 +1,4 @@
+import { channel } from 'node:diagnostics_channel';
 import type { Clock, Timer } from './clock.ts';
 
 export const RECLAIM_INTERVAL_MS = 10_000;
@@ -9,7 +10,19 @@ const IDLE_LOAD = 0.1;
 const MIN_WORK_MS = 500;
 const WORK_PER_COLLECTION = 20;
 
+const LARGE_OBJECT_BYTES = 128 * 1024;
+/** Above this, a full collection pauses too long, and V8's own slack is small next to the heap. */
+const MAX_PACED_HEAP_BYTES = 128 * 1024 * 1024;
+
+const largeGarbage = channel('skiff:large-garbage');
+
+/** Tells the reclaimer, if one runs in this process, that a long-lived object was replaced or deleted. */
+export function reportGarbage(bytes: number): void {
+  if (bytes >= LARGE_OBJECT_BYTES) largeGarbage.publish(bytes);
+}
+
 export interface ProcessMemory {
+  heapUsedBytes(): number;
   residentBytes(): number;
   /** The JavaScript heap and buffers. */
   allocatedBytes(): number;
@@ -47,5 +60,36 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
     timer = clock.after(RECLAIM_INTERVAL_MS, tick);
   };
   let timer = clock.after(RECLAIM_INTERVAL_MS, tick);
-  return { stop: () => timer.stop() };
+  const onGarbage = largeGarbagePacer(memory, clock);
+  largeGarbage.subscribe(onGarbage);
+  return {
+    stop() {
+      timer.stop();
+      largeGarbage.unsubscribe(onGarbage);
+    },
+  };
+}
+
+/**
+ * Each version of a large object leaves several copies that only a full collection frees, and V8 lets about 100 MB of
+ * them pile up. This collects after 32 MiB of growth instead, but only once the versions reach a share of the heap, which
+ * keeps the cost in proportion to the bytes written.
+ */
+function largeGarbagePacer(memory: ProcessMemory, clock: Clock): (bytes: unknown) => void {
+  let garbage = 0;
+  let lowest = memory.allocatedBytes();
+  return (bytes) => {
+    garbage += Number(bytes);
+    const heap = memory.heapUsedBytes();
+    const allocated = memory.allocatedBytes();
+    lowest = Math.min(lowest, allocated);
+    if (allocated - lowest < MIN_BYTES || garbage < heap / 16 || heap > MAX_PACED_HEAP_BYTES) return;
+    // Nothing counts until the collection has run.
+    garbage = Number.NEGATIVE_INFINITY;
+    clock.after(0, () => {
+      garbage = 0;
+      lowest = allocated;
+      memory.collectGarbage();
+    });
+  };
 }

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Logger } from './log.ts';
 import type { ProcessMemory } from './memory-reclaimer.ts';
@@ -33,6 +33,7 @@ function loadMallocTrim(log: Pick<Logger, 'info'>): (padding: number) => void {
 export function processMemory(log: Pick<Logger, 'info'>): ProcessMemory {
   let mallocTrim: ((padding: number) => void) | undefined;
   return {
+    heapUsedBytes: () => getHeapStatistics().used_heap_size,
     residentBytes: process.memoryUsage.rss,
     allocatedBytes() {
       const { heapTotal, external } = process.memoryUsage();

@@ -1,4 +1,5 @@
 import { type Change, prefixEnd, type RangeResult } from '../../store/store.ts';
+import { reportGarbage } from '../../utils/memory-reclaimer.ts';
 import { SortedMap } from '../../utils/sorted-map.ts';
 import { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';
@@ -109,6 +110,7 @@ export class WatchCache {
       this.#entries.delete(change.key);
     }
     const event = new CacheEvent(change.key, change.revision, current, previous);
+    reportGarbage(event.bytes);
     this.ring.push(event);
     this.#show(event);
   }
