@@ -1,8 +1,9 @@
 // Bundles the command and the libraries into dist. Run with: npm run build
-import { chmodSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { thirdPartyNotices } from './licenses.ts';
 import { nodeVersionGuard } from './node-version-guard.ts';
 
 const require = createRequire(import.meta.url);
@@ -38,12 +39,14 @@ const common = {
   external: ['lmdb', 'koffi'],
   sourcemap: 'linked',
   minifySyntax: true,
+  // Licences are collected in THIRD-PARTY-NOTICES.txt.
   legalComments: 'none',
+  metafile: true,
   logLevel: 'warning',
 } satisfies BuildOptions;
 
 // One script, since V8 keeps compiled code by script (src/cli/code-cache.ts). What is imported on demand still runs on demand.
-await build({
+const program = await build({
   ...common,
   entryPoints: ['src/cli/program.ts'],
   outfile: 'dist/program.js',
@@ -58,7 +61,7 @@ await build({
 });
 
 const modules = { ...common, format: 'esm', plugins: [lazyBuiltins] } satisfies BuildOptions;
-await build({
+const launcher = await build({
   ...modules,
   entryPoints: ['src/cli/launcher.ts'],
   outfile: 'dist/skiff.mjs',
@@ -76,7 +79,6 @@ const { metafile } = await build({
   outExtension: { '.js': '.mjs' },
   chunkNames: 'chunk-[hash]',
   splitting: true,
-  metafile: true,
   // Packages in CommonJS call require().
   banner: {
     js: `${nodeVersionGuard('throw new Error(message);')}
@@ -87,3 +89,6 @@ const made = new Set(Object.keys(metafile.outputs).map((file) => basename(file))
 for (const file of readdirSync('dist'))
   if (/^chunk-.*\.mjs(\.map)?$/.test(file) && !made.has(file)) rmSync(`dist/${file}`);
 chmodSync('dist/skiff.mjs', 0o755);
+
+const inputs = [program.metafile, launcher.metafile, metafile].flatMap((bundle) => Object.keys(bundle.inputs));
+writeFileSync('dist/THIRD-PARTY-NOTICES.txt', thirdPartyNotices(inputs));

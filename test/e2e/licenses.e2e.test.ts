@@ -1,0 +1,32 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { thirdPartyNotices } from '../../scripts/licenses.ts';
+
+const dist = join(import.meta.dirname, '../../dist');
+const read = (file: string) => readFileSync(join(dist, file), 'utf8');
+
+test('the build ships a notice for every package in its source maps', () => {
+  const sources = readdirSync(dist)
+    .filter((file) => file.endsWith('.map'))
+    .flatMap((file): string[] => JSON.parse(read(file)).sources);
+  const bundled = new Set(sources.flatMap((file) => /.*node_modules\/((?:@.+?\/)?.+?)\//.exec(file)?.[1] ?? []));
+  const notices = read('THIRD-PARTY-NOTICES.txt');
+  expect(bundled).toContain('@grpc/grpc-js');
+  expect([...bundled].filter((name) => !notices.includes(`=\n${name} `))).toEqual([]);
+  expect(notices).toContain(read('../node_modules/ws/LICENSE').trim());
+});
+
+test('a nested package needs its own licence file, and its NOTICE is included', () => {
+  const root = mkdtempSync(join(tmpdir(), 'skiff-licenses-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const directory = join(root, 'node_modules/outer/node_modules/@scope/inner');
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, 'package.json'), '{"name": "@scope/inner", "version": "1.2.3"}');
+  writeFileSync(join(directory, 'NOTICE'), 'Attribution');
+  const inputs = ['src/own.ts', join(directory, 'lib/index.js')];
+  expect(() => thirdPartyNotices(inputs)).toThrow('@scope/inner has no licence file');
+  writeFileSync(join(directory, 'LICENSE.md'), 'Terms');
+  expect(thirdPartyNotices(inputs)).toContain('@scope/inner 1.2.3\n\nTerms\n\nAttribution\n');
+});
