@@ -56,6 +56,7 @@ test.each<readonly [string, string]>([
   ['a\n', '|\n  a'],
   ['\na', '|2-\n\n  a'],
   ['x\n\n\n', '|+\n  x\n\n'],
+  ['a\u2028b\n', '"a\\Lb\\n"'],
   ['a \nb', '"a \\nb"'],
   ['\ta\nb', '"\\ta\\nb"'],
   [`${'word '.repeat(17)}end`, `${'word '.repeat(15)}word\n  word end`],

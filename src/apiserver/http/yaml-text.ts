@@ -1,7 +1,8 @@
 import { stringify } from 'yaml';
 import { LargeInt } from '../../schema/int64.ts';
 import { isJsonContainer } from '../../schema/json.ts';
-import { compareKeys, yamlKey, yamlScalar } from '../../schema/yaml/scalar.ts';
+import { sortedEntries } from '../../schema/yaml/key-order.ts';
+import { yamlKey, yamlScalar } from '../../schema/yaml/scalar.ts';
 
 /**
  * Plain values as YAML the way sigs.k8s.io/yaml writes it: keys sorted, sequences not indented, no anchors, text as
@@ -48,13 +49,14 @@ function block(value: object, indent: string, out: string[]): void {
     return;
   }
   let first = true;
-  for (const [key, field] of Object.entries(value).sort(([a], [b]) => compareKeys(a, b))) {
+  for (const [key, field] of sortedEntries(value)) {
     if (first) first = false;
     else out.push(indent);
     const name = keyText(key);
     const text = name === undefined ? undefined : scalar(field, indent, name.length);
     if (text !== undefined) out.push(name ?? '', text, '\n');
-    else if (name === undefined || isEmptyOrScalar(field)) out.push(shifted(pair(key, field), indent));
+    else if (name === undefined || !isJsonContainer(field) || isEmptyOrScalar(field))
+      out.push(shifted(pair(key, field), indent));
     else if (Array.isArray(field)) {
       out.push(name.trimEnd(), '\n', indent);
       block(field, indent, out);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { parseYaml } from './parse.ts';
 
 it.each(['loop: &l\n  me: *l\n', '&a [1, &b [*a]]', 'a: &l {b: [&m {c: *l}]}'])('%j contains itself', (text) => {
-  expect(() => parseYaml(text)).toThrow(/^error converting YAML to JSON: yaml: anchor '[al]' value contains itself$/);
+  expect(() => parseYaml(text)).toThrow(/^error converting YAML to JSON: yaml: line [12]: an anchor contains itself$/);
 });
 
 it('an anchor may be named again, and used where it is not', () => {

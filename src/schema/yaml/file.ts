@@ -1,6 +1,7 @@
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { hasInvalidBytes, INVALID_BYTES, readTextFile } from '../../utils/text-file.ts';
-import { lineOfScalar, lineOfSyntaxError } from './locate.ts';
+import { YamlSyntaxError } from './error.ts';
+import { lineOfScalar } from './locate.ts';
 import { type ParsedYaml, parseYaml, YamlError } from './parse.ts';
 
 /**
@@ -24,27 +25,9 @@ export function parseYamlFile(text: string): ParsedYaml {
   try {
     parsed = parseYaml(text);
   } catch (error) {
-    throw error instanceof YamlError ? new YamlError(describe(error, text)) : error;
+    throw error instanceof YamlSyntaxError ? new YamlError(`line ${error.line}: invalid YAML: ${error.reason}`) : error;
   }
   const line = hasInvalidBytes(text) ? lineOfScalar(text, hasInvalidBytes) : undefined;
   if (line !== undefined) throw new YamlError(`line ${line}: ${INVALID_BYTES}`);
   return parsed;
-}
-
-/** Replacements for the parser's messages that quote the source or give no remedy. */
-const causes: readonly (readonly [RegExp, string])[] = [
-  [/^unknown anchor/, 'unknown anchor: quote a value that starts with "*"'],
-  [/^anchor /, 'an anchor contains itself'],
-  [/^cannot decode/, 'a value does not match its tag'],
-  [/^(invalid|unsupported) map key/, 'a mapping key is not a string: quote it, or fill in the {{ placeholder }}'],
-  [/cannot start any token/, 'unexpected character: indent with spaces, and quote a value that starts with @, ` or %'],
-];
-
-function describe({ message }: YamlError, text: string): string {
-  const [, reported, cause = message] =
-    /^error converting YAML to JSON: (?:yaml: )?(?:line (\d+): )?(.*)/.exec(message) ?? [];
-  // Kubernetes' messages omit the line or are off by one.
-  const line = lineOfSyntaxError(text) ?? reported;
-  const safe = causes.find(([pattern]) => pattern.test(cause))?.[1] ?? cause;
-  return `${line === undefined ? '' : `line ${line}: `}invalid YAML: ${safe}`;
 }

@@ -1,5 +1,5 @@
 /** Line numbers (from 1) for error messages about a file. Parsed values carry no positions, so these parse it again. */
-import { isMap, isNode, isScalar, isSeq, parseDocument, visit } from 'yaml';
+import { isMap, isNode, isSeq, parseDocument, visit } from 'yaml';
 
 const parse = (text: string) => parseDocument(text, { version: '1.1', uniqueKeys: false, prettyErrors: false });
 const startOf = (node: unknown): number | undefined => (isNode(node) ? node.range?.[0] : undefined);
@@ -7,23 +7,6 @@ const startOf = (node: unknown): number | undefined => (isNode(node) ? node.rang
 function firstLine(text: string, offsets: readonly (number | undefined)[]): number | undefined {
   const offset = offsets.find((one) => one !== undefined);
   return offset === undefined ? undefined : text.trimEnd().slice(0, offset).split('\n').length;
-}
-
-export function lineOfSyntaxError(text: string): number | undefined {
-  const document = parse(text);
-  const offsets = [
-    /[^\P{Cc}\t\r\n\u0085]/u.exec(text)?.index,
-    document.errors.find(({ code }) => code !== 'MULTIPLE_DOCS')?.pos[0],
-  ];
-  visit(document, {
-    Alias(_, alias) {
-      if (!alias.resolve(document)) offsets.push(startOf(alias));
-    },
-    Pair(_, { key }) {
-      if (!isScalar(key) || key.value === null) offsets.push(startOf(key));
-    },
-  });
-  return firstLine(text, [...offsets, document.warnings[0]?.pos[0]]);
 }
 
 /** The line of the first key or value that matches. */

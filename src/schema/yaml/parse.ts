@@ -1,27 +1,23 @@
-import { YamlParser } from './parser.ts';
-import { YamlProblem } from './scanner.ts';
-import { NoJsonError, YamlValues } from './values.ts';
+import { errorAt } from './error.ts';
+import { readEvents } from './events.ts';
+import { type ParsedYaml, ValueBuilder } from './values.ts';
 
-/** Text is not YAML, or not what JSON can say; the message is kube-apiserver's. */
-export class YamlError extends Error {
-  override name = 'YamlError';
-}
+export { YamlError } from './error.ts';
+export type { ParsedYaml } from './values.ts';
 
-export interface ParsedYaml {
-  readonly value: unknown;
-  /** Names that a mapping has twice, in the words of Kubernetes' parser: `line 3: key "a" already set in map`. */
-  readonly repeated: readonly string[];
-}
-
-/** The value of the first document of a YAML text, as sigs.k8s.io/yaml takes it to JSON. Throws YamlError. */
+/** The first document of a YAML text as the JSON value that Kubernetes makes of it; null if empty. Throws YamlError. */
 export function parseYaml(text: string): ParsedYaml {
-  try {
-    const values = new YamlValues();
-    const root = new YamlParser(text).parse();
-    return { value: root ? values.of(root) : null, repeated: values.repeated };
-  } catch (error) {
-    if (error instanceof YamlProblem) throw new YamlError(`error converting YAML to JSON: yaml: ${error.message}`);
-    if (error instanceof NoJsonError) throw new YamlError(`error converting YAML to JSON: ${error.message}`);
-    throw error;
-  }
+  const document = firstDocument(text.replace(/^\ufeff+/, '').replace(/\r\n?|\u0085/g, '\n'));
+  const control = document.search(/[^\P{Cc}\t\n]|[\ufffe\uffff]/u);
+  if (control >= 0) throw errorAt(document, control, 'control characters are not allowed');
+  return new ValueBuilder(readEvents(document)).build();
+}
+
+/** Kubernetes does not parse later documents, so their errors do not count. */
+function firstDocument(text: string): string {
+  const start = text.search(/^(?!%)[ \t]*[^ \t\n#]/m);
+  if (/^\.\.\.(?:\s|$)/.test(text.slice(start))) throw errorAt(text, start, 'did not find expected node content');
+  const marker = /^(?:---|\.\.\.)(?=[ \t]|$)/gm;
+  marker.lastIndex = start + 1;
+  return text.slice(0, marker.exec(text)?.index);
 }

@@ -33,7 +33,7 @@ interface Style {
 }
 
 function analyze(text: string): Style {
-  const special = unprintable.test(text) || / [\r\n\u0085\u2028\u2029]/.test(text);
+  const special = unprintable.test(text) || / \n|[\u2028\u2029]/.test(text);
   const breakSpace = /[\r\n\u0085\u2028\u2029] /.test(text);
   const edge = text.startsWith(' ') || text.endsWith(' ');
   return {
@@ -168,28 +168,3 @@ function literal(text: string, indent: number): string {
   const lines = text.replace(/\n$/, '').split('\n');
   return `|${hint}${chomp}\n${lines.map((line) => (line === '' ? '' : ' '.repeat(indent) + line)).join('\n')}`;
 }
-
-/** The order of keys: letters by their code, other characters before letters, numbers by their value. */
-export function compareKeys(a: string, b: string): number {
-  const [left, right] = [[...a], [...b]];
-  for (let i = 0; i < left.length && i < right.length; i++) {
-    const [x = '', y = ''] = [left[i], right[i]];
-    if (x === y) continue;
-    const [xl, yl] = [letter.test(x), letter.test(y)];
-    if (xl !== yl) return xl ? 1 : -1;
-    if (!xl) {
-      const zeros = (x === '0' || y === '0') && /[1-9][0-9]*$/.test(left.slice(0, i).join('')) ? '1' : '0';
-      const [m, n] = [digitsAt(left, i), digitsAt(right, i)];
-      const [p, q] = [BigInt(zeros + m), BigInt(zeros + n)];
-      if (p !== q) return p < q ? -1 : 1;
-      if (m.length !== n.length) return m.length - n.length;
-    }
-    return (x.codePointAt(0) ?? 0) - (y.codePointAt(0) ?? 0);
-  }
-  return left.length - right.length;
-}
-
-const letter = /^\p{L}$/u;
-
-const digitsAt = (characters: readonly string[], at: number): string =>
-  /^[0-9]*/.exec(characters.slice(at).join(''))?.[0] ?? '';

@@ -20,6 +20,12 @@ test.each<[string, unknown]>([
   ['%YAML 1.1\n%TAG !e! tag:yaml.org,2002:\n--- !e!str 1\n...\n[', '1'],
   ['\ufeffa: 1\r\nb: 2\r\n---\n[', { a: 1, b: 2 }],
   ['', null],
+  ['# comment\n---\n---\na: 1', null],
+  ['a: |\n  x', { a: 'x' }],
+  ['a: "x\\\n\n  y"', { a: 'x\ny' }],
+  ["a: 'x\u2028  y'\nb: |\n  x\u2028  y\n", { a: 'x\u2028y', b: 'x\u2028y\n' }],
+  ['[sed, s:a:b:, {c:}]', ['sed', 's:a:b:', { 'c:': null }]],
+  ['{a: 1, <<: {a: 2, b: 2}, b: 3, "<<": 4}', { a: 2, b: 3, '<<': 4 }],
 ])('%j', (text, value) => {
   expect(parseYaml(text).value).toEqual(value);
 });
@@ -33,23 +39,23 @@ test('names that mean something to JavaScript are names', () => {
 });
 
 test.each([
-  ['!!int x', 'yaml: cannot decode !!str `x` as a !!int'],
-  ['!!binary Y', 'yaml: !!binary value contains invalid base64 data'],
-  ['*nope', "yaml: unknown anchor 'nope' referenced"],
-  ['{[a]: b}', 'yaml: invalid map key: []interface {}{"a"}'],
-  ['{{1: a}: b}', 'yaml: invalid map key: map[interface {}]interface {}{1:"a"}'],
-  ['{<<: x}', 'yaml: map merge requires map or sequence of maps as the value'],
-  ['{~: a}', 'unsupported map key of type: %!s(<nil>), key: <nil>, value: "a"'],
-  ['{18446744073709551615: 1}', 'unsupported map key of type: uint64, key: 0xffffffffffffffff, value: 1'],
-  ['.nan', 'json: unsupported value: NaN'],
-  ['a\u0007', 'yaml: control characters are not allowed'],
-  ['%YAML 1.2\n---\n', 'yaml: found incompatible YAML document'],
-  ['%FOO\n', 'yaml: found unknown directive name'],
-  ['!x!y z', 'yaml: found undefined tag handle'],
-  ['...', 'yaml: did not find expected node content'],
-  ['[?]', "yaml: line 1: did not find expected ',' or ']'"],
+  ['!!int x', 'the value is not a valid !!int'],
+  ['!!binary Y', 'the value is not a valid !!binary'],
+  ['*nope', 'unknown anchor'],
+  ['{[a]: b}', 'a mapping key is not a string'],
+  ['{{1: a}: b}', 'a mapping key is not a string'],
+  ['{<<: x}', 'the value of "<<" must be a mapping or a list of mappings'],
+  ['{~: a}', 'a mapping key is not a string'],
+  ['{18446744073709551615: 1}', 'a mapping key is not a string'],
+  ['.nan', 'JSON has no infinity or NaN'],
+  ['a\u0007', 'control characters are not allowed'],
+  ['%YAML 1.2\n---\n', 'only %YAML 1.1 is supported'],
+  ['%FOO\n', 'directives end mark is expected'],
+  ['!x!y z', 'invalid tag'],
+  ['...', 'did not find expected node content'],
+  ['[?]', 'a mapping key is not a string'],
 ])('%j: %s', (text, why) => {
-  expect(() => parseYaml(text)).toThrow(`error converting YAML to JSON: ${why}`);
+  expect(() => parseYaml(text)).toThrow(`error converting YAML to JSON: yaml: line 1: ${why}`);
 });
 
 test.each([
@@ -58,8 +64,8 @@ test.each([
 ])('what is deeper than any object is refused: %j', (open, close) => {
   const nested = (depth: number) => `${open.repeat(depth)}1${close.repeat(depth)}`;
   expect(() => parseYaml(nested(999))).not.toThrow();
-  expect(() => parseYaml(nested(1001))).toThrow('yaml: exceeded max depth');
-  expect(() => parseYaml(open.repeat(10_001))).toThrow('yaml: exceeded max depth');
+  expect(() => parseYaml(nested(1001))).toThrow('yaml: line 1: exceeded max depth');
+  expect(() => parseYaml(open.repeat(10_001))).toThrow('yaml: line 1: exceeded max depth');
 });
 
 test('aliases may not be nearly all of it', () => {
@@ -70,5 +76,16 @@ test('aliases may not be nearly all of it', () => {
         .fill(`*a${n - 1}`)
         .join(', ')}]`,
     );
-  expect(() => parseYaml(lines.join('\n'))).toThrow('yaml: document contains excessive aliasing');
+  expect(() => parseYaml(lines.join('\n'))).toThrow('yaml: line 4: document contains excessive aliasing');
+});
+
+test('aliases cannot exceed the limits on size and depth', () => {
+  expect(() => parseYaml(`[&a ${'x'.repeat(100_000)}${', *a'.repeat(700)}]`)).toThrow('excessive aliasing');
+  const nested = (value: string) => `${'['.repeat(600)}${value}${']'.repeat(600)}`;
+  expect(() => parseYaml(`- &a ${nested('1')}\n- ${nested('*a')}`)).toThrow('exceeded max depth');
+});
+
+test('an int64 stays exact through aliases and merge keys', () => {
+  const { value } = parseYaml('[&a {i: 9007199254740993}, *a, {<<: *a}]');
+  expect(JSON.stringify(value)).toBe(`[${Array(3).fill('{"i":9007199254740993}').join()}]`);
 });

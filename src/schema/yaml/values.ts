@@ -1,239 +1,202 @@
+import {
+  type AliasEvent,
+  COLLECTION_STYLE,
+  EVENT_ID,
+  type MappingEvent,
+  SCALAR_STYLE,
+  type ScalarEvent,
+} from 'js-yaml';
 import { fromBigInt } from '../int64.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../json.ts';
 import { quote } from '../quote.ts';
-import type { MappingNode, ScalarNode, YamlNode } from './parser.ts';
-import { isTime } from './scalar.ts';
-import { YamlProblem } from './scanner.ts';
+import { errorAt } from './error.ts';
+import { type EventStream, MAX_YAML_DEPTH } from './events.ts';
+import { keyName, resolvePlain, resolveTagged, type Scalar } from './resolve.ts';
+import { scalarText } from './scalar-text.ts';
 
-/** A value that YAML has and JSON has not. */
-export class NoJsonError extends Error {
-  override name = 'NoJsonError';
+export interface ParsedYaml {
+  readonly value: unknown;
+  /** Duplicate keys in Kubernetes' wording: `line 3: key "a" already set in map`. The last value wins. */
+  readonly repeated: readonly string[];
 }
 
-type Scalar = string | number | boolean | null;
+type Value = Scalar | unknown[] | JsonObject;
 
-const prefix = 'tag:yaml.org,2002:';
-const tagOf = (value: Scalar, whole: boolean): string => {
-  if (value === null) return 'null';
-  if (typeof value === 'boolean') return 'bool';
-  if (typeof value === 'string') return 'str';
-  return whole ? 'int' : 'float';
-};
-const resolvable: ReadonlySet<string> = new Set(['str', 'bool', 'int', 'float', 'null', 'timestamp']);
+const STANDARD_TAGS = 'tag:yaml.org,2002:';
+const MAX_ALIASED_CHARACTERS = 64 * 1024 * 1024;
 
-const words = new Map<string, Scalar>();
-for (const word of ['y', 'Y', 'yes', 'Yes', 'YES', 'true', 'True', 'TRUE', 'on', 'On', 'ON']) words.set(word, true);
-for (const word of ['n', 'N', 'no', 'No', 'NO', 'false', 'False', 'FALSE', 'off', 'Off', 'OFF']) words.set(word, false);
-for (const word of ['', '~', 'null', 'Null', 'NULL']) words.set(word, null);
-for (const word of ['.nan', '.NaN', '.NAN']) words.set(word, Number.NaN);
-for (const word of ['.inf', '.Inf', '.INF', '+.inf', '+.Inf', '+.INF']) words.set(word, Number.POSITIVE_INFINITY);
-for (const word of ['-.inf', '-.Inf', '-.INF']) words.set(word, Number.NEGATIVE_INFINITY);
-
-const integer = /^([-+]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO][0-7]+|0[0-7]*|[1-9][0-9]*)$/;
-const float = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
-const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
-
-interface Resolved {
-  readonly value: Scalar;
-  /** A number without a fraction, written as one. */
-  readonly whole: boolean;
-  /** Of those all digits. */
-  readonly exact?: bigint;
+/** Kubernetes' limit: aliases may supply 99% of up to 400,000 nodes, falling to 10% of 4 million. */
+function maxAliasedNodes(total: number): number {
+  const share = 0.99 - (0.89 * (total - 400_000)) / 3_600_000;
+  return Math.max(1000, total * Math.min(0.99, Math.max(0.1, share)));
 }
-const text = (value: string): Resolved => ({ value, whole: false });
 
-/** What a text without quotes is: YAML 1.1, but that numbers to the base of 60 and times are text. */
-function plain(source: string): Resolved {
-  const word = words.get(source);
-  if (word !== undefined) return { value: word, whole: false };
-  const c = source.charCodeAt(0);
-  if (c === 0x2e) return float.test(source) ? decimal(source, source) : text(source);
-  if (!((c >= 0x30 && c <= 0x39) || c === 0x2b || c === 0x2d)) return text(source);
-  const digits = source.replaceAll('_', '');
-  const whole = integer.exec(digits);
-  if (whole) {
-    const [, sign = '', size = ''] = whole;
-    const value = BigInt(/^0[0-7]+$/.test(size) ? `0o${size.slice(1)}` : size.toLowerCase());
-    // Go's integers: 64 bits, and those above the signed ones have no sign.
-    if (sign === '-' ? value <= 2n ** 63n : value < 2n ** (sign === '' ? 64n : 63n))
-      return { value: Number(sign === '-' ? -value : value), whole: true, exact: sign === '-' ? -value : value };
+/** Builds a JSON value in one pass over a document's events. An alias becomes a copy of its anchor's value. */
+export class ValueBuilder {
+  readonly #stream: EventStream;
+  /** The value is undefined until the anchored node is complete. */
+  readonly #anchors = new Map<string, { value?: Value }>();
+  readonly #tagPrefixes = new Map([['!!', STANDARD_TAGS]]);
+  readonly #duplicates: { offset: number; name: string }[] = [];
+  readonly #aliased = { nodes: 0, characters: 0 };
+  #nodes = 0;
+  #next = 1;
+  /** Where the latest node starts. */
+  #offset = 0;
+
+  constructor(stream: EventStream) {
+    this.#stream = stream;
   }
-  return float.test(digits) ? decimal(digits, source) : text(source);
-}
 
-/** Numbers too large for a double are text. */
-function decimal(digits: string, source: string): Resolved {
-  const value = Number(digits);
-  return Number.isFinite(value) ? { value, whole: false } : text(source);
-}
-
-function resolve(tag: string, source: string): Resolved {
-  const short = tag.startsWith(prefix) ? tag.slice(prefix.length) : undefined;
-  if (tag !== '' && short === 'binary') {
-    const packed = source.replace(/[\r\n]/g, '');
-    if (!base64.test(packed)) throw new YamlProblem('!!binary value contains invalid base64 data');
-    return text(Buffer.from(packed, 'base64').toString());
-  }
-  if (tag !== '' && (short === undefined || !resolvable.has(short))) return text(source);
-  if (short === 'str') return text(source);
-  const found = plain(source);
-  if (tag === '') return found;
-  const is = short === 'timestamp' && isTime(source) ? 'timestamp' : tagOf(found.value, found.whole);
-  if (is === short || (is === 'int' && short === 'float')) return is === 'timestamp' ? text(source) : found;
-  throw new YamlProblem(`cannot decode !!${is} \`${source}\` as a !!${short}`);
-}
-
-/** A value as Go prints it in messages. */
-function shown(value: unknown, inside = false): string {
-  if (value === null) return inside ? 'interface {}(nil)' : '<nil>';
-  if (typeof value === 'string') return quote(value);
-  if (typeof value === 'number') return Number.isFinite(value) ? String(value) : goNumber(value);
-  if (Array.isArray(value)) return `[]interface {}{${value.map((item) => shown(item, true)).join(', ')}}`;
-  if (!isJsonObject(value)) return String(value);
-  const pairs = Object.entries(value).map(([key, item]) => `${quote(key)}:${shown(item, true)}`);
-  return `map[interface {}]interface {}{${pairs.sort().join(', ')}}`;
-}
-
-/** The name that a key becomes in JSON. Throws NoJsonError for integers that have no sign for Go. */
-function nameOf({ value, exact }: Resolved, of: unknown): string {
-  if (exact !== undefined) {
-    if (exact < 2n ** 63n) return String(exact);
-    throw new NoJsonError(`unsupported map key of type: uint64, key: 0x${exact.toString(16)}, value: ${shown(of)}`);
-  }
-  if (typeof value !== 'number') return String(value);
-  if (Number.isFinite(value)) return shortFloat(value);
-  return Number.isNaN(value) ? '.nan' : value > 0 ? '.inf' : '-.inf';
-}
-
-/** Go's %g of a number of 32 bits: the fewest digits that tell it apart. */
-function shortFloat(value: number): string {
-  const nearest = Math.fround(value);
-  if (!Number.isFinite(nearest)) return nearest > 0 ? '.inf' : '-.inf';
-  let digits = 1;
-  while (digits < 9 && Math.fround(Number(nearest.toPrecision(digits))) !== nearest) digits++;
-  const [, mantissa = '', sign = '', exponent = ''] =
-    /^(.*)e([-+])(\d+)$/.exec(nearest.toExponential(digits - 1)) ?? [];
-  const size = Number(`${sign}${exponent}`);
-  if (size < -4 || size >= 6) return `${mantissa}e${sign}${exponent.padStart(2, '0')}`;
-  return String(Number(nearest.toPrecision(digits)));
-}
-
-const isMerge = (node: YamlNode): boolean =>
-  node.node === 'scalar' && node.text === '<<' && (node.implicit || node.tag === `${prefix}merge`);
-
-/** Nodes made for aliases, beyond which they may be but a part of all: 99 in 100 of a small text, 10 of a large one. */
-const FREE_ALIASES = 100;
-const FREE_NODES = 1000;
-const SMALL = 400_000;
-const LARGE = 4_000_000;
-
-/** Makes JSON's values of nodes, and tells the names that a mapping has twice. */
-export class YamlValues {
-  readonly repeated: string[] = [];
-  readonly #open = new Set<YamlNode>();
-  #count = 0;
-  #aliased = 0;
-  #depth = 0;
-
-  /** Throws YamlProblem, NoJsonError. */
-  of(node: YamlNode): unknown {
-    this.#spend();
-    switch (node.node) {
-      case 'scalar': {
-        const { value, exact } = this.#scalar(node);
-        if (exact !== undefined) return fromBigInt(exact);
-        if (typeof value === 'number' && !Number.isFinite(value))
-          throw new NoJsonError(`json: unsupported value: ${goNumber(value)}`);
-        return value;
-      }
-      case 'sequence':
-        return node.items.map((item) => this.of(item));
-      case 'mapping': {
-        const out: JsonObject = {};
-        this.#fill(out, new Set(), node);
-        return out;
-      }
-      case 'alias':
-        return this.#through(node, () => this.of(node.of));
+  /** Throws YamlSyntaxError. */
+  build(): ParsedYaml {
+    const [document] = this.#stream.events;
+    if (document?.type !== EVENT_ID.DOCUMENT) return { value: null, repeated: [] };
+    for (const directive of document.directives) {
+      if (directive.kind === 'tag') this.#tagPrefixes.set(directive.handle, directive.prefix);
+      else if (directive.version !== '1.1') this.#fail('only %YAML 1.1 is supported');
     }
+    const value = this.#json(this.#node(1));
+    let line = 1;
+    const repeated = this.#duplicates
+      .sort((a, b) => a.offset - b.offset)
+      .map(({ offset, name }, i, all) => {
+        line += this.#stream.source.slice(all[i - 1]?.offset, offset).split('\n').length - 1;
+        return `line ${line}: key ${name} already set in map`;
+      });
+    return { value, repeated };
   }
 
-  #spend(): void {
-    this.#count++;
-    if (this.#depth > 0) this.#aliased++;
-    if (this.#aliased <= FREE_ALIASES || this.#count <= FREE_NODES) return;
-    const part = Math.min(1, Math.max(0, (this.#count - SMALL) / (LARGE - SMALL)));
-    if (this.#aliased / this.#count > 0.99 - 0.89 * part) throw new YamlProblem('document contains excessive aliasing');
-  }
-
-  #through<T>(alias: YamlNode & { node: 'alias' }, visit: () => T): T {
-    if (this.#open.has(alias)) throw new YamlProblem(`anchor '${alias.name}' value contains itself`);
-    this.#open.add(alias);
-    this.#depth++;
-    const result = visit();
-    this.#depth--;
-    this.#open.delete(alias);
-    return result;
-  }
-
-  #scalar({ tag, implicit, text: source }: ScalarNode): Resolved {
-    return tag === '' && !implicit ? text(source) : resolve(tag, source);
-  }
-
-  #fill(out: JsonObject, seen: Set<Scalar>, { pairs }: MappingNode): void {
-    for (const { key, value } of pairs) {
-      if (isMerge(key)) {
-        this.#merge(out, seen, value);
-        continue;
-      }
-      const resolved = this.#key(key);
-      const name = resolved.value;
-      const made = this.of(value);
-      if (name === null) {
-        throw new NoJsonError(`unsupported map key of type: %!s(<nil>), key: <nil>, value: ${shown(made)}`);
-      }
-      if (seen.has(name)) this.repeated.push(`line ${value.line + 1}: key ${shown(name)} already set in map`);
-      seen.add(name);
-      setOwn(out, nameOf(resolved, made), made);
+  #node(depth: number): Value {
+    this.#offset = this.#nextOffset();
+    this.#count(depth);
+    const event = this.#stream.events[this.#next++];
+    if (!event || !('anchorStart' in event)) this.#fail('did not find expected node content');
+    if (event.type === EVENT_ID.ALIAS) return this.#alias(event, depth);
+    const anchor: { value?: Value } = {};
+    if (event.anchorStart >= 0) {
+      const name = this.#stream.source.slice(event.anchorStart, event.anchorEnd);
+      if (/[^\w-]/.test(name)) this.#fail('invalid anchor: quote a value that starts with "&"', event.anchorStart);
+      this.#anchors.set(name, anchor);
     }
+    if (event.type === EVENT_ID.SCALAR) anchor.value = this.#scalar(event);
+    else anchor.value = event.type === EVENT_ID.SEQUENCE ? this.#sequence(depth) : this.#mapping(event, depth);
+    return anchor.value;
   }
 
-  #key(node: YamlNode): Resolved {
-    const key = node.node === 'alias' ? node.of : node;
-    if (key.node === 'sequence' || key.node === 'mapping')
-      throw new YamlProblem(`invalid map key: ${this.#shown(key, false)}`);
-    this.#spend();
-    return key.node === 'alias' ? this.#key(key) : this.#scalar(key);
+  #scalar(event: ScalarEvent): Scalar {
+    const text = scalarText(this.#stream.source, event);
+    if (event.tagStart < 0) return event.style === SCALAR_STYLE.PLAIN ? resolvePlain(text) : text;
+    const type = this.#tagType(event);
+    const value = resolveTagged(type, text);
+    return value === undefined ? this.#fail(`the value is not a valid !!${type}`) : value;
   }
 
-  /** As Go prints what has no name in JSON. */
-  #shown(node: YamlNode, inside = true): string {
-    this.#spend();
-    switch (node.node) {
-      case 'alias':
-        return this.#through(node, () => this.#shown(node.of));
-      case 'scalar':
-        return shown(this.#scalar(node).value, inside);
-      case 'sequence':
-        return `[]interface {}{${node.items.map((item) => this.#shown(item)).join(', ')}}`;
-      case 'mapping': {
-        const pairs = node.pairs.map(({ key, value }) => `${this.#shown(key)}:${this.#shown(value)}`);
-        return `map[interface {}]interface {}{${pairs.sort().join(', ')}}`;
+  /** "int" for any spelling of `!!int`; empty for custom tags. */
+  #tagType({ tagStart, tagEnd }: ScalarEvent): string {
+    const tag = this.#stream.source.slice(tagStart, tagEnd);
+    const uri = tag.startsWith('!<')
+      ? tag.slice(2, -1)
+      : tag.replace(/^!(?:[\w-]*!)?/, (handle) => this.#tagPrefixes.get(handle) ?? handle);
+    return uri.startsWith(STANDARD_TAGS) ? uri.slice(STANDARD_TAGS.length) : '';
+  }
+
+  #sequence(depth: number): unknown[] {
+    const items: unknown[] = [];
+    while (!this.#takeEnd()) items.push(this.#json(this.#node(depth + 1)));
+    return items;
+  }
+
+  #mapping({ start, style }: MappingEvent, depth: number): JsonObject {
+    const { source } = this.#stream;
+    // js-yaml reads `a: &anchor b: c` as a nested mapping; it is a syntax error.
+    if (style === COLLECTION_STYLE.BLOCK && /[&!]/.test(source.charAt(start))) {
+      const before = source.slice(source.lastIndexOf('\n', start) + 1, start);
+      if (/[^-?:\s]/.test(before)) this.#fail('unexpected ":": quote a value that contains ": "');
+    }
+    const object: JsonObject = {};
+    while (!this.#takeEnd()) {
+      const event = this.#stream.events[this.#next];
+      const key = this.#node(depth + 1);
+      const name = typeof key === 'object' ? undefined : keyName(key);
+      if (name === undefined) this.#fail('a mapping key is not a string: quote it, or fill in the {{ placeholder }}');
+      const offset = this.#nextOffset();
+      const value = this.#json(this.#node(depth + 1));
+      if (key === '<<' && event?.type === EVENT_ID.SCALAR && this.#isMergeKey(event))
+        this.#merge(object, value, offset);
+      else {
+        if (Object.hasOwn(object, name)) this.#duplicates.push({ offset, name: key === name ? quote(name) : name });
+        setOwn(object, name, value);
+      }
+    }
+    return object;
+  }
+
+  #isMergeKey(event: ScalarEvent): boolean {
+    if (event.tagStart < 0) return event.style === SCALAR_STYLE.PLAIN;
+    return this.#stream.source.slice(event.tagStart, event.tagEnd) === '!' || this.#tagType(event) === 'merge';
+  }
+
+  /** As in Kubernetes, merged keys replace those before `<<`, and the first of several mappings wins. */
+  #merge(object: JsonObject, merged: unknown, offset: number): void {
+    for (const mapping of [merged].flat().reverse()) {
+      if (!isJsonObject(mapping)) this.#fail('the value of "<<" must be a mapping or a list of mappings', offset);
+      for (const [name, value] of Object.entries(mapping)) {
+        if (Object.hasOwn(object, name)) this.#duplicates.push({ offset, name: quote(name) });
+        setOwn(object, name, value);
       }
     }
   }
 
-  /** "<<: *other": the pairs of another mapping, or of several of which the first ones win. */
-  #merge(out: JsonObject, seen: Set<Scalar>, node: YamlNode): void {
-    const sources = node.node === 'sequence' ? node.items.toReversed() : [node];
-    for (const source of sources) {
-      const mapping = source.node === 'alias' ? source.of : source;
-      if (mapping.node !== 'mapping') throw new YamlProblem('map merge requires map or sequence of maps as the value');
-      this.#spend();
-      if (source.node === 'alias') this.#through(source, () => this.#fill(out, seen, mapping));
-      else this.#fill(out, seen, mapping);
+  #alias({ anchorStart, anchorEnd }: AliasEvent, depth: number): Value {
+    const anchor = this.#anchors.get(this.#stream.source.slice(anchorStart, anchorEnd));
+    if (!anchor) this.#fail('unknown anchor: quote a value that starts with "*"');
+    if (anchor.value === undefined) this.#fail('an anchor contains itself');
+    return this.#copy(anchor.value, depth);
+  }
+
+  #copy<T>(value: T, depth: number): T | unknown[] | JsonObject {
+    this.#count(depth);
+    if (typeof value === 'string') this.#aliased.characters += value.length;
+    if (++this.#aliased.nodes > maxAliasedNodes(this.#nodes) || this.#aliased.characters > MAX_ALIASED_CHARACTERS) {
+      this.#fail('document contains excessive aliasing');
     }
+    if (Array.isArray(value)) return value.map((item) => this.#copy(item, depth + 1));
+    if (!isJsonObject(value)) return value;
+    return Object.fromEntries(
+      Object.entries(value).map(([key, item]) => [this.#copy(key, depth + 1), this.#copy(item, depth + 1)]),
+    );
+  }
+
+  #json(value: Value): unknown {
+    if (typeof value === 'number' && !Number.isFinite(value))
+      this.#fail('JSON has no infinity or NaN: quote the value');
+    return typeof value === 'bigint' ? fromBigInt(value) : value;
+  }
+
+  #count(depth: number): void {
+    this.#nodes++;
+    if (depth > MAX_YAML_DEPTH) this.#fail(`exceeded max depth of ${MAX_YAML_DEPTH}`);
+  }
+
+  #takeEnd(): boolean {
+    const atEnd = this.#stream.events[this.#next]?.type === EVENT_ID.POP;
+    if (atEnd) this.#next++;
+    return atEnd;
+  }
+
+  /** An empty node has no position, and takes that of the node before it. */
+  #nextOffset(): number {
+    const event = this.#stream.events[this.#next];
+    if (!event || !('anchorStart' in event)) return this.#offset;
+    if (event.anchorStart >= 0 || event.type === EVENT_ID.ALIAS) return event.anchorStart;
+    if (event.tagStart >= 0) return event.tagStart;
+    if (event.type !== EVENT_ID.SCALAR) return event.start;
+    // The character before the content is the quote, or the end of a block scalar's header line.
+    return Math.max(this.#offset, event.valueStart - (event.style === SCALAR_STYLE.PLAIN ? 0 : 1));
+  }
+
+  #fail(reason: string, offset = this.#offset): never {
+    throw errorAt(this.#stream.source, offset, reason);
   }
 }
-
-const goNumber = (value: number): string => (Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf');
