@@ -32,6 +32,6 @@ it('loads messages, enums and services from text', () => {
   });
 });
 
-it('says what it does not understand', () => {
-  expect(() => loadProto('a', 'message M { oneof x = 1; extra }')).toThrow('proto: not a field: extra');
+it('reports a syntax error with its line', () => {
+  expect(() => loadProto('a', 'message M { \n extra }')).toThrow("illegal name '}' (line 2)");
 });
