@@ -1,6 +1,6 @@
 import { parseDuration } from '../schema/duration.ts';
-import { parseInt64 } from '../schema/go-number.ts';
 import { LocalTime, timeZoneProblem } from '../utils/local-time.ts';
+import { type FieldRange, type FieldValues, parseField } from './cron-field.ts';
 
 /** When something recurs. */
 export interface Schedule {
@@ -8,24 +8,15 @@ export interface Schedule {
   next(ms: number): number | undefined;
 }
 
-interface Field {
-  readonly name: string;
-  readonly min: number;
-  readonly max: number;
-  readonly names?: readonly string[];
-}
-
-const MINUTE: Field = { name: 'minute', min: 0, max: 59 };
-const HOUR: Field = { name: 'hour', min: 0, max: 23 };
-const DAY: Field = { name: 'day of month', min: 1, max: 31 };
-const MONTH: Field = {
-  name: 'month',
+const MINUTE: FieldRange = { min: 0, max: 59 };
+const HOUR: FieldRange = { min: 0, max: 23 };
+const DAY: FieldRange = { min: 1, max: 31 };
+const MONTH: FieldRange = {
   min: 1,
   max: 12,
   names: ['', 'jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'],
 };
-const WEEKDAY: Field = {
-  name: 'day of week',
+const WEEKDAY: FieldRange = {
   min: 0,
   max: 6,
   names: ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'],
@@ -81,18 +72,12 @@ function withoutZone(text: string): { readonly zone?: string; readonly spec: str
   return zone === 'Local' ? { spec } : { zone: zone || 'UTC', spec };
 }
 
-interface Values {
-  readonly values: ReadonlySet<number>;
-  /** Says nothing: "*" or "?". */
-  readonly any: boolean;
-}
-
 interface Fields {
   readonly minutes: ReadonlySet<number>;
   readonly hours: ReadonlySet<number>;
-  readonly days: Values;
+  readonly days: FieldValues;
   readonly months: ReadonlySet<number>;
-  readonly weekdays: Values;
+  readonly weekdays: FieldValues;
 }
 
 class CronSchedule implements Schedule {
@@ -127,49 +112,6 @@ class CronSchedule implements Schedule {
     const byWeekday = weekdays.values.has(new Date(Date.UTC(year, month - 1, day)).getUTCDay());
     return days.any || weekdays.any ? byDay && byWeekday : byDay || byWeekday;
   }
-}
-
-function parseField(text: string, field: Field): Values {
-  const values = new Set<number>();
-  let any = false;
-  for (const part of text.split(',')) if (part !== '') any = addRange(part, field, values) || any;
-  return { values, any };
-}
-
-/** Returns whether it is a bare "*" or "?". */
-function addRange(text: string, field: Field, values: Set<number>): boolean {
-  const [range = '', stepText, ...moreSteps] = text.split('/');
-  const [first = '', last, ...moreLimits] = range.split('-');
-  const star = first === '*' || first === '?';
-  const start = star ? field.min : numberIn(first, field);
-  if (!star && moreLimits.length > 0) throw new Error(`too many hyphens: ${text}`);
-  let end = star ? field.max : last === undefined ? start : numberIn(last, field);
-  if (moreSteps.length > 0) throw new Error(`too many slashes: ${text}`);
-  const step = stepText === undefined ? 1 : integer(stepText);
-  // "5/10" is "5-59/10".
-  if (stepText !== undefined && last === undefined) end = field.max;
-  if (start < field.min) throw new Error(`beginning of range (${start}) below minimum (${field.min}): ${text}`);
-  if (end > field.max) throw new Error(`end of range (${end}) above maximum (${field.max}): ${text}`);
-  if (start > end) throw new Error(`beginning of range (${start}) beyond end of range (${end}): ${text}`);
-  if (step === 0) throw new Error(`step of range should be a positive number: ${text}`);
-  for (let value = start; value <= end; value += step) values.add(value);
-  return star && step === 1;
-}
-
-function numberIn(text: string, field: Field): number {
-  const named = text === '' ? -1 : (field.names?.indexOf(text.toLowerCase()) ?? -1);
-  return named >= 0 ? named : integer(text);
-}
-
-function integer(text: string): number {
-  let value: number;
-  try {
-    value = parseInt64(text, 'Atoi');
-  } catch (error) {
-    throw new Error(`failed to parse int from ${text}: ${(error as Error).message}`);
-  }
-  if (value < 0) throw new Error(`negative number (${value}) not allowed: ${text}`);
-  return value;
 }
 
 /** "@every 1h30m": a period counted from the last time on, in whole seconds, one at least. */
