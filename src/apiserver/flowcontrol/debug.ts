@@ -47,19 +47,25 @@ const queueRows = (levels: readonly PriorityLevel[]): readonly Row[] => [
   words(`PriorityLevelName Index PendingRequests ExecutingRequests SeatsInUse NextDispatchR InitialSeatsSum MaxSeatsSum
     TotalWorkSum`),
   ...levels.flatMap(({ name, requests }) =>
-    requests.queues.map((queue) => [
-      name,
-      queue.index,
-      queue.waiting.size,
-      queue.executing,
-      queue.seatsInUse,
-      seatSeconds(queue.nextStart),
-      [...queue.waiting].reduce((sum, { initialSeats }) => sum + initialSeats, 0),
-      queue.seatsWaiting,
-      seatSeconds(queue.workWaiting),
-    ]),
+    requests.queues.map((queue) => {
+      const executing = [...requests.executing].filter((ticket) => ticket.queue === queue);
+      return [
+        name,
+        queue.index,
+        queue.waiting.size,
+        executing.length,
+        total(executing, 'seats'),
+        seatSeconds(queue.usage),
+        total(queue.waiting, 'initialSeats'),
+        total(queue.waiting, 'seats'),
+        seatSeconds(total(queue.waiting, 'work')),
+      ];
+    }),
   ),
 ];
+
+const total = (tickets: Iterable<Ticket>, field: 'seats' | 'initialSeats' | 'work'): number =>
+  [...tickets].reduce((sum, ticket) => sum + ticket[field], 0);
 
 const details = words('UserName Verb APIPath Namespace Name APIVersion Resource SubResource');
 

@@ -125,6 +125,58 @@ describe('a level with queues', () => {
     expect(level.requests.seatsInUse).toBe(0);
   });
 
+  test('shares seat time equally between slow and fast flows, whatever ran before they competed', async () => {
+    const [slow, fast] = twoFlows(8);
+    level = levelOf(1, 8);
+    start(slow);
+    await clock.advance(60_000);
+    for (const flow of [slow, slow, fast, fast]) start(flow);
+    const used = { slow: 0, fast: 0 };
+    while (used.slow + used.fast < 2000) {
+      const [ticket] = level.requests.executing;
+      if (!ticket) throw new Error('a seat is free while requests wait');
+      const isSlow = ticket.distinguisher === slow;
+      await clock.advance(isSlow ? 50 : 5);
+      used[isSlow ? 'slow' : 'fast'] += isSlow ? 50 : 5;
+      level.requests.finish(ticket);
+      for (const flow of [slow, fast]) start(flow);
+      expect(Math.abs(used.slow - used.fast)).toBeLessThanOrEqual(55);
+    }
+  });
+
+  test('gives a flow no credit for the time it was idle', async () => {
+    const [busy, late] = twoFlows(8);
+    level = levelOf(1, 8);
+    for (const flow of [busy, busy]) start(flow);
+    const served: string[] = [];
+    for (let turn = 0; turn < 30; turn++) {
+      for (const flow of turn < 20 ? [busy] : [busy, late]) start(flow);
+      await clock.advance(10);
+      for (const ticket of [...level.requests.executing]) {
+        served.push(ticket.distinguisher);
+        level.requests.finish(ticket);
+      }
+    }
+    expect(served.filter((flow) => flow === late)).toHaveLength(5);
+  });
+
+  test('bounds the queue behind a wide request, and dispatches when that is cancelled', () => {
+    level = levelOf(3, 1);
+    const [, wide, narrow, extra] = [start('a'), start('a', 3), start('a'), start('a')];
+    expect(states(wide, narrow, extra)).toEqual(['waiting', 'waiting', 'rejected']);
+    level.requests.cancel(wide);
+    expect(narrow.state).toBe('executing');
+  });
+
+  test('serves requests that wait in a removed queue', () => {
+    level = levelOf(1, 4);
+    const [first, second] = [start('a'), start('a')];
+    level.requests.configure({ queues: 0, handSize: 0, lengthLimit: 0 }, 1);
+    level.requests.finish(first);
+    expect(second.state).toBe('executing');
+    expect(level.requests.queues).toEqual([]);
+  });
+
   test('forgets who gave up waiting', () => {
     level = levelOf(1, 1);
     const [a, b, c] = [start('a'), start('a'), start('a')];

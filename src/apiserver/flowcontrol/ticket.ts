@@ -1,8 +1,8 @@
 import type { RequestInfo } from '../http/request-info.ts';
 import type { UserInfo } from '../user.ts';
+import type { Queue } from './fair-queues.ts';
 import type { Lane } from './lane.ts';
 import type { PriorityLevel } from './level.ts';
-import type { Queue } from './queue-set.ts';
 
 /** How many seats a request takes while it executes, and afterwards while its watchers are served (milliseconds). */
 export interface WorkEstimate {
@@ -11,7 +11,8 @@ export interface WorkEstimate {
   readonly lingersMs: number;
 }
 
-const GUESSED_SECONDS = 0.003;
+/** The assumed duration of a request until it has finished. */
+export const GUESSED_SECONDS = 0.003;
 
 /** A request on its way through its priority level. */
 export class Ticket {
@@ -33,7 +34,6 @@ export class Ticket {
   /** Milliseconds since the epoch. */
   arrivedAt = 0;
   startedAt = 0;
-  arrivedProgress = 0;
   /** Called once when one that waits is told whether it may execute. */
   onDecision: (() => void) | undefined;
 
