@@ -196,7 +196,10 @@ test('a generated name is there when validations run', async () => {
     matchConstraints: { resourceRules: [{ ...configMaps, resources: ['secrets'] }] },
     validations: [{ expression: "request.name.startsWith('gen-') && request.name == object.metadata.name" }],
   });
-  await fixture.client.resource(secrets).create(NAMESPACE, { metadata: { generateName: 'gen-' } });
+  const create = (generateName: string) =>
+    fixture.client.resource(secrets).create(NAMESPACE, { metadata: { generateName } });
+  expect((await create('gen-')).metadata.name).toMatch(/^gen-\w{5}$/);
+  expect((await refusalOf(create('other-'))).message).toContain('failed expression: request.name.startsWith');
 });
 
 test('the request, its namespace and its user are known', async () => {
@@ -219,7 +222,10 @@ test('the request, its namespace and its user are known', async () => {
       { expression: "request.options.kind == 'CreateOptions' && oldObject == null && !request.dryRun" },
     ],
   });
-  await fixture.client.resource(configmaps).create(NAMESPACE, config('a'));
+  const api = fixture.client.resource(configmaps);
+  const created = await api.create(NAMESPACE, config('a'));
+  const refusal = await refusalOf(api.update({ ...created, data: { changed: 'yes' } }));
+  expect(refusal.message).toContain("request.operation == 'CREATE'");
 });
 
 test('of a namespace its own labels count, and it is in no other', async () => {
