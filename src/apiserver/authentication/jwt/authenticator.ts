@@ -54,23 +54,12 @@ export class JwtAuthenticator {
     for (const source of this.#sources.values()) source.close();
   }
 
-  /** The user of a token that says it is of this issuer. Throws, or rejects with, a TokenError. */
-  authenticate(jws: Jws): UserInfo | Promise<UserInfo> {
+  /** The user of a token that says it is of this issuer. Rejects with a TokenError. */
+  async authenticate(jws: Jws): Promise<UserInfo> {
     if (this.#verifier.problem !== undefined) throw new TokenError('oidc: authenticator not initialized');
-    let pending: void | Promise<void>;
-    try {
-      pending = this.#verifier.verify(jws);
-    } catch (error) {
+    await this.#verifier.verify(jws).catch((error: unknown) => {
       throw notVerified(error);
-    }
-    if (pending) {
-      return pending.then(
-        () => this.#userOf(jws),
-        (error) => {
-          throw notVerified(error);
-        },
-      );
-    }
+    });
     return this.#userOf(jws);
   }
 

@@ -1,4 +1,4 @@
-import { constants, type KeyObject, verify } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
 import { isJsonObject, type JsonObject, parseJson } from '../../../schema/json.ts';
 
 /** A JSON Web Signature in compact form, taken apart; nothing of it is verified. */
@@ -7,10 +7,8 @@ export interface Jws {
   readonly malformed?: string;
   readonly algorithm: string;
   readonly keyId: string;
-  /** Extensions that have to be understood and are not. */
-  readonly critical: boolean;
-  readonly content: Buffer;
-  readonly signature: Buffer;
+  /** The token without whitespace. */
+  readonly compact: string;
   readonly claims: JsonObject;
 }
 
@@ -27,7 +25,7 @@ export function parseJws(token: string): Jws | undefined {
   // Go's reader passes over white space here.
   const [head, signed] = [bare(header), bare(signature)];
   const parsed = base64url.test(head) ? object(head) : undefined;
-  const { alg = '', kid, crit, b64 = true } = parsed ?? {};
+  const { alg = '', kid } = parsed ?? {};
   const malformed =
     badBase64(head) ??
     badBase64(signed) ??
@@ -37,9 +35,7 @@ export function parseJws(token: string): Jws | undefined {
     ...(malformed !== undefined && { malformed }),
     algorithm: typeof alg === 'string' ? alg : '',
     keyId: typeof kid === 'string' ? kid : '',
-    critical: crit !== undefined && !(Array.isArray(crit) && crit.every((name) => name === 'b64') && b64 === true),
-    content: Buffer.from(`${head}.${payload}`),
-    signature: Buffer.from(signed, 'base64url'),
+    compact: `${head}.${payload}.${signed}`,
     claims,
   };
 }
@@ -62,35 +58,17 @@ function object(part: string): JsonObject | undefined {
   }
 }
 
-interface Algorithm {
-  readonly hash: string;
-  readonly key: 'rsa' | 'ec';
-  readonly curve?: string;
-  readonly pss?: true;
-}
-
 /** All that Kubernetes allows, https://www.rfc-editor.org/rfc/rfc7518#section-3.1 */
-const algorithms: ReadonlyMap<string, Algorithm> = new Map<string, Algorithm>([
-  ['ES256', { hash: 'sha256', key: 'ec', curve: 'prime256v1' }],
-  ['ES384', { hash: 'sha384', key: 'ec', curve: 'secp384r1' }],
-  ['ES512', { hash: 'sha512', key: 'ec', curve: 'secp521r1' }],
-  ['PS256', { hash: 'sha256', key: 'rsa', pss: true }],
-  ['PS384', { hash: 'sha384', key: 'rsa', pss: true }],
-  ['PS512', { hash: 'sha512', key: 'rsa', pss: true }],
-  ['RS256', { hash: 'sha256', key: 'rsa' }],
-  ['RS384', { hash: 'sha384', key: 'rsa' }],
-  ['RS512', { hash: 'sha512', key: 'rsa' }],
-]);
+export const signingAlgorithms: readonly string[] = ['ES', 'PS', 'RS'].flatMap((family) =>
+  [256, 384, 512].map((bits) => `${family}${bits}`),
+);
 
-export const signingAlgorithms: readonly string[] = [...algorithms.keys()];
-
-/** Whether the signature is of a key. The algorithm is the token's own: a key of another kind never fits it. */
-export function signedBy({ algorithm, critical, content, signature }: Jws, key: KeyObject): boolean {
-  const known = algorithms.get(algorithm);
-  if (!known || critical || key.asymmetricKeyType !== known.key) return false;
-  if (known.curve !== undefined && key.asymmetricKeyDetails?.namedCurve !== known.curve) return false;
-  const how = known.pss
-    ? { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_AUTO }
-    : { key, dsaEncoding: 'ieee-p1363' as const };
-  return verify(known.hash, content, how, signature);
+/** Whether `key` signed the token. jose also checks that the key suits the algorithm, and the `crit` header. */
+export async function signedBy({ compact }: Jws, key: KeyObject): Promise<boolean> {
+  const { compactVerify } = await import('jose/jws/compact/verify');
+  return compactVerify(compact, key, { algorithms: [...signingAlgorithms] }).then(
+    // The claims were decoded as base64url, which is wrong for an unencoded payload.
+    ({ protectedHeader }) => protectedHeader.b64 !== false,
+    () => false,
+  );
 }

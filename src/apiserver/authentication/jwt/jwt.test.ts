@@ -155,6 +155,12 @@ describe('with an issuer', () => {
     expect(await ask(token)).toContain('token is expired');
   });
 
+  it('rejects an RSA key below 2048 bits and says why', async () => {
+    issuer.addKey('weak', 'rsa', 1024);
+    await start(of());
+    expect(await ask(issuer.token(claims(), { kid: 'weak' }))).toContain('RSA key must have at least 2048 bits');
+  });
+
   it('is not ready until the issuer answers', async () => {
     issuer.discovery = { issuer: 'https://other' };
     await start(of());

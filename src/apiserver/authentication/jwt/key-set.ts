@@ -37,30 +37,36 @@ export class RemoteKeySet {
     this.#options = options;
   }
 
-  /** Returns in the same turn where a known key has signed; else resolves then. Throws, or rejects with, a TokenError. */
-  verify(jws: Jws): void | Promise<void> {
-    if (this.#signed(jws)) return;
-    const now = this.#options.clock.now();
-    if (now + EXPIRES_SOON <= this.#expires || now < this.#fetchedAt + LEAST) {
-      throw new TokenError('failed to verify signature: failed to verify id token signature');
-    }
-    return this.#verifyAnew(jws);
+  /** Rejects with a TokenError unless one of the issuer's keys signed the token. */
+  async verify(jws: Jws): Promise<void> {
+    const tried = this.#keys;
+    if (await this.#signed(jws)) return;
+    await this.#refresh();
+    // Another request may have fetched new keys in the meantime.
+    if (this.#keys !== tried && (await this.#signed(jws))) return;
+    const weak = this.#candidates(jws).some(({ key }) => (key.asymmetricKeyDetails?.modulusLength ?? 2048) < 2048);
+    const cause = weak ? "the issuer's RSA key must have at least 2048 bits" : 'failed to verify id token signature';
+    throw new TokenError(`failed to verify signature: ${cause}`);
   }
 
-  async #verifyAnew(jws: Jws): Promise<void> {
+  async #refresh(): Promise<void> {
+    const now = this.#options.clock.now();
+    if (now + EXPIRES_SOON <= this.#expires || now < this.#fetchedAt + LEAST) return;
     this.#underWay ??= this.#fetch().finally(() => {
       this.#underWay = undefined;
     });
-    try {
-      await this.#underWay;
-    } catch (error) {
-      throw new TokenError(`failed to verify signature: fetching keys ${(error as Error).message}`);
-    }
-    if (!this.#signed(jws)) throw new TokenError('failed to verify signature: failed to verify id token signature');
+    await this.#underWay.catch((error: Error) => {
+      throw new TokenError(`failed to verify signature: fetching keys ${error.message}`);
+    });
   }
 
-  #signed(jws: Jws): boolean {
-    return this.#keys.some(({ id, key }) => (jws.keyId === '' || id === jws.keyId) && signedBy(jws, key));
+  #candidates({ keyId }: Jws): Key[] {
+    return this.#keys.filter(({ id }) => keyId === '' || id === keyId);
+  }
+
+  async #signed(jws: Jws): Promise<boolean> {
+    for (const { key } of this.#candidates(jws)) if (await signedBy(jws, key)) return true;
+    return false;
   }
 
   async #fetch(): Promise<void> {

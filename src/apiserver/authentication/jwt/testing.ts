@@ -19,7 +19,7 @@ export interface TestIssuer {
   /** Sent with the keys. */
   cacheControl: string;
   /** Makes another key, and publishes it. */
-  addKey(kid: string, kind?: KeyKind): void;
+  addKey(kid: string, kind?: KeyKind, modulusLength?: number): void;
   token(claims: object, header?: TokenHeader): string;
   close(): Promise<void>;
 }
@@ -66,11 +66,11 @@ export async function startIssuer(): Promise<TestIssuer> {
     discovery: {},
     pages: new Map(),
     cacheControl: '',
-    addKey(kid, kind = 'rsa') {
+    addKey(kid, kind = 'rsa', modulusLength = 2048) {
       keys.set(
         kid,
         kind === 'rsa'
-          ? generateKeyPairSync('rsa', { modulusLength: 2048 })
+          ? generateKeyPairSync('rsa', { modulusLength })
           : generateKeyPairSync('ec', { namedCurve: kind }),
       );
     },

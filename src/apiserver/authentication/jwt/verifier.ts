@@ -51,8 +51,8 @@ export class Verifier {
     this.#timer?.stop();
   }
 
-  /** Returns in the same turn where the keys are known. Throws, or rejects with, a TokenError. */
-  verify(jws: Jws): void | Promise<void> {
+  /** Checks the signature and the standard claims. Rejects with a TokenError. */
+  async verify(jws: Jws): Promise<void> {
     if (!this.#keys) throw new TokenError('oidc: authenticator not initialized');
     const { algorithms } = this.#options;
     if (jws.malformed !== undefined) throw new TokenError(`oidc: malformed jwt: ${jws.malformed}`);
@@ -62,8 +62,7 @@ export class Verifier {
         `oidc: id token signed with unsupported algorithm, expected ${quoted(algorithms)} got ${got}`,
       );
     }
-    const pending = this.#keys.verify(jws);
-    if (pending) return pending.then(() => this.#checkClaims(jws));
+    await this.#keys.verify(jws);
     this.#checkClaims(jws);
   }
 
