@@ -10,7 +10,9 @@ const read = (file: string) => readFileSync(join(dist, file), 'utf8');
 test('the build ships a notice for every package in its source maps', () => {
   const sources = readdirSync(dist)
     .filter((file) => file.endsWith('.map'))
-    .flatMap((file): string[] => JSON.parse(read(file)).sources);
+    .flatMap((file): string[] => JSON.parse(read(file)).sources)
+    // The source map of @js-sdsl/ordered-map points to its build directory, which is not a package.
+    .map((file) => file.replace('@js-sdsl/.build-data/', '@js-sdsl/ordered-map/'));
   const bundled = new Set(sources.flatMap((file) => /.*node_modules\/((?:@.+?\/)?.+?)\//.exec(file)?.[1] ?? []));
   const notices = read('THIRD-PARTY-NOTICES.txt');
   expect(bundled).toContain('@grpc/grpc-js');
