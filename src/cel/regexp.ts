@@ -1,149 +1,71 @@
 /**
- * Regular expressions of RE2's syntax in time linear in the text: expressions come from users, and JavaScript's own engine
- * can be made to run for ever. https://github.com/google/re2/wiki/Syntax
- *
- * A pattern becomes a program for a machine that follows all its threads at once (regexp-program.ts); the order of threads
- * is the order of preference, so that matches are the ones a backtracking engine would find. Where it only matters whether
- * there is a match, an automaton made of the program while it runs answers many times faster (regexp-automaton.ts).
+ * RE2 regular expressions, matched in linear time by re2js. Patterns come from users, and JavaScript's own engine can
+ * backtrack without bound. https://github.com/google/re2/wiki/Syntax
  */
+import { createRequire } from 'node:module';
+import type { RE2JS } from 're2js';
 import { LruMap } from '../utils/lru-map.ts';
-import { RegExpAutomaton } from './regexp-automaton.ts';
-import { parseRegExp, RegExpError } from './regexp-parser.ts';
-import { compileProgram, type Instruction } from './regexp-program.ts';
+import { expandsBeyond, withoutGroupNames } from './regexp-source.ts';
 import { CelError } from './values.ts';
 
-export class LinearRegExp {
-  readonly #program: readonly Instruction[];
-  readonly #seen: Uint32Array;
-  #generation = 0;
-  #automaton: RegExpAutomaton | undefined;
+const MAX_ELEMENTS = 50_000;
+const BYTES_PER_INSTRUCTION = 256;
+const BYTES_PER_UNICODE_INSTRUCTION = 8192;
+/** DFA states that a pattern keeps between matches. re2js alone would keep up to 8 MiB for each. */
+const MAX_DFA_BYTES = 256 * 1024;
 
-  constructor(program: readonly Instruction[]) {
-    this.#program = program;
-    this.#seen = new Uint32Array(program.length);
+export class LinearRegExp {
+  readonly #compiled: RE2JS;
+
+  constructor(compiled: RE2JS) {
+    this.#compiled = compiled;
   }
 
   test(text: string): boolean {
-    this.#automaton ??= new RegExpAutomaton(this.#program);
-    return this.#automaton.test(text) ?? this.simulate(text);
-  }
-
-  /** The same without an automaton: for texts it is no good for, and to hold it against. */
-  simulate(text: string): boolean {
-    return this.#run(text, 0, true) !== undefined;
+    const found = this.#compiled.test(text);
+    this.#trimDfa();
+    return found;
   }
 
   /** The first match at or after an index, in UTF-16 units. */
   exec(text: string, from = 0): { start: number; end: number } | undefined {
-    return this.#run(text, from, false);
+    const matcher = this.#compiled.matcher(text);
+    const match = matcher.find(from) ? { start: matcher.start(), end: matcher.end() } : undefined;
+    this.#trimDfa();
+    return match;
   }
 
-  #run(text: string, from: number, any: boolean): { start: number; end: number } | undefined {
-    let current: Threads = { states: [], starts: [] };
-    let next: Threads = { states: [], starts: [] };
-    let found: { start: number; end: number } | undefined;
-    let before = from > 0 ? codeBefore(text, from) : -1;
-    for (let at = from; ; ) {
-      const code = at < text.length ? (text.codePointAt(at) as number) : -1;
-      if (!found) this.#add(current, 0, at, before, code, at === from || current.states.length === 0);
-      if (current.states.length === 0 && (found || code < 0)) {
-        this.#clear();
-        return found;
-      }
-      this.#clear();
-      const width = code > 0xffff ? 2 : 1;
-      const after = at + width < text.length ? (text.codePointAt(at + width) as number) : -1;
-      for (let i = 0; i < current.states.length; i++) {
-        const state = current.states[i] as number;
-        const start = current.starts[i] as number;
-        const instruction = this.#program[state] as Instruction;
-        if (instruction.op === 'match') {
-          if (any) {
-            this.#clear();
-            return { start, end: at };
-          }
-          found = { start, end: at };
-          break; // Threads after this one are less preferred.
-        }
-        if (instruction.op === 'char' && code >= 0 && instruction.test(code)) {
-          this.#add(next, state + 1, start, code, after, false);
-        }
-      }
-      [current, next] = [next, current];
-      next.states.length = 0;
-      next.starts.length = 0;
-      if (code < 0) {
-        this.#clear();
-        return found;
-      }
-      before = code;
-      at += width;
-    }
+  #trimDfa(): void {
+    const dfa = this.#compiled.re2().lazyDFA;
+    if (dfa && dfa.maxMem - dfa.memBudget > MAX_DFA_BYTES) dfa.clearCache();
   }
-
-  #clear(): void {
-    this.#generation++;
-    if (this.#generation === 0xffffffff) {
-      this.#seen.fill(0);
-      this.#generation = 1;
-    }
-  }
-
-  /** Follows everything that takes no character. */
-  #add(threads: Threads, state: number, start: number, before: number, after: number, fresh: boolean): void {
-    if (fresh) this.#clear();
-    const stack = [state];
-    for (let pc = stack.pop(); pc !== undefined; pc = stack.pop()) {
-      if (this.#seen[pc] === this.#generation) continue;
-      this.#seen[pc] = this.#generation;
-      const instruction = this.#program[pc] as Instruction;
-      switch (instruction.op) {
-        case 'jump':
-          stack.push(instruction.to);
-          break;
-        case 'split':
-          stack.push(instruction.second, instruction.first);
-          break;
-        case 'assert':
-          if (instruction.test(before, after)) stack.push(pc + 1);
-          break;
-        default:
-          threads.states.push(pc);
-          threads.starts.push(start);
-      }
-    }
-  }
-}
-
-interface Threads {
-  readonly states: number[];
-  /** Where each thread's match began. */
-  readonly starts: number[];
-}
-
-function codeBefore(text: string, at: number): number {
-  const low = text.charCodeAt(at - 1);
-  const pair = low >= 0xdc00 && low <= 0xdfff && at > 1;
-  return text.codePointAt(pair ? at - 2 : at - 1) as number;
 }
 
 const cache = new LruMap<string, LinearRegExp | CelError>(512);
-const BYTES_PER_INSTRUCTION = 64;
 
-/** A pattern compiled, or why it is none, in the words of Go's regexp. Compiled patterns are kept. */
+/** The compiled pattern, or its syntax error. Results are cached. */
 export function compileRegExp(pattern: string): LinearRegExp | CelError {
-  const known = cache.get(pattern);
-  if (known) return known;
-  let made: LinearRegExp | CelError;
-  let bytes = pattern.length;
+  const cached = cache.get(pattern);
+  if (cached) return cached;
+  const compiled = compile(pattern);
+  const failed = compiled instanceof CelError;
+  const result = failed ? compiled : new LinearRegExp(compiled);
+  const weight = /\\p/i.test(pattern) ? BYTES_PER_UNICODE_INSTRUCTION : BYTES_PER_INSTRUCTION;
+  cache.set(pattern, result, pattern.length + (failed ? 0 : compiled.programSize() * weight));
+  return result;
+}
+
+let re2js: typeof import('re2js') | undefined;
+
+function compile(pattern: string): RE2JS | CelError {
+  if (expandsBeyond(pattern, MAX_ELEMENTS)) return new CelError('error parsing regexp: expression too large');
+  // Loaded on first use and kept out of the bundle, which every process reads whole.
+  const library: typeof import('re2js') = re2js ?? createRequire(import.meta.url)('re2js');
+  re2js = library;
   try {
-    const program = compileProgram(parseRegExp(pattern));
-    bytes += program.length * BYTES_PER_INSTRUCTION;
-    made = new LinearRegExp(program);
+    return library.RE2JS.compile(withoutGroupNames(pattern));
   } catch (error) {
-    if (!(error instanceof RegExpError)) throw error;
-    made = new CelError(`error parsing regexp: ${error.message}`);
+    if (error instanceof library.RE2JSException) return new CelError(error.message);
+    throw error;
   }
-  cache.set(pattern, made, bytes);
-  return made;
 }

@@ -108,19 +108,10 @@ export class JwtAuthenticators implements TokenAuthenticator {
       if (this.#byIssuer.get(found.issuer) === found) this.#remember(token, user, typeof exp === 'number' ? exp : 0);
       return { user, audiences };
     };
-    const failed = (error: unknown) => {
+    return found.authenticate(jws).then(owner, (error: unknown) => {
       this.#observe(found.issuer, 'failure', began);
-      return error;
-    };
-    try {
-      const user = found.authenticate(jws);
-      if (!(user instanceof Promise)) return owner(user);
-      return user.then(owner, (error) => {
-        throw failed(error);
-      });
-    } catch (error) {
-      throw failed(error);
-    }
+      throw error;
+    });
   }
 
   #observe(issuer: string, result: 'success' | 'failure', began: number): void {
