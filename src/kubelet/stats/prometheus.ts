@@ -1,3 +1,5 @@
+import { header, labelText, sample } from '../../utils/metrics.ts';
+
 export interface Sample {
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;
@@ -14,9 +16,10 @@ export function family(
   stability: 'ALPHA' | 'STABLE' = 'STABLE',
 ): string {
   if (samples.length === 0) return '';
-  const lines = samples.map(({ labels: of, value, time }) => {
-    const list = Object.entries(of).map(([key, text]) => `${key}=${JSON.stringify(text)}`);
-    return `${name}${list.length ? `{${list.join(',')}}` : ''} ${value}${time === undefined ? '' : ` ${time}`}\n`;
-  });
-  return `# HELP ${name} [${stability}] ${help}\n# TYPE ${name} ${type}\n${lines.join('')}`;
+  const lines: string[] = [];
+  header(lines, name, type, `[${stability}] ${help}`);
+  for (const { labels, value, time } of samples) {
+    lines.push(sample(name, labelText(labels), value) + (time === undefined ? '' : ` ${time}`));
+  }
+  return `${lines.join('\n')}\n`;
 }
