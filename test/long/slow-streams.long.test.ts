@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterPaths } from '../../src/cluster/paths.ts';
-import { dropsOutputAtExit } from '../../src/kubelet/server/process-exit.ts';
 import { busyboxImageName as image } from '../e2e/busybox-image.ts';
 import { podOutcome } from '../e2e/image-pods.ts';
 import { kubectlProgram, whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
@@ -73,19 +72,15 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('streams with a slow end', 
       expect(await readSlowly(child, 400)).toEqual({ code: 0, bytes: 12e6, md5: md5(payload.subarray(0, 12e6)) });
     });
 
-    it('attach delivers the output that a blocked container leaves in its pipes, or fails where containerd drops it', async () => {
-      // Writes until the stream is blocked, so that the exit finds every buffer full.
-      const script =
-        'read go; dd if=/dev/zero bs=4k & sleep 15; kill -STOP $!; sleep 1; grep wchar /proc/$!/io >/dev/termination-log';
-      await pod(transport, script, { stdin: true });
+    it('attach fails when a container exits with every buffer full, since containerd then drops output', async () => {
+      const untilBlocked = 'until [ "$(cat /proc/$!/io)" = "$last" ]; do last=$(cat /proc/$!/io); sleep 8; done';
+      await pod(transport, `read go; dd if=/dev/zero bs=32k & ${untilBlocked}`, { stdin: true });
       const child = spawn('attach', '-qi', transport);
       child.stdin?.write('go\n');
-      await sleep(35_000);
+      await cluster.kubectl(['wait', `pod/${transport}`, '--for=jsonpath={.status.phase}=Succeeded', '--timeout=110s']);
       const { code, bytes } = await readSlowly(child, 4000);
-      const written = await cluster.kubectl(['get', 'pod', transport, '-o', 'jsonpath={..terminated.message}']);
-      const runtime = await cluster.kubectl(['get', 'nodes', '-o', 'jsonpath={..containerRuntimeVersion}']);
-      if (dropsOutputAtExit('containerd', runtime.replace('containerd://', ''))) expect(code).toBe(1);
-      else expect([code, `wchar: ${bytes}\n`]).toEqual([0, written]);
+      expect(code).toBe(1);
+      expect(bytes).toBeGreaterThan(16e6);
     });
 
     it('exec reports the exit code of a command that ignores its stdin', async () => {

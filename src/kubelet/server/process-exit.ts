@@ -6,7 +6,7 @@ import { eventIds } from '../runtime/cache.ts';
 import type { RuntimeSocket } from './spdy/runtime-socket.ts';
 
 /** Parts that only a real runtime has. */
-export type ExitSource = Partial<Pick<CriClient, 'subscribeEvents' | 'version' | 'endpoint'>>;
+export type ExitSource = Partial<Pick<CriClient, 'subscribeEvents' | 'endpoint'>>;
 
 interface Session {
   readonly cri: ExitSource;
@@ -21,20 +21,15 @@ const MAX_REMEMBERED_EXITS = 64;
 /** The exit code normally follows the end of the output at once. */
 const STATUS_WAIT = 500;
 
-/** Whether the runtime discards a container's buffered output the moment that it exits: fixed in 1.6.22 and 1.7.3. */
-export const dropsOutputAtExit = (name: string, version: string): boolean =>
-  name === 'containerd' && /^v?1\.(6\.(1?\d|2[01])|7\.[0-2])(?!\d)/.test(version);
-
-/** Gets the last output of an attached container out of the runtime, or makes the session fail where that is too late. */
-export async function watchAttachExit(session: Session): Promise<void> {
-  const { cri, containerId, runtime } = session;
-  const about = await cri.version?.();
-  const lossy = about !== undefined && dropsOutputAtExit(about.runtimeName, about.runtimeVersion);
-  if (lossy) runtime.readAhead();
+/**
+ * containerd closes a container's FIFOs at its exit, drops what is in them, and reports success. Reading ahead keeps them
+ * empty; where that was not enough, the session fails.
+ */
+export function watchAttachExit(session: Session): void {
+  const { containerId, runtime } = session;
+  runtime.readAhead();
   onExit(session, (id) => {
-    if (id !== containerId) return;
-    if (lossy) runtime.cutIfBacklogged();
-    else runtime.readAhead();
+    if (id === containerId) runtime.cutIfBacklogged();
   });
 }
 

@@ -61,6 +61,22 @@ describe('exec', () => {
     expect(JSON.parse(await error.text)).toMatchObject({ status: 'Failure' });
   });
 
+  it.each([
+    [10_000_000, 'Success'],
+    [16_000_000, 'Failure'],
+  ])('ends an attach whose reader is %i bytes behind at the exit with %s', async (size, status) => {
+    const { socket, session, error } = await start();
+    client.pause();
+    socket.readAhead();
+    session.stream('stdout').write('x'.repeat(size));
+    await expect.poll(() => socket.readableLength).toBeGreaterThan(0.9 * size);
+    socket.cutIfBacklogged();
+    session.stream('error').write('{"status":"Success"}');
+    session.stream('error').end();
+    client.resume();
+    expect(JSON.parse(await error.text)).toMatchObject({ status });
+  });
+
   it('keeps pings from a backlogged runtime, and takes its remaining output when the process exits', async () => {
     const { socket, session, stdout, error } = await start();
     const size = 12_000_000;

@@ -89,7 +89,7 @@ async function command(backend: ServerBackend, of: StreamRequest): Promise<void>
   const over = new AbortController();
   const session = { cri: backend.cri, containerId: ref.id, runtime, clock: of.clock, signal: over.signal };
   try {
-    if (verb === 'attach') await watchAttachExit(session);
+    if (verb === 'attach') watchAttachExit(session);
     const onOutputEnd = verb === 'exec' ? watchExecExit(session) : undefined;
     if (!protocol) return await relaySpdyCommand(acceptSpdy(of, dialed.protocol), runtime, signal, onOutputEnd);
     const bridge = new Bridge({
