@@ -80,7 +80,7 @@ describe('a cluster of one API server', () => {
   };
 
   test('has the roles of every cluster, and they work', async () => {
-    expect((await admin().resource(clusterroles).list('')).items).toHaveLength(70);
+    expect((await admin().resource(clusterroles).list('')).items).toHaveLength(69);
     await expect(as(jane).resource(pods).list('default')).rejects.toThrow(
       'pods is forbidden: User "jane" cannot list resource "pods" in API group "" in the namespace "default"',
     );
