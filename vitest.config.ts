@@ -4,7 +4,11 @@ export default defineConfig({
   // The examples import the package by name.
   resolve: { alias: { 'skiff/testing': `${import.meta.dirname}/src/testing/index.ts` } },
   test: {
-    include: ['src/**/*.test.ts', 'examples/**/*.test.ts', 'test/{attacks,durability,etcd-faults,scheduler-faults}/**/*.test.ts'],
+    include: [
+      'src/**/*.test.ts',
+      'examples/**/*.test.ts',
+      'test/{attacks,durability,etcd-faults,scheduler-faults}/**/*.test.ts',
+    ],
     pool: 'threads',
     // Vitest would leave one core free, which of two is half.
     maxWorkers: '100%',

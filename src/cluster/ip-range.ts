@@ -13,8 +13,6 @@ export function checkRange(cidr: string, flag: string): void {
   }
 }
 
-export { overlap } from '../network/range-conflicts.ts';
-
 /** What --load-balancer-ip-range says. Throws where it makes no sense, or takes addresses of the cluster's other ranges. */
 export function readLoadBalancerAddresses(flag: string, others: readonly string[]): LoadBalancerAddresses {
   const ranges = parseLoadBalancerAddresses(flag);

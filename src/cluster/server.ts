@@ -22,6 +22,7 @@ import { InformerFactory } from '../client/informer.ts';
 import { createEventRecorder } from '../client/recorder.ts';
 import { type ControllerContext, startControllers } from '../controllers/index.ts';
 import { startMetrics } from '../metrics/metrics.ts';
+import { overlap } from '../network/range-conflicts.ts';
 import {
   readSchedulerConfiguration,
   type SchedulerConfigurationFile,
@@ -46,7 +47,7 @@ import { requireClusterPki } from './ha/shared-authority.ts';
 import type { Flag } from './ha/shared-flags.ts';
 import { ServerHealth } from './health.ts';
 import { keepIdentityLease } from './identity-lease.ts';
-import { checkRange, overlap, readLoadBalancerAddresses } from './ip-range.ts';
+import { checkRange, readLoadBalancerAddresses } from './ip-range.ts';
 import { kubeletConnector } from './kubelets.ts';
 import { ensureKubernetesService, startKubernetesServiceController } from './kubernetes-service.ts';
 import { type LeadershipOptions, runWhileLeading } from './leadership.ts';
