@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readlinkSync, realpathSync, writeFileSync } from 'node:fs';
 import { chmod, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { basename, join } from 'node:path';
@@ -109,6 +109,8 @@ class Supervisor implements Containerd {
       this.#look();
       return;
     }
+    // One that does not answer yet holds the database lock.
+    await this.#terminate();
     await this.#launch();
   }
 
@@ -163,6 +165,8 @@ class Supervisor implements Containerd {
     } finally {
       closeSync(out);
     }
+    // Recorded at once: an agent that stops during the start must not leave a containerd that nobody finds.
+    if (child.pid !== undefined) writeFileSync(this.#pidFile, String(child.pid), { mode: 0o600 });
     // Containers inherit what it has, and may want their dumps.
     if (child.pid !== undefined) allowCoreDumps(child.pid);
     let ended: string | undefined;
@@ -188,7 +192,6 @@ class Supervisor implements Containerd {
     await chmod(this.socket, 0o600);
     this.#pid = child.pid as number; // it runs, so it has a pid
     this.#startedAt = clock.now();
-    await writeFile(this.#pidFile, String(this.#pid), { mode: 0o600 });
     log.info({ pid: this.#pid, socket: this.socket }, 'started containerd');
   }
 
