@@ -6,7 +6,7 @@ import { listOption, logLevelOption } from '../flags/values.ts';
 
 export function agentCommand(): Command {
   const command = new Command('agent')
-    .description('a node in the foreground: containers, service proxy, pod network, DNS')
+    .description('Run a node in the foreground: kubelet, service proxy, pod network, DNS')
     .option('--data-dir <dir>', 'where the node keeps everything', defaultDataDir)
     .option('--server <url>', 'the API server, with --token')
     .option(

@@ -10,10 +10,10 @@ interface RotateOptions {
 }
 
 export function certsCommand(): Command {
-  const certs = new Command('certs').description('the certificates of the cluster on this machine');
+  const certs = new Command('certs').description('Inspect and rotate certificates');
   certs
     .command('status')
-    .description('what there is, whose it is, and when it ends')
+    .description('List certificates with subject and expiry')
     .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
     .action(async ({ dataDir }: { readonly dataDir: string }) => {
       const { certificateStatus, isAuthorityRotating } = await import('../../cluster/certs.ts');
@@ -33,7 +33,7 @@ export function certsCommand(): Command {
     });
   certs
     .command('rotate')
-    .description('make certificates anew before their time; the server takes them up without a restart')
+    .description('Reissue certificates; the server reloads them without a restart')
     .argument('[name...]', 'those to renew, as "skiff certs status" names them (all but the authorities)')
     .option('--ca', 'a new authority; the one before is trusted until --finish')
     .option('--finish', 'with --ca: trust the authority before this one no longer')

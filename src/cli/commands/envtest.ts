@@ -2,10 +2,10 @@ import { Command } from 'commander';
 
 /** For the tests of operators: see examples/envtest-go. */
 export function envtestCommand(): Command {
-  const command = new Command('envtest').description("an API server for controller-runtime's envtest and its like");
+  const command = new Command('envtest').description("Provide an API server for controller-runtime's envtest");
   command
     .command('path')
-    .description('make a directory for KUBEBUILDER_ASSETS and print its path')
+    .description('Make a directory for KUBEBUILDER_ASSETS and print its path')
     .option('--dir <dir>', 'where to make it; default: in the cache directory of the user')
     .action(async (options: { readonly dir?: string }) => {
       const { ensureAssets } = await import('../../cluster/envtest/assets.ts');

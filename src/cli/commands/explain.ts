@@ -20,7 +20,7 @@ interface PodFlags {
 
 export function explainCommand(): Command {
   const denied = new Command('denied')
-    .description('who said no to requests that were refused, and what would have allowed them')
+    .description('Show why requests were denied, and what would allow them')
     .addArgument(new Argument('[audit-id]', 'one request: the Audit-ID header of its answer'))
     .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
     .option('--last <number>', 'how many requests', parseCount, 1)
@@ -31,7 +31,7 @@ export function explainCommand(): Command {
       for (const line of await explainDenied({ ...options, auditID, file: auditLog })) console.log(line);
     });
   const pod = new Command('pod')
-    .description("why a pod is on its node, or on none: what the scheduler's plugins say of each node")
+    .description('Show why a pod was scheduled on its node, or is Pending')
     .argument('<name>', 'the pod')
     .option('-n, --namespace <name>', 'its namespace', 'default')
     .option('--config <file>', 'the KubeSchedulerConfiguration of its scheduler; default: the one "skiff up" was given')
@@ -57,7 +57,7 @@ export function explainCommand(): Command {
       }
     });
   return new Command('explain')
-    .description('why things are as they are')
+    .description('Explain scheduling decisions and denied requests')
     .addCommand(denied.exitOverride())
     .addCommand(pod.exitOverride(), { isDefault: true });
 }

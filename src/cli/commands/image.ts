@@ -9,10 +9,10 @@ import { UsageError } from '../usage-error.ts';
 const dataDirOption = ['--data-dir <dir>', 'data directory of the node', defaultDataDir] as const;
 
 export function imageCommand(): Command {
-  const image = new Command('image').description("load, list and remove the images of this machine's node");
+  const image = new Command('image').description("Load, list and remove the images of this machine's node");
   image
     .command('load')
-    .description('load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
+    .description('Load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
     .argument('[file...]', 'archives from "docker save", "podman save" or skopeo; "-" or none reads standard input')
     .option('--name <name:tag>', "load the archive's only image under this name")
     .option(...dataDirOption)
@@ -21,7 +21,7 @@ export function imageCommand(): Command {
   image
     .command('ls')
     .alias('list')
-    .description('list images')
+    .description('List images')
     .addOption(new Option('-o, --output <format>', 'output format').choices(['table', 'json']).default('table'))
     .option(...dataDirOption)
     .action(({ dataDir, output }: { dataDir: string; output: string }) =>
@@ -33,7 +33,7 @@ export function imageCommand(): Command {
   image
     .command('rm')
     .alias('remove')
-    .description('remove tags; an image is removed with its last tag')
+    .description('Remove tags; an image is removed with its last tag')
     .argument('<image...>', 'names or IDs')
     .option('-f, --force', 'remove an image even if a pod uses it', false)
     .option(...dataDirOption)

@@ -4,7 +4,7 @@ import { clusterPaths, defaultDataDir } from '../../cluster/paths.ts';
 
 export function kubeconfigCommand(): Command {
   return new Command('kubeconfig')
-    .description('print the kubeconfig of the cluster administrator')
+    .description('Print the kubeconfig of the cluster administrator')
     .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
     .action(async (options: { dataDir: string }) => {
       const paths = clusterPaths(options.dataDir);

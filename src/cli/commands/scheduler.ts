@@ -8,7 +8,7 @@ import { parsePort } from '../usage-error.ts';
 /** Flags carry kube-scheduler's names. */
 export function schedulerCommand(): Command {
   return new Command('scheduler')
-    .description('a scheduler by itself, in the foreground: beside the one of the server, or in its place')
+    .description('Run a standalone scheduler in the foreground')
     .option('--config <file>', 'KubeSchedulerConfiguration: profiles, plugins, extenders, leader election')
     .option(
       '--kubeconfig <file>',

@@ -28,7 +28,7 @@ export const schedulerConfigOption = [
 /** Flags carry kube-apiserver's names where it has them. */
 export function serverCommand(): Command {
   const command = new Command('server')
-    .description('the control plane in the foreground: API server, controllers, scheduler')
+    .description('Run the control plane in the foreground: API server, controllers, scheduler')
     .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
     .option('--bind-address <address>', 'address to listen on', '0.0.0.0')
     .option('--secure-port <port>', 'port to listen on', parsePort, 6443)

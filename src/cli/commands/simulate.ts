@@ -36,7 +36,7 @@ All do when the simulation ends, and come back with the next one that has their 
 
 export function simulateCommand(): Command {
   const command = new Command('simulate')
-    .description('nodes and pods that exist only in the API, in the foreground: no root, no containers')
+    .description('Simulate nodes and pods in the foreground, without root or containers')
     .option('--config <file>', 'a Simulation, with node groups and stages by selector (docs/simulate.md)')
     .option(
       '--seed <number>',

@@ -4,11 +4,11 @@ import { table } from '../table.ts';
 import { parseWait } from '../usage-error.ts';
 
 export function tokenCommand(): Command {
-  const token = new Command('token').description('manage the tokens that join nodes and servers');
+  const token = new Command('token').description('Manage the tokens that join nodes and servers');
   const dataDir = ['--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir] as const;
   token
     .command('create')
-    .description('create a token and print the command that joins a machine with it')
+    .description('Create a token and print the command that joins a machine with it')
     .addOption(
       new Option('--role <role>', 'what the machine joins as; a server needs a cluster on etcd')
         .choices(['agent', 'server'])
@@ -24,7 +24,7 @@ export function tokenCommand(): Command {
     .action(async (options: CreateFlags) => console.log(await joinCommand(options)));
   token
     .command('list')
-    .description('list tokens, without their secrets')
+    .description('List tokens, without their secrets')
     .option(...dataDir)
     .action(async (options: { readonly dataDir: string }) => {
       const { listTokens } = await import('../../cluster/tokens.ts');
@@ -37,7 +37,7 @@ export function tokenCommand(): Command {
     });
   token
     .command('delete')
-    .description('delete a token; machines that joined with it stay')
+    .description('Delete a token; machines that joined with it stay')
     .argument('<id>')
     .option(...dataDir)
     .action(async (id: string, options: { readonly dataDir: string }) => {
