@@ -1,7 +1,7 @@
 import { type Client, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
 import type { MethodDefinition } from '@grpc/proto-loader';
 import { loadProto } from '../../utils/proto.ts';
-import { callUnary, type Methods, methods, openChannel, RpcError } from '../grpc.ts';
+import { callUnary, containerdNamespace, type Methods, methods, openChannel, RpcError } from '../grpc.ts';
 import { containerdEventsProto, containerdSnapshotsProto, criProto } from './schema.ts';
 import type {
   AuthConfig,
@@ -270,9 +270,7 @@ export class CriClient {
 
   /** Asks for snapshots of those that the CRI plugin keeps. */
   #containerd<R>(name: string, request: object): Promise<R> {
-    const metadata = new Metadata();
-    metadata.set('containerd-namespace', 'k8s.io');
-    return this.#call(this.#snapshots, name, request, CALL_TIMEOUT, metadata);
+    return this.#call(this.#snapshots, name, request, CALL_TIMEOUT, containerdNamespace());
   }
 
   /** The types of cri/types.ts mirror what the schema makes of answers. */
