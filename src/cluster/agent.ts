@@ -145,6 +145,7 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
     clock,
     log: volumesLog,
   });
+  network.onPodLinkLost(kubelet.podLinkLost);
   network.onAddressChange((changed) => {
     kubelet.setNodeIPs([changed]);
     credentials.setNodeIPs?.([changed]);

@@ -1,9 +1,10 @@
-import { type Node, nodes } from '../api/core/v1.gen.ts';
+import { type Node, nodes, services } from '../api/core/v1.gen.ts';
+import { type EndpointSlice, endpointslices } from '../api/discovery/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import { runController } from '../client/controller.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import { WorkQueue } from '../client/work-queue.ts';
-import { ensureDnsService, removeDnsEndpoint } from '../dns/dns-service.ts';
+import { ensureDnsService, isDnsService, nodeOfDnsSlice, removeDnsEndpoint } from '../dns/dns-service.ts';
 import { isSimulated } from '../kubelet/simulated/usage.ts';
 import type { Clock } from '../utils/clock.ts';
 import { addressInRange } from '../utils/ip.ts';
@@ -29,13 +30,25 @@ export function startDnsEndpointsController(options: {
   const informer = options.informers.informer(nodes);
   const queue = new WorkQueue({ name: 'dns-endpoints', clock });
   const enqueue = (node: Node) => queue.add(node.metadata.name);
-  const removeHandler = informer.addHandler({
-    onAdd: enqueue,
-    onUpdate: (before, node) => {
-      if (before.spec.podCIDR !== node.spec.podCIDR) enqueue(node);
-    },
-    onDelete: enqueue,
-  });
+  const repairSlice = (slice: EndpointSlice) => {
+    const node = informer.store.get('', nodeOfDnsSlice(slice) ?? '');
+    if (node) enqueue(node);
+  };
+  const removeHandlers = [
+    informer.addHandler({
+      onAdd: enqueue,
+      onUpdate: (before, node) => {
+        if (before.spec.podCIDR !== node.spec.podCIDR) enqueue(node);
+      },
+      onDelete: enqueue,
+    }),
+    options.informers.informer(endpointslices).addHandler({ onUpdate: repairSlice, onDelete: repairSlice }),
+    options.informers.informer(services).addHandler({
+      onDelete: (service) => {
+        if (isDnsService(service)) for (const node of informer.store.list()) enqueue(node);
+      },
+    }),
+  ];
   const controller = runController({
     name: 'dns-endpoints',
     queue,
@@ -51,7 +64,7 @@ export function startDnsEndpointsController(options: {
   });
   return {
     async stop() {
-      removeHandler();
+      for (const remove of removeHandlers) remove();
       await controller.stop();
     },
   };

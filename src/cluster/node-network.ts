@@ -44,6 +44,8 @@ export interface NodeNetworkOptions {
 export interface NodeNetwork {
   /** Reports each new node address once it can be bound; at once if it has changed since the start. */
   onAddressChange(listener: (address: string) => void): void;
+  /** Reports the address of each pod whose veth has disappeared. */
+  onPodLinkLost(listener: (address: string) => void): void;
   /** Rules and routes stay, so that connections survive a restart of the agent. */
   stop(): Promise<void>;
 }
@@ -61,9 +63,13 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const firstIP = address.current;
   let nodeIP = firstIP;
   const addressListeners: ((address: string) => void)[] = [];
+  const linkListeners: ((address: string) => void)[] = [];
+  const onPodLinkLost = (podIP: string) => {
+    for (const listener of linkListeners) listener(podIP);
+  };
 
   const usedPortmap = predatesRecord(paths.cniStateDir);
-  const podNetwork = new PodNetwork({ paths, clusterCIDR, serviceCIDR, run });
+  const podNetwork = new PodNetwork({ paths, clusterCIDR, serviceCIDR, run, onPodLinkLost });
   const [rewrites] = await Promise.all([canRewritePackets(run), podNetwork.claim(nodeIP)]);
   if (!rewrites) log.warn('the kernel refuses packet rewriting (user namespace?): no ports are published on localhost');
 
@@ -148,6 +154,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
       addressListeners.push(listener);
       if (nodeIP !== firstIP) listener(nodeIP);
     },
+    onPodLinkLost: (listener) => linkListeners.push(listener),
     async stop() {
       const parts = [address, view, hostPorts, cniConfig, monitor, repair, balancers, routing, podServices, portmap];
       await Promise.all(parts.map((part) => part.stop()));

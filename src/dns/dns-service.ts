@@ -27,6 +27,15 @@ function dnsSliceName(nodeName: string): string {
   return `${SERVICE}-${nodeName}`;
 }
 
+export const isDnsService = ({ metadata }: Service): boolean =>
+  metadata.namespace === NAMESPACE && metadata.name === SERVICE;
+
+/** The node that a slice is named after; undefined for other Services' slices. */
+export function nodeOfDnsSlice({ metadata: { namespace, name } }: EndpointSlice): string | undefined {
+  const prefix = dnsSliceName('');
+  return namespace === NAMESPACE && name.startsWith(prefix) ? name.slice(prefix.length) : undefined;
+}
+
 /**
  * Makes kube-system/kube-dns, where it is missing, and this node's slice of it. The service has no selector: every node
  * runs a server and keeps a slice with it; the hint says that the node's own pods should use it (KEP-3015), and when

@@ -57,6 +57,8 @@ export interface Kubelet {
   readonly socket: string;
   /** The node's addresses changed: updates the Node, pod statuses and probes. */
   setNodeIPs(nodeIPs: readonly string[]): void;
+  /** The interface with this pod IP is gone: recreates the sandbox if it still runs. */
+  podLinkLost(address: string): void;
   /** Lets go of everything; containers and containerd run on. */
   stop(): Promise<void>;
   /** Ends every pod that the runtime has of this node and takes its remains away; the API is not told. Call after `stop`. */
@@ -135,6 +137,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     resolveEnv,
     clock,
     terminator,
+    ensureSandboxImage: runtime.ensureSandboxImage,
     settings: options,
     seccompDir: join(rootDir, 'seccomp'),
     runtimeHandler: (pod) => runtimeHandler(client, pod),
@@ -300,6 +303,7 @@ export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
       agent.wake();
       workers.wakeAll();
     },
+    podLinkLost: (address) => cache.markDisconnected(address),
     async stop() {
       if (stopped) return;
       stopped = true;

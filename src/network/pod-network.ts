@@ -15,6 +15,8 @@ export interface PodNetworkOptions {
   /** The primary Service range. */
   readonly serviceCIDR: string;
   readonly run: Run;
+  /** A pod's veth is gone: its sandbox was stopped, or another program deleted the link. */
+  readonly onPodLinkLost?: (address: string) => void;
   /** Other than /proc/sys in tests only. */
   readonly sysctlRoot?: string;
 }
@@ -85,9 +87,13 @@ export class PodNetwork {
 
   #trackPods(host: HostState): void {
     const links = new Set(host.links.map(({ name }) => name));
-    for (const [address, link] of this.#pods) if (!links.has(link)) this.#pods.delete(address);
     for (const [address, link] of podLinks(host)) {
       if (this.#podCIDR && rangeContains(this.#podCIDR, address)) this.#pods.set(address, link);
+    }
+    for (const [address, link] of this.#pods) {
+      if (links.has(link)) continue;
+      this.#pods.delete(address);
+      this.#options.onPodLinkLost?.(address);
     }
   }
 

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterPaths } from '../../src/cluster/paths.ts';
+import { pauseImage } from '../../src/kubelet/pause/image.ts';
 import { busyboxImageName } from './busybox-image.ts';
 import { whyNoContainers, whyNoKubectl } from './requirements.ts';
 import { eventually, SkiffCluster } from './skiff-cluster.ts';
@@ -113,6 +114,29 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node', { timeout: 240_00
     for (const pid of processesOfPod(await get('pod/plain', '.metadata.uid'))) process.kill(pid, 'SIGKILL');
     await becomes(() => get('pod/plain', '..restartCount'), /[1-9]/);
     await eventually(async () => expect(leases()).not.toContain(address));
+  });
+
+  it("recreates the sandbox when a pod's interface and the pause image are deleted", async () => {
+    const { socket } = clusterPaths(cluster.dataDir).containerd;
+    const address = await get('pod/edited', '.status.podIP');
+    const script = `ctr -a ${socket} -n k8s.io images rm ${pauseImage}; set -- $(ip route get ${address}); ip link del $3`;
+    expect(await cluster.namespace.run('sh', ['-ec', script])).toMatchObject({ code: 0 });
+    await becomes(() => sh('edited', 'ip -4 address show eth0'), 'inet 10.244.');
+    await becomes(() => get('pod/edited', '..restartCount'), /^1$/);
+    expect(await get('pod/confined', '..restartCount')).toBe('0');
+  });
+
+  it.each([
+    'delete service/kube-dns',
+    'delete endpointslice/kube-dns-node-a',
+    'patch endpointslice/kube-dns-node-a -p {"endpoints":[]}',
+  ])('repairs cluster DNS after kubectl %s', async (command) => {
+    await kubectl(`-n kube-system ${command}`);
+    await becomes(() => get('-n kube-system endpointslice/kube-dns-node-a', '..addresses'), '10.244.0.1');
+    await becomes(
+      () => sh('confined', 'timeout 3 nslookup -type=a kube-dns.kube-system.svc.cluster.local'),
+      /^Address: 10.96.0.10$/m,
+    );
   });
 });
 

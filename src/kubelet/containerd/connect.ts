@@ -29,6 +29,8 @@ export interface RuntimeConnection {
   /** "containerd://1.6.20" */
   readonly version: string;
   readonly snapshotter: string;
+  /** Imports Skiff's pause image if it is missing: no registry has it. Absent for an external runtime. */
+  readonly ensureSandboxImage?: () => Promise<void>;
   /** The runtime and its containers keep running. */
   close(): void;
 }
@@ -44,15 +46,24 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
   const { dataDir } = options;
   const containerd = await startContainerd({ ...options, clock, log });
   const clients = await openClients(containerd.socket, clock);
-  if (!(await clients.cri.imageStatus(pauseImage))) {
+  const importIfMissing = async () => {
+    if (await clients.cri.imageStatus(pauseImage)) return;
     const { importArchive } = await import('../images/load.ts');
     await importArchive({ socket: containerd.socket, dataDir }, () => Readable.from(packPauseImage(hostMachine())));
-  }
+  };
+  let pending: Promise<void> | undefined;
+  const ensureSandboxImage = () => {
+    pending ??= importIfMissing().finally(() => {
+      pending = undefined;
+    });
+    return pending;
+  };
+  await ensureSandboxImage();
   const close = () => {
     containerd.detach();
     clients.close();
   };
-  return { ...clients, containerd, snapshotter: await configuredSnapshotter(dataDir), close };
+  return { ...clients, containerd, snapshotter: await configuredSnapshotter(dataDir), ensureSandboxImage, close };
 }
 
 async function connectExternal(options: ExternalOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {

@@ -43,6 +43,8 @@ export class RuntimeCache {
   readonly #refreshing = new Map<string, Promise<RuntimePod | undefined>>();
   /** Containers that have exited do not change any more, so their status is asked once. */
   readonly #exited = new Map<string, RuntimeContainer>();
+  /** Ready sandboxes without an interface, for which the runtime still reports an address. */
+  readonly #disconnected = new WeakSet<RuntimeSandbox>();
   #timer: Timer | undefined;
   #unsubscribe: (() => void) | undefined;
   #stopped = false;
@@ -76,6 +78,20 @@ export class RuntimeCache {
 
   pods(): RuntimePod[] {
     return [...this.#pods.values()].filter((pod) => this.#options.isOwn?.(pod) ?? true);
+  }
+
+  /** Drops the addresses of the ready sandbox that has `address`, so that its pod gets a new one. */
+  markDisconnected(address: string): void {
+    const { onChange, log } = this.#options;
+    for (const { uid, sandboxes } of this.#pods.values()) {
+      const sandbox = sandboxes.find(({ ready, ips }) => ready && ips.includes(address));
+      if (!sandbox) continue;
+      this.#disconnected.add(sandbox);
+      this.refresh(uid).then(
+        () => onChange(uid),
+        (error: unknown) => log.warn({ err: error, uid }, 'cannot refresh a pod that lost its interface'),
+      );
+    }
   }
 
   /** Asks the runtime about one pod, now. undefined: it has nothing of it. */
@@ -142,7 +158,7 @@ export class RuntimeCache {
     return (
       now.sandboxes.some((s) => {
         const known = before.sandboxes.find((k) => k.id === s.id);
-        return !known || known.ready !== (s.state === 'SANDBOX_READY');
+        return !known || this.#disconnected.has(known) || known.ready !== (s.state === 'SANDBOX_READY');
       }) || now.containers.some((c) => before.containers.find((k) => k.id === c.id)?.state !== states[c.state])
     );
   }
@@ -177,7 +193,7 @@ export class RuntimeCache {
     const known = this.#pods.get(sandbox.labels[labels.podUid] ?? '')?.sandboxes.find((s) => s.id === sandbox.id);
     const ready = sandbox.state === 'SANDBOX_READY';
     // A sandbox's addresses are settled when it is ready.
-    if (known && known.ready === ready) return known;
+    if (known && known.ready === ready) return this.#disconnected.has(known) ? { ...known, ips: [] } : known;
     const base = {
       id: sandbox.id,
       attempt: sandbox.metadata.attempt,

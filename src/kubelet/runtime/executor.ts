@@ -44,6 +44,7 @@ export interface ExecutorOptions {
   readonly resolveEnv: ResolveEnv;
   readonly clock: Clock;
   readonly terminator: Terminator;
+  readonly ensureSandboxImage?: () => Promise<void>;
   readonly settings: SandboxSettings;
   /** `<podsDir>/<uid>`: hosts file and termination messages; volumes are beside them. */
   readonly podsDir: string;
@@ -71,6 +72,7 @@ export class Executor {
       await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
       const handler = await runtimeHandler(pod);
       const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
+      await this.#options.ensureSandboxImage?.();
       return await cri.runPodSandbox({ ...config, annotations: marked }, handler);
     } catch (error) {
       recorder.event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${rpcMessage(error)}`);
