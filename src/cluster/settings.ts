@@ -23,7 +23,11 @@ export interface ClusterSettings {
   readonly agentFlags?: readonly string[];
 }
 
-const defaults = { securePort: 6443, serviceClusterIpRange: '10.96.0.0/16', clusterCidr: '10.244.0.0/16' };
+export const defaultSettings = {
+  securePort: 6443,
+  serviceClusterIpRange: '10.96.0.0/16',
+  clusterCidr: '10.244.0.0/16',
+};
 
 export const rangeSettings = [
   { key: 'serviceClusterIpRange', label: 'service range', flag: 'service-cluster-ip-range' },
@@ -41,7 +45,7 @@ const fileOf = (dataDir: string) => join(dataDir, 'cluster.json');
 
 /** Undefined if `skiff up` has not created a cluster here. Throws a ConfigurationError for a damaged file. */
 export function readSettings(dataDir: string): ClusterSettings | undefined {
-  const example = JSON.stringify({ nodeName: 'NAME', ...defaults });
+  const example = JSON.stringify({ nodeName: 'NAME', ...defaultSettings });
   return readStateFile(fileOf(dataDir), decodeSettings, `rewrite it as ${example}, with this cluster's values`);
 }
 
@@ -86,7 +90,7 @@ export function settleSettings(
   asked: Partial<ClusterSettings>,
   options: { readonly running: boolean },
 ): ClusterSettings {
-  const base: ClusterSettings = stored ?? { ...defaults, nodeName: hostname().toLowerCase() };
+  const base: ClusterSettings = stored ?? { ...defaultSettings, nodeName: hostname().toLowerCase() };
   const nodeIp = asked.nodeIp === 'auto' ? undefined : (asked.nodeIp ?? base.nodeIp);
   const serverFlags = overrideFlags(base.serverFlags, asked.serverFlags).filter(hasValue);
   const agentFlags = overrideFlags(base.agentFlags, asked.agentFlags).filter(hasValue);

@@ -7,6 +7,7 @@ import { formatTime } from '../schema/time.ts';
 import { authorityHash } from './ca-pinning.ts';
 import { advertisedServer, ensureJoining, joinGroup } from './cluster-info.ts';
 import { connect } from './connect.ts';
+import { joinRangeFlags } from './join-ranges.ts';
 import { clusterPaths } from './paths.ts';
 
 const namespace = 'kube-system';
@@ -40,7 +41,8 @@ export async function createToken(
     await ensureJoining(client, server, certificateAuthority);
     const { token } = await createBootstrapToken(client, joinGroup, options);
     const hash = authorityHash(certificateAuthority);
-    return { token, command: `skiff agent --server ${server} --token ${token} --ca-cert-hash ${hash}` };
+    const command = `skiff agent --server ${server} --token ${token} --ca-cert-hash ${hash}`;
+    return { token, command: [command, ...joinRangeFlags(clusterPaths(dataDir))].join(' ') };
   });
 }
 

@@ -1,4 +1,4 @@
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run } from '../../src/proxy/run.ts';
@@ -48,8 +48,11 @@ describe.skipIf(reason !== undefined)('load balancers on a cluster without a clo
     nodeDir = join(cluster.home, 'node');
     second = await machine('b', '192.168.77.3');
     client = await machine('c', '192.168.77.9');
+    // A VPN has the default ranges, so the second node works only if the join command names those that were picked.
+    await run('ip', ['-n', cluster.namespace.name, 'route', 'add', '10.0.0.0/8', 'dev', 'uplink']);
     await cluster.up('--load-balancer-ip-range', '192.168.77.100-192.168.77.110');
     const { stdout } = await cluster.skiff('token', 'create');
+    expect(stdout).toMatch(/ --cluster-cidr 172\.\S+ --service-cluster-ip-range 172\./);
     const credentials = stdout.trim().split(' ').slice(2);
     const flags = ['--data-dir', nodeDir, '--node-name', 'node-b', '--node-ip', '192.168.77.3'];
     agent = second.spawn(program, ['agent', ...credentials, ...flags], cluster.env);
@@ -92,14 +95,6 @@ describe.skipIf(reason !== undefined)('load balancers on a cluster without a clo
       agent.kill();
       await ended;
     }
-    // What `skiff up` would have written: by that `skiff reset` takes the node's remains away.
-    const settings = {
-      securePort: 6443,
-      nodeName: 'node-b',
-      serviceClusterIpRange: '10.96.0.0/16',
-      clusterCidr: '10.244.0.0/16',
-    };
-    if (existsSync(nodeDir)) writeFileSync(join(nodeDir, 'cluster.json'), JSON.stringify(settings));
     await second?.run(program, ['reset', '--yes', '--data-dir', nodeDir], { env: cluster.env });
     await second?.remove();
     await client?.remove();
