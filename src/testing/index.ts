@@ -25,6 +25,8 @@ import { startScheduler } from '../scheduler/scheduler.ts';
 import { MemoryStore } from '../store/memory.ts';
 import { type Clock, realClock } from '../utils/clock.ts';
 import { type Logger, silent } from '../utils/log.ts';
+import { startLargeGarbagePacer } from '../utils/memory-reclaimer.ts';
+import { processMemory } from '../utils/process-memory.ts';
 import { waitFor } from './wait-for.ts';
 
 export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../api/errors.ts';
@@ -152,6 +154,7 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
     return informers.informer(nodeType).addHandler({ onAdd: look, onUpdate: (_, node) => look(node) });
   });
 
+  const pacer = startLargeGarbagePacer(processMemory(log), realClock);
   let serial = 0;
   const cluster: TestCluster = {
     client,
@@ -193,6 +196,7 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
     },
     waitFor,
     async stop() {
+      pacer.stop();
       await nodes.stop();
       metrics.stop();
       await Promise.all([controllers.stop(), scheduler.stop()]);

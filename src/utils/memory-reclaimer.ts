@@ -60,12 +60,11 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
     timer = clock.after(RECLAIM_INTERVAL_MS, tick);
   };
   let timer = clock.after(RECLAIM_INTERVAL_MS, tick);
-  const onGarbage = largeGarbagePacer(memory, clock);
-  largeGarbage.subscribe(onGarbage);
+  const pacer = startLargeGarbagePacer(memory, clock);
   return {
     stop() {
       timer.stop();
-      largeGarbage.unsubscribe(onGarbage);
+      pacer.stop();
     },
   };
 }
@@ -75,10 +74,10 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
  * them pile up. This collects after 32 MiB of growth instead, but only once the versions reach a share of the heap, which
  * keeps the cost in proportion to the bytes written.
  */
-function largeGarbagePacer(memory: ProcessMemory, clock: Clock): (bytes: unknown) => void {
+export function startLargeGarbagePacer(memory: ProcessMemory, clock: Clock): Timer {
   let garbage = 0;
   let lowest = memory.allocatedBytes();
-  return (bytes) => {
+  const onGarbage = (bytes: unknown) => {
     garbage += Number(bytes);
     const heap = memory.heapUsedBytes();
     const allocated = memory.allocatedBytes();
@@ -92,4 +91,6 @@ function largeGarbagePacer(memory: ProcessMemory, clock: Clock): (bytes: unknown
       memory.collectGarbage();
     });
   };
+  largeGarbage.subscribe(onGarbage);
+  return { stop: () => largeGarbage.unsubscribe(onGarbage) };
 }
