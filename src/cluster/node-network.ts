@@ -141,6 +141,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
 
   const balancers = startBalancerAddresses(common);
   const onKernelEvent = (line = names.device) => {
+    podNetwork.observe(line);
     routing.syncSoon();
     if (line.includes(names.device)) balancers.resync();
   };

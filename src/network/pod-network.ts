@@ -4,7 +4,7 @@ import { ConfigurationError } from '../utils/configuration-error.ts';
 import { ignoreErrno } from '../utils/errno.ts';
 import { addressInRange, rangeContains } from '../utils/ip.ts';
 import { writeCniConfig } from './cni.ts';
-import { type HostState, isDefaultRoute, podLinks, readHostState } from './host-state.ts';
+import { type HostState, isDefaultRoute, isPodLinkName, podLinks, readHostState } from './host-state.ts';
 import { leasesDir, type NetworkPaths, readNetworkRecord, writeNetworkRecord } from './record.ts';
 import { applyRouting, planRouting, type Routing, routingConflict } from './routing.ts';
 import { IP_FORWARD, Sysctls } from './sysctl.ts';
@@ -28,6 +28,8 @@ export class PodNetwork {
   readonly #device: string;
   /** Pod address to veth, remembered so that a deleted route can be restored. */
   readonly #pods = new Map<string, string>();
+  /** Pod routes from kernel events since the last sync: one may be deleted before any sync has seen it. */
+  readonly #announced = new Map<string, string>();
   #podCIDR: string | undefined;
   #mtu = 0;
 
@@ -40,6 +42,13 @@ export class PodNetwork {
   /** The node's address in its pod range: the pods' gateway. */
   get gateway(): string | undefined {
     return this.#podCIDR && addressInRange(this.#podCIDR, 1);
+  }
+
+  /** Takes a line of `ip monitor`. */
+  observe(line: string): void {
+    const [, address, link] = /^(?:\[ROUTE\])?([\d.]+) dev (\S+)/.exec(line) ?? [];
+    if (address && link && isPodLinkName(link) && this.#podCIDR && rangeContains(this.#podCIDR, address))
+      this.#announced.set(address, link);
   }
 
   /** The first sync. Throws, having changed nothing, if a range is taken. */
@@ -64,6 +73,9 @@ export class PodNetwork {
     const { paths, clusterCIDR, serviceCIDR, run } = this.#options;
     this.#podCIDR = wanted.podCIDR ?? this.#podCIDR;
     await writeNetworkRecord(paths.cniStateDir, { clusterCIDR, serviceCIDR, podCIDR: this.#podCIDR });
+    // Before the read, or a link that is newer than `host` would count as lost.
+    for (const [address, link] of this.#announced) this.#pods.set(address, link);
+    this.#announced.clear();
     const host = await readHostState(run);
     this.#mtu = uplinkMtu(host);
     this.#trackPods(host);

@@ -126,6 +126,14 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node', { timeout: 240_00
     expect(await get('pod/confined', '..restartCount')).toBe('0');
   });
 
+  it('restores a pod route that is deleted as soon as it appears', async () => {
+    const script = `read -r address _ < <(ip monitor route | grep -m1 '^10\\..* dev veth'); kill $(pgrep -P $!); ip route del $address && echo -n $address`;
+    const deleted = cluster.namespace.run('bash', ['-c', script]);
+    await run('young', {});
+    const { stdout: address } = await deleted;
+    await becomes(async () => (await cluster.namespace.run('ip', ['route'])).stdout, `\n${address} dev veth`);
+  });
+
   it.each([
     'delete service/kube-dns',
     'delete endpointslice/kube-dns-node-a',
