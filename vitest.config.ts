@@ -7,7 +7,7 @@ export default defineConfig({
     include: [
       'src/**/*.test.ts',
       'examples/**/*.test.ts',
-      'test/{attacks,durability,etcd-faults,scheduler-faults}/**/*.test.ts',
+      'test/{attacks,conformance,durability,etcd-faults,integration,scheduler-faults}/**/*.test.ts',
     ],
     pool: 'threads',
     // Vitest would leave one core free, which of two is half.

@@ -6,7 +6,7 @@ import { execFileSync, fork, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { nodeFlags } from '../src/cluster/process.ts';
+import { nodeFlags } from '../src/cluster/supervisor/process.ts';
 import { custom, customPath, installDefinitions } from './custom-resources.ts';
 import { Client, createAll, load, loadEach, useToken } from './load.ts';
 import { account, configMap, node, pod, secret, smallPod, variantOf } from './objects.ts';

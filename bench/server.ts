@@ -4,7 +4,7 @@ import { request } from 'node:https';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { nodeFlags } from '../src/cluster/process.ts';
+import { nodeFlags } from '../src/cluster/supervisor/process.ts';
 
 export const TOKEN = 'bench-token';
 export const PROGRAM = resolve(import.meta.dirname, '../dist/skiff.mjs');

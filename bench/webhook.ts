@@ -3,9 +3,9 @@
  * created one at a time without and with a webhook, and the webhook is asked as often by itself; then 128 at a time.
  */
 
-import { WebhookClient } from '../src/apiserver/webhooks/client.ts';
-import { startWebhook } from '../src/apiserver/webhooks/testing.ts';
+import { WebhookClient } from '../src/component-base/webhook/client.ts';
 import { realClock } from '../src/utils/clock.ts';
+import { startWebhook } from '../test/support/webhook-server.ts';
 import { Client, createAll } from './load.ts';
 import { configMap } from './objects.ts';
 import { Server } from './server.ts';

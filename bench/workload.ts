@@ -13,7 +13,7 @@ import { selectPlugins } from '../src/apiserver/admission-plugins/names.ts';
 import type { Client } from '../src/client/client.ts';
 import { InformerFactory } from '../src/client/informer.ts';
 import { createEventRecorder } from '../src/client/recorder.ts';
-import { createControlPlane } from '../src/cluster/control-plane.ts';
+import { createControlPlane } from '../src/cluster/server/control-plane.ts';
 import { startScheduler } from '../src/scheduler/scheduler.ts';
 import { LmdbStore } from '../src/store/lmdb.ts';
 import { realClock as clock } from '../src/utils/clock.ts';

@@ -4,7 +4,7 @@
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { serviceaccounts } from '../src/api/core/v1.gen.ts';
-import { createControlPlane } from '../src/cluster/control-plane.ts';
+import { createControlPlane } from '../src/cluster/server/control-plane.ts';
 import { MemoryStore } from '../src/store/memory.ts';
 import { realClock } from '../src/utils/clock.ts';
 import { silent } from '../src/utils/log.ts';

@@ -1,10 +1,10 @@
 import { ApiError } from '../api/errors.ts';
 import type { KubeObject, Mutable } from '../api/resource.ts';
+import type { UserInfo } from '../component-base/authentication/user.ts';
 import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest, Reinvocation } from './admission.ts';
 import type { ServedResource, Target } from './core.ts';
 import type { AdmissionMetrics, AdmissionType, PluginTimes } from './metrics/admission.ts';
 import { refusedBy } from './refusals.ts';
-import type { UserInfo } from './user.ts';
 
 interface Wanted {
   readonly mutating: readonly AdmissionPlugin[];

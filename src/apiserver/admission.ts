@@ -1,7 +1,7 @@
 import type { KubeObject, Mutable } from '../api/resource.ts';
+import type { UserInfo } from '../component-base/authentication/user.ts';
 import type { DeleteParameters, RequestContext, Target, WriteParameters } from './core.ts';
 import type { Dependencies } from './dependencies.ts';
-import type { UserInfo } from './user.ts';
 
 export type AdmissionOperation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
 
@@ -59,7 +59,7 @@ export interface AdmissionPlugin {
 
 /** What a request asks for, in the authorizer's words. */
 export interface AuthorizerAttributes {
-  readonly user: import('./user.ts').UserInfo;
+  readonly user: import('../component-base/authentication/user.ts').UserInfo;
   readonly verb: string;
   /** For resources. */
   readonly group: string;

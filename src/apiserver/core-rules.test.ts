@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { complaints, coreFixture } from '../../test/support/core-fixture.ts';
 import type { JsonObject } from '../schema/json.ts';
-import { complaints, coreFixture } from '../testing/core-fixture.ts';
 import { strategies } from './strategies/index.ts';
 
 type Body = JsonObject;

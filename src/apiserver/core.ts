@@ -1,10 +1,10 @@
 import type { ApiError } from '../api/errors.ts';
 import type { KubeObject, Mutable } from '../api/resource.ts';
+import type { UserInfo } from '../component-base/authentication/user.ts';
 import type { ObjectSchema, ResourceData } from '../schema/model.ts';
 import type { AuditAnnotations, RequestObserver } from './audit-annotations.ts';
 import type { CustomKind } from './custom/kind.ts';
 import type { Strategy } from './strategy.ts';
-import type { UserInfo } from './user.ts';
 
 /**
  * The API server below HTTP: what a request means, whoever asks and over whatever transport. The HTTP front

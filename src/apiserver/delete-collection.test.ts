@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../test/support/core-fixture.ts';
 import { errors } from '../api/errors.ts';
-import { type CoreFixture, coreFixture } from '../testing/core-fixture.ts';
 import type { AdmissionPlugin } from './admission.ts';
 import type { DeleteParameters, ListParameters } from './core.ts';
 

@@ -1,7 +1,7 @@
 import type { KubeObject, ResourceType } from '../api/resource.ts';
+import { loopbackUser } from '../component-base/authentication/user.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { ApiCore, CoreWatch, RequestContext } from './core.ts';
-import { loopbackUser } from './user.ts';
 
 /** Who keeps an index of one resource. */
 export interface ObjectSink<T extends KubeObject> {

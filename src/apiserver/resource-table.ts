@@ -1,8 +1,8 @@
 import { apiVersionOf, type GroupResource, groupResourceName } from '../api/resource.ts';
+import { defaultFeatures } from '../component-base/features.ts';
 import type { ResourceData } from '../schema/model.ts';
 import type { Model } from '../schema/resolve.ts';
 import type { ResourceTable, ServedResource } from './core.ts';
-import { defaultFeatures } from './features.ts';
 import type { Strategy } from './strategy.ts';
 
 /** Strategies by resource: "pods", "deployments.apps". */

@@ -5,17 +5,17 @@ import { namespaces, nodes, type Pod, pods, secrets, serviceaccounts } from '../
 import { model } from '../api/model.ts';
 import { clusterroles, rolebindings, roles } from '../api/rbac/v1.gen.ts';
 import type { ResourceType } from '../api/resource.ts';
-import { createInProcessClient } from '../client/in-process.ts';
+import { loopbackUser, type UserInfo } from '../component-base/authentication/user.ts';
 import { MemoryStore } from '../store/memory.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { generateKey, privateKeyPem } from '../utils/x509.ts';
 import { ensureBootstrap } from './bootstrap/ensure.ts';
+import { createInProcessClient } from './in-process-client.ts';
 import { buildResourceTable } from './resource-table.ts';
 import { createSecurity, type Security } from './security.ts';
 import { type Core, createCore } from './server-core.ts';
 import type { Strategy } from './strategy.ts';
-import { loopbackUser, type UserInfo } from './user.ts';
 
 const virtual = (group: string, resource: string, kind: string): ResourceType => ({
   group,

@@ -14,6 +14,7 @@ import type { Entry } from './cache/entry.ts';
 import { Reader } from './cache/reader.ts';
 import { validateListOptions } from './cache/resource-version.ts';
 import { splitSelection } from './cache/selection.ts';
+import { identity, type Versions, versionsOf, viewed } from './conversion/versions.ts';
 import type {
   ApiCore,
   Body,
@@ -57,7 +58,6 @@ import { scalePathsOf, updateScale } from './registry/scale-update.ts';
 import { prepareVirtual } from './registry/virtual.ts';
 import type { Resources } from './resource-table.ts';
 import { answer, attributesOf, checkIdentity, expectedKind, isBindings, mustServe, type Selectors } from './targets.ts';
-import { identity, type Versions, versionsOf, viewed } from './versions.ts';
 
 export type { CoreOptions } from './core-options.ts';
 export type { ObjectReader } from './object-reader.ts';

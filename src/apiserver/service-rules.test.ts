@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { complaints, coreFixture } from '../../test/support/core-fixture.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/resource.ts';
-import { complaints, coreFixture } from '../testing/core-fixture.ts';
 import { strategies } from './strategies/index.ts';
 
 type Spec = Readonly<Record<string, unknown>>;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { coreFixture } from '../../test/support/core-fixture.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
 import { ipaddresses } from '../api/networking/v1.gen.ts';
 import type { Draft } from '../api/resource.ts';
 import { MemoryStore } from '../store/memory.ts';
-import { coreFixture } from '../testing/core-fixture.ts';
 import { IpRange } from './registry/ip-range.ts';
 
 const service = (name: string, spec: object = {}): Draft<Service> => ({

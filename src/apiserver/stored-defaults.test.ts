@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { coreFixture } from '../../test/support/core-fixture.ts';
 import { deployments } from '../api/apps/v1.gen.ts';
 import { model } from '../api/model.ts';
 import { MemoryStore } from '../store/memory.ts';
 import type { Store } from '../store/store.ts';
-import { coreFixture } from '../testing/core-fixture.ts';
 import { buildResourceTable } from './resource-table.ts';
 import { modelHash, withStoredDefaults } from './stored-defaults.ts';
 import { strategies } from './strategies/index.ts';

@@ -1,8 +1,8 @@
 import type { FeatureGates } from '../api/feature-gates.ts';
 import type { KubeObject, Mutable } from '../api/resource.ts';
+import type { UserInfo } from '../component-base/authentication/user.ts';
 import type { FieldError } from '../schema/field-error.ts';
 import type { AuthorizerAttributes } from './admission.ts';
-import type { UserInfo } from './user.ts';
 
 type Found = readonly FieldError[] | Promise<readonly FieldError[]>;
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { coreFixture } from '../../test/support/core-fixture.ts';
 import { configmaps, pods } from '../api/core/v1.gen.ts';
 import { ApiError } from '../api/errors.ts';
-import { coreFixture } from '../testing/core-fixture.ts';
 import { settle } from '../utils/clock.ts';
 import { MAX_QUEUED } from './cache/watcher.ts';
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../test/support/core-fixture.ts';
 import { deployments } from '../api/apps/v1.gen.ts';
 import { horizontalpodautoscalers as scalersV1 } from '../api/autoscaling/v1.gen.ts';
 import { horizontalpodautoscalers as scalersV2 } from '../api/autoscaling/v2.gen.ts';
@@ -7,7 +8,6 @@ import { ApiError, errors } from '../api/errors.ts';
 import { events } from '../api/events/v1.gen.ts';
 import { poddisruptionbudgets } from '../api/policy/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../api/resource.ts';
-import { type CoreFixture, coreFixture } from '../testing/core-fixture.ts';
 import type { AdmissionPlugin, AuthorizerAttributes } from './admission.ts';
 import { mutableOf } from './admission-plugins/readers.ts';
 import { strategies } from './strategies/index.ts';

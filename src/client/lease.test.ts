@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { memoryServer } from '../../test/support/memory-server.ts';
 import { leases } from '../api/coordination/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../api/resource.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import type { Client, ResourceClient } from './client.ts';
 import { LeaderElector } from './lease.ts';
-import { memoryServer } from './memory-server.ts';
 
 async function setUp() {
   const clock = new FakeClock();

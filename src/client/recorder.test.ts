@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { memoryServer } from '../../test/support/memory-server.ts';
 import { events, type ObjectReference } from '../api/core/v1.gen.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
-import { memoryServer } from './memory-server.ts';
 import { createEventRecorder } from './recorder.ts';
 
 const about: ObjectReference = { apiVersion: 'v1', kind: 'Pod', namespace: 'ns', name: 'p', uid: 'u' };

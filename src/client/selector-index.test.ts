@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { memoryServer } from '../../test/support/memory-server.ts';
 import { configmaps } from '../api/core/v1.gen.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { InformerFactory } from './informer.ts';
-import { memoryServer } from './memory-server.ts';
 import { indexBySelector } from './selector-index.ts';
 
 test('finds what selects an object, each once, as selectors change', async () => {

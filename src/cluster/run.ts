@@ -5,10 +5,10 @@ import { createLogger, type Logger, logPlain } from '../utils/log.ts';
 import { startMemoryReclaimer } from '../utils/memory-reclaimer.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { processMemory } from '../utils/process-memory.ts';
-import type { AgentOptions } from './agent.ts';
+import type { AgentOptions } from './agent/agent.ts';
 import { startInDataDir } from './host/component-setup.ts';
-import type { StandaloneSchedulerOptions } from './scheduler.ts';
-import type { ServerOptions } from './server.ts';
+import type { StandaloneSchedulerOptions } from './scheduler/scheduler.ts';
+import type { ServerOptions } from './server/server.ts';
 
 /** What has not stopped by then never will; everything that matters is on disk. */
 const STOP_MS = 15_000;
@@ -18,7 +18,7 @@ const badConfiguration = 78;
 
 export async function runServer(options: ServerOptions & { readonly logLevel: string }): Promise<void> {
   // Each loads only what it needs itself.
-  const { startServer } = await import('./server.ts');
+  const { startServer } = await import('./server/server.ts');
   // Requests that were accepted are finished, and those who balance load may ask for more time.
   const { shutdownDelayDuration = 0, shutdownWatchTerminationGracePeriod = 0, requestTimeout = 60_000 } = options;
   const stopMs = shutdownDelayDuration + Math.max(shutdownWatchTerminationGracePeriod, requestTimeout) + STOP_MS;
@@ -31,14 +31,14 @@ export async function runServer(options: ServerOptions & { readonly logLevel: st
 }
 
 export async function runAgent(options: AgentOptions & { readonly logLevel: string }): Promise<void> {
-  const { startAgent } = await import('./agent.ts');
+  const { startAgent } = await import('./agent/agent.ts');
   await runComponent('agent', options.logLevel, (log) =>
     startInDataDir('agent', options.dataDir, log, () => startAgent({ ...options, log })),
   );
 }
 
 export async function runScheduler(options: StandaloneSchedulerOptions & { readonly logLevel: string }): Promise<void> {
-  const { startStandaloneScheduler } = await import('./scheduler.ts');
+  const { startStandaloneScheduler } = await import('./scheduler/scheduler.ts');
   await runComponent('scheduler', options.logLevel, (log) => startStandaloneScheduler(options, log));
 }
 

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../test/support/controller-cluster.ts';
 import { type DaemonSet, type Deployment, daemonsets, deployments, replicasets } from '../api/apps/v1.gen.ts';
 import { jobs } from '../api/batch/v1.gen.ts';
 import { type Pod, pods } from '../api/core/v1.gen.ts';
 import { targetNode } from './daemonset/placement.ts';
 import { controllers } from './index.ts';
-import { type TestCluster, testCluster } from './shared/test-cluster.ts';
 
 /** Controllers that are killed again and again, and of whose writes a third fail, reach what was asked for all the same. */
 let cluster: TestCluster;

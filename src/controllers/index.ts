@@ -1,7 +1,7 @@
 import type { ResourceType } from '../api/resource.ts';
 import { podgroups } from '../api/scheduling/v1alpha2.gen.ts';
 import { storageversionmigrations } from '../api/storagemigration/v1beta1.gen.ts';
-import { defaultFeatures } from '../apiserver/features.ts';
+import { defaultFeatures } from '../component-base/features.ts';
 import { startAttachDetachController } from './attachdetach/attach-detach-controller.ts';
 import { startBootstrapSignerController } from './bootstrapsigner/bootstrap-signer-controller.ts';
 import { startClusterRoleAggregationController } from './clusterroleaggregation/cluster-role-aggregation-controller.ts';

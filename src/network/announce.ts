@@ -1,4 +1,4 @@
-import type { Run } from '../proxy/run.ts';
+import type { Run } from '../dataplane/run.ts';
 import { addressInRange, rangeContains } from '../utils/ip.ts';
 
 /** Sends an empty datagram from one address to another, for each pair; port 9 throws away what it gets. */

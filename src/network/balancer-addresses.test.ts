@@ -1,8 +1,8 @@
 import { beforeEach, expect, test } from 'vitest';
+import { FakeCluster, makeService } from '../../test/support/proxy-fixtures.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
-import { HOLDER } from '../controllers/servicelb/assignment.ts';
-import type { Run } from '../proxy/run.ts';
-import { FakeCluster, makeService } from '../proxy/testing.ts';
+import { HOLDER } from '../api/load-balancer.ts';
+import type { Run } from '../dataplane/run.ts';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { startBalancerAddresses } from './balancer-addresses.ts';

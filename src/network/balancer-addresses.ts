@@ -1,8 +1,8 @@
 import { type Service, services } from '../api/core/v1.gen.ts';
+import { HOLDER } from '../api/load-balancer.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
-import { HOLDER } from '../controllers/servicelb/assignment.ts';
-import { type KernelNames, kernelNames } from '../proxy/names.ts';
-import { CommandError, type Run, run } from '../proxy/run.ts';
+import { type KernelNames, kernelNames } from '../dataplane/names.ts';
+import { CommandError, type Run, run } from '../dataplane/run.ts';
 import type { Clock } from '../utils/clock.ts';
 import { familyOf, rangeContains } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';

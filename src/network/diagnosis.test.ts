@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { kernelNames } from '../proxy/names.ts';
+import { makeRoute } from '../../test/support/pod-network.ts';
+import { kernelNames } from '../dataplane/names.ts';
 import { diagnose, type NetworkFacts } from './diagnosis.ts';
-import { makeRoute } from './testing.ts';
 
 const healthy: NetworkFacts = {
   names: kernelNames(),

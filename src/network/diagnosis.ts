@@ -1,4 +1,4 @@
-import type { KernelNames } from '../proxy/names.ts';
+import type { KernelNames } from '../dataplane/names.ts';
 import { planAcceptRules } from './firewall/chains.ts';
 import type { FirewallTable } from './firewall/host-firewall.ts';
 import { type HostState, isDefaultRoute } from './host-state.ts';

@@ -1,4 +1,4 @@
-import type { Run } from '../proxy/run.ts';
+import type { Run } from '../dataplane/run.ts';
 import { addressInRange } from '../utils/ip.ts';
 
 /** Marks routes as Skiff's (`ip route ... proto 153`). */

@@ -2,8 +2,8 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { FakeCluster } from '../../test/support/proxy-fixtures.ts';
 import { type Node, nodes } from '../api/core/v1.gen.ts';
-import { FakeCluster } from '../proxy/testing.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { watchClusterView } from './cluster-view.ts';
 import { cniConfigList } from './cni.ts';

@@ -1,4 +1,4 @@
-import { TRANSACTION_MARKER } from '../proxy/names.ts';
+import { TRANSACTION_MARKER } from '../dataplane/names.ts';
 
 export interface NftEventHandlers {
   /** Something other than the proxy changed the cluster's table. */

@@ -1,5 +1,5 @@
 import type { Node } from '../api/core/v1.gen.ts';
-import { isSimulated } from '../kubelet/simulated/usage.ts';
+import { isSimulated } from '../api/simulated-usage.ts';
 import { familyOf, familyOfRange } from '../utils/ip.ts';
 import { canonicalRange } from './host-state.ts';
 

@@ -1,5 +1,5 @@
-import { kernelNames } from '../proxy/names.ts';
-import type { Run } from '../proxy/run.ts';
+import { kernelNames } from '../dataplane/names.ts';
+import type { Run } from '../dataplane/run.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import { ignoreErrno } from '../utils/errno.ts';
 import { addressInRange, rangeContains } from '../utils/ip.ts';

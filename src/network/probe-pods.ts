@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
-import { run, systemEnv } from '../proxy/run.ts';
+import { run, systemEnv } from '../dataplane/run.ts';
 import { realClock } from '../utils/clock.ts';
 import { addressInRange } from '../utils/ip.ts';
 import { prefixLength } from './host-state.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { makeLink, makeRoute } from '../../test/support/pod-network.ts';
 import type { Link, Route } from './host-state.ts';
 import { findConflict, overlap, pickRanges, usedRanges } from './range-conflicts.ts';
-import { makeLink, makeRoute } from './testing.ts';
 
 const used = (routes: Route[], links: Link[] = []) => usedRanges({ links, routes }, 'skiff0');
 const cluster = (device: string) =>

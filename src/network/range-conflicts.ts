@@ -1,5 +1,5 @@
-import { kernelNames } from '../proxy/names.ts';
-import { type Run, run } from '../proxy/run.ts';
+import { kernelNames } from '../dataplane/names.ts';
+import { type Run, run } from '../dataplane/run.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import { rangeContains } from '../utils/ip.ts';
 import { baseAddress, type HostState, isDefaultRoute, isPodLinkName, readHostState } from './host-state.ts';

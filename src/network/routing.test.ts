@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { makeLink, makeRoute } from '../../test/support/pod-network.ts';
 import { uplinkMtu } from './pod-network.ts';
 import { planRouting, type Routing, routingConflict } from './routing.ts';
-import { makeLink, makeRoute } from './testing.ts';
 
 const wanted: Routing = {
   device: 'skiff0',

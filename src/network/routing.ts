@@ -1,4 +1,4 @@
-import type { Run } from '../proxy/run.ts';
+import type { Run } from '../dataplane/run.ts';
 import { rangeContains } from '../utils/ip.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { baseAddress, type HostState, otherClusterLinks, ROUTE_PROTOCOL, type Route } from './host-state.ts';

@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import type { RunningProxy } from '../proxy/proxy.ts';
-import { run } from '../proxy/run.ts';
+import { run } from '../dataplane/run.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { poll } from '../utils/poll.ts';
@@ -18,7 +17,7 @@ const REWRITE_PAUSE_MS = 60_000;
 /** Keeps the cluster's nftables table, and its accept rules in the host's firewall, intact. */
 export function startRuleRepair(options: {
   readonly table: string;
-  readonly proxy: Pick<RunningProxy, 'resync' | 'verify'>;
+  readonly proxy: { resync(): void; verify(): Promise<void> };
   readonly clock: Clock;
   readonly log: Logger;
 }): { readonly synced: Promise<void>; stop(): Promise<void> } {

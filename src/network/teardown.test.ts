@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { makeLink, makeRoute } from '../../test/support/pod-network.ts';
 import { portmapRemoval } from './portmap-leftovers.ts';
 import { planTeardown } from './teardown.ts';
-import { makeLink, makeRoute } from './testing.ts';
 
 const host = {
   links: [makeLink('skiff0', '10.244.0.1'), makeLink('skiff-b')],

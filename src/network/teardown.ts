@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { kernelNames } from '../proxy/names.ts';
-import { CommandError, type Run, run } from '../proxy/run.ts';
+import { kernelNames } from '../dataplane/names.ts';
+import { CommandError, type Run, run } from '../dataplane/run.ts';
 import { rangeContains } from '../utils/ip.ts';
 import { removeTree } from '../utils/remove-tree.ts';
 import { removeCniConfig } from './cni.ts';

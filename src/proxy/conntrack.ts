@@ -1,7 +1,7 @@
+import type { HostPort } from '../dataplane/host-ports.ts';
+import { CommandError, type Run } from '../dataplane/run.ts';
 import { rangeContains } from '../utils/ip.ts';
-import type { HostPort } from './host-ports.ts';
 import { LOCALHOST } from './localhost.ts';
-import { CommandError, type Run } from './run.ts';
 import type { ServicePortInfo } from './service-ports.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
+import { makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
 import { silent } from '../utils/log.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
-import { makeService, makeSlice } from './testing.ts';
 
 const spec = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: 31000 } as const;
 

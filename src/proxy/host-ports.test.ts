@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../api/core/v1.gen.ts';
-import { hostPortsOf } from './host-ports.ts';
+import { hostPortsOf } from '../dataplane/host-ports.ts';
 
 const container = (hostPort: number, hostIP?: string) => ({
   name: 'c',

@@ -2,7 +2,11 @@ import type { Service } from '../api/core/v1.gen.ts';
 import { services } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
+import { SERVICE_INDEX, serviceOfSlice } from '../api/service-slices.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
+import type { HostPort } from '../dataplane/host-ports.ts';
+import { kernelNames, TRANSACTION_MARKER } from '../dataplane/names.ts';
+import { type Run, run } from '../dataplane/run.ts';
 import { deepEqual } from '../schema/equal.ts';
 import type { Clock, Timer } from '../utils/clock.ts';
 import { familyOfRange, type IPFamily } from '../utils/ip.ts';
@@ -11,15 +15,11 @@ import { poll } from '../utils/poll.ts';
 import { ConntrackCleaner, hostPortFrontends, serviceFrontends, type UdpFrontends } from './conntrack.ts';
 import type { Fragment } from './fragment.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
-import type { HostPort } from './host-ports.ts';
 import { readLocalhostListeners } from './listeners.ts';
-import { kernelNames, TRANSACTION_MARKER } from './names.ts';
 import { createNft, type Nft } from './nft.ts';
 import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS, withDnsPort } from './node-rules.ts';
 import { baseFragment, type NodeInfo, serviceFragment, tableFamily } from './ruleset.ts';
-import { type Run, run } from './run.ts';
 import { servicePorts } from './service-ports.ts';
-import { SERVICE_INDEX, serviceOfSlice } from './service-slices.ts';
 import { TableModel } from './table.ts';
 
 export interface ProxyOptions extends NodeInfo {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { type EndpointDraft, makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
 import type { Service, ServiceSpec } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import { HOLDER } from '../controllers/servicelb/assignment.ts';
+import { HOLDER } from '../api/load-balancer.ts';
 import { elementKey, type Fragment } from './fragment.ts';
 import { baseFragment, type NodeInfo, serviceFragment } from './ruleset.ts';
 import { servicePorts } from './service-ports.ts';
-import { type EndpointDraft, makeService, makeSlice } from './testing.ts';
 
 const node: NodeInfo = {
   nodeName: 'here',

@@ -1,6 +1,6 @@
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import { HOLDER } from '../controllers/servicelb/assignment.ts';
+import { HOLDER } from '../api/load-balancer.ts';
 import { familyOf, type IPFamily } from '../utils/ip.ts';
 
 /** One address behind a service port. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster } from '../../test/support/controller-cluster.ts';
+import { testScheduler } from '../../test/support/test-scheduler.ts';
 import { pods } from '../api/core/v1.gen.ts';
-import { NAMESPACE, type TestCluster } from '../controllers/shared/test-cluster.ts';
-import { testScheduler } from './test-scheduler.ts';
 
 const gated = { schedulingGates: [{ name: 'example.com/wait' }] };
 

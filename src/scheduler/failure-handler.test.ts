@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { NAMESPACE } from '../../test/support/controller-cluster.ts';
+import { testScheduler } from '../../test/support/test-scheduler.ts';
 import { nodes, pods } from '../api/core/v1.gen.ts';
 import { events } from '../api/events/v1.gen.ts';
-import { NAMESPACE } from '../controllers/shared/test-cluster.ts';
-import { testScheduler } from './test-scheduler.ts';
 
 test('the condition names the generation that it is about', async () => {
   await using cluster = await testScheduler({}, { a: 0.5 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { testScheduler } from '../../test/support/test-scheduler.ts';
 import { Registry } from '../utils/metrics.ts';
 import { podInfo } from './framework/pod-info.ts';
 import { SchedulerMetrics } from './metrics.ts';
-import { testScheduler } from './test-scheduler.ts';
 import { makePod } from './testing.ts';
 
 const render = (registry: Registry) => {

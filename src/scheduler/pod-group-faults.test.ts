@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../test/support/controller-cluster.ts';
 import { nodes, type Pod, pods } from '../api/core/v1.gen.ts';
 import { allGates } from '../api/feature-gates.ts';
 import { podgroups } from '../api/scheduling/v1alpha2.gen.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../controllers/shared/test-cluster.ts';
 import { seededRandom } from '../utils/seeded-random.ts';
 import { startScheduler } from './scheduler.ts';
 

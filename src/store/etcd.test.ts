@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { Etcd, etcdMissing } from '../../test/support/test-etcd.ts';
 import { FakeClock, realClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { storeConformance } from './conformance.ts';
 import { EtcdStore } from './etcd.ts';
 import { type Change, type Store, StoreUnavailableError } from './store.ts';
-import { Etcd, etcdMissing } from './test-etcd.ts';
 
 describe.skipIf(etcdMissing !== undefined)(`EtcdStore${etcdMissing ? `: ${etcdMissing}` : ''}`, () => {
   let etcd: Etcd;

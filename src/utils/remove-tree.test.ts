@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { canMount, scratchMount } from '../../test/support/mount-testing.ts';
 import { mount } from './mount.ts';
-import { canMount, scratchMount } from './mount-testing.ts';
 import { removeTree, StillMountedError } from './remove-tree.ts';
 
 describe.skipIf(!canMount)('removeTree', () => {

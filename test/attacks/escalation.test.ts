@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createCertificateRequest, generateKey } from '../../src/utils/x509.ts';
-import { testAuthority } from '../../src/utils/x509-testing.ts';
+import { testAuthority } from '../support/x509-testing.ts';
 import { type Somebody, startTarget, type Target } from './target.ts';
 
 type Attempt = readonly [what: string, method: string, path: string, body: unknown, headers?: Record<string, string>];

@@ -1,6 +1,6 @@
 import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { testServerCertificate } from '../../src/utils/x509-testing.ts';
+import { testServerCertificate } from '../support/x509-testing.ts';
 import { Raw } from './raw.ts';
 import { startTarget, type Target } from './target.ts';
 

@@ -1,4 +1,4 @@
-import { type Reply, startApiServer, type TestApiServer } from '../../src/cluster/test-api-server.ts';
+import { type Reply, startApiServer, type TestApiServer } from '../support/test-api-server.ts';
 
 /** Who asks, by the names in the token file below. */
 export type Somebody = 'admin' | 'mallory' | 'editor' | 'node' | 'other-node';

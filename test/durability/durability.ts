@@ -8,12 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { backup } from '../../src/cluster/backup/backup.ts';
 import { BackupReader } from '../../src/cluster/backup/reader.ts';
 import { restore } from '../../src/cluster/backup/restore.ts';
-import { ensureCertificates } from '../../src/cluster/certificates.ts';
-import type { Progress } from '../../src/cluster/progress.ts';
+import { ensureCertificates } from '../../src/cluster/pki/certificates.ts';
 import { LmdbStore } from '../../src/store/lmdb.ts';
 import type { RangeResult } from '../../src/store/store.ts';
 import { realClock as clock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
+import type { Progress } from '../../src/utils/progress.ts';
 import { seededRandom } from '../../src/utils/seeded-random.ts';
 import { Model } from './workload.ts';
 

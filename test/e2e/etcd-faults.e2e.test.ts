@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { etcdMissing } from '../../src/store/test-etcd.ts';
 import { check, type History } from '../etcd-faults/checker.ts';
 import { runFaults } from '../etcd-faults/faults.ts';
 import { plantedBugs } from '../etcd-faults/workload.ts';
+import { etcdMissing } from '../support/test-etcd.ts';
 
 describe.skipIf(etcdMissing !== undefined)('three servers on three etcd members under faults', () => {
   const recovered: string[] = [];

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterPaths } from '../../src/cluster/paths.ts';
+import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
 import { installTarball, packTarball, pathWithNode } from './package.ts';
 import { startRegistry, type TestRegistry } from './registry.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';

@@ -21,7 +21,7 @@ import {
 import { isNotFound } from '../../src/api/errors.ts';
 import type { Draft } from '../../src/api/resource.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
-import { createControlPlane } from '../../src/cluster/control-plane.ts';
+import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { createEnvResolver } from '../../src/kubelet/env/env.ts';
 import { loadImage } from '../../src/kubelet/images/load.ts';
 import { type Kubelet, type KubeletOptions, startKubelet } from '../../src/kubelet/kubelet.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterPaths } from '../../src/cluster/paths.ts';
+import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
 import { pauseImage } from '../../src/kubelet/pause/image.ts';
 import { busyboxImageName } from './busybox-image.ts';
 import { whyNoContainers, whyNoKubectl } from './requirements.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { testServerCertificate } from '../../src/utils/x509-testing.ts';
+import { testServerCertificate } from '../support/x509-testing.ts';
 import { busyboxImage } from './busybox-image.ts';
 import type { NetworkNamespace } from './network-namespace.ts';
 import { eventually } from './skiff-cluster.ts';

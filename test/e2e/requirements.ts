@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { missingPackages } from '../../src/cluster/preflight.ts';
+import { missingPackages } from '../../src/cluster/host/preflight.ts';
 import { findProgram } from '../../src/utils/find-program.ts';
 
 /** Why real containers cannot run here, in one line; undefined where they can. */

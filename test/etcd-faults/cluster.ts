@@ -5,9 +5,9 @@ import { promisify } from 'node:util';
 import type { Client } from '../../src/client/client.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { loadKubeconfig } from '../../src/client/http/kubeconfig.ts';
-import { Etcd, killProcess } from '../../src/store/test-etcd.ts';
 import { realClock } from '../../src/utils/clock.ts';
-import { freePort, TestRelay } from '../../src/utils/test-relay.ts';
+import { Etcd, killProcess } from '../support/test-etcd.ts';
+import { freePort, TestRelay } from '../support/test-relay.ts';
 import { retry } from './retry.ts';
 
 const skiff = join(import.meta.dirname, '../../skiff');

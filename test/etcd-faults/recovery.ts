@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { configmaps, namespaces, pods, serviceaccounts } from '../../src/api/core/v1.gen.ts';
 import type { Client } from '../../src/client/client.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
-import { KnownServers } from '../../src/cluster/ha/known-servers.ts';
+import { KnownServers } from '../../src/cluster/join/known-servers.ts';
 import { realClock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import type { Cluster, Server } from './cluster.ts';

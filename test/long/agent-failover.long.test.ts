@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { ensureCertificates } from '../../src/cluster/certificates.ts';
-import { etcdMissing, killProcess } from '../../src/store/test-etcd.ts';
+import { ensureCertificates } from '../../src/cluster/pki/certificates.ts';
 import { busyboxImage, busyboxImageName } from '../e2e/busybox-image.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
+import { etcdMissing, killProcess } from '../support/test-etcd.ts';
 
 /** A joined node gets no serving certificate for a server's address. */
 const onLoopback = '--advertise-address=127.0.0.1';

@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { StatusReport } from '../../src/cluster/status.ts';
+import type { StatusReport } from '../../src/cluster/host/status.ts';
 import { busyboxImage, busyboxImageName } from '../e2e/busybox-image.ts';
 import { NetworkNamespace } from '../e2e/network-namespace.ts';
 import { kubectlProgram, whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';

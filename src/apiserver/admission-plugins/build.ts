@@ -1,7 +1,7 @@
+import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { AdmissionPlugin, Authorizer } from '../admission.ts';
-import { RemoteWebhook } from '../config-file/remote-webhook.ts';
 import type { ResourceTable } from '../core.ts';
 import { alwaysAdmit, alwaysDeny } from './always.ts';
 import { alwaysPullImages } from './always-pull-images.ts';

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
+import { groups } from '../../component-base/authentication/users.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509.ts';
 import type { AdmissionPlugin, AdmissionRequest, Authorizer } from '../admission.ts';
-import { groups } from '../authentication/users.ts';
 import { objectOf, oldObjectOf, refusal } from './readers.ts';
 
 const group = 'certificates.k8s.io';

@@ -1,10 +1,10 @@
 import type { Event } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { Event as NewEvent } from '../../api/events/v1.gen.ts';
+import { configKind } from '../../component-base/config-file/kinds.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { configKind } from '../config-file/kinds.ts';
 import type { PluginConfigurations } from './configuration.ts';
 import { objectOf } from './readers.ts';
 

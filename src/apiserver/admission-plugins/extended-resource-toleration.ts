@@ -1,8 +1,8 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { qualifiedNameProblems } from '../../api/names.ts';
 import type { Mutable } from '../../api/resource.ts';
+import { isNative } from '../../api/validation/resources.ts';
 import type { AdmissionPlugin } from '../admission.ts';
-import { isNative } from '../validation/resources.ts';
 import { mutableOf } from './readers.ts';
 import { withToleration } from './tolerations.ts';
 

@@ -1,11 +1,11 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { ConfigError } from '../../component-base/config-file/read.ts';
+import { readWebhookKubeconfig, type WebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { readWebhookKubeconfig, type WebhookKubeconfig } from '../config-file/kubeconfig.ts';
-import { ConfigError } from '../config-file/read.ts';
 import type { PluginConfigurations } from './configuration.ts';
 import { mutableOf, objectOf, refusal } from './readers.ts';
 

@@ -1,10 +1,10 @@
 import type { Namespace, Pod } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { labelValueProblems, qualifiedNameProblems } from '../../api/names.ts';
+import { ConfigError } from '../../component-base/config-file/read.ts';
 import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { ConfigError } from '../config-file/read.ts';
 import { type AdmissionReaders, mutableOf, objectOf, refusal } from './readers.ts';
 
 const annotation = 'scheduler.alpha.kubernetes.io/node-selector';

@@ -1,12 +1,12 @@
 import type { Namespace, Pod, Toleration } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { qosClass } from '../../api/pod-qos.ts';
+import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
+import { configKind } from '../../component-base/config-file/kinds.ts';
 import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
 import { parseExactJson } from '../../schema/json.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { configKind } from '../config-file/kinds.ts';
-import { checkTolerations } from '../validation/pod-scheduling.ts';
 import type { PluginConfigurations } from './configuration.ts';
 import { type AdmissionReaders, mutableOf, objectOf } from './readers.ts';
 import { allAllowed, mergeTolerations } from './tolerations.ts';

@@ -1,8 +1,8 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { loopbackUser, type UserInfo } from '../../component-base/authentication/user.ts';
 import type { ObjectSchema, ResourceData } from '../../schema/model.ts';
 import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest } from '../admission.ts';
 import { AdmissionChain } from '../admission-chain.ts';
-import { loopbackUser, type UserInfo } from '../user.ts';
 import type { AdmissionReaders } from './readers.ts';
 
 /** Readers over nothing, but for what a test gives. */

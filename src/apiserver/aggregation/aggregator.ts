@@ -2,6 +2,8 @@ import { type APIService, type APIServiceCondition, apiservices } from '../../ap
 import { type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import { isConflict, isNotFound } from '../../api/errors.ts';
+import { loopbackUser, type UserInfo } from '../../component-base/authentication/user.ts';
+import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -12,8 +14,6 @@ import type { Request } from '../http/request.ts';
 import { feedObjects } from '../object-feed.ts';
 import type { Json } from '../openapi/definitions.ts';
 import type { SwaggerPart } from '../openapi/merge.ts';
-import { loopbackUser, type UserInfo } from '../user.ts';
-import type { ResolveService } from '../webhooks/services.ts';
 import { type Availability, checkDiscovery, serviceProblem } from './availability.ts';
 import { proxyRequest } from './proxy.ts';
 import { type Answer, askJson, type DiscoveredResource, fetchResources } from './remote-discovery.ts';

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
+import { testAuthority } from '../../../test/support/x509-testing.ts';
 import { configmaps, namespaces } from '../../api/core/v1.gen.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { silent } from '../../utils/log.ts';
-import { testAuthority } from '../../utils/x509-testing.ts';
 import { ClientTrust } from '../authentication/client-trust.ts';
 import { keepAuthenticationConfig } from './authentication-config.ts';
 

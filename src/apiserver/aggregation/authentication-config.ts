@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isConflict } from '../../api/errors.ts';
+import { certificatesOf } from '../../component-base/authentication/authorities.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import { certificatesOf } from '../authentication/authorities.ts';
 import type { ClientTrust } from '../authentication/client-trust.ts';
 import type { BootstrapClient } from '../bootstrap/ensure.ts';
 

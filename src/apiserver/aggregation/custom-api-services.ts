@@ -1,11 +1,11 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import { type APIService, apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
+import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ApiCore, RequestContext, Target } from '../core.ts';
 import { feedObjects } from '../object-feed.ts';
-import { loopbackUser } from '../user.ts';
 
 const AUTOMANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 const internal: RequestContext = { user: loopbackUser, userAgent: 'kube-apiserver', warn: () => {} };

@@ -1,8 +1,8 @@
 /** What an extension API server says that it has. */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import type { UserInfo } from '../user.ts';
 import { aggregatorUser, RemoteError, type RemoteServer } from './remote-server.ts';
 
 const FETCH_MS = 5_000;

@@ -3,11 +3,11 @@ import { Agent, request } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import type { APIService } from '../../api/apiregistration/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import type { Address, ResolveService } from '../../component-base/webhook/client.ts';
+import { plainHttp, transportProblem } from '../../component-base/webhook/transport-problem.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { KeyPair } from '../../utils/x509.ts';
-import type { UserInfo } from '../user.ts';
-import type { Address, ResolveService } from '../webhooks/services.ts';
-import { plainHttp, transportProblem } from '../webhooks/transport-problem.ts';
 
 /** Connections that wait for the next request. */
 const MAX_FREE_SOCKETS = 25;

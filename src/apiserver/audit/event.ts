@@ -1,6 +1,6 @@
 import type { Status, StatusDetails } from '../../api/meta/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { quote } from '../../schema/quote.ts';
-import type { UserInfo } from '../user.ts';
 import type { Level, Stage } from './policy.ts';
 
 /** The object that a request is about; "" and absent are the same. */

@@ -1,9 +1,9 @@
+import { readWebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
+import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import { readWebhookKubeconfig } from '../config-file/kubeconfig.ts';
-import { RemoteWebhook } from '../config-file/remote-webhook.ts';
 import { Auditor, type AuditSink } from './auditor.ts';
 import { AuditMetrics, type Backend, Losses } from './backend.ts';
 import { BatchingBackend } from './batching.ts';

@@ -1,10 +1,10 @@
 import { dns1123SubdomainProblems } from '../../api/names.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { configKind } from '../../component-base/config-file/kinds.ts';
+import { readConfigFile } from '../../component-base/config-file/read.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { AuthorizerAttributes } from '../admission.ts';
-import { configKind } from '../config-file/kinds.ts';
-import { readConfigFile } from '../config-file/read.ts';
-import type { UserInfo } from '../user.ts';
 
 export const levels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
 /** How much of a request is recorded. */

@@ -1,5 +1,6 @@
 import type { Status } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { formatDuration } from '../../schema/duration.ts';
 import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
@@ -12,7 +13,6 @@ import {
 } from '../audit-annotations.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { RequestInfo } from '../http/request-info.ts';
-import type { UserInfo } from '../user.ts';
 import { type AuditEvent, type ObjectReference, type ResponseStatus, responseStatus } from './event.ts';
 import type { RequestPolicy, Stage } from './policy.ts';
 import { sourceIPs } from './source-ips.ts';

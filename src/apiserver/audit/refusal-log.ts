@@ -1,10 +1,10 @@
 import type { ApiError } from '../../api/errors.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { RequestInfo } from '../http/request-info.ts';
 import { type Refusal, refusalOf } from '../refusals.ts';
-import type { UserInfo } from '../user.ts';
 import { auditIdOf } from './audit-id.ts';
 import { type AuditEvent, eventJson, responseStatus } from './event.ts';
 import type { LineSink } from './log-backend.ts';

@@ -1,17 +1,17 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { createLocalJWKSet, jwtVerify } from 'jose';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { generateKey, privateKeyPem } from '../../utils/x509.ts';
 import type { Authorizer } from '../admission.ts';
-import type { UserInfo } from '../user.ts';
 import { type AnonymousOptions, createAuthenticator } from './authenticator.ts';
-import { ClientCertificates } from './client-certificates.ts';
 import { Impersonation } from './impersonation.ts';
 import { defaultIssuer, type Identity, ServiceAccountTokens } from './service-account-tokens.ts';
 import { audienceAgnostic, TokenError, TokenUnion } from './token.ts';
 import { TokenFile } from './token-file.ts';
-import { splitServiceAccountUsername } from './users.ts';
 
 describe('token file', () => {
   test('users with and without groups', () => {

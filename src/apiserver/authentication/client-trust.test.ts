@@ -3,14 +3,14 @@ import { Agent, request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { testAuthority } from '../../../test/support/x509-testing.ts';
+import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import type { KeyPair } from '../../utils/x509.ts';
-import { testAuthority } from '../../utils/x509-testing.ts';
 import { TestServer } from '../http/test-server.ts';
-import type { UserInfo } from '../user.ts';
 import { createAuthenticator } from './authenticator.ts';
-import { ClientCertificates } from './client-certificates.ts';
 import { ClientTrust, type ClientTrustFlags } from './client-trust.ts';
 
 let dir: string;

@@ -1,10 +1,14 @@
+import { Authorities } from '../../component-base/authentication/authorities.ts';
+import {
+  FrontProxies,
+  type RequestHeaders,
+  standardRequestHeaders,
+} from '../../component-base/authentication/front-proxy.ts';
+import { type WatchedFile, watchFile } from '../../component-base/config-file/watch.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { readTextFile } from '../../utils/text-file.ts';
-import { type WatchedFile, watchFile } from '../config-file/watch.ts';
-import { Authorities } from './authorities.ts';
-import { FrontProxies, type RequestHeaders, standardRequestHeaders } from './front-proxy.ts';
 
 /** kube-apiserver's flags about client certificates, by their names. */
 export interface ClientTrustFlags {

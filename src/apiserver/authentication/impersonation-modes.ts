@@ -1,11 +1,17 @@
 import { dns1123SubdomainProblems } from '../../api/names.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import {
+  anonymousUser,
+  extraKeys,
+  groups,
+  serviceAccountGroups,
+  splitServiceAccountUsername,
+} from '../../component-base/authentication/users.ts';
 import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Authorizer, AuthorizerAttributes } from '../admission.ts';
 import { forbidden } from '../authorization/forbidden.ts';
-import type { UserInfo } from '../user.ts';
 import { checkDomainPrefixedPath } from '../validation/domain-path.ts';
-import { anonymousUser, extraKeys, groups, serviceAccountGroups, splitServiceAccountUsername } from './users.ts';
 
 /** Whom the headers ask for, as they do. */
 export interface WantedUser {

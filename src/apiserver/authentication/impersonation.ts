@@ -1,9 +1,9 @@
 import { errors } from '../../api/errors.ts';
+import type { Headers } from '../../component-base/authentication/credentials.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { quote } from '../../schema/quote.ts';
 import { exponential, labelText, type Registry } from '../../utils/metrics.ts';
 import type { Authorizer, AuthorizerAttributes } from '../admission.ts';
-import type { UserInfo } from '../user.ts';
-import type { Headers } from './authenticator.ts';
 import {
   type ImpersonationMode,
   impersonateBy,

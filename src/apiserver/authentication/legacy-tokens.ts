@@ -1,10 +1,11 @@
 import { timingSafeEqual } from 'node:crypto';
+import { invalidSinceLabel, lastUsedLabel } from '../../api/legacy-tokens.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { serviceAccountGroups, serviceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import type { UserInfo } from '../user.ts';
 import type { Identity, NameAndUid } from './service-account-tokens.ts';
 import { TokenError } from './token.ts';
-import { serviceAccountGroups, serviceAccountUsername } from './users.ts';
 
 /** What a token from a secret hangs on. */
 export interface SecretIdentity extends Identity {
@@ -38,8 +39,6 @@ export interface LegacyClaims {
 }
 
 export const legacyIssuer = 'kubernetes/serviceaccount';
-export const lastUsedLabel = 'kubernetes.io/legacy-token-last-used';
-export const invalidSinceLabel = 'kubernetes.io/legacy-token-invalid-since';
 const DAY = 86_400_000;
 
 const names = {

@@ -5,12 +5,12 @@ import type {
   UserInfo as UserInfoV1,
 } from '../../api/authentication/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { asAuthenticated } from '../../component-base/authentication/users.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { RequestContext, Target } from '../core.ts';
-import type { UserInfo } from '../user.ts';
 import { type TokenAuthenticator, TokenError } from './token.ts';
-import { asAuthenticated } from './users.ts';
 
 export interface IdentityReviewOptions {
   readonly tokens: TokenAuthenticator;

@@ -7,9 +7,10 @@ import {
   sign,
   verify as verifySignature,
 } from 'node:crypto';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { extraKeys, serviceAccountGroups, serviceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import type { UserInfo } from '../user.ts';
 import {
   type LegacyClaims,
   type LegacyTokenReaders,
@@ -19,7 +20,6 @@ import {
   readLegacyClaims,
 } from './legacy-tokens.ts';
 import { type TokenAuthenticator, TokenError, type TokenOwner } from './token.ts';
-import { extraKeys, serviceAccountGroups, serviceAccountUsername } from './users.ts';
 
 /** What a token's validity hangs on. `deleted` is deletionTimestamp in milliseconds. */
 export interface Identity {

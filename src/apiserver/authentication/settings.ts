@@ -1,4 +1,4 @@
-import type { WebhookKubeconfig } from '../config-file/kubeconfig.ts';
+import type { WebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
 import type { AnonymousOptions } from './authenticator.ts';
 import type { JwtSettings } from './jwt/authenticators.ts';
 import type { TokenFile } from './token-file.ts';

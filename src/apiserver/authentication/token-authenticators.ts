@@ -1,8 +1,8 @@
 import type { Secret } from '../../api/core/v1.gen.ts';
+import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import { RemoteWebhook } from '../config-file/remote-webhook.ts';
 import { bootstrapTokens } from './bootstrap-tokens.ts';
 import { JwtAuthenticators } from './jwt/authenticators.ts';
 import type { ServiceAccountTokens } from './service-account-tokens.ts';

@@ -1,4 +1,4 @@
-import type { UserInfo } from '../user.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 
 /** Whose token it is. */
 export interface TokenOwner {

@@ -1,8 +1,8 @@
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { WebhookCallError } from '../../component-base/webhook/answer.ts';
+import type { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { RemoteWebhook } from '../config-file/remote-webhook.ts';
-import type { UserInfo } from '../user.ts';
-import { WebhookCallError } from '../webhooks/webhook-answer.ts';
 import { type TokenAuthenticator, TokenError, type TokenOwner } from './token.ts';
 
 export interface WebhookTokensOptions {

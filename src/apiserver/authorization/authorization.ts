@@ -1,12 +1,12 @@
+import { reloadConfig } from '../../component-base/config-file/reload.ts';
+import type { WatchedFile } from '../../component-base/config-file/watch.ts';
+import { readWebhookKubeconfig } from '../../component-base/webhook/kubeconfig.ts';
+import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import { parseDuration } from '../../schema/duration.ts';
 import { Path } from '../../schema/field-error.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import { readWebhookKubeconfig } from '../config-file/kubeconfig.ts';
-import { reloadConfig } from '../config-file/reload.ts';
-import { RemoteWebhook } from '../config-file/remote-webhook.ts';
-import type { WatchedFile } from '../config-file/watch.ts';
 import type { AbacAuthorizer } from './abac.ts';
 import { AuthorizerChain, type Link } from './chain.ts';
 import {

@@ -1,6 +1,6 @@
 import type { PolicyRule, RoleRef } from '../../api/rbac/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { AuthorizerAttributes } from '../admission.ts';
-import type { UserInfo } from '../user.ts';
 import type { Binding } from './rbac.ts';
 import { RoleIndex } from './role-index.ts';
 

@@ -7,9 +7,9 @@ import type {
   RoleRef,
   Subject,
 } from '../../api/rbac/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
-import type { UserInfo } from '../user.ts';
 import { GrantIndex } from './grants.ts';
 import { RoleIndex } from './role-index.ts';
 import { aggregated, type ResolvedRules, type RuleResolver } from './rule-resolver.ts';

@@ -1,5 +1,5 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
-import type { UserInfo } from '../user.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 
 /** What a user may do, as far as an authorizer can tell. */
 export interface ResolvedRules {

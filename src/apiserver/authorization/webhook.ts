@@ -1,11 +1,11 @@
 import type { ResourceAttributes, SubjectAccessReviewSpec } from '../../api/authorization/v1.gen.ts';
 import type { FieldRequirement } from '../../api/fields.ts';
 import type { LabelOperator } from '../../api/labels.ts';
+import { WebhookCallError } from '../../component-base/webhook/answer.ts';
+import type { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
-import type { RemoteWebhook } from '../config-file/remote-webhook.ts';
-import { WebhookCallError } from '../webhooks/webhook-answer.ts';
 import { DecisionCache } from './decision-cache.ts';
 import { type Condition, conditionsHold } from './match-conditions.ts';
 import type { AuthorizationMetrics } from './metrics.ts';

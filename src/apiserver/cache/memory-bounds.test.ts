@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { MemoryStore } from '../../store/memory.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { FakeClock, settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { collectGarbage } from '../../utils/process-memory.ts';

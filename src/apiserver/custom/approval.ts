@@ -1,6 +1,6 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
+import type { Condition } from '../../api/crd/conditions.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Condition } from './conditions.ts';
 
 /** The annotation that names who approved. */
 export const APPROVAL = 'api-approved.kubernetes.io';

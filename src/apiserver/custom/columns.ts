@@ -4,9 +4,9 @@ import { formatNumber } from '../../schema/go-number.ts';
 import { goJson } from '../../schema/go-text.ts';
 import { LargeInt } from '../../schema/int64.ts';
 import type { ColumnData } from '../../schema/model.ts';
+import { sorted } from '../../schema/sorted-keys.ts';
 import { canonicalTime } from '../../schema/time.ts';
 import { since, UNKNOWN } from '../strategies/cells.ts';
-import { sorted } from '../validation/go-value.ts';
 import { type JsonPath, parseJsonPath } from './json-path.ts';
 
 /** What tables of a custom resource show. */

@@ -1,15 +1,15 @@
 /** Definitions whose versions a webhook converts, over TLS: what v1.36's conformance tests ask of it, and its faults. */
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
+import { startWebhook, type TestAnswer, type TestWebhook } from '../../../test/support/webhook-server.ts';
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
+import { WebhookClient } from '../../component-base/webhook/client.ts';
 import { FakeClock, settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import type { ListParameters, Target } from '../core.ts';
 import { strategies } from '../strategies/index.ts';
-import { WebhookClient } from '../webhooks/client.ts';
-import { startWebhook, type TestAnswer, type TestWebhook } from '../webhooks/testing.ts';
 import { Definitions } from './definitions.ts';
 import { webhookConversion } from './webhook-conversion.ts';
 

@@ -1,8 +1,8 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
+import { CLEANUP_FINALIZER, withCondition } from '../../api/crd/conditions.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { ServedResource } from '../core.ts';
-import { CLEANUP_FINALIZER, withCondition } from './conditions.ts';
 
 export const isDefinitions = ({ group, data }: ServedResource): boolean =>
   group === 'apiextensions.k8s.io' && data.resource === 'customresourcedefinitions';

@@ -1,7 +1,7 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
+import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { ApiCore, CoreWatch, RequestContext, ServedResource } from '../core.ts';
-import { loopbackUser } from '../user.ts';
 
 export interface DefinitionSink {
   /** For every definition there is, and every change, in the turn of its write. */

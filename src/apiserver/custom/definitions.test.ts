@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { turns } from '../../utils/turns.ts';

@@ -3,15 +3,15 @@ import {
   type CustomResourceDefinitionNames,
   customresourcedefinitions,
 } from '../../api/apiextensions/v1.gen.ts';
+import { CLEANUP_FINALIZER, type Condition, conditionOf, isSaid, withCondition } from '../../api/crd/conditions.ts';
 import { isConflict, isNotFound } from '../../api/errors.ts';
+import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { RequestContext, ServedResource, Target } from '../core.ts';
 import type { Core } from '../server-core.ts';
-import { loopbackUser } from '../user.ts';
 import { approvalOf } from './approval.ts';
-import { CLEANUP_FINALIZER, type Condition, conditionOf, isSaid, withCondition } from './conditions.ts';
 import { DefinitionFeed } from './definition-feed.ts';
 import { removeInstances } from './instances.ts';
 import { isTrue, resourcesOf } from './kind.ts';

@@ -1,7 +1,7 @@
 import type { CustomResourceDefinition, CustomResourceDefinitionNames } from '../../api/apiextensions/v1.gen.ts';
+import type { Condition } from '../../api/crd/conditions.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Condition } from './conditions.ts';
 
 export interface Naming {
   readonly names: CustomResourceDefinitionNames;

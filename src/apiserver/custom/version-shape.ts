@@ -1,4 +1,5 @@
 import type { JSONSchemaProps } from '../../api/apiextensions/v1.gen.ts';
+import { asWritten, type Structural } from '../../api/crd/structural.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { cloneJson, DepthError, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
@@ -8,7 +9,6 @@ import { type CompiledSchema, compileSchema, type Found } from './schema/compile
 import { dropNulls } from './schema/defaulting.ts';
 import { CoerceError, coerceEmbedded } from './schema/object-meta.ts';
 import { pruneObject } from './schema/pruning.ts';
-import { asWritten, type Structural } from './schema/structural.ts';
 
 interface Kind {
   readonly group: string;

@@ -3,8 +3,8 @@ import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '..
 import { deepEqual } from '../../schema/equal.ts';
 import { untypedForm } from '../../schema/stored-form.ts';
 import { Entry } from '../cache/entry.ts';
+import type { Versions } from '../conversion/versions.ts';
 import type { ServedResource, Stored } from '../core.ts';
-import type { Versions } from '../versions.ts';
 import type { CustomKind } from './kind.ts';
 
 /** Asks a definition's webhook for objects in another version. Rejects with what is to be told to the client. */

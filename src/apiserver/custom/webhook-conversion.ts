@@ -2,14 +2,15 @@ import { randomUUID } from 'node:crypto';
 import { errors } from '../../api/errors.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import { apiVersionOf, type KubeObject, parseApiVersion } from '../../api/resource.ts';
+import { validateLabels } from '../../api/validation/values.ts';
+import type { WebhookClient } from '../../component-base/webhook/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ServedResource } from '../core.ts';
-import { validateAnnotations, validateLabels } from '../registry/metadata.ts';
-import type { WebhookClient } from '../webhooks/client.ts';
+import { validateAnnotations } from '../registry/metadata.ts';
 import type { ConvertObjects } from './versions.ts';
 
 /** How long Kubernetes waits for a conversion. */

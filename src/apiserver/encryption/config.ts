@@ -1,7 +1,7 @@
 import { urlProblem } from '../../cel/network.ts';
+import { type ConfigTypes, configKind } from '../../component-base/config-file/kinds.ts';
 import { parseDuration } from '../../schema/duration.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { type ConfigTypes, configKind } from '../config-file/kinds.ts';
 
 /** https://kubernetes.io/docs/reference/config-api/apiserver-config.v1/#apiserver-config-k8s-io-v1-EncryptionConfiguration */
 export interface EncryptionConfiguration {

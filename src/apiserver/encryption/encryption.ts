@@ -1,11 +1,11 @@
+import { decodeConfig, readConfigFile } from '../../component-base/config-file/read.ts';
+import { reloadConfig } from '../../component-base/config-file/reload.ts';
+import type { WatchedFile } from '../../component-base/config-file/watch.ts';
 import { parseDuration } from '../../schema/duration.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import { decodeConfig, readConfigFile } from '../config-file/read.ts';
-import { reloadConfig } from '../config-file/reload.ts';
-import type { WatchedFile } from '../config-file/watch.ts';
 import { KeyResources } from '../key-resources.ts';
 import type { Resources } from '../resource-table.ts';
 import { aesCbc, aesGcm, type Cipher, named, secretbox } from './ciphers.ts';

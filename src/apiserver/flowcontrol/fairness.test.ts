@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/flowcontrol/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { bootstrapObjects } from '../bootstrap/objects.ts';
 import { parseRequestInfo, type RequestInfo } from '../http/request-info.ts';
-import type { UserInfo } from '../user.ts';
 import { allocate } from './allocation.ts';
 import { DroppedRequests } from './dropped-requests.ts';
 import { Fairness } from './fairness.ts';

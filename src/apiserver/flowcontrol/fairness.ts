@@ -1,9 +1,9 @@
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/flowcontrol/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { RequestInfo } from '../http/request-info.ts';
-import type { UserInfo } from '../user.ts';
 import { adjust } from './borrowing.ts';
 import type { Lane } from './lane.ts';
 import { PriorityLevel } from './level.ts';

@@ -5,8 +5,8 @@ import type {
   ResourcePolicyRule,
   Subject,
 } from '../../api/flowcontrol/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { RequestInfo } from '../http/request-info.ts';
-import type { UserInfo } from '../user.ts';
 
 const ACCOUNT = 'system:serviceaccount:';
 

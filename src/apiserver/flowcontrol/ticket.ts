@@ -1,5 +1,5 @@
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { RequestInfo } from '../http/request-info.ts';
-import type { UserInfo } from '../user.ts';
 import type { Queue } from './fair-queues.ts';
 import type { Lane } from './lane.ts';
 import type { PriorityLevel } from './level.ts';

@@ -1,5 +1,6 @@
 import { ApiError, errors, isReason } from '../../api/errors.ts';
 import { model } from '../../api/model.ts';
+import { metaComplaint, parseComplaint, unrecognized } from '../../api/unrecognized.ts';
 import { DecodeError, decode } from '../../schema/decode.ts';
 import { withFloatLiterals } from '../../schema/float-literals.ts';
 import { kindOf } from '../../schema/go-words.ts';
@@ -11,7 +12,6 @@ import { mayHaveDuplicates, strictProblems } from '../../schema/strict.ts';
 import { YamlError } from '../../schema/yaml/parse.ts';
 import { turns } from '../../utils/turns.ts';
 import type { Body, DeleteParameters, PatchBody, PatchType } from '../core.ts';
-import { metaComplaint, parseComplaint, unrecognized } from '../registry/unrecognized.ts';
 import { BodyTooLargeError, type Exchange } from './exchange.ts';
 import { bodyMediaType, type MediaType, unsupportedByRoute } from './negotiate.ts';
 import { decodeProtobuf } from './protobuf.ts';

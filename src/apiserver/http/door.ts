@@ -1,6 +1,6 @@
+import type { Limits } from '../../component-base/http/limits.ts';
 import { respondText } from './answer.ts';
 import type { Exchange } from './exchange.ts';
-import type { Limits } from './limits.ts';
 
 /** Answered even by a server that stops: whoever watches over it has to know. */
 const always = ['/readyz', '/livez', '/healthz', '/metrics'];

@@ -1,6 +1,6 @@
+import type { Limits } from '../../component-base/http/limits.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Exchange } from './exchange.ts';
-import type { Limits } from './limits.ts';
 import type { RequestInfo } from './request-info.ts';
 
 const longVerbs: ReadonlySet<string> = new Set(['watch', 'proxy']);

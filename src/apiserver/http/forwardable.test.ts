@@ -1,7 +1,8 @@
 import { PassThrough } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { expect, test } from 'vitest';
-import { Connection, type Exchange } from './exchange.ts';
+import { Connection } from '../../component-base/http/connection.ts';
+import type { Exchange } from './exchange.ts';
 import { forwardableHeaders, forwardablePath } from './forwardable.ts';
 
 test('servers behind this one see neither credentials nor what clients say of themselves', () => {

@@ -1,16 +1,16 @@
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
+import { Connection } from '../../component-base/http/connection.ts';
+import type { Limits } from '../../component-base/http/limits.ts';
 import {
   BodyTooLargeError,
   ClientGoneError,
-  Connection,
   type Exchange,
   type ResponseHeaders,
   type ResponseStream,
   type Upgrade,
 } from './exchange.ts';
-import type { Limits } from './limits.ts';
 import { originForm } from './origin-form.ts';
 import { Share, underWay } from './under-way.ts';
 

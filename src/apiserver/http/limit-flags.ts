@@ -1,5 +1,5 @@
+import { defaultLimits, type Limits } from '../../component-base/http/limits.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { defaultLimits, type Limits } from './limits.ts';
 
 /** kube-apiserver's flags about how much is served at a time, by their names. Durations in milliseconds. */
 export interface LimitFlags {

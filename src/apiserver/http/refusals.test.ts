@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { coreFixture } from '../../testing/core-fixture.ts';
+import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { strategies } from '../strategies/index.ts';
 import { json, TestServer } from './test-server.ts';
 

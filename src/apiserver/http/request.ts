@@ -1,9 +1,9 @@
 import { errors } from '../../api/errors.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { AuthorizerAttributes } from '../admission.ts';
 import type { AuditRecord } from '../audit/record.ts';
 import { type AuditAnnotations, NotedAnnotations } from '../audit-annotations.ts';
 import type { RequestContext } from '../core.ts';
-import type { UserInfo } from '../user.ts';
 import { respondNoSuchPath } from './answer.ts';
 import type { Exchange } from './exchange.ts';
 import type { RequestInfo } from './request-info.ts';

@@ -1,5 +1,6 @@
 import { ApiError, errors } from '../../api/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
+import type { Limits } from '../../component-base/http/limits.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Authorizer } from '../admission.ts';
@@ -23,7 +24,6 @@ import { type ObjectReading, patchType, readDeleteOptions, readObject, readPatch
 import { customRoute } from './custom-route.ts';
 import { isCustom, listBody, partialMetadata } from './encode.ts';
 import { joined } from './join.ts';
-import type { Limits } from './limits.ts';
 import { listDocument, pieces } from './list-pieces.ts';
 import {
   checkRouteAccepts,

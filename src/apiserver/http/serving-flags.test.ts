@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { ServerTls } from '../../component-base/http/tls-options.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509.ts';
 import { readServingFlags, ServingFiles, type ServingFlags } from './serving-flags.ts';
 import { TestServer } from './test-server.ts';
-import type { ServerTls } from './tls-options.ts';
 
 let dir: string;
 beforeEach(() => {

@@ -1,11 +1,11 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { SecureVersion } from 'node:tls';
+import { type WatchedFile, watchFile } from '../../component-base/config-file/watch.ts';
+import type { NamedServingPair, ServerTls, ServingPair } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { readBounded, readTextFile } from '../../utils/text-file.ts';
-import { type WatchedFile, watchFile } from '../config-file/watch.ts';
-import type { NamedServingPair, ServerTls, ServingPair } from './tls-options.ts';
 
 /** kube-apiserver's flags about TLS, by their names. */
 export interface ServingFlags {

@@ -2,8 +2,8 @@ import { errors } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { ColumnData } from '../../schema/model.ts';
 import { quote } from '../../schema/quote.ts';
+import { storedForm } from '../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList } from '../core.ts';
-import { storedForm } from '../versions.ts';
 import { listMeta, partialMetadata } from './encode.ts';
 import type { LongDocument } from './list-pieces.ts';
 

@@ -1,10 +1,10 @@
 import { type ClientHttp2Session, connect as connectHttp2, type IncomingHttpHeaders } from 'node:http2';
 import { Agent, request as httpsRequest } from 'node:https';
 import { WebSocket } from 'ws';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { silent } from '../../utils/log.ts';
 import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509.ts';
 import type { Authorizer } from '../admission.ts';
-import type { UserInfo } from '../user.ts';
 import { FakeCore } from './fake-core.ts';
 import { createHttpServer, type HttpServer, type HttpServerOptions } from './server.ts';
 

@@ -1,12 +1,12 @@
 import { allGates } from '../../api/feature-gates.ts';
 import { model } from '../../api/model.ts';
+import { featuresOf } from '../../component-base/features.ts';
 import { type KeyValue, prefixEnd, type Store } from '../../store/store.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { getOrMake } from '../../utils/get-or-make.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { Encryption } from '../encryption/encryption.ts';
 import { hasPrefix } from '../encryption/provider.ts';
-import { featuresOf } from '../features.ts';
 import { KeyResources } from '../key-resources.ts';
 import { buildResourceTable } from '../resource-table.ts';
 import { MODEL_KEY } from '../stored-defaults.ts';

@@ -2,7 +2,7 @@ import { type KubeObject, parseApiVersion } from '../../api/resource.ts';
 import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json.ts';
 import { decodeProtoMessage, openProto, ProtobufError } from '../../schema/protobuf.ts';
 import { storedForm, untypedForm } from '../../schema/stored-form.ts';
-import { conversionOf } from '../conversion.ts';
+import { conversionOf } from '../conversion/conversion.ts';
 import type { ServedResource } from '../core.ts';
 import { ENCRYPTED, hasPrefix } from '../encryption/provider.ts';
 import { decodeAs, kindOf } from '../registry/body.ts';

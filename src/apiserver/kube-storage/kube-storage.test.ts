@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { nodes, secrets, services } from '../../api/core/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import { encodeProto } from '../../schema/protobuf.ts';
 import { MemoryStore } from '../../store/memory.ts';
-import { coreFixture } from '../../testing/core-fixture.ts';
 import { silent } from '../../utils/log.ts';
 import { aesGcm, named } from '../encryption/ciphers.ts';
 import { EncryptedStore } from '../encryption/encrypted-store.ts';

@@ -1,7 +1,7 @@
+import type { Structural } from '../../api/crd/structural.ts';
 import type { JsonObject } from '../../schema/json.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { ServedResource } from '../core.ts';
-import type { Structural } from '../custom/schema/structural.ts';
 import { gvk, type Json } from './definitions.ts';
 
 /** "dev.example.v1.Widget" for a Widget of example.dev/v1. */

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { configMaps, policyFixture } from '../../../test/support/policy-fixture.ts';
 import {
   mutatingadmissionpolicies,
   mutatingadmissionpolicybindings,
@@ -6,7 +7,6 @@ import {
   validatingadmissionpolicybindings,
 } from '../../api/admissionregistration/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
-import { configMaps, policyFixture } from '../../testing/policy-fixture.ts';
 
 const matchConstraints = { resourceRules: [{ ...configMaps, operations: ['CREATE'] }] };
 const expression = 'Object{}';

@@ -4,7 +4,7 @@ import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
 import { Pace } from '../../utils/turns.ts';
 import type { AdmissionRequest } from '../admission.ts';
-import { conversionOf } from '../conversion.ts';
+import { conversionOf } from '../conversion/conversion.ts';
 import type { ServedResource, Target } from '../core.ts';
 import type { Resources } from '../resource-table.ts';
 import { expectedKind } from '../targets.ts';

@@ -4,9 +4,9 @@ import {
   type AuthorizationQuestion,
   questionKey,
 } from '../../cel/authorizer.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { serviceAccountGroups, splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
-import { serviceAccountGroups, splitServiceAccountUsername } from '../authentication/users.ts';
-import type { UserInfo } from '../user.ts';
 
 /** Distinct questions that expressions of one request may ask. */
 const MAX_QUESTIONS = 1024;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { configMaps, NAMESPACE, policyFixture, refusalOf } from '../../../test/support/policy-fixture.ts';
 import type { MatchResources, NamedRuleWithOperations, Validation } from '../../api/admissionregistration/v1.gen.ts';
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { configmaps, namespaces, secrets } from '../../api/core/v1.gen.ts';
-import { configMaps, NAMESPACE, policyFixture, refusalOf } from '../../testing/policy-fixture.ts';
 import { turns } from '../../utils/turns.ts';
 import { CollectedAnnotations } from '../audit-annotations.ts';
 

@@ -5,7 +5,7 @@ import { DecodeError } from '../../schema/decode.ts';
 import type { FieldSet } from '../../schema/field-set.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { turns } from '../../utils/turns.ts';
-import { inVersion, versionsKnown } from '../conversion.ts';
+import { inVersion, versionsKnown } from '../conversion/conversion.ts';
 import { decodeExpected, type ExpectedKind } from './body.ts';
 import { unrestored } from './patch.ts';
 

@@ -2,6 +2,7 @@ import { errors } from '../../api/errors.ts';
 import { keepReset } from '../../api/managed-fields.ts';
 import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
+import { metaComplaint, parseComplaint, unrecognized } from '../../api/unrecognized.ts';
 import { isUnservedKind } from '../../api/unserved-kinds.ts';
 import { DecodeError, decodeKind } from '../../schema/decode.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
@@ -10,10 +11,10 @@ import { isJsonObject, type JsonObject, parseJson } from '../../schema/json.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 import { quote } from '../../schema/quote.ts';
 import { mayHaveDuplicates, strictProblems, withSortedNames } from '../../schema/strict.ts';
+import { strictError } from '../../schema/strict-error.ts';
 import type { Body, ServedResource } from '../core.ts';
 import type { VersionShape } from '../custom/version-shape.ts';
 import { type DecodedBody, RepeatedBodies, type RepeatedBody } from './repeated-bodies.ts';
-import { metaComplaint, parseComplaint, unrecognized } from './unrecognized.ts';
 
 /** Warnings that one request's unknown fields may cause. */
 const MAX_WARNINGS = 100;
@@ -168,14 +169,6 @@ function judged(
   }
   for (const complaint of complaints.slice(0, MAX_WARNINGS)) warn(complaint);
   return object;
-}
-
-/** Lines of a YAML text are told as one complaint. */
-export function strictError(complaints: readonly string[]): string {
-  const lines = complaints.filter((complaint) => complaint.startsWith('line '));
-  const others = complaints.filter((complaint) => !complaint.startsWith('line '));
-  const all = lines.length > 0 ? [`yaml: unmarshal errors:\n  ${lines.join('\n  ')}`, ...others] : others;
-  return `strict decoding error: ${all.join(', ')}`;
 }
 
 const cannotHandle = ({ kind, version }: ExpectedKind): string =>

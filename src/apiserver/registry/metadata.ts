@@ -1,6 +1,7 @@
 import type { ObjectMeta, OwnerReference } from '../../api/meta/v1.gen.ts';
-import { labelValueProblems, qualifiedNameProblems } from '../../api/names.ts';
+import { qualifiedNameProblems } from '../../api/names.ts';
 import { type Mutable, parseApiVersion } from '../../api/resource.ts';
+import { validateLabels } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
@@ -88,15 +89,6 @@ export function validateMetadata(meta: ObjectMeta, namespaced: boolean, rule: Na
   if (meta.finalizers) validateFinalizers(meta.finalizers, found);
   if (meta.managedFields) validateManagedFields(meta.managedFields, found);
   return found;
-}
-
-/** Labels of anything that has them; complaints are added to `found`. */
-export function validateLabels(labels: Readonly<Record<string, string>>, path: Path, found: FieldError[]): void {
-  for (const key of Object.keys(labels)) {
-    const value = labels[key] ?? '';
-    for (const why of qualifiedNameProblems(key)) found.push(fieldErrors.invalid(path, key, why));
-    for (const why of labelValueProblems(value)) found.push(fieldErrors.invalid(path, value, why));
-  }
 }
 
 /** Annotations of anything that has them; complaints are added to `found`. */

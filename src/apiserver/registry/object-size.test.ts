@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { roles } from '../../api/rbac/v1.gen.ts';
-import { coreFixture } from '../../testing/core-fixture.ts';
 import { strategies } from '../strategies/index.ts';
 import { MAX_OBJECT_BYTES } from './object-size.ts';
 

@@ -2,6 +2,7 @@ import { ApiError, errors } from '../../api/errors.ts';
 import { keepReset } from '../../api/managed-fields.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { MISTYPED, metaComplaint } from '../../api/unrecognized.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
@@ -12,12 +13,11 @@ import { applyJsonPatch } from '../../schema/json-patch.ts';
 import { applyMergePatch } from '../../schema/merge-patch.ts';
 import { PatchError } from '../../schema/patch-error.ts';
 import { quote } from '../../schema/quote.ts';
+import { sorted as wholly } from '../../schema/sorted-keys.ts';
 import { applyStrategicMerge, restOfPatch } from '../../schema/strategic-merge.ts';
 import type { PatchBody } from '../core.ts';
-import { sorted as wholly } from '../validation/go-value.ts';
 import { checkCustomKind, decodeExpected, type ExpectedKind, kindMismatch } from './body.ts';
 import { canonicalMetadata } from './metadata.ts';
-import { MISTYPED, metaComplaint } from './unrecognized.ts';
 
 /** Patches of values; apply is another thing. */
 export type ValuePatch = PatchBody & { readonly type: 'json' | 'merge' | 'strategic' };

@@ -4,7 +4,7 @@ import { limitranges, namespaces, type Pod, pods, resourcequotas, serviceaccount
 import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts';
 import { priorityclasses } from '../../api/scheduling/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
-import { type ControlPlane, createControlPlane } from '../../cluster/control-plane.ts';
+import { type ControlPlane, createControlPlane } from '../../cluster/server/control-plane.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { FakeClock } from '../../utils/clock.ts';

@@ -1,8 +1,8 @@
 import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { type Versions, viewed } from '../conversion/versions.ts';
 import type { Stored, Target } from '../core.ts';
 import { answer } from '../targets.ts';
-import { type Versions, viewed } from '../versions.ts';
 import { groupResourceOf, type Registry, type Write } from './registry.ts';
 import {
   asScale,

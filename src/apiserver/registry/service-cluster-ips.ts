@@ -1,7 +1,7 @@
 import type { ServiceSpec } from '../../api/core/v1.gen.ts';
+import { addressProblem } from '../../api/validation/values.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { familyOf, looseAddress } from '../../utils/ip.ts';
-import { addressProblem } from '../validation/values.ts';
 
 const SPEC = Path.of('spec');
 const IPS = SPEC.child('clusterIPs');

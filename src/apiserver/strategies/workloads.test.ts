@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { conversionOf } from '../conversion.ts';
+import { conversionOf } from '../conversion/conversion.ts';
 import { create, type Judged, resourceOf, table, update } from './testing.ts';
 
 type Body = Readonly<Record<string, unknown>>;

@@ -1,8 +1,8 @@
 import type { NonResourceAttributes, ResourceAttributes } from '../../api/authorization/v1.gen.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import { labelValueProblems } from '../../api/names.ts';
+import { addAll, checkQualifiedName, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { addAll, checkQualifiedName, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 const RESOURCE = SPEC.child('resourceAttributes');

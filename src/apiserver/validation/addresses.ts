@@ -1,12 +1,20 @@
 import { isIP } from 'node:net';
 import type { IPAddress, ServiceCIDR } from '../../api/networking/v1.gen.ts';
+import {
+  addAll,
+  addressProblem,
+  BAD_CIDR,
+  checkSubdomain,
+  type Found,
+  IMMUTABLE,
+  required,
+} from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { quote } from '../../schema/quote.ts';
 import { addressNumber, addressText, familyOf, familyOfRange, looseAddress } from '../../utils/ip.ts';
 import { pathSegment } from '../registry/names.ts';
-import { addAll, addressProblem, BAD_CIDR, checkSubdomain, type Found, IMMUTABLE, required } from './values.ts';
 
 const SPEC = Path.of('spec');
 const NAME = Path.of('metadata', 'name');

@@ -11,6 +11,7 @@ import type {
   Variable,
 } from '../../api/admissionregistration/v1.gen.ts';
 import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
+import { checkOptionalEnum, checkQualifiedName, checkSubdomain, type Found } from '../../api/validation/values.ts';
 import { AdmissionCompiler, JSON_PATCH_TYPE, OBJECT_TYPE } from '../../cel/admission.ts';
 import { BOOL, listOf, NULL, STRING } from '../../cel/types.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -18,7 +19,6 @@ import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkMatchResources, checkParamRef } from './admission.ts';
 import { checkMetaConditions } from './conditions.ts';
 import { checkExpression, checkMatchConditions, trim } from './match-conditions.ts';
-import { checkOptionalEnum, checkQualifiedName, checkSubdomain, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

@@ -9,12 +9,12 @@ import type {
   WebhookClientConfig,
 } from '../../api/admissionregistration/v1.gen.ts';
 import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
+import { checkLabelSelector } from '../../api/validation/label-selector.ts';
+import { addAll, checkOptionalEnum, checkSubdomain, type Found } from '../../api/validation/values.ts';
 import { urlProblem } from '../../cel/network.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { checkLabelSelector } from './label-selector.ts';
 import { checkMatchConditions } from './match-conditions.ts';
-import { addAll, checkOptionalEnum, checkSubdomain, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 const operations = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];

@@ -1,9 +1,9 @@
 import type { APIService } from '../../api/apiregistration/v1.gen.ts';
 import { dns1035LabelProblems } from '../../api/names.ts';
+import { addAll, checkOptionalEnum, checkSubdomain, type Found, portProblems } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { pathSegment } from '../registry/names.ts';
-import { addAll, checkOptionalEnum, checkSubdomain, type Found, portProblems } from './values.ts';
 
 const SPEC = Path.of('spec');
 

@@ -2,19 +2,19 @@ import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet } from '../.
 import type { PodTemplateSpec, ReplicationController } from '../../api/core/v1.gen.ts';
 import { labelSelector, labelSet, type Selector, SelectorError } from '../../api/labels.ts';
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { asGiven } from '../../schema/given-empty.ts';
-import { isJsonObject } from '../../schema/json.ts';
-import { legacyNumber, ROLLBACK_TO } from '../legacy-annotations.ts';
-import { checkLabelSelector } from './label-selector.ts';
-import { checkEndless, checkEndlessPodTemplate, checkPodTemplate } from './pod-spec.ts';
+import { checkLabelSelector } from '../../api/validation/label-selector.ts';
 import {
   checkImmutable,
   checkNonNegative,
   checkNotMoreThan100Percent,
   checkPositiveIntOrPercent,
   type Found,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { asGiven } from '../../schema/given-empty.ts';
+import { isJsonObject } from '../../schema/json.ts';
+import { legacyNumber, ROLLBACK_TO } from '../legacy-annotations.ts';
+import { checkEndless, checkEndlessPodTemplate, checkPodTemplate } from './pod-spec.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

@@ -1,8 +1,5 @@
 import type { HorizontalPodAutoscaler, MetricSpec } from '../../api/autoscaling/v2.gen.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
-import { checkPathSegment } from './addresses.ts';
-import { checkContainerResourceName } from './resources.ts';
+import { checkContainerResourceName } from '../../api/validation/resources.ts';
 import {
   checkLabel1123,
   checkNonNegative,
@@ -10,7 +7,10 @@ import {
   checkOptionalEnum,
   type Found,
   required,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { compareQuantities } from '../../schema/quantity.ts';
+import { checkPathSegment } from './addresses.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

@@ -1,15 +1,21 @@
 import type { Job, JobSpec } from '../../api/batch/v1.gen.ts';
 import type { Container, PodTemplateSpec } from '../../api/core/v1.gen.ts';
 import { dns1123LabelProblems } from '../../api/names.ts';
+import { checkLabelSelector } from '../../api/validation/label-selector.ts';
+import {
+  checkNonNegative,
+  checkOptionalEnum,
+  checkQualifiedName,
+  type Found,
+  IMMUTABLE,
+} from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkMatches, compile } from './apps.ts';
 import { checkDomainPrefixedPath } from './domain-path.ts';
 import { goPodSpec, goValue } from './go-value.ts';
 import { parseIndexes } from './job-indexes.ts';
-import { checkLabelSelector } from './label-selector.ts';
 import { checkPodTemplate } from './pod-spec.ts';
-import { checkNonNegative, checkOptionalEnum, checkQualifiedName, type Found, IMMUTABLE } from './values.ts';
 
 const SPEC = Path.of('spec');
 const TEMPLATE = SPEC.child('template');

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
+import { checkEnum, type Found } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509.ts';
-import { checkEnum, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

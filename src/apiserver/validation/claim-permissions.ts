@@ -3,11 +3,11 @@
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
 import type { AllocatedDeviceStatus, AllocationResult, ResourceClaim } from '../../api/resource/v1.gen.ts';
+import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { extraKeys, splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { extraKeys, splitServiceAccountUsername } from '../authentication/users.ts';
 import type { StrategyContext } from '../strategy.ts';
-import type { UserInfo } from '../user.ts';
 import { deviceKey } from './resource-claims.ts';
 
 const STATUS = Path.of('status');

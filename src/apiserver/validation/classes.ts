@@ -1,11 +1,16 @@
 import type { Lease } from '../../api/coordination/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
 import type { PriorityClass } from '../../api/scheduling/v1.gen.ts';
+import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
+import { checkOverhead } from '../../api/validation/resources.ts';
+import {
+  checkImmutable,
+  checkLabel1123,
+  checkOptionalEnum,
+  type Found,
+  validateLabels,
+} from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { validateLabels } from '../registry/metadata.ts';
-import { checkTolerations } from './pod-scheduling.ts';
-import { checkOverhead } from './resources.ts';
-import { checkImmutable, checkLabel1123, checkOptionalEnum, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 const HIGHEST_USER_PRIORITY = 1_000_000_000;

@@ -1,12 +1,12 @@
 import type { Namespace, Node } from '../../api/core/v1.gen.ts';
 import { labelValueProblems } from '../../api/names.ts';
+import { checkTaintEffect } from '../../api/validation/pod-scheduling.ts';
+import { checkQuantity } from '../../api/validation/resources.ts';
+import { BAD_CIDR, checkQualifiedName, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { finalizerNameProblem } from '../registry/metadata.ts';
 import { checkCidr, cidrProblem } from './addresses.ts';
-import { checkTaintEffect } from './pod-scheduling.ts';
-import { checkQuantity } from './resources.ts';
-import { BAD_CIDR, checkQualifiedName, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

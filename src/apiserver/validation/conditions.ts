@@ -1,6 +1,6 @@
 import type { Condition } from '../../api/meta/v1.gen.ts';
+import { checkQualifiedName, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { checkQualifiedName, type Found } from './values.ts';
 
 const MAX_REASON = 1024;
 const MAX_MESSAGE = 32 * 1024;

@@ -1,9 +1,9 @@
 import type { ConfigMap, Secret } from '../../api/core/v1.gen.ts';
+import { addAll, checkImmutable, configKeyProblems, type Found } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
-import { addAll, checkImmutable, configKeyProblems, type Found } from './values.ts';
 
 const DATA = Path.of('data');
 const _SPEC = Path.of('spec');

@@ -1,9 +1,9 @@
 import type { CronJob } from '../../api/batch/v1.gen.ts';
 import { parseSchedule } from '../../api/cron-schedule.ts';
+import { checkEnum, checkNonNegative, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { timeZoneProblem } from '../../utils/local-time.ts';
 import { checkJobSpec } from './batch.ts';
-import { checkEnum, checkNonNegative, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 /** Jobs are called after their CronJob and the minute they are of. */

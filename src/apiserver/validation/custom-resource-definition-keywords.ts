@@ -1,8 +1,9 @@
 /** Keywords of a schema: which there may be, and what goes with what. */
+
+import { isSchema, type JsonSchema } from '../../api/crd/structural.ts';
 import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { goItems } from '../custom/schema/go-schema.ts';
-import { isSchema, type JsonSchema } from '../custom/schema/structural.ts';
 
 const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 

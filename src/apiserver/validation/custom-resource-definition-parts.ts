@@ -8,13 +8,13 @@ import type {
   CustomResourceSubresources,
   SelectableField,
 } from '../../api/apiextensions/v1.gen.ts';
+import type { Structural } from '../../api/crd/structural.ts';
 import { dns1035LabelProblems } from '../../api/names.ts';
+import { checkEnum } from '../../api/validation/values.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { APPROVAL, approvalOf } from '../custom/approval.ts';
 import { fieldPath } from '../custom/schema/field-path.ts';
-import type { Structural } from '../custom/schema/structural.ts';
 import { checkClient } from './admission.ts';
-import { checkEnum } from './values.ts';
 
 type Found = FieldError[];
 

@@ -1,12 +1,12 @@
 /** The schema of a definition's version: which keywords it may have, and what they may say together. */
 import type { ValidationRule } from '../../api/apiextensions/v1.gen.ts';
+import { isSchema, type JsonSchema, type Structural, structuralOf } from '../../api/crd/structural.ts';
+import { type Declaration, declarationOf, MAX_REQUEST } from '../../cel/crd-declarations.ts';
 import { MOST } from '../../cel/estimate.ts';
 import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
-import { type Declaration, declarationOf, MAX_REQUEST } from '../custom/schema/declarations.ts';
 import { fieldPath } from '../custom/schema/field-path.ts';
 import { goRule } from '../custom/schema/go-schema.ts';
 import { type CompiledRule, compileRules } from '../custom/schema/rules.ts';
-import { isSchema, type JsonSchema, type Structural, structuralOf } from '../custom/schema/structural.ts';
 import { unsupportedKeyword } from '../custom/schema/structural-problems.ts';
 import { checkKeywords, checkListKeys } from './custom-resource-definition-keywords.ts';
 

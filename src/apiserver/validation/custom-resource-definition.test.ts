@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
-import type { JsonSchema } from '../custom/schema/structural.ts';
+import type { JsonSchema } from '../../api/crd/structural.ts';
 import {
   validateCustomResourceDefinition,
   validateCustomResourceDefinitionUpdate,

@@ -10,13 +10,14 @@ import type {
   CustomResourceDefinitionSpec,
   CustomResourceDefinitionVersion,
 } from '../../api/apiextensions/v1.gen.ts';
+import { asWritten, type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
 import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
+import { checkEnum, checkImmutable } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { defaultProblems, hasUnprunedDefaults } from '../custom/schema/default-problems.ts';
 import { goSchema, goVersion } from '../custom/schema/go-schema.ts';
 import { someSchema } from '../custom/schema/some-schema.ts';
-import { asWritten, type JsonSchema, structuralOf } from '../custom/schema/structural.ts';
 import { isStructural, structuralProblems, unsupportedKeyword } from '../custom/schema/structural-problems.ts';
 import { hasNonAtomicSet, listItemProblems } from './custom-resource-definition-keywords.ts';
 import {
@@ -30,7 +31,6 @@ import {
   isBundle,
 } from './custom-resource-definition-parts.ts';
 import { schemaProblems } from './custom-resource-definition-schema.ts';
-import { checkEnum, checkImmutable } from './values.ts';
 
 type Found = FieldError[];
 type Version = CustomResourceDefinitionVersion;

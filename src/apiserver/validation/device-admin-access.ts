@@ -3,8 +3,8 @@
  * for it. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#admin-access
  */
 import type { DeviceRequest, DeviceRequestAllocationResult } from '../../api/resource/v1.gen.ts';
+import type { Found } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import type { Found } from './values.ts';
 
 const LABEL = 'resource.kubernetes.io/admin-access';
 const REQUESTS = Path.of('spec').child('devices', 'requests');

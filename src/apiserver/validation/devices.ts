@@ -2,11 +2,11 @@
 
 import { dns1123LabelProblems, dns1123SubdomainProblems, labelValueProblems } from '../../api/names.ts';
 import type { Device, DeviceConfiguration, DeviceSelector } from '../../api/resource/v1.gen.ts';
+import { addAll, checkQualifiedName, type Found } from '../../api/validation/values.ts';
 import { compileDeviceSelector } from '../../cel/devices.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { isJsonObject } from '../../schema/json.ts';
-import { addAll, checkQualifiedName, type Found } from './values.ts';
 
 export const MAX_SELECTORS = 32;
 export const MAX_CONFIG = 32;

@@ -1,6 +1,6 @@
 import { dns1123SubdomainProblems } from '../../api/names.ts';
+import { addAll, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { addAll, type Found } from './values.ts';
 
 const PATTERN = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+";
 const steps = new RegExp(`^${PATTERN}$`);

@@ -1,7 +1,7 @@
 import type { ObjectFieldSelector, ResourceFieldSelector } from '../../api/core/v1.gen.ts';
+import { checkQualifiedName, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
-import { checkQualifiedName, type Found } from './values.ts';
 
 /** Fields of pods that the v1 API knows by a path, whether or not a use of it takes them. */
 const known: ReadonlySet<string> = new Set([

@@ -2,11 +2,6 @@ import { isIP } from 'node:net';
 import type { EndpointSubset, Endpoints } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { dns1123LabelProblems, dns1123SubdomainProblems, labelValueProblems } from '../../api/names.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { looseAddress } from '../../utils/ip.ts';
-import { validateLabels } from '../registry/metadata.ts';
-import { ipProblem } from './addresses.ts';
 import {
   addAll,
   checkEnum,
@@ -19,7 +14,12 @@ import {
   type Found,
   portProblems,
   required,
-} from './values.ts';
+  validateLabels,
+} from '../../api/validation/values.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { looseAddress } from '../../utils/ip.ts';
+import { ipProblem } from './addresses.ts';
 
 const protocols = ['SCTP', 'TCP', 'UDP'];
 

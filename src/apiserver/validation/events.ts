@@ -1,8 +1,8 @@
 import type { Event, ObjectReference } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems } from '../../api/names.ts';
+import { addAll, checkImmutable, checkQualifiedName, checkSubdomain, type Found } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { addAll, checkImmutable, checkQualifiedName, checkSubdomain, type Found } from './values.ts';
 
 const MAX_TEXT = 128;
 const MAX_MESSAGE = 1024;

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { CronJob } from '../../api/batch/v1.gen.ts';
+import type { Found } from '../../api/validation/values.ts';
 import { Path } from '../../schema/field-error.ts';
 import { cidrProblem, ipProblem } from './addresses.ts';
 import { validateCronJob } from './cron-job.ts';
 import { checkDomainPrefixedPath } from './domain-path.ts';
 import { overlap, parseIndexes } from './job-indexes.ts';
-import type { Found } from './values.ts';
 
 // What Kubernetes v1.36.1 answered.
 describe('indexes of a Job', () => {

@@ -6,11 +6,18 @@ import type {
   PriorityLevelConfigurationCondition,
 } from '../../api/flowcontrol/v1.gen.ts';
 import { dns1123LabelProblems } from '../../api/names.ts';
+import {
+  addAll,
+  checkLabel1123,
+  checkSubdomain,
+  type Found,
+  inclusiveRange,
+  required,
+} from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { mandatoryLevels, mandatorySchemas } from '../flowcontrol/mandatory.ts';
 import { goValue } from './go-value.ts';
-import { addAll, checkLabel1123, checkSubdomain, type Found, inclusiveRange, required } from './values.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

@@ -1,5 +1,6 @@
 import { asGiven, givenEmptyCopier } from '../../schema/given-empty.ts';
 import { isJsonContainer } from '../../schema/json.ts';
+import { sorted } from '../../schema/sorted-keys.ts';
 import { goTypes } from './go-types.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -88,14 +89,6 @@ function labelSelector(value: unknown): unknown {
       })),
     }),
   };
-}
-
-/** Maps are written in the order of their keys. */
-export function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
-  if (!isFields(value)) return value;
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-  return Object.fromEntries(entries.map(([key, one]) => [key, sorted(one)]));
 }
 
 /** In Kubernetes' own type what a pod shares with its host is part of its security context. */

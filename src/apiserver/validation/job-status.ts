@@ -1,11 +1,11 @@
 import type { Job } from '../../api/batch/v1.gen.ts';
+import { checkNonNegative, type Found, IMMUTABLE } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { timeToMs } from '../../schema/time.ts';
 import { invalidWhole } from './batch.ts';
 import { overlap, parseIndexes } from './job-indexes.ts';
-import { checkNonNegative, type Found, IMMUTABLE } from './values.ts';
 
 const STATUS = Path.of('status');
 const CONDITIONS = STATUS.child('conditions');

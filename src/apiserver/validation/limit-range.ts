@@ -1,10 +1,10 @@
 import type { LimitRange, LimitRangeItem } from '../../api/core/v1.gen.ts';
 import { qualifiedNameProblems } from '../../api/names.ts';
 import { quantityOf } from '../../api/pod-resources.ts';
+import { checkContainerResourceName, checkResourceName, mayOvercommit } from '../../api/validation/resources.ts';
+import { addAll, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { compareQuantities, quantityNumber } from '../../schema/quantity.ts';
-import { checkContainerResourceName, checkResourceName, mayOvercommit } from './resources.ts';
-import { addAll, type Found } from './values.ts';
 
 const LIMITS = Path.of('spec', 'limits');
 const limitTypes = ['Pod', 'Container', 'PersistentVolumeClaim'];

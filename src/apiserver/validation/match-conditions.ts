@@ -1,9 +1,9 @@
 /** Conditions of webhooks and policies: expressions that must compile. https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchconditions */
 import type { MatchCondition } from '../../api/admissionregistration/v1.gen.ts';
+import { checkQualifiedName, type Found } from '../../api/validation/values.ts';
 import { AdmissionCompiler, type AdmissionScope } from '../../cel/admission.ts';
 import { BOOL, type CelType } from '../../cel/types.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { checkQualifiedName, type Found } from './values.ts';
 
 const MAX_CONDITIONS = 64;
 const stateless = new AdmissionCompiler(false);

@@ -1,10 +1,5 @@
 import type { Ingress, IngressBackend, IngressClass, NetworkPolicy } from '../../api/networking/v1.gen.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { asGiven } from '../../schema/given-empty.ts';
-import { looseAddress, rangeContains } from '../../utils/ip.ts';
-import { checkPathSegment, cidrProblem } from './addresses.ts';
-import { checkDomainPrefixedPath } from './domain-path.ts';
-import { checkLabelSelector } from './label-selector.ts';
+import { checkLabelSelector } from '../../api/validation/label-selector.ts';
 import {
   addAll,
   BAD_CIDR,
@@ -18,7 +13,12 @@ import {
   portNameProblems,
   portProblems,
   required,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { asGiven } from '../../schema/given-empty.ts';
+import { looseAddress, rangeContains } from '../../utils/ip.ts';
+import { checkPathSegment, cidrProblem } from './addresses.ts';
+import { checkDomainPrefixedPath } from './domain-path.ts';
 
 const SPEC = Path.of('spec');
 const pathTypes = ['Exact', 'ImplementationSpecific', 'Prefix'];

@@ -4,14 +4,14 @@ import type {
   TypedLocalObjectReference,
   TypedObjectReference,
 } from '../../api/core/v1.gen.ts';
+import { checkLabelSelector } from '../../api/validation/label-selector.ts';
+import { checkQuantity, isNative } from '../../api/validation/resources.ts';
+import { checkLabel1123, checkQualifiedName, checkSubdomain, type Found } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { givenEmptyCopier } from '../../schema/given-empty.ts';
 import { compareQuantities, quantityValue } from '../../schema/quantity.ts';
-import { checkLabelSelector } from './label-selector.ts';
-import { checkQuantity, isNative } from './resources.ts';
 import { specDiff } from './spec-diff.ts';
-import { checkLabel1123, checkQualifiedName, checkSubdomain, type Found } from './values.ts';
 
 const accessModes = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'];
 const SPEC = Path.of('spec');

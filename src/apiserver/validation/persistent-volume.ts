@@ -4,16 +4,24 @@ import type {
   PersistentVolumeSpec,
   SecretReference,
 } from '../../api/core/v1.gen.ts';
+import { checkNodeSelector } from '../../api/validation/pod-scheduling.ts';
+import {
+  checkLabel1123,
+  checkNoBacksteps,
+  checkSubdomain,
+  type Found,
+  IMMUTABLE,
+  required,
+} from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
-import { goValue, sorted } from './go-value.ts';
+import { sorted } from '../../schema/sorted-keys.ts';
+import { goValue } from './go-value.ts';
 import { checkAccessModes, checkAmount, checkVolumeMode } from './persistent-volume-claim.ts';
-import { checkNodeSelector } from './pod-scheduling.ts';
 import { checkDriver, checkHostPath } from './pod-volumes.ts';
 import { specDiff } from './spec-diff.ts';
-import { checkLabel1123, checkNoBacksteps, checkSubdomain, type Found, IMMUTABLE, required } from './values.ts';
 import { checkSharedSource } from './volume-sources.ts';
 
 const SPEC = Path.of('spec');

@@ -1,12 +1,12 @@
 import type { AppArmorProfile, Container, Pod, PodSpec, SeccompProfile, Toleration } from '../../api/core/v1.gen.ts';
 import { model } from '../../api/model.ts';
+import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
+import { checkDescendingPath, type Found } from '../../api/validation/values.ts';
 import { DecodeError, decode } from '../../schema/decode.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { kindOf } from '../../schema/go-words.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import { quote } from '../../schema/quote.ts';
-import { checkTolerations } from './pod-scheduling.ts';
-import { checkDescendingPath, type Found } from './values.ts';
 
 type Annotations = Readonly<Record<string, string>>;
 

@@ -6,12 +6,7 @@ import type {
   VolumeDevice,
   VolumeMount,
 } from '../../api/core/v1.gen.ts';
-import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { wasGivenEmpty } from '../../schema/given-empty.ts';
-import { checkEnvFrom, checkEnvironment } from './pod-environment.ts';
-import { checkProbes } from './pod-probes.ts';
-import { checkSecurityContext } from './pod-security.ts';
-import { checkResources } from './resources.ts';
+import { checkResources } from '../../api/validation/resources.ts';
 import {
   addAll,
   checkDescendingPath,
@@ -21,7 +16,12 @@ import {
   portNameProblems,
   portProblems,
   required,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { fieldErrors, type Path } from '../../schema/field-error.ts';
+import { wasGivenEmpty } from '../../schema/given-empty.ts';
+import { checkEnvFrom, checkEnvironment } from './pod-environment.ts';
+import { checkProbes } from './pod-probes.ts';
+import { checkSecurityContext } from './pod-security.ts';
 
 /** What containers are checked against. */
 export interface PodScope {

@@ -1,7 +1,4 @@
 import type { EnvFromSource, EnvVar, FileKeySelector, PodSpec } from '../../api/core/v1.gen.ts';
-import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { subdomainName } from '../registry/names.ts';
-import { checkFieldRef, checkResourceFieldRef } from './downward-api.ts';
 import {
   addAll,
   checkLabel1123,
@@ -11,7 +8,10 @@ import {
   environmentNameProblems,
   type Found,
   required,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { fieldErrors, type Path } from '../../schema/field-error.ts';
+import { subdomainName } from '../registry/names.ts';
+import { checkFieldRef, checkResourceFieldRef } from './downward-api.ts';
 
 const environmentFields = [
   'metadata.name',

@@ -1,7 +1,7 @@
 import type { PodSpec, SecurityContext } from '../../api/core/v1.gen.ts';
+import type { Found } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { wasGivenEmpty } from '../../schema/given-empty.ts';
-import type { Found } from './values.ts';
 
 const containerKinds = ['initContainers', 'containers', 'ephemeralContainers'] as const;
 

@@ -1,6 +1,13 @@
 import type { Container, HTTPGetAction, LifecycleHandler, Probe } from '../../api/core/v1.gen.ts';
+import {
+  addAll,
+  checkNonNegative,
+  checkPortNumberOrName,
+  type Found,
+  headerNameProblems,
+  required,
+} from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { addAll, checkNonNegative, checkPortNumberOrName, type Found, headerNameProblems, required } from './values.ts';
 
 const ONE_HANDLER = 'may not specify more than 1 handler type';
 

@@ -1,10 +1,10 @@
 import type { Container, Pod, PodSpec, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import { qosClass } from '../../api/pod-qos.ts';
+import type { Found } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkPod } from './pod.ts';
 import { isMirror } from './pod-annotations.ts';
-import type { Found } from './values.ts';
 
 type Quantities = Readonly<Record<string, string>>;
 

@@ -8,9 +8,9 @@ import type {
 } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems } from '../../api/names.ts';
 import { dottedSysctl, ipcSysctl, netSysctl } from '../../api/sysctls.ts';
+import { addAll, checkDescendingPath, checkOptionalEnum, type Found, idProblems } from '../../api/validation/values.ts';
 import { asJson, fieldErrors, type Path } from '../../schema/field-error.ts';
 import { goValue } from './go-value.ts';
-import { addAll, checkDescendingPath, checkOptionalEnum, type Found, idProblems } from './values.ts';
 
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 const MAX_PROFILE = 4095;

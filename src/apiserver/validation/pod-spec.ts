@@ -6,19 +6,8 @@ import type {
   PodTemplateSpec,
   ResourceRequirements,
 } from '../../api/core/v1.gen.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { wasGivenEmpty } from '../../schema/given-empty.ts';
-import { validateAnnotations, validateLabels } from '../registry/metadata.ts';
-import { checkPodAnnotations, checkProfilesMatch } from './pod-annotations.ts';
-import { checkContainers, checkEphemeralContainers, checkInitContainers, type PodScope } from './pod-containers.ts';
-import { checkVolumesOfVariables } from './pod-environment.ts';
-import { checkSchedulingGroup } from './pod-groups.ts';
-import { checkPodLevelResources } from './pod-level-resources.ts';
-import { checkHostProcess, checkHostUsers, checkOs } from './pod-os.ts';
-import { checkAffinity, checkTolerations, checkTopologySpread } from './pod-scheduling.ts';
-import { checkPodSecurityContext } from './pod-security.ts';
-import { checkVolumes } from './pod-volumes.ts';
-import { checkOverhead, checkResources } from './resources.ts';
+import { checkAffinity, checkTolerations, checkTopologySpread } from '../../api/validation/pod-scheduling.ts';
+import { checkOverhead, checkResources } from '../../api/validation/resources.ts';
 import {
   checkEnum,
   checkIp,
@@ -28,7 +17,19 @@ import {
   type Found,
   inclusiveRange,
   required,
-} from './values.ts';
+  validateLabels,
+} from '../../api/validation/values.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { wasGivenEmpty } from '../../schema/given-empty.ts';
+import { validateAnnotations } from '../registry/metadata.ts';
+import { checkPodAnnotations, checkProfilesMatch } from './pod-annotations.ts';
+import { checkContainers, checkEphemeralContainers, checkInitContainers, type PodScope } from './pod-containers.ts';
+import { checkVolumesOfVariables } from './pod-environment.ts';
+import { checkSchedulingGroup } from './pod-groups.ts';
+import { checkPodLevelResources } from './pod-level-resources.ts';
+import { checkHostProcess, checkHostUsers, checkOs } from './pod-os.ts';
+import { checkPodSecurityContext } from './pod-security.ts';
+import { checkVolumes } from './pod-volumes.ts';
 
 const MAX_INT32 = 2 ** 31 - 1;
 const MAX_NAMESERVERS = 3;

@@ -1,7 +1,4 @@
 import type { Container, ContainerStatus, Pod, PodSpec, PodStatus } from '../../api/core/v1.gen.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { familyOf, looseAddress } from '../../utils/ip.ts';
-import { checkAnnotationUpdates } from './pod-annotations.ts';
 import {
   checkIp,
   checkLabel1123,
@@ -11,7 +8,10 @@ import {
   IMMUTABLE,
   idProblems,
   required,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { familyOf, looseAddress } from '../../utils/ip.ts';
+import { checkAnnotationUpdates } from './pod-annotations.ts';
 
 const STATUS = Path.of('status');
 const MAX_HEALTH_MESSAGE = 1024;

@@ -7,11 +7,6 @@ import type {
   Volume,
 } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems } from '../../api/names.ts';
-import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
-import { checkFieldRef, checkResourceFieldRef } from './downward-api.ts';
-import { checkClaimSpec } from './persistent-volume-claim.ts';
-import { checkTemplateMetadata } from './template-metadata.ts';
 import {
   checkDescendingPath,
   checkLabel1123,
@@ -20,7 +15,12 @@ import {
   checkSubdomain,
   type Found,
   required,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { fieldErrors, type Path } from '../../schema/field-error.ts';
+import { compareQuantities } from '../../schema/quantity.ts';
+import { checkFieldRef, checkResourceFieldRef } from './downward-api.ts';
+import { checkClaimSpec } from './persistent-volume-claim.ts';
+import { checkTemplateMetadata } from './template-metadata.ts';
 import { checkSharedSource } from './volume-sources.ts';
 
 const hostPathTypes = [

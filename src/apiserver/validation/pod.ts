@@ -1,4 +1,6 @@
 import type { Container, EphemeralContainer, NodeAffinity, Pod, PodSpec, Toleration } from '../../api/core/v1.gen.ts';
+import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
+import { type Found, inclusiveRange } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
@@ -11,10 +13,8 @@ import {
   isMirror,
 } from './pod-annotations.ts';
 import { checkImagePadding } from './pod-containers.ts';
-import { checkTolerations } from './pod-scheduling.ts';
 import { checkPodSpec } from './pod-spec.ts';
 import { ephemeralContainerDiff, podSpecDiff } from './spec-diff.ts';
-import { type Found, inclusiveRange } from './values.ts';
 
 const SPEC = Path.of('spec');
 const MAX_INT32 = 2 ** 31 - 1;

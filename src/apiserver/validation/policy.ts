@@ -1,11 +1,6 @@
 import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
 import type { ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding } from '../../api/rbac/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { pathSegment } from '../registry/names.ts';
-import { compile } from './apps.ts';
-import { checkMetaConditions } from './conditions.ts';
-import { checkLabelSelector } from './label-selector.ts';
+import { checkLabelSelector } from '../../api/validation/label-selector.ts';
 import {
   addAll,
   checkNonNegative,
@@ -15,7 +10,12 @@ import {
   checkSubdomain,
   type Found,
   required,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { pathSegment } from '../registry/names.ts';
+import { compile } from './apps.ts';
+import { checkMetaConditions } from './conditions.ts';
 
 const SPEC = Path.of('spec');
 const RBAC = 'rbac.authorization.k8s.io';

@@ -13,6 +13,14 @@ import type {
   ResourceClaim,
   ResourceClaimTemplate,
 } from '../../api/resource/v1.gen.ts';
+import { checkNodeSelector } from '../../api/validation/pod-scheduling.ts';
+import {
+  addAll,
+  checkOptionalEnum,
+  checkQualifiedName,
+  checkSubdomain,
+  type Found,
+} from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
@@ -33,9 +41,7 @@ import {
   MAX_CONFIG,
 } from './devices.ts';
 import { goValue } from './go-value.ts';
-import { checkNodeSelector } from './pod-scheduling.ts';
 import { checkTemplateMetadata } from './template-metadata.ts';
-import { addAll, checkOptionalEnum, checkQualifiedName, checkSubdomain, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

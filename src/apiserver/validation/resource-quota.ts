@@ -1,9 +1,9 @@
 import type { ResourceQuota } from '../../api/core/v1.gen.ts';
+import { checkQuantity, checkQuotaResourceName, isStandardQuota } from '../../api/validation/resources.ts';
+import type { Found } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
-import { checkQuantity, checkQuotaResourceName, isStandardQuota } from './resources.ts';
-import type { Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 

@@ -11,6 +11,14 @@ import type {
   ResourceSlice,
   ResourceSliceSpec,
 } from '../../api/resource/v1.gen.ts';
+import { checkNodeSelector } from '../../api/validation/pod-scheduling.ts';
+import {
+  addAll,
+  checkImmutable,
+  checkOptionalEnum,
+  checkQualifiedName,
+  type Found,
+} from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { wasGivenEmpty } from '../../schema/given-empty.ts';
@@ -33,8 +41,6 @@ import {
   checkSet,
 } from './devices.ts';
 import { goValue } from './go-value.ts';
-import { checkNodeSelector } from './pod-scheduling.ts';
-import { addAll, checkImmutable, checkOptionalEnum, checkQualifiedName, type Found } from './values.ts';
 
 const SPEC = Path.of('spec');
 const MAX_DEVICES = 128;

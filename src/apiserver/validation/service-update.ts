@@ -1,8 +1,8 @@
 import type { Service } from '../../api/core/v1.gen.ts';
+import { checkIp, type Found, IMMUTABLE } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkIngressHost } from './networking.ts';
 import { checkLoadBalancerClass, isHeadless, needsHealthCheck, type ServiceSpec, validateService } from './service.ts';
-import { checkIp, type Found, IMMUTABLE } from './values.ts';
 
 const SPEC = Path.of('spec');
 const FIXED = 'may not change once set';

@@ -1,8 +1,4 @@
 import type { Service, ServicePort } from '../../api/core/v1.gen.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { validateLabels } from '../registry/metadata.ts';
-import { cidrProblem } from './addresses.ts';
-import { checkNonSpecialIp } from './endpoints.ts';
 import {
   addAll,
   addressProblem,
@@ -14,7 +10,11 @@ import {
   checkSubdomain,
   type Found,
   portProblems,
-} from './values.ts';
+  validateLabels,
+} from '../../api/validation/values.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { cidrProblem } from './addresses.ts';
+import { checkNonSpecialIp } from './endpoints.ts';
 
 export type ServiceSpec = Service['spec'];
 

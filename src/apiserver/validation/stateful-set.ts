@@ -1,17 +1,17 @@
 import type { StatefulSet } from '../../api/apps/v1.gen.ts';
 import type { PodTemplateSpec, Volume } from '../../api/core/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { checkCollisions, checkCounts, checkMatches, checkParts, checkSelector, isZero } from './apps.ts';
-import { checkClaimSpec } from './persistent-volume-claim.ts';
-import { checkEndless, checkPodTemplate, checkTemplateMetadata } from './pod-spec.ts';
 import {
   checkLabel1123,
   checkNonNegative,
   checkNotMoreThan100Percent,
   checkPositiveIntOrPercent,
   type Found,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { checkCollisions, checkCounts, checkMatches, checkParts, checkSelector, isZero } from './apps.ts';
+import { checkClaimSpec } from './persistent-volume-claim.ts';
+import { checkEndless, checkPodTemplate, checkTemplateMetadata } from './pod-spec.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

@@ -1,8 +1,8 @@
 import { migrationIs } from '../../api/storage-version-migrations.ts';
 import type { StorageVersionMigration } from '../../api/storagemigration/v1beta1.gen.ts';
+import { checkImmutable, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkMetaConditions } from './conditions.ts';
-import { checkImmutable, type Found } from './values.ts';
 
 const CONDITIONS = Path.of('status', 'conditions');
 const VERSION = Path.of('status', 'resourceVersion');

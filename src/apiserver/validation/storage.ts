@@ -7,12 +7,7 @@ import type {
   VolumeAttachment,
   VolumeAttributesClass,
 } from '../../api/storage/v1.gen.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { asGiven } from '../../schema/given-empty.ts';
-import { goValue } from './go-value.ts';
-import { checkLabelSelector } from './label-selector.ts';
-import { checkInlineVolume } from './persistent-volume.ts';
+import { checkLabelSelector } from '../../api/validation/label-selector.ts';
 import {
   addAll,
   checkImmutable,
@@ -25,7 +20,12 @@ import {
   IMMUTABLE,
   idProblems,
   required,
-} from './values.ts';
+} from '../../api/validation/values.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { asGiven } from '../../schema/given-empty.ts';
+import { goValue } from './go-value.ts';
+import { checkInlineVolume } from './persistent-volume.ts';
 
 const SPEC = Path.of('spec');
 const MAX_PARAMETERS = 512;

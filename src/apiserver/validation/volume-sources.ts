@@ -13,8 +13,8 @@ import type {
   StorageOSVolumeSource,
   Volume,
 } from '../../api/core/v1.gen.ts';
+import { checkLabel1123, type Found, inclusiveRange, required } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { checkLabel1123, type Found, inclusiveRange, required } from './values.ts';
 
 /** Kinds of volumes that pods and persistent volumes both know, many of them of drivers that are gone. */
 type Sources = Volume | PersistentVolumeSpec;

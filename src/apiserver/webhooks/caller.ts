@@ -1,14 +1,14 @@
 /** Asks one webhook about one request, whatever kind of webhook it is. */
 import type { MutatingWebhook, ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
+import { WebhookCallError } from '../../component-base/webhook/answer.ts';
+import type { WebhookClient } from '../../component-base/webhook/client.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Attributes } from '../policies/attributes.ts';
-import type { WebhookClient } from './client.ts';
 import type { Hook } from './hooks.ts';
 import type { Invocation } from './invocation.ts';
 import { type Answer, BadAnswer, dryRunUnsupported, readReview, rejection, reviewFor } from './review.ts';
-import { WebhookCallError } from './webhook-answer.ts';
 
 /** A webhook could not be asked, or did not answer what can be understood: its failure policy decides. */
 export class CallFailed extends Error {

@@ -1,7 +1,7 @@
+import type { WebhookClient } from '../../component-base/webhook/client.ts';
 import type { AdmissionOperation } from '../admission.ts';
 import type { ObjectReader } from '../object-reader.ts';
 import type { Surroundings } from '../policies/attributes.ts';
-import type { WebhookClient } from './client.ts';
 import type { InvocationOptions } from './invocation.ts';
 import type { WebhookMetrics } from './metrics.ts';
 

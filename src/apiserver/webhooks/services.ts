@@ -1,17 +1,10 @@
 /** Where a service that a webhook is behind can be reached from this process. */
+
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
+import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { quote } from '../../schema/quote.ts';
 import type { ObjectReader } from '../object-reader.ts';
-import type { WebhookTarget } from './client.ts';
-
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Rejects with an Error whose message tells why there is none. */
-export type ResolveService = (service: NonNullable<WebhookTarget['service']>) => Address | Promise<Address>;
 
 /** Labels by which slices belong to a service. */
 const SERVICE_NAME = 'kubernetes.io/service-name';

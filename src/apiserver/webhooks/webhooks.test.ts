@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { patch, startWebhook, type TestAnswer, type TestWebhook } from '../../../test/support/webhook-server.ts';
 import type { MutatingWebhook, ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
 import {
   mutatingwebhookconfigurations,
@@ -8,19 +9,18 @@ import { configmaps, namespaces, pods } from '../../api/core/v1.gen.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { model } from '../../api/model.ts';
-import { createInProcessClient } from '../../client/in-process.ts';
+import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { generateKey, privateKeyPem } from '../../utils/x509.ts';
 import { CollectedAnnotations } from '../audit-annotations.ts';
 import type { ServedResource } from '../core.ts';
+import { createInProcessClient } from '../in-process-client.ts';
 import { buildResourceTable } from '../resource-table.ts';
 import { createSecurity, type Security } from '../security.ts';
 import { type Core, createCore } from '../server-core.ts';
 import { strategies } from '../strategies/index.ts';
-import { loopbackUser } from '../user.ts';
-import { patch, startWebhook, type TestAnswer, type TestWebhook } from './testing.ts';
 
 type Webhook = MutatingWebhook | ValidatingWebhook;
 type Rule = NonNullable<Webhook['rules']>[number];

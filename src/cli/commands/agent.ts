@@ -1,6 +1,6 @@
 import { Command } from 'commander';
-import type { AgentOptions } from '../../cluster/agent.ts';
-import { defaultDataDir } from '../../cluster/paths.ts';
+import type { AgentOptions } from '../../cluster/agent/agent.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { registryOptions } from '../flags/registries.ts';
 import { listOption, logLevelOption } from '../flags/values.ts';
 

@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import type { CommandOptions } from '../../cluster/backup/backup.ts';
-import type { EtcdFlags } from '../../cluster/open-etcd.ts';
-import { defaultDataDir } from '../../cluster/paths.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import type { EtcdFlags } from '../../cluster/storage/open-etcd.ts';
 import { realClock } from '../../utils/clock.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { messageOf } from '../../utils/message-of.ts';

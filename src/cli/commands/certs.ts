@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { defaultDataDir } from '../../cluster/paths.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { table } from '../table.ts';
 import { UsageError } from '../usage-error.ts';
 
@@ -16,7 +16,7 @@ export function certsCommand(): Command {
     .description('List certificates with subject and expiry')
     .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
     .action(async ({ dataDir }: { readonly dataDir: string }) => {
-      const { certificateStatus, isAuthorityRotating } = await import('../../cluster/certs.ts');
+      const { certificateStatus, isAuthorityRotating } = await import('../../cluster/pki/certs.ts');
       const rows = certificateStatus(dataDir, Date.now()).map(({ name, subject, expires, daysLeft, signedBy }) => [
         name,
         subject,
@@ -39,7 +39,9 @@ export function certsCommand(): Command {
     .option('--finish', 'with --ca: trust the authority before this one no longer')
     .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
     .action(async (names: readonly string[], options: RotateOptions) => {
-      const { finishAuthorityRotation, rotateAuthority, rotateCertificates } = await import('../../cluster/certs.ts');
+      const { finishAuthorityRotation, rotateAuthority, rotateCertificates } = await import(
+        '../../cluster/pki/certs.ts'
+      );
       const { dataDir, ca = false, finish = false } = options;
       if (finish && !ca) throw new UsageError('--finish goes with --ca.');
       if (ca && names.length > 0)

@@ -1,5 +1,5 @@
 import { Argument, Command } from 'commander';
-import { defaultDataDir } from '../../cluster/paths.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { parseCount } from '../usage-error.ts';
 
 interface DeniedFlags {
@@ -44,8 +44,8 @@ export function explainCommand(): Command {
       const [{ explainPod, schedulerConfigurationOf }, { connect }, { clusterPaths }, { realClock }] =
         await Promise.all([
           import('../../cluster/explain/pod.ts'),
-          import('../../cluster/connect.ts'),
-          import('../../cluster/paths.ts'),
+          import('../../cluster/pki/connect.ts'),
+          import('../../cluster/data-dir/paths.ts'),
           import('../../utils/clock.ts'),
         ]);
       const options = { ...flags, configuration: schedulerConfigurationOf(flags) };

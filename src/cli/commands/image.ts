@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
-import type { NodeImages } from '../../cluster/images.ts';
-import { defaultDataDir } from '../../cluster/paths.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import type { NodeImages } from '../../cluster/host/images.ts';
 import type { ImageSummary } from '../../kubelet/images/inventory.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { table } from '../table.ts';
@@ -76,7 +76,7 @@ function forEachArgument(
 }
 
 async function withImages(dataDir: string, use: (images: NodeImages) => Promise<void>): Promise<void> {
-  const { withNodeImages } = await import('../../cluster/images.ts');
+  const { withNodeImages } = await import('../../cluster/host/images.ts');
   await withNodeImages(dataDir, use);
 }
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Command } from 'commander';
-import { clusterPaths, defaultDataDir } from '../../cluster/paths.ts';
+import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
 
 export function kubeconfigCommand(): Command {
   return new Command('kubeconfig')
@@ -14,7 +14,7 @@ export function kubeconfigCommand(): Command {
       } catch (error) {
         const code = (error as NodeJS.ErrnoException).code;
         if (code === 'ENOENT') {
-          const { refuseToOverlookSystemCluster } = await import('../../cluster/host/installation.ts');
+          const { refuseToOverlookSystemCluster } = await import('../../cluster/supervisor/installation.ts');
           refuseToOverlookSystemCluster(paths);
           throw new Error(`There is no cluster in ${options.dataDir} yet: start one with "skiff up".`);
         }

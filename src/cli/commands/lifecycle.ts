@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/paths.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { addUpFlags, readUpFlags } from '../flags/up.ts';
 import { consoleProgress } from '../progress.ts';
 
@@ -8,7 +8,7 @@ export const dataDirOption = ['--data-dir <dir>', 'data directory', defaultDataD
 export function upCommand(): Command {
   const command = addUpFlags(new Command('up'));
   return command.description('Start a cluster in the background and wait until it works').action(async () => {
-    const { up } = await import('../../cluster/up.ts');
+    const { up } = await import('../../cluster/host/up.ts');
     await up({ ...readUpFlags(command), progress: consoleProgress() });
   });
 }
@@ -18,7 +18,7 @@ export function downCommand(): Command {
     .description('Stop the cluster or node and its containers; keep the data')
     .option(...dataDirOption)
     .action(async (options: { dataDir: string }) => {
-      const { down } = await import('../../cluster/down.ts');
+      const { down } = await import('../../cluster/host/down.ts');
       await down({ dataDir: options.dataDir, progress: consoleProgress() });
     });
 }
@@ -30,7 +30,7 @@ export function resetCommand(): Command {
     .option('--yes', 'do not ask for confirmation')
     .addHelpText('after', '\nBackups, and files that Skiff did not create, are kept.')
     .action(async (options: { dataDir: string; yes?: boolean }) => {
-      const { reset } = await import('../../cluster/down.ts');
+      const { reset } = await import('../../cluster/host/down.ts');
       await reset({ dataDir: options.dataDir, confirmed: options.yes === true, progress: consoleProgress() });
     });
 }
@@ -41,7 +41,7 @@ export function statusCommand(): Command {
     .option(...dataDirOption)
     .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'))
     .action(async (options: { dataDir: string; output: string }) => {
-      const { formatStatus, status } = await import('../../cluster/status.ts');
+      const { formatStatus, status } = await import('../../cluster/host/status.ts');
       const report = await status(options.dataDir);
       const text = options.output === 'json' ? JSON.stringify(report, null, 2) : formatStatus(report);
       // A connection to a frozen server or runtime would keep the process alive.

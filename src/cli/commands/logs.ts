@@ -1,6 +1,6 @@
 import { pipeline } from 'node:stream/promises';
 import { Argument, Command } from 'commander';
-import { type LogSource, logSources } from '../../cluster/host/log-files.ts';
+import { type LogSource, logSources } from '../../cluster/data-dir/log-files.ts';
 import type { LogsOptions } from '../../cluster/host/logs.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
 import { UsageError } from '../usage-error.ts';

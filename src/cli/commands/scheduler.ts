@@ -1,6 +1,6 @@
 import { Command } from 'commander';
-import { defaultDataDir } from '../../cluster/paths.ts';
-import type { StandaloneSchedulerOptions } from '../../cluster/scheduler.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import type { StandaloneSchedulerOptions } from '../../cluster/scheduler/scheduler.ts';
 import { featureGatesOption } from '../flags/features.ts';
 import { booleanOption, logLevelOption } from '../flags/values.ts';
 import { parsePort } from '../usage-error.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type ClusterSettings, settleSettings } from '../../cluster/settings.ts';
+import { type ClusterSettings, settleSettings } from '../../cluster/data-dir/settings.ts';
 import { parseComponentFlag } from '../flags/component-flags.ts';
 
 const parseServerFlag = (text: string) => parseComponentFlag('server', text);

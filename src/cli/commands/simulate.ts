@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { clusterPaths, defaultDataDir } from '../../cluster/paths.ts';
+import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { DELAY_FORM, parseDelay } from '../../kubelet/simulated/delay.ts';
 import { MAX_NODES, MAX_PODS, type PodStages, type Simulation } from '../../kubelet/simulated/simulation.ts';
 import { listOption } from '../flags/values.ts';
@@ -73,7 +73,7 @@ export function simulateCommand(): Command {
   }
   return command.addHelpText('after', help).action(async (flags: SimulateFlags) => {
     const { readSimulation } = await import('../../kubelet/simulated/read-simulation.ts');
-    const { runSimulation } = await import('../../cluster/simulate.ts');
+    const { runSimulation } = await import('../../cluster/simulate/simulate.ts');
     const simulation = flags.config
       ? readSimulation(flags.config, '--config')
       : readSimulation(simulationOf(flags), '--prefix, --capacity or --zones');

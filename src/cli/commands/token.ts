@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { defaultDataDir } from '../../cluster/paths.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { table } from '../table.ts';
 import { parseWait } from '../usage-error.ts';
 
@@ -27,7 +27,7 @@ export function tokenCommand(): Command {
     .description('List tokens, without their secrets')
     .option(...dataDir)
     .action(async (options: { readonly dataDir: string }) => {
-      const { listTokens } = await import('../../cluster/tokens.ts');
+      const { listTokens } = await import('../../cluster/join/tokens.ts');
       const rows = (await listTokens(options.dataDir)).map(({ id, expires, description }) => [
         id,
         expires === undefined ? 'never' : new Date(expires).toISOString(),
@@ -41,7 +41,7 @@ export function tokenCommand(): Command {
     .argument('<id>')
     .option(...dataDir)
     .action(async (id: string, options: { readonly dataDir: string }) => {
-      const { deleteToken } = await import('../../cluster/tokens.ts');
+      const { deleteToken } = await import('../../cluster/join/tokens.ts');
       await deleteToken(options.dataDir, id);
       console.log(`Deleted ${id.split('.')[0]}.`);
     });
@@ -60,6 +60,6 @@ async function joinCommand({ dataDir, role, ttl, description }: CreateFlags): Pr
     const { createServerToken } = await import('../../cluster/ha/server-token.ts');
     return createServerToken(dataDir, { ttl: ttl ?? 15 * 60_000, description });
   }
-  const { createToken } = await import('../../cluster/tokens.ts');
+  const { createToken } = await import('../../cluster/join/tokens.ts');
   return (await createToken(dataDir, { ttl: ttl ?? 86_400_000, description })).command;
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { Option } from 'commander';
-import type { Component } from '../../cluster/host/layout.ts';
+import type { Component } from '../../cluster/data-dir/layout.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { agentCommand } from '../commands/agent.ts';
 import { serverCommand } from '../commands/server.ts';

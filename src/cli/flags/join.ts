@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { JoinFlags } from '../../cluster/ha/join-server.ts';
-import type { Flag } from '../../cluster/ha/shared-flags.ts';
+import type { Flag } from '../../cluster/join/shared-flags.ts';
 
 /** Flags that describe one machine. A joining server inherits all others. */
 const machineFlags =

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { scratchDir, writeFiles } from '../../cluster/host/test-files.ts';
-import { componentArgs, settleSettings } from '../../cluster/settings.ts';
+import { componentArgs, settleSettings } from '../../cluster/data-dir/settings.ts';
+import { scratchDir, writeFiles } from '../../cluster/data-dir/test-files.ts';
 import { addUpFlags, forwardedFlags, readUpFlags } from './up.ts';
 
 function read(config: string, ...args: string[]) {

@@ -1,8 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
-import { type Component, components } from '../../cluster/host/layout.ts';
-import { defaultDataDir } from '../../cluster/paths.ts';
-import { type ClusterSettings, overrideFlags } from '../../cluster/settings.ts';
+import { type Component, components } from '../../cluster/data-dir/layout.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { type ClusterSettings, overrideFlags } from '../../cluster/data-dir/settings.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parsePort, UsageError } from '../usage-error.ts';
 import { componentOptions, parseComponentFlag } from './component-flags.ts';

@@ -1,8 +1,8 @@
 import http2 from 'node:http2';
 import { expect, onTestFinished, test } from 'vitest';
+import { listenOnLoopback, TestRelay } from '../../../test/support/test-relay.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
-import { listenOnLoopback, TestRelay } from '../../utils/test-relay.ts';
 import { NoAnswerError } from '../no-answer-error.ts';
 import { createHttpClient } from './http-client.ts';
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type MemoryServer, memoryServer } from '../../../test/support/memory-server.ts';
 import { type ConfigMap, configmaps, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
 import { createHttpServer, type HttpServer } from '../../apiserver/http/server.ts';
@@ -7,7 +8,6 @@ import { realClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import type { Client } from '../client.ts';
 import { InformerFactory } from '../informer.ts';
-import { type MemoryServer, memoryServer } from '../memory-server.ts';
 import { createHttpClient } from './http-client.ts';
 
 let memory: MemoryServer;

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
-import { KubeconfigDocument } from '../../apiserver/config-file/kubeconfig-document.ts';
 import { readBounded } from '../../utils/text-file.ts';
 import type { ClientConfig } from './config.ts';
+import { KubeconfigDocument } from './kubeconfig-document.ts';
 
 /** A user's kubeconfig may embed the certificates of thousands of clusters. */
 export const MAX_KUBECONFIG_BYTES = 64 * 1024 * 1024;

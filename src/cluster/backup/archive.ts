@@ -7,7 +7,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { extract, type Header, type Pack, pack } from 'tar-stream';
-import { Fields } from '../host/files.ts';
+import { Fields } from '../data-dir/files.ts';
 
 const DIGEST_ENTRY = 'sha256';
 const CHUNK_BYTES = 256 * 1024;

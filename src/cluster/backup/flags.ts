@@ -5,7 +5,7 @@ import type { Snapshot } from '../../store/snapshot.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { ClusterPaths } from '../paths.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
 
 const DEFAULT_RETENTION = 7;
 

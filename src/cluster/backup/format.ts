@@ -1,7 +1,7 @@
 // The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, volumes/**.
 import type { SnapshotRecord } from '../../store/snapshot.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { Fields } from '../host/files.ts';
+import { Fields } from '../data-dir/files.ts';
 
 export const BACKUP_FORMAT = 1;
 export const MANIFEST_ENTRY = 'manifest.json';

@@ -6,7 +6,7 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { fsyncPath } from '../../utils/fsync.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
-import type { ClusterPaths } from '../paths.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
 import { ROLLBACK_DIR } from './staging.ts';
 import { readClusterFiles, writeBackup } from './writer.ts';
 

@@ -4,7 +4,8 @@ import type { SnapshotRecord } from '../../store/snapshot.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { SIGNING_FILES } from '../pki-check.ts';
+import { SIGNING_FILES } from '../pki/pki-check.ts';
+import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from '../storage/keys.ts';
 import { type Entry, readArchive, readBody } from './archive.ts';
 import {
   decodeManifest,
@@ -15,7 +16,6 @@ import {
   SETTINGS_ENTRIES,
   STORE_ENTRY,
 } from './format.ts';
-import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from './keys.ts';
 import { VolumeTree } from './volume-tree.ts';
 
 const MAX_FILE_BYTES = 2 ** 20;

@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { TestDataDir } from '../../../test/support/backup-fixture.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { realClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { connect } from '../connect.ts';
-import { claimDataDir } from '../host/ownership.ts';
-import { startServer } from '../server.ts';
-import { TestDataDir } from './fixture.ts';
+import { claimDataDir } from '../data-dir/ownership.ts';
+import { connect } from '../pki/connect.ts';
+import { startServer } from '../server/server.ts';
 
 test('an informer that runs through a restore relists with its old credentials', async () => {
   const dir = new TestDataDir();

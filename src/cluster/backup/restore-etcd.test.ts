@@ -1,10 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { interruptAt, manyValues, TestDataDir } from '../../../test/support/backup-fixture.ts';
+import { Etcd, etcdMissing } from '../../../test/support/test-etcd.ts';
 import { CompactedError } from '../../store/store.ts';
-import { Etcd, etcdMissing } from '../../store/test-etcd.ts';
 import { type Clock, realClock } from '../../utils/clock.ts';
-import { readLaunch, writeLaunch } from '../host/launch-record.ts';
-import { interruptAt, manyValues, TestDataDir } from './fixture.ts';
+import { readLaunch, writeLaunch } from '../supervisor/launch-record.ts';
 
 describe.skipIf(etcdMissing !== undefined)('backup and restore with etcd', () => {
   let etcd: Etcd;

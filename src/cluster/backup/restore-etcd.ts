@@ -8,7 +8,6 @@ import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { silent } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { type EtcdFlags, etcdOptions, openEtcd } from '../open-etcd.ts';
 import {
   clusterUid,
   hasKeys,
@@ -17,7 +16,8 @@ import {
   RESTORE_MARKER,
   SERVER_PREFIXES,
   SYSTEM_NAMESPACE_KEY,
-} from './keys.ts';
+} from '../storage/keys.ts';
+import { type EtcdFlags, etcdOptions, openEtcd } from '../storage/open-etcd.ts';
 import type { BackupContents } from './reader.ts';
 import { writeBackup } from './writer.ts';
 

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { flagValue } from '../host/component-processes.ts';
-import { commandFor } from '../host/invocation.ts';
-import { type Launch, readLaunch, writeLaunch } from '../host/launch-record.ts';
-import { hasUnit } from '../host/systemd.ts';
-import type { EtcdFlags } from '../open-etcd.ts';
-import type { ClusterPaths } from '../paths.ts';
-import { replaceFile } from '../replace-file.ts';
-import { componentArgs, readSettings, storeSettings } from '../settings.ts';
-import { etcdLocationFlags, writeStoreRecord } from '../store-record.ts';
+import { replaceFile } from '../../utils/replace-file.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { componentArgs, readSettings, storeSettings } from '../data-dir/settings.ts';
+import type { EtcdFlags } from '../storage/open-etcd.ts';
+import { etcdLocationFlags, writeStoreRecord } from '../storage/store-record.ts';
+import { flagValue } from '../supervisor/component-processes.ts';
+import { type Launch, readLaunch, writeLaunch } from '../supervisor/launch-record.ts';
+import { hasUnit } from '../supervisor/systemd.ts';
 import { restoredArgs } from './restore-plan.ts';
 import type { Staging } from './staging.ts';
 

@@ -2,8 +2,8 @@
 import { basename, join } from 'node:path';
 import { isJsonObject } from '../../schema/json.ts';
 import type { RestoredRecord, SnapshotRecord } from '../../store/snapshot.ts';
+import { MODEL_KEY } from '../storage/keys.ts';
 import type { Manifest } from './format.ts';
-import { MODEL_KEY } from './keys.ts';
 
 const DAY_MS = 86_400_000;
 const EVENT_TTL_SECONDS = 3600;

@@ -1,9 +1,9 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { manyValues, scratchDirectory, TestDataDir } from '../../../test/support/backup-fixture.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { manyValues, scratchDirectory, TestDataDir } from './fixture.ts';
 import { scheduleBackups } from './schedule.ts';
 import { fileTimestamp } from './writer.ts';
 

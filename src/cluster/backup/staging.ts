@@ -3,9 +3,9 @@ import { dirname, join } from 'node:path';
 import { isErrno } from '../../utils/errno.ts';
 import { fsyncPath } from '../../utils/fsync.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
-import { readStateFile, removeIfEmpty, stateFileText } from '../host/files.ts';
-import type { ClusterPaths } from '../paths.ts';
-import { replaceFile } from '../replace-file.ts';
+import { replaceFile } from '../../utils/replace-file.ts';
+import { readStateFile, removeIfEmpty, stateFileText } from '../data-dir/files.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
 
 /** In the data directory: what migrations and restores replaced. */
 export const ROLLBACK_DIR = 'rollback';

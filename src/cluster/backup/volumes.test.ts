@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { scratchDirectory, TestDataDir } from '../../../test/support/backup-fixture.ts';
+import { canMount, scratchMount } from '../../../test/support/mount-testing.ts';
 import { mount } from '../../utils/mount.ts';
-import { canMount, scratchMount } from '../../utils/mount-testing.ts';
 import { type Entry, fileEntry } from './archive.ts';
-import { scratchDirectory, TestDataDir } from './fixture.ts';
 import { packVolumes } from './pack-volumes.ts';
 import { unpackVolumes } from './unpack-volumes.ts';
 

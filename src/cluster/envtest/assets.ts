@@ -14,8 +14,8 @@ import {
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { replaceFile } from '../../utils/replace-file.ts';
 import { skiffVersion } from '../../utils/version.ts';
-import { replaceFile } from '../replace-file.ts';
 
 export interface AssetOptions {
   /** Where to make them; default: a directory of this Skiff's own in the user's cache. */

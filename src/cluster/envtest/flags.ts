@@ -5,9 +5,9 @@ import type { AuditFlags } from '../../apiserver/audit/flags.ts';
 import type { ClientTrustFlags } from '../../apiserver/authentication/client-trust.ts';
 import type { AuthenticationFlags } from '../../apiserver/authentication/flags.ts';
 import type { AuthorizationFlags } from '../../apiserver/authorization/flags.ts';
-import { readFeatureFlags } from '../../apiserver/features.ts';
 import type { LimitFlags } from '../../apiserver/http/limit-flags.ts';
 import type { ServingFlags } from '../../apiserver/http/serving-flags.ts';
+import { readFeatureFlags } from '../../component-base/features.ts';
 import { parseDuration } from '../../schema/duration.ts';
 import { checkSettings, checkValue, FlagError, isTrue } from './values.ts';
 

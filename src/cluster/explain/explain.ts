@@ -3,8 +3,8 @@ import { type Validation, validatingadmissionpolicies } from '../../api/admissio
 import { refusalAnnotations as annotation } from '../../apiserver/audit/refusal-log.ts';
 import type { Client } from '../../client/client.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { connect } from '../connect.ts';
-import { clusterPaths } from '../paths.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { connect } from '../pki/connect.ts';
 import { deniedByPolicy, deniedByWebhook, type Explanation, explainPlugin } from './admission.ts';
 import { type Asked, leastGrant } from './grant.ts';
 import { type Refused, readRefused } from './refused.ts';

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
 import { deviceclasses, resourceclaims, resourceslices } from '../../api/resource/v1.gen.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../../controllers/shared/test-cluster.ts';
 import { startExtender } from '../../scheduler/extenders/testing.ts';
 import { startScheduler } from '../../scheduler/scheduler.ts';
-import { testScheduler } from '../../scheduler/test-scheduler.ts';
 import { explainPod } from './pod.ts';
 
 let cluster: TestCluster;

@@ -22,7 +22,7 @@ import { compileProfile } from '../../scheduler/schedule-pod.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { silent as log } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { readSettings } from '../settings.ts';
+import { readSettings } from '../data-dir/settings.ts';
 import { describePlacement, refusalText } from './placement-text.ts';
 
 export interface ExplainPodOptions {

@@ -2,12 +2,12 @@ import { createPrivateKey, hkdfSync } from 'node:crypto';
 import { join } from 'node:path';
 import { aesGcm } from '../../apiserver/encryption/ciphers.ts';
 import type { Store } from '../../store/store.ts';
+import { replaceFile } from '../../utils/replace-file.ts';
 import type { KeyPair } from '../../utils/x509.ts';
-import { finishRotation } from '../authorities.ts';
-import type { CertificateKeeper } from '../certificate-keeper.ts';
-import { read } from '../key-pairs.ts';
-import { replaceFile } from '../replace-file.ts';
-import { recordFormat } from './record-format.ts';
+import { recordFormat } from '../join/record-format.ts';
+import { finishRotation } from '../pki/authorities.ts';
+import type { CertificateKeeper } from '../pki/certificate-keeper.ts';
+import { read } from '../pki/key-pairs.ts';
 import { certificateFingerprint } from './shared-authority.ts';
 
 /** Exists only after a rotation. */

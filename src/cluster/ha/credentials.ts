@@ -7,7 +7,7 @@ import {
   type ProviderConfiguration,
   parseGroupResource,
 } from '../../apiserver/encryption/config.ts';
-import type { ClusterCertificates } from '../certificates.ts';
+import type { ClusterCertificates } from '../pki/certificates.ts';
 
 const PLAINTEXT = 'identity';
 

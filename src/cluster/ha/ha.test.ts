@@ -2,22 +2,22 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { Etcd, etcdMissing } from '../../../test/support/test-etcd.ts';
+import { freePort } from '../../../test/support/test-relay.ts';
 import { configmaps, secrets } from '../../api/core/v1.gen.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { InformerFactory } from '../../client/informer.ts';
-import { Etcd, etcdMissing } from '../../store/test-etcd.ts';
 import { realClock as clock } from '../../utils/clock.ts';
 import { silent as log } from '../../utils/log.ts';
-import { freePort } from '../../utils/test-relay.ts';
 import { generateKey, privateKeyPem } from '../../utils/x509.ts';
-import { ensureCertificates } from '../certificates.ts';
-import { finishAuthorityRotation, isAuthorityRotating, rotateAuthority } from '../certs.ts';
-import { type RunningServer, type ServerOptions, startServer } from '../server.ts';
-import { createToken, deleteToken } from '../tokens.ts';
+import { KnownServers } from '../join/known-servers.ts';
+import { createToken, deleteToken } from '../join/tokens.ts';
+import { ensureCertificates } from '../pki/certificates.ts';
+import { finishAuthorityRotation, isAuthorityRotating, rotateAuthority } from '../pki/certs.ts';
+import { type RunningServer, type ServerOptions, startServer } from '../server/server.ts';
 import { inheritFlags } from './join-server.ts';
-import { KnownServers } from './known-servers.ts';
 import { createServerToken } from './server-token.ts';
 
 describe.skipIf(etcdMissing !== undefined)('servers on one etcd', () => {

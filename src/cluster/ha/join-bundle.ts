@@ -1,6 +1,6 @@
 import { aesGcm } from '../../apiserver/encryption/ciphers.ts';
-import { recordFormat } from './record-format.ts';
-import { type Flag, flagFields } from './shared-flags.ts';
+import { recordFormat } from '../join/record-format.ts';
+import { type Flag, flagFields } from '../join/shared-flags.ts';
 
 /** The files in `pki` that all servers share. Each server issues its own leaf certificates. */
 export const sharedPkiFiles = [

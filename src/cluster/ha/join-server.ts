@@ -6,11 +6,12 @@ import { API_SERVER_NAME } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { realClock as clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { fetchPinnedClusterInfo } from '../ca-pinning.ts';
-import { claimDataDir } from '../host/ownership.ts';
-import { read } from '../key-pairs.ts';
-import { type ClusterPaths, clusterPaths } from '../paths.ts';
-import { replaceFile } from '../replace-file.ts';
+import { replaceFile } from '../../utils/replace-file.ts';
+import { claimDataDir } from '../data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { fetchPinnedClusterInfo } from '../join/ca-pinning.ts';
+import { type Flag, readFlagsFile, type SharedFlags, writeFlagsFile } from '../join/shared-flags.ts';
+import { read } from '../pki/key-pairs.ts';
 import {
   bundleName,
   type JoinBundle,
@@ -19,7 +20,6 @@ import {
   type ServerToken,
   sharedPkiFiles,
 } from './join-bundle.ts';
-import { type Flag, readFlagsFile, type SharedFlags, writeFlagsFile } from './shared-flags.ts';
 
 export interface JoinFlags {
   readonly dataDir: string;

@@ -6,14 +6,14 @@ import { type Operation, prefixEnd, type Store } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { CertificateKeeper } from '../certificate-keeper.ts';
-import type { ClusterPaths } from '../paths.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { recordFormat } from '../join/record-format.ts';
+import { type Flag, sharedFlagsFile, writeFlagsFile } from '../join/shared-flags.ts';
+import type { CertificateKeeper } from '../pki/certificate-keeper.ts';
+import { serverUrl } from '../pki/server-url.ts';
 import { ROTATION_KEY, syncCaRotation } from './ca-rotation.ts';
 import { type Credentials, describeCredentials, findMismatch } from './credentials.ts';
-import { recordFormat } from './record-format.ts';
-import { serverUrl } from './server-url.ts';
 import { AUTHORITY_KEY, claimAuthority, JOIN_HINT } from './shared-authority.ts';
-import { type Flag, sharedFlagsFile, writeFlagsFile } from './shared-flags.ts';
 
 /** A record for each running server. */
 const SERVERS = '/skiff/servers/';

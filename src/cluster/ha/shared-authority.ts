@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pemBlocks } from '../../apiserver/authentication/service-account-tokens.ts';
 import type { Store } from '../../store/store.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import type { ClusterCertificates } from '../certificates.ts';
+import type { ClusterCertificates } from '../pki/certificates.ts';
 
 /** The fingerprint of the cluster's CA. */
 export const AUTHORITY_KEY = '/skiff/authority';

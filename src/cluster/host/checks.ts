@@ -2,7 +2,7 @@
 import type { StatsFs } from 'node:fs';
 import type { Node } from '../../api/core/v1.gen.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
-import type { ComponentState } from './supervision.ts';
+import type { ComponentState } from '../supervisor/supervision.ts';
 
 /** The kubelet's hard eviction threshold. */
 const MIN_FREE_FRACTION = 0.05;

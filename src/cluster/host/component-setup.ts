@@ -2,17 +2,17 @@ import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { copyLogTo, type Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { type ClusterPaths, clusterPaths } from '../paths.ts';
-import { checkNode } from '../preflight.ts';
-import { recordOf } from '../process.ts';
-import { componentProcesses } from './component-processes.ts';
-import { unlessErrno } from './files.ts';
-import { commandFor } from './invocation.ts';
-import { restartArgs, writeLaunch } from './launch-record.ts';
-import type { Component } from './layout.ts';
-import { keepRotating, logFile, openLogCopy } from './log-files.ts';
-import { claimDataDir } from './ownership.ts';
-import { claimRunDir } from './run-dir.ts';
+import { unlessErrno } from '../data-dir/files.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import type { Component } from '../data-dir/layout.ts';
+import { keepRotating, logFile, openLogCopy } from '../data-dir/log-files.ts';
+import { claimDataDir } from '../data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { claimRunDir } from '../data-dir/run-dir.ts';
+import { componentProcesses } from '../supervisor/component-processes.ts';
+import { restartArgs, writeLaunch } from '../supervisor/launch-record.ts';
+import { recordOf } from '../supervisor/process.ts';
+import { checkNode } from './preflight.ts';
 
 /** The server writes only secrets. The agent's umask reaches containerd, and through it the files in containers. */
 const umasks = { server: 0o077, agent: 0o022 } as const;

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
-import { keepRotating, MAX_LOG_BYTES, rotateIfLarge } from './log-files.ts';
+import { keepRotating, MAX_LOG_BYTES, rotateIfLarge } from '../data-dir/log-files.ts';
+import { listTree, scratchDir, writeFiles } from '../data-dir/test-files.ts';
 import { failureMessage, fileSize, LogReader } from './log-reader.ts';
-import { listTree, scratchDir, writeFiles } from './test-files.ts';
 
 const drain = (reader: LogReader) => Buffer.concat([...reader.read()]).toString();
 

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { clusterPaths } from '../paths.ts';
-import { findInstallation } from './installation.ts';
-import { type LogSource, logFile, logSources } from './log-files.ts';
+import { type LogSource, logFile, logSources } from '../data-dir/log-files.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { findInstallation } from '../supervisor/installation.ts';
 import { LogReader } from './log-reader.ts';
 
 const FOLLOW_INTERVAL_MS = 250;

@@ -1,7 +1,7 @@
 import { findProgram } from '../../utils/find-program.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
-import type { ClusterPaths } from '../paths.ts';
-import { commandFor } from './invocation.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
 
 /** https://kubernetes.io/docs/tasks/tools/install-kubectl-linux/ */
 export function kubectlInstallHint(nodeArch: string): string {

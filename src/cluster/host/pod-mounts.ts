@@ -1,9 +1,9 @@
 import { dirname, join, relative } from 'node:path';
 import { unmountBelow } from '../../utils/mount.ts';
 import { mountOf, mountsBelow } from '../../utils/mount-table.ts';
-import { matchesLayout } from './layout.ts';
-import { isOwned, scanByRecord } from './ownership.ts';
-import type { OwnershipRecord } from './ownership-record.ts';
+import { matchesLayout } from '../data-dir/layout.ts';
+import { isOwned, scanByRecord } from '../data-dir/ownership.ts';
+import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
 
 /** The only places in a data directory below which Skiff, containerd or a CSI driver mounts anything. */
 const mountRoots = ['agent/kubelet/pods', 'agent/kubelet/plugins', 'containerd/root'];

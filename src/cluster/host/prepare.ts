@@ -1,10 +1,13 @@
 import { findConflict, pickRanges, readUsedRanges, type UsedRange } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Progress } from '../../utils/progress.ts';
 import { finishInterruptedRestore } from '../backup/staging.ts';
-import { withLock } from '../lock.ts';
-import { type ClusterPaths, clusterPaths } from '../paths.ts';
-import { checkNode, checkNodeIp, checkPort, checkPrograms } from '../preflight.ts';
-import type { Progress } from '../progress.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import { components } from '../data-dir/layout.ts';
+import { withLock } from '../data-dir/lock.ts';
+import { claimDataDir, findOwnership } from '../data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { requireOwnInstance } from '../data-dir/run-dir.ts';
 import {
   type ClusterSettings,
   componentArgs,
@@ -12,9 +15,9 @@ import {
   rangeSettings,
   settleSettings,
   storeSettings,
-} from '../settings.ts';
-import { isInitialized } from '../store-record.ts';
-import { flagValue } from './component-processes.ts';
+} from '../data-dir/settings.ts';
+import { isInitialized } from '../storage/store-record.ts';
+import { flagValue } from '../supervisor/component-processes.ts';
 import {
   componentTitles,
   findInstallation,
@@ -22,14 +25,11 @@ import {
   launchOf,
   nodeIdentity,
   withSettings,
-} from './installation.ts';
-import { commandFor } from './invocation.ts';
-import { components } from './layout.ts';
-import { claimDataDir, findOwnership } from './ownership.ts';
+} from '../supervisor/installation.ts';
+import { componentState } from '../supervisor/supervision.ts';
+import { hasUnit } from '../supervisor/systemd.ts';
+import { checkNode, checkNodeIp, checkPort, checkPrograms } from './preflight.ts';
 import { removeDataDir } from './remove-data-dir.ts';
-import { requireOwnInstance } from './run-dir.ts';
-import { componentState } from './supervision.ts';
-import { hasUnit } from './systemd.ts';
 
 export interface UpOptions {
   readonly dataDir: string;

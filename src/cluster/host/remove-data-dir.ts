@@ -1,10 +1,10 @@
 import { chmodSync, existsSync, readdirSync, rmSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeTree, StillMountedError } from '../../utils/remove-tree.ts';
-import { removeIfEmpty, unlessErrno } from './files.ts';
-import { type FoundEntry, matchesLayout } from './layout.ts';
-import { isOwned, scanByRecord } from './ownership.ts';
-import { type OwnershipRecord, ownershipFileName } from './ownership-record.ts';
+import { removeIfEmpty, unlessErrno } from '../data-dir/files.ts';
+import { type FoundEntry, matchesLayout } from '../data-dir/layout.ts';
+import { isOwned, scanByRecord } from '../data-dir/ownership.ts';
+import { type OwnershipRecord, ownershipFileName } from '../data-dir/ownership-record.ts';
 
 /** Deletes what Skiff created in a data directory. Returns the top-level names that remain. */
 export async function removeDataDir(record: OwnershipRecord): Promise<string[]> {

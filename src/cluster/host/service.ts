@@ -1,17 +1,25 @@
 import { existsSync } from 'node:fs';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { findProgram } from '../../utils/find-program.ts';
-import type { StopOptions } from '../down.ts';
-import { withLock } from '../lock.ts';
-import { clusterPaths } from '../paths.ts';
-import { startComponents, startInstallation } from '../up.ts';
-import { findInstallation, launchOf } from './installation.ts';
-import { commandFor } from './invocation.ts';
-import { components } from './layout.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import { components } from '../data-dir/layout.ts';
+import { withLock } from '../data-dir/lock.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { findInstallation, launchOf } from '../supervisor/installation.ts';
+import { componentState, stopComponent } from '../supervisor/supervision.ts';
+import {
+  hasUnit,
+  isSystemdRunning,
+  removeUnits,
+  requireUnitName,
+  systemctl,
+  unitFile,
+  writeUnit,
+} from '../supervisor/systemd.ts';
+import { unitName } from '../supervisor/systemd-unit.ts';
+import type { StopOptions } from './down.ts';
 import { type UpOptions, withPrepared } from './prepare.ts';
-import { componentState, stopComponent } from './supervision.ts';
-import { hasUnit, isSystemdRunning, removeUnits, requireUnitName, systemctl, unitFile, writeUnit } from './systemd.ts';
-import { unitName } from './systemd-unit.ts';
+import { startComponents, startInstallation } from './up.ts';
 
 function requireSystemd(): void {
   if (!findProgram('systemctl'))

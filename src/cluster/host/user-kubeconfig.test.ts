@@ -2,12 +2,12 @@ import { chmodSync, chownSync, lstatSync, readFileSync, rmSync, statSync, symlin
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ensureCertificates } from '../certificates.ts';
-import { buildKubeconfig } from '../kubeconfig.ts';
-import { writeOwnKubeconfigs } from '../own-kubeconfigs.ts';
-import { clusterPaths } from '../paths.ts';
-import { claimDataDir } from './ownership.ts';
-import { listTree, scratchDir, writeFiles } from './test-files.ts';
+import { claimDataDir } from '../data-dir/ownership.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { listTree, scratchDir, writeFiles } from '../data-dir/test-files.ts';
+import { ensureCertificates } from '../pki/certificates.ts';
+import { buildKubeconfig } from '../pki/kubeconfig.ts';
+import { writeOwnKubeconfigs } from '../pki/own-kubeconfigs.ts';
 import { addUserContext, removeUserContexts } from './user-kubeconfig.ts';
 
 function setUp() {

@@ -4,9 +4,11 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { readTextFile } from '../../utils/text-file.ts';
-import { mergeKubeconfig, removeFromKubeconfig, updateKubeconfigFile } from '../kubeconfig.ts';
-import type { ClusterPaths } from '../paths.ts';
-import { readIfPresent, removeIfEmpty, resolveSymlinks, unlessErrno } from './files.ts';
+import { readIfPresent, removeIfEmpty, resolveSymlinks, unlessErrno } from '../data-dir/files.ts';
+import { missingPaths } from '../data-dir/ownership.ts';
+import { type KubeconfigRecord, type OwnershipRecord, writeOwnership } from '../data-dir/ownership-record.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { mergeKubeconfig, removeFromKubeconfig, updateKubeconfigFile } from '../pki/kubeconfig.ts';
 import {
   type ClusterIdentity,
   chooseContextName,
@@ -16,8 +18,6 @@ import {
   nameOwner,
   withCurrentContext,
 } from './kubeconfig-context.ts';
-import { missingPaths } from './ownership.ts';
-import { type KubeconfigRecord, type OwnershipRecord, writeOwnership } from './ownership-record.ts';
 import { asAccount, sudoUser } from './sudo-user.ts';
 
 const listedFiles = (env: NodeJS.ProcessEnv) =>

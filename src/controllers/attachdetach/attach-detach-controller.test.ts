@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import {
   nodes,
   type PersistentVolume,
@@ -9,7 +10,6 @@ import {
 } from '../../api/core/v1.gen.ts';
 import { csidrivers, type VolumeAttachment, volumeattachments } from '../../api/storage/v1.gen.ts';
 import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startAttachDetachController } from './attach-detach-controller.ts';
 
 const DRIVER = 'disks.example.com';

@@ -1,7 +1,7 @@
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../api/core/v1.gen.ts';
 import { claimNamesOf } from '../../api/persistent-volumes.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
-import { isPodTerminal } from '../shared/pods.ts';
 
 /** A volume that has to be at a node, for the pods there. */
 export interface WantedVolume {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { clusterroles } from '../../api/rbac/v1.gen.ts';
-import { type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startClusterRoleAggregationController } from './cluster-role-aggregation-controller.ts';
 
 let cluster: TestCluster;

@@ -1,9 +1,9 @@
 /** What Kubernetes' conformance suite asks of CronJobs, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type CronJob, cronjobs, jobs } from '../../api/batch/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
 import { formatTime } from '../../schema/time.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startCronJobController } from './cronjob-controller.ts';
 
 const MINUTE = 60_000;

@@ -2,7 +2,9 @@ import { type CronJob, type CronJobStatus, cronjobs, type Job, jobs } from '../.
 import type { ObjectReference } from '../../api/core/v1.gen.ts';
 import { parseSchedule, type Schedule } from '../../api/cron-schedule.ts';
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
+import { controllerOf, newControllerRef } from '../../api/owner-references.ts';
 import type { Draft } from '../../api/resource.ts';
+import { controlledBy, indexByController, resolveControllerRef } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { type EventRecorder, referenceTo } from '../../client/recorder.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
@@ -13,13 +15,6 @@ import { messageOf } from '../../utils/message-of.ts';
 import { type Distribution, exponential } from '../../utils/metrics.ts';
 import { finishedCondition } from '../job/conditions.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import {
-  controlledBy,
-  controllerOf,
-  indexByController,
-  newControllerRef,
-  resolveControllerRef,
-} from '../shared/controller-ref.ts';
 import { startReconciler } from '../shared/start.ts';
 import { mostRecent, untilNext } from './timing.ts';
 

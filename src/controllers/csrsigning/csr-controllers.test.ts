@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
@@ -8,7 +9,6 @@ import { approve } from '../csrapproving/approve.ts';
 import { isForItself, startKubeletServingApprover } from '../csrapproving/kubelet-serving-approver.ts';
 import { startCsrCleanerController } from '../csrcleaner/csr-cleaner-controller.ts';
 import type { ControllerContext } from '../shared/context.ts';
-import { type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startCsrSigningController } from './csr-signing-controller.ts';
 import { kubeletClientProblem, kubeletServingProblem, parseRequest } from './requests.ts';
 

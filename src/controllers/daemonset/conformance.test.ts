@@ -1,10 +1,10 @@
 /** What Kubernetes' conformance suite asks of DaemonSets and their revisions, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { checkCollection, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
 import { controllerrevisions, type DaemonSet, daemonsets } from '../../api/apps/v1.gen.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
-import { checkCollection, checkStatusEndpoints } from '../shared/conformance.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startDaemonSetController } from './daemonset-controller.ts';
 import { targetNode } from './placement.ts';
 

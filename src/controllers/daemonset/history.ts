@@ -2,9 +2,9 @@ import { type ControllerRevision, controllerrevisions, type DaemonSet, daemonset
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
 import type { Client } from '../../client/client.ts';
+import { claim } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { compareInt64 } from '../../schema/int64.ts';
-import { claim } from '../shared/controller-ref.ts';
 import {
   byRevision,
   createRevision,

@@ -1,8 +1,8 @@
 import type { DaemonSet } from '../../api/apps/v1.gen.ts';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
+import { isPodAvailable, isPodReady, isPodTerminal } from '../../api/pod-status.ts';
 import { scaledValue } from '../../schema/int-or-string.ts';
 import { byCreation } from '../shared/order.ts';
-import { isPodAvailable, isPodReady, isPodTerminal } from '../shared/pods.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 import { placement, targetNode } from './placement.ts';
 

@@ -1,5 +1,5 @@
 import type { DaemonSetStatus } from '../../api/apps/v1.gen.ts';
-import { isPodAvailable, isPodReady } from '../shared/pods.ts';
+import { isPodAvailable, isPodReady } from '../../api/pod-status.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 import { placement } from './placement.ts';
 import { byAge, type View } from './plan.ts';

@@ -1,12 +1,12 @@
 /** What Kubernetes' conformance suite asks of Deployments, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { checkScale, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
 import { type Deployment, deployments, type ReplicaSet, replicasets } from '../../api/apps/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import type { Draft } from '../../api/resource.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
-import { checkScale, checkStatusEndpoints } from '../shared/conformance.ts';
-import { isPodTerminal } from '../shared/pods.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startDeploymentController } from './deployment-controller.ts';
 
 let cluster: TestCluster;

@@ -2,18 +2,13 @@ import { type Deployment, deployments, type ReplicaSet, replicasets } from '../.
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNamespaceTerminating } from '../../api/errors.ts';
 import { labelSelector } from '../../api/labels.ts';
+import { controllerOf } from '../../api/owner-references.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
+import { claim, controlledBy, indexByController, resolveControllerRef } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import {
-  claim,
-  controlledBy,
-  controllerOf,
-  indexByController,
-  resolveControllerRef,
-} from '../shared/controller-ref.ts';
-import { isPodTerminal } from '../shared/pods.ts';
 import { startReconciler } from '../shared/start.ts';
 import { DeploymentSync } from './deployment-sync.ts';
 

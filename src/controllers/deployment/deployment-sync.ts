@@ -6,6 +6,7 @@ import {
   replicasets,
 } from '../../api/apps/v1.gen.ts';
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
+import { controllerOf, newControllerRef } from '../../api/owner-references.ts';
 import type { Draft } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -13,7 +14,6 @@ import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { controllerOf, newControllerRef } from '../shared/controller-ref.ts';
 import { templateHash } from '../shared/hash.ts';
 import {
   annotationsFor,

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { pods } from '../../api/core/v1.gen.ts';
 import { type DeviceTaint, type DeviceToleration, resourceclaims, resourceslices } from '../../api/resource/v1.gen.ts';
-import { type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startDeviceTaintEvictionController } from './device-taint-eviction-controller.ts';
 
 const driver = 'gpu.example.com';

@@ -1,10 +1,10 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { type ResourceClaim, type ResourceSlice, resourceclaims, resourceslices } from '../../api/resource/v1.gen.ts';
 import { isReservedForPod, resourceClaimNamesOf } from '../../api/resource-claims.ts';
+import { EvictionMetrics, evict } from '../../client/evict.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { EvictionMetrics, evict } from '../shared/evict.ts';
 import { indexByResourceClaim, podsWithClaim, usesResourceClaims } from '../shared/pods-by-resource-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 import { evictingTaints, evictionTime, poolKey } from './eviction-time.ts';

@@ -1,9 +1,9 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Condition } from '../../api/meta/v1.gen.ts';
+import { isPodReady } from '../../api/pod-status.ts';
 import type { PodDisruptionBudget, PodDisruptionBudgetStatus } from '../../api/policy/v1.gen.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
-import { isPodReady } from '../shared/pods.ts';
 
 /** An evicted pod that is not being deleted after so long was not evicted after all. */
 const DELETION_TIMEOUT_MS = 2 * 60_000;

@@ -1,12 +1,12 @@
 /** What Kubernetes' conformance suite asks of PodDisruptionBudgets, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
 import { replicasets } from '../../api/apps/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
 import { type PodDisruptionBudget, poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
-import { checkStatusEndpoints } from '../shared/conformance.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startDisruptionController } from './disruption-controller.ts';
 
 let cluster: TestCluster;

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
 import { type PodDisruptionBudgetSpec, poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
 import { formatTime } from '../../schema/time.ts';
 import { startDeploymentController } from '../deployment/deployment-controller.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startDisruptionController } from './disruption-controller.ts';
 
 let cluster: TestCluster;

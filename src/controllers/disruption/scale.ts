@@ -3,10 +3,11 @@ import type { Scale } from '../../api/autoscaling/v1.gen.ts';
 import { type Pod, replicationcontrollers } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
+import { controllerOf } from '../../api/owner-references.ts';
 import { groupResourceName, parseApiVersion } from '../../api/resource.ts';
+import { resolveControllerRef } from '../../client/controller-ref.ts';
 import { quote } from '../../schema/quote.ts';
 import type { ControllerContext } from '../shared/context.ts';
-import { controllerOf, resolveControllerRef } from '../shared/controller-ref.ts';
 import type { ResourceCatalog } from '../shared/resource-catalog.ts';
 
 export interface Scales {

@@ -1,9 +1,9 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { isPodActive, podCondition } from '../../api/pod-status.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { isPodActive, podCondition } from '../shared/pods.ts';
 import { startReconciler } from '../shared/start.ts';
 
 const TIMEOUT_MS = 2 * 60_000;

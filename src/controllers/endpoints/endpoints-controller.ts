@@ -9,6 +9,7 @@ import {
   services,
 } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isConflict, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
+import { isPodReady } from '../../api/pod-status.ts';
 import type { Draft } from '../../api/resource.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
@@ -21,7 +22,6 @@ import { OwnWrites } from '../endpointslice/own-writes.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../endpointslice/trigger-time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { listingPause } from '../shared/pauses.ts';
-import { isPodReady } from '../shared/pods.ts';
 import { startReconciler } from '../shared/start.ts';
 import { type Occurrence, packSubsets, truncate } from './subsets.ts';
 

@@ -1,8 +1,8 @@
 import { isIPv6 } from 'node:net';
 import type { Container, Node, Pod, Service, ServicePort } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
+import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
 import { stable } from '../shared/hash.ts';
-import { isPodReady, isPodTerminal } from '../shared/pods.ts';
 
 export type AddressType = EndpointSlice['addressType'];
 

@@ -1,9 +1,9 @@
 import type { Pod, Service } from '../../api/core/v1.gen.ts';
+import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
 import type { Informer, ResourceEventHandler } from '../../client/informer.ts';
 import { indexBySelector } from '../../client/selector-index.ts';
 import { keyOf } from '../../client/store.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { isPodReady, isPodTerminal } from '../shared/pods.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
 
 /** Which Services select a pod, without looking at every Service of the namespace. */

@@ -1,7 +1,7 @@
 import type { Pod, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
+import { podCondition } from '../../api/pod-status.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
-import { podCondition } from '../shared/pods.ts';
 import type { NewSlice } from './plan.ts';
 
 export const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';

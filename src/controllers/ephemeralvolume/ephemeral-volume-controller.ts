@@ -1,9 +1,9 @@
 import { type Pod, persistentvolumeclaims, pods, type Volume } from '../../api/core/v1.gen.ts';
+import { newControllerRef } from '../../api/owner-references.ts';
 import { claimNameOf, notMadeFor } from '../../api/persistent-volumes.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { newControllerRef } from '../shared/controller-ref.ts';
 import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 

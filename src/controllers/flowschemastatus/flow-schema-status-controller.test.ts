@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { flowschemas, prioritylevelconfigurations } from '../../api/flowcontrol/v1.gen.ts';
-import { testCluster } from '../shared/test-cluster.ts';
 import { startFlowSchemaStatusController } from './flow-schema-status-controller.ts';
 
 test('a flow schema tells whether its priority level is there, as v1.36 tells it', async () => {

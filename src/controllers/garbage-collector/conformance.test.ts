@@ -1,14 +1,14 @@
 /** What Kubernetes' conformance suite asks of the garbage collector, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { deployments, replicasets } from '../../api/apps/v1.gen.ts';
 import { type Pod, pods, replicationcontrollers } from '../../api/core/v1.gen.ts';
+import { newControllerRef } from '../../api/owner-references.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
 import type { DeleteOptions } from '../../client/client.ts';
 import { startDeploymentController } from '../deployment/deployment-controller.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
 import { startReplicationController } from '../replicationcontroller/replication-controller.ts';
-import { newControllerRef } from '../shared/controller-ref.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startGarbageCollector } from './garbage-collector.ts';
 
 let cluster: TestCluster;

@@ -1,6 +1,6 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import { podCondition } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
-import { podCondition } from '../shared/pods.ts';
 
 const FIRST_MS = 10_000;
 const LONGEST_MS = 10 * 60_000;

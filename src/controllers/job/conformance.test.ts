@@ -1,12 +1,12 @@
 /** What Kubernetes' conformance suite asks of Jobs, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isPodActive } from '../../api/pod-status.ts';
 import type { Draft } from '../../api/resource.ts';
 import { formatTime } from '../../schema/time.ts';
 import { startGarbageCollector } from '../garbage-collector/garbage-collector.ts';
-import { isPodActive } from '../shared/pods.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startJobController } from './job-controller.ts';
 import { COMPLETION_INDEX } from './job-pods.ts';
 

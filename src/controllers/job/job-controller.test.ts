@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startJobController } from './job-controller.ts';
 import { COMPLETION_INDEX, TRACKING_FINALIZER } from './job-pods.ts';
 import { startTtlAfterFinishedController } from './ttl-controller.ts';

@@ -1,17 +1,12 @@
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
+import { controllerOf } from '../../api/owner-references.ts';
+import { claim, controlledBy, indexByController, resolveControllerRef } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import {
-  claim,
-  controlledBy,
-  controllerOf,
-  indexByController,
-  resolveControllerRef,
-} from '../shared/controller-ref.ts';
 import { EXPECTATION_TIMEOUT_MS, Expectations } from '../shared/expectations.ts';
 import { observePods } from '../shared/observe-pods.ts';
 import { OwnWrites } from '../shared/own-writes.ts';

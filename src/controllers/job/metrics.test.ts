@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
-import { coreFixture } from '../../testing/core-fixture.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { JobMetrics } from './metrics.ts';
 

@@ -1,7 +1,7 @@
 import type { Job } from '../../api/batch/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import { exponential, type Histogram, labelText, type Registry, type Values } from '../../utils/metrics.ts';
-import { isPodTerminal } from '../shared/pods.ts';
 import { finishedCondition } from './conditions.ts';
 import { IndexSet } from './indexes.ts';
 import { isIndexed, isTracked } from './job-pods.ts';

@@ -1,7 +1,7 @@
 import type { Job } from '../../api/batch/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isPodActive, isPodReady, isPodTerminating } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
-import { isPodActive, isPodReady, isPodTerminating } from '../shared/pods.ts';
 import { afterEnds, type BackoffRecord, finishedAt } from './backoff.ts';
 import { conditionOf, type Verdict } from './conditions.ts';
 import { IndexSet } from './indexes.ts';

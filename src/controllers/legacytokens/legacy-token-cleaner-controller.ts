@@ -1,7 +1,7 @@
 import { pods, type Secret, secrets, serviceaccounts } from '../../api/core/v1.gen.ts';
 import { isConflict, isNotFound } from '../../api/errors.ts';
+import { invalidSinceLabel, lastUsedLabel } from '../../api/legacy-tokens.ts';
 import { visitReferences } from '../../api/pod-references.ts';
-import { invalidSinceLabel, lastUsedLabel } from '../../apiserver/authentication/legacy-tokens.ts';
 import { timeToMs } from '../../schema/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { configmaps, namespaces, pods, type Secret, secrets, serviceaccounts } from '../../api/core/v1.gen.ts';
-import { type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { nextStep, startLegacyTokenCleanerController } from './legacy-token-cleaner-controller.ts';
 import { startLegacyTokenTrackingController } from './legacy-token-tracking-controller.ts';
 

@@ -1,7 +1,7 @@
 import { isAlreadyExists } from '../../api/errors.ts';
+import { PROVISIONER } from '../../api/local-path-orders.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
-import { PROVISIONER } from './orders.ts';
 
 export const DEFAULT_CLASS = 'standard';
 

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, type PersistentVolumeClaim, persistentvolumeclaims, persistentvolumes } from '../../api/core/v1.gen.ts';
+import { orderAnnotation, ordersOf, PROVISIONER } from '../../api/local-path-orders.ts';
 import type { Draft } from '../../api/resource.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { startPersistentVolumeBinder } from '../persistentvolume/persistent-volume-binder.ts';
 import type { ControllerContext } from '../shared/context.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startPvProtectionController } from '../storageprotection/pv-protection-controller.ts';
 import { startLocalPathProvisioner } from './local-path-provisioner.ts';
-import { orderAnnotation, ordersOf, PROVISIONER } from './orders.ts';
 
 let cluster: TestCluster;
 /** The directories that the nodes have, and the names of nodes that do not answer. */

@@ -7,6 +7,7 @@ import {
   persistentvolumes,
 } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
+import { type Order, orderAnnotation, ordersOf, PROVISIONER } from '../../api/local-path-orders.ts';
 import { isReachableFrom, storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import type { Draft } from '../../api/resource.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
@@ -17,7 +18,6 @@ import { quote } from '../../schema/quote.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { nextStep, type VolumeState } from './next-step.ts';
-import { type Order, orderAnnotation, ordersOf, PROVISIONER } from './orders.ts';
 
 /** Keeps a volume until its data is deleted, whoever deletes it; external-provisioner's name for it. */
 const FINALIZER = 'external-provisioner.volume.kubernetes.io/finalizer';

@@ -1,7 +1,7 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/core/v1.gen.ts';
+import { type Order, PROVISIONER } from '../../api/local-path-orders.ts';
 import { storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
-import { type Order, PROVISIONER } from './orders.ts';
 
 /** What is known of one volume, which is named after the uid of its claim. */
 export interface VolumeState {

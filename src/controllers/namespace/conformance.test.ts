@@ -1,8 +1,8 @@
 /** What Kubernetes' conformance suite asks of Namespaces, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Namespace, namespaces, pods, services } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startNamespaceController } from './namespace-controller.ts';
 
 let cluster: TestCluster;

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { configmaps, namespaces, pods, secrets } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startNamespaceController } from './namespace-controller.ts';
 
 let cluster: TestCluster;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
 import type { ControllerContext } from '../shared/context.ts';
-import { type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { CidrSet } from './cidr-set.ts';
 import { startNodeIpamController } from './node-ipam-controller.ts';
 

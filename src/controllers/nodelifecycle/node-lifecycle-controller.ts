@@ -1,15 +1,6 @@
 import { type Lease, leases } from '../../api/coordination/v1.gen.ts';
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
-import type { Informer } from '../../client/informer.ts';
-import type { EventRecorder } from '../../client/recorder.ts';
-import type { WorkQueue } from '../../client/work-queue.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
-import { allSettled } from '../shared/batches.ts';
-import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { indexByNode, podsOn } from '../shared/node-pods.ts';
-import { isPodReady } from '../shared/pods.ts';
-import { startReconciler } from '../shared/start.ts';
 import {
   betaLabels,
   evictingTaint,
@@ -18,7 +9,16 @@ import {
   readyCondition,
   taintsOf,
   unknownConditions,
-} from './conditions.ts';
+} from '../../api/node-conditions.ts';
+import { isPodReady } from '../../api/pod-status.ts';
+import type { Informer } from '../../client/informer.ts';
+import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import type { EventRecorder } from '../../client/recorder.ts';
+import type { WorkQueue } from '../../client/work-queue.ts';
+import { formatTime, timeToMs } from '../../schema/time.ts';
+import { allSettled } from '../shared/batches.ts';
+import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
+import { startReconciler } from '../shared/start.ts';
 import { NodeMetrics } from './metrics.ts';
 import { Zones, zoneOf } from './zones.ts';
 

@@ -1,5 +1,5 @@
 import type { Node } from '../../api/core/v1.gen.ts';
-import { isReady } from './conditions.ts';
+import { isReady } from '../../api/node-conditions.ts';
 
 /** A second, as --node-eviction-rate. */
 const RATE = 0.1;

@@ -2,15 +2,15 @@ import { hasAnnotation, withAnnotations } from '../../api/annotations.ts';
 import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes } from '../../api/core/v1.gen.ts';
 import { defaultClass } from '../../api/default-class.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { provisionerFor, withMigratedTo } from '../../api/migrated-provisioners.ts';
 import { findVolume, isReservedFor, unsuitable, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
 import { candidatesFor } from '../../client/volume-index.ts';
 import { quote } from '../../schema/quote.ts';
-import { isPodTerminal } from '../shared/pods.ts';
 import { podsUsing } from '../shared/pods-by-claim.ts';
 import type { BinderContext } from './binder-context.ts';
-import { provisionerFor, withMigratedTo } from './migrated-provisioners.ts';
 
 /** What a claim needs next: a volume that is there, one that somebody else makes, or the news that its own is gone. */
 export class ClaimSync {

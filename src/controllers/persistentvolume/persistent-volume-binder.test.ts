@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import {
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -9,7 +10,6 @@ import {
 import type { Draft } from '../../api/resource.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startPersistentVolumeBinder } from './persistent-volume-binder.ts';
 
 let cluster: TestCluster;

@@ -1,11 +1,11 @@
 import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { withMigratedTo } from '../../api/migrated-provisioners.ts';
 import { isSameMode, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import { keyOf } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { quote } from '../../schema/quote.ts';
 import type { BinderContext } from './binder-context.ts';
-import { withMigratedTo } from './migrated-provisioners.ts';
 import { Reclaimer } from './reclaimer.ts';
 
 /** Keeps a volume's phase true, and sees to it when its claim has gone. */

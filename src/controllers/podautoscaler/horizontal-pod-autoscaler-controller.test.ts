@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { type HorizontalPodAutoscalerSpec, horizontalpodautoscalers } from '../../api/autoscaling/v2.gen.ts';
 import { pods, replicationcontrollers } from '../../api/core/v1.gen.ts';
@@ -10,7 +11,6 @@ import { startDeploymentController } from '../deployment/deployment-controller.t
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
 import type { ControllerContext } from '../shared/context.ts';
 import type { ExtensionResources } from '../shared/extensions.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startHorizontalPodAutoscalerController } from './horizontal-pod-autoscaler-controller.ts';
 
 let cluster: TestCluster;

@@ -4,9 +4,9 @@
  */
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
 import { podTotals } from '../../api/pod-resources.ts';
+import { isPodReady, podCondition } from '../../api/pod-status.ts';
 import { quantityMilliValue } from '../../schema/quantity.ts';
 import { timeToMs } from '../../schema/time.ts';
-import { isPodReady, podCondition } from '../shared/pods.ts';
 
 /** What was measured of one pod. */
 export interface Sample {

@@ -1,14 +1,14 @@
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
+import { indexByNode, podsOn } from '../../client/node-pods.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { formatTime } from '../../schema/time.ts';
 import { labelText } from '../../utils/metrics.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { indexByNode, podsOn } from '../shared/node-pods.ts';
 import { hasOutOfServiceTaint, isNodeReady } from '../shared/nodes.ts';
 import { byCreation } from '../shared/order.ts';
-import { isPodTerminal } from '../shared/pods.ts';
 import { startReconciler } from '../shared/start.ts';
 
 /** Finished pods that are kept, cluster-wide (--terminated-pod-gc-threshold). */

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isPodReady } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 import { type Distribution, exponential, type Registry } from '../../utils/metrics.ts';
-import { isPodReady } from '../shared/pods.ts';
 
 /** Under kube-controller-manager's names; ReplicationControllers are counted with ReplicaSets, as there. */
 export class ReplicaSetMetrics {

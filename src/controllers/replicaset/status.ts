@@ -1,10 +1,10 @@
 import type { ReplicaSet, ReplicaSetCondition, ReplicaSetStatus } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { labelSet } from '../../api/labels.ts';
+import { isPodActive, isPodAvailable, isPodReady, isPodTerminating } from '../../api/pod-status.ts';
 import type { Alike } from '../../client/tally.ts';
 import { formatTime } from '../../schema/time.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { isPodActive, isPodAvailable, isPodReady, isPodTerminating } from '../shared/pods.ts';
 
 /** How many of a ReplicaSet's pods are in which state. */
 export interface Observed {

@@ -1,11 +1,11 @@
 /** What Kubernetes' conformance suite asks of ReplicationControllers, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { checkScale } from '../../../test/support/controller-conformance.ts';
 import { pods, type ReplicationController, replicationcontrollers, resourcequotas } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
 import { startGarbageCollector } from '../garbage-collector/garbage-collector.ts';
 import { startResourceQuotaController } from '../resourcequota/resource-quota-controller.ts';
-import { checkScale } from '../shared/conformance.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startReplicationController } from './replication-controller.ts';
 
 let cluster: TestCluster;

@@ -1,8 +1,8 @@
 import type { Pod, PodResourceClaim } from '../../api/core/v1.gen.ts';
+import { newControllerRef } from '../../api/owner-references.ts';
 import type { ResourceClaim, ResourceClaimTemplate } from '../../api/resource/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
 import { podClaimNameAnnotation } from '../../api/resource-claims.ts';
-import { newControllerRef } from '../shared/controller-ref.ts';
 
 /** A name has 63 characters, of which the server chooses the last five; one more is the hyphen before them. */
 const MOST = 57;

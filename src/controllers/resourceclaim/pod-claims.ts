@@ -1,5 +1,6 @@
 import { type Pod, type PodResourceClaim, pods } from '../../api/core/v1.gen.ts';
 import { ApiError, errors } from '../../api/errors.ts';
+import { controllerOf } from '../../api/owner-references.ts';
 import {
   type ResourceClaim,
   type ResourceClaimTemplate,
@@ -8,10 +9,10 @@ import {
 } from '../../api/resource/v1.gen.ts';
 import { isMadeFor, isReservedForPod, podClaimNameAnnotation, resourceClaimNameOf } from '../../api/resource-claims.ts';
 import type { Client } from '../../client/client.ts';
+import { controlledBy } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { controlledBy, controllerOf } from '../shared/controller-ref.ts';
 import { claimFromTemplate } from './generated-claim.ts';
 import type { ResourceClaimMetrics } from './metrics.ts';
 

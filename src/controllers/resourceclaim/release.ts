@@ -1,11 +1,11 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { controllerOf } from '../../api/owner-references.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import { type ResourceClaim, type ResourceClaimConsumerReference, resourceclaims } from '../../api/resource/v1.gen.ts';
 import { deleteProtectionFinalizer } from '../../api/resource-claims.ts';
 import type { Client } from '../../client/client.ts';
 import type { Lister } from '../../client/store.ts';
-import { controllerOf } from '../shared/controller-ref.ts';
-import { isPodTerminal } from '../shared/pods.ts';
 
 /** Nothing of it runs, or will. */
 export const isPodDone = (pod: Pod): boolean =>

@@ -1,7 +1,7 @@
 import type { Pod, ResourceQuotaSpec } from '../../api/core/v1.gen.ts';
 import type { ResourceList } from '../../api/pod-resources.ts';
+import { isAbout, quotaCounts, usageOf } from '../../api/quota/usage.ts';
 import type { GroupResource, KubeObject } from '../../api/resource.ts';
-import { isAbout, quotaCounts, usageOf } from '../../apiserver/admission-plugins/quota/usage.ts';
 import {
   addQuantities,
   canonicalQuantity,

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import {
   configmaps,
@@ -10,7 +11,6 @@ import {
   secrets,
   services,
 } from '../../api/core/v1.gen.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { CHARGE_MS } from './charges.ts';
 import { startResourceQuotaController } from './resource-quota-controller.ts';
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { services } from '../../api/core/v1.gen.ts';
 import { ipaddresses, type ServiceCIDR, servicecidrs } from '../../api/networking/v1.gen.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startIpRepairController } from './ip-repair-controller.ts';
 import { startServiceCidrsController } from './service-cidrs-controller.ts';
 

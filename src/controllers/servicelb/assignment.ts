@@ -1,14 +1,9 @@
 import type { LoadBalancerIngress, Node, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointPort } from '../../api/discovery/v1.gen.ts';
+import { HOLDER } from '../../api/load-balancer.ts';
 import { familyOf } from '../../utils/ip.ts';
 import { isNodeReady } from '../shared/nodes.ts';
 import { type AddressRange, firstFree, rangesContain } from './address-ranges.ts';
-
-/**
- * On Services that Skiff balances: the node that holds their address, or "" where their addresses are the nodes' own.
- * Nodes read it, see `src/network/balancer-addresses.ts`.
- */
-export const HOLDER = 'skiff.dev/load-balancer-node';
 
 const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers';
 const GOING = 'ToBeDeletedByClusterAutoscaler';

@@ -1,9 +1,9 @@
 import { afterEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { startEndpointSliceController } from '../endpointslice/endpointslice-controller.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { parseLoadBalancerAddresses } from './address-ranges.ts';
 import { startServiceLbController } from './service-lb-controller.ts';
 

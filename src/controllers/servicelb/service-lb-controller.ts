@@ -1,6 +1,7 @@
 import { type Node, nodes, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { HOLDER } from '../../api/load-balancer.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -10,7 +11,7 @@ import { deepEqual } from '../../schema/equal.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import type { LoadBalancerAddresses } from './address-ranges.ts';
-import { type Assignment, assign, balancerNode, HOLDER, reservedPorts, type Surroundings } from './assignment.ts';
+import { type Assignment, assign, balancerNode, reservedPorts, type Surroundings } from './assignment.ts';
 
 const FINALIZER = 'service.kubernetes.io/load-balancer-cleanup';
 /** For Services that ask for Skiff's by name, besides those that name nobody's. */

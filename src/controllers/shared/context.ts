@@ -1,8 +1,8 @@
-import type { Features } from '../../apiserver/features.ts';
 import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { WorkQueueMetrics } from '../../client/work-queue.ts';
+import type { Features } from '../../component-base/features.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';

@@ -1,5 +1,5 @@
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
-import { sorted } from '../../apiserver/validation/go-value.ts';
+import { sorted } from '../../schema/sorted-keys.ts';
 
 /** Letters and digits that make no words (apimachinery's rand.SafeEncodeString). */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';

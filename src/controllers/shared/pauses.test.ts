@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { endpoints, pods, resourcequotas, services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import { poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
@@ -7,7 +8,6 @@ import { startEndpointsController } from '../endpoints/endpoints-controller.ts';
 import { startEndpointSliceController } from '../endpointslice/endpointslice-controller.ts';
 import { startResourceQuotaController } from '../resourcequota/resource-quota-controller.ts';
 import { listingPause } from './pauses.ts';
-import { NAMESPACE, type TestCluster, testCluster } from './test-cluster.ts';
 
 let cluster: TestCluster;
 beforeEach(async () => {

@@ -1,11 +1,11 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Labels } from '../../api/labels.ts';
+import { isPodTerminal, podCondition } from '../../api/pod-status.ts';
 import type { KubeObject } from '../../api/resource.ts';
+import { controllerKey, orphansIn } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { type Alike, Tally } from '../../client/tally.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { controllerKey, orphansIn } from './controller-ref.ts';
-import { isPodTerminal, podCondition } from './pods.ts';
 
 const TALLY = 'by controller';
 

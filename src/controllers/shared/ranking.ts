@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import { isPodActive, isPodReady, readySince } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 import { getOrMake } from '../../utils/get-or-make.ts';
-import { isPodActive, isPodReady, readySince } from './pods.ts';
 
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const phases: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 };

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import { ResourceCatalog } from './resource-catalog.ts';
-import { type TestCluster, testCluster } from './test-cluster.ts';
 
 let cluster: TestCluster;
 let catalog: ResourceCatalog;

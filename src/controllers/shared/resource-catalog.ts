@@ -1,8 +1,8 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import type { ResourceType } from '../../api/resource.ts';
-import { defaultFeatures, type Features } from '../../apiserver/features.ts';
 import type { Informer } from '../../client/informer.ts';
+import { defaultFeatures, type Features } from '../../component-base/features.ts';
 import type { ControllerContext } from './context.ts';
 
 export interface CatalogEntry extends ResourceType {

@@ -1,12 +1,12 @@
 import { type ControllerRevision, controllerrevisions } from '../../api/apps/v1.gen.ts';
 import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
+import { controllerOf, newControllerRef } from '../../api/owner-references.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
-import { sorted } from '../../apiserver/validation/go-value.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { compareInt64, int64, maxInt64, toBigInt } from '../../schema/int64.ts';
-import { controllerOf, newControllerRef } from './controller-ref.ts';
+import { sorted } from '../../schema/sorted-keys.ts';
 import { templateHash } from './hash.ts';
 
 /** On pods: which revision of their owner's template they are of. */

@@ -1,10 +1,10 @@
 /** What Kubernetes' conformance suite asks of StatefulSets, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { checkCollection, checkScale, checkStatusEndpoints } from '../../../test/support/controller-conformance.ts';
 import { controllerrevisions, type StatefulSet, statefulsets } from '../../api/apps/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
-import { checkCollection, checkScale, checkStatusEndpoints } from '../shared/conformance.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startStatefulSetController } from './statefulset-controller.ts';
 
 let cluster: TestCluster;

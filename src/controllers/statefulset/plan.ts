@@ -1,8 +1,8 @@
 import type { StatefulSet } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
+import { isPodAvailable, isPodTerminal } from '../../api/pod-status.ts';
 import { scaledValue } from '../../schema/int-or-string.ts';
-import { isPodAvailable, isPodTerminal } from '../shared/pods.ts';
 import { isInRange, ordinalOf, ordinalRange, revisionOf } from './identity.ts';
 
 export interface Members {

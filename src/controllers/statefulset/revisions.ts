@@ -2,8 +2,8 @@ import { type ControllerRevision, controllerrevisions, type StatefulSet, statefu
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
 import type { Client } from '../../client/client.ts';
+import { claim } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
-import { claim } from '../shared/controller-ref.ts';
 import { byRevision, createRevision, deleteRevision, holdsTemplate, nextRevision } from '../shared/revisions.ts';
 import { revisionOf } from './identity.ts';
 

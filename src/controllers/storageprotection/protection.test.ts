@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { persistentvolumeclaims, persistentvolumes, pods } from '../../api/core/v1.gen.ts';
 import { volumeattributesclasses } from '../../api/storage/v1.gen.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startPvProtectionController } from './pv-protection-controller.ts';
 import { startPvcProtectionController } from './pvc-protection-controller.ts';
 import { startVacProtectionController } from './vac-protection-controller.ts';

@@ -1,6 +1,6 @@
 /** What a CustomResourceDefinition says of the migration of its objects (KEP-4192). Times in milliseconds. */
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
-import { type Condition, conditionOf, withCondition } from '../../apiserver/custom/conditions.ts';
+import { type Condition, conditionOf, withCondition } from '../../api/crd/conditions.ts';
 
 const MIGRATING = 'StorageMigrating';
 

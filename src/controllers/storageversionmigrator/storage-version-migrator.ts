@@ -1,8 +1,8 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
+import type { Condition } from '../../api/crd/conditions.ts';
 import { groupResourceName } from '../../api/resource.ts';
 import { migrationIs } from '../../api/storage-version-migrations.ts';
 import { type StorageVersionMigration, storageversionmigrations } from '../../api/storagemigration/v1beta1.gen.ts';
-import type { Condition } from '../../apiserver/custom/conditions.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { byCreation } from '../shared/order.ts';

@@ -1,7 +1,7 @@
 /** What Kubernetes' conformance suite asks of the eviction of pods from tainted nodes, each behaviour under its name. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, pods, type Taint } from '../../api/core/v1.gen.ts';
-import { type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startTaintEvictionController } from './taint-eviction-controller.ts';
 
 const taint: Taint = { key: 'kubernetes.io/e2e-evict-taint-key', value: 'evictTaintVal', effect: 'NoExecute' };

@@ -1,14 +1,14 @@
 import { type Node, nodes, type Pod, pods, type Taint, type Toleration } from '../../api/core/v1.gen.ts';
 import { tolerates } from '../../api/tolerations.ts';
+import { EvictionMetrics, evict } from '../../client/evict.ts';
 import type { Informer } from '../../client/informer.ts';
+import { indexByNode, podsOn } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { timeToMs } from '../../schema/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { EvictionMetrics, evict } from '../shared/evict.ts';
-import { indexByNode, podsOn } from '../shared/node-pods.ts';
 import { startReconciler } from '../shared/start.ts';
 
 const WORKERS = 8;

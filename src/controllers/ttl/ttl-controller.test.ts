@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
-import { testCluster } from '../shared/test-cluster.ts';
 import { sizeOf, startTtlController } from './ttl-controller.ts';
 
 test.each([

@@ -1,7 +1,7 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
+import { asWritten, structuralOf } from '../../api/crd/structural.ts';
 import { model } from '../../api/model.ts';
-import { declarationOf, ScopeTypes } from '../../apiserver/custom/schema/declarations.ts';
-import { asWritten, structuralOf } from '../../apiserver/custom/schema/structural.ts';
+import { declarationOf, ScopeTypes } from '../../cel/crd-declarations.ts';
 import type { ObjectType } from '../../cel/environment.ts';
 import { escapeProperty, fieldCalled } from '../../cel/object-types.ts';
 import {

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type NamedRuleWithOperations, validatingadmissionpolicies } from '../../api/admissionregistration/v1.gen.ts';
-import { type TestCluster, testCluster } from '../shared/test-cluster.ts';
 import { startValidatingAdmissionPolicyStatusController } from './validating-admission-policy-status-controller.ts';
 
 let cluster: TestCluster;

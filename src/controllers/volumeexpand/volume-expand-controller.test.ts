@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { persistentvolumeclaims } from '../../api/core/v1.gen.ts';
-import { testCluster } from '../shared/test-cluster.ts';
 import { startVolumeExpandController } from './volume-expand-controller.ts';
 
 test('tells once that a claim which is to grow waits for who provides it', async () => {

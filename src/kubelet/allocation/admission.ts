@@ -1,10 +1,9 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
+import { HostPortSet, hostPortsOf } from '../../api/host-ports.ts';
 import { requiredNodes } from '../../api/node-affinity.ts';
 import { podTotals } from '../../api/pod-resources.ts';
+import { addTo, noResources, podRequests, type Resources, readResources } from '../../api/resource-amounts.ts';
 import { untolerated } from '../../api/tolerations.ts';
-import { NodeInfo } from '../../scheduler/cache/node-info.ts';
-import { podInfo } from '../../scheduler/framework/pod-info.ts';
-import type { Resources } from '../../scheduler/framework/resources.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 
 /** Why the node cannot take a pod, in the kubelet's words. */
@@ -28,23 +27,28 @@ export function checkNode(pod: Pod, others: readonly Pod[], node: Node): Refusal
     const message = "Failed to admit pod as the OS field doesn't match node OS";
     return { reason: 'PodOSNotSupported', message };
   }
-  const info = new NodeInfo(node.metadata.name);
-  info.setNode(node);
-  for (const other of others) info.addPod(podInfo(withActual(other)));
-  return checkRoom(podInfo(pod).requests, info) ?? checkPredicates(pod, info, node);
+  const requested = noResources();
+  const ports = new HostPortSet();
+  for (const other of others) {
+    addTo(requested, podRequests(withActual(other)));
+    ports.add(hostPortsOf(other));
+  }
+  return checkRoom(podRequests(pod), node, { requested, pods: others.length }) ?? checkPredicates(pod, ports, node);
 }
 
 /** The part of it that is about resources and the number of pods. */
 export function checkRoom(
   requests: Resources,
-  info: Pick<NodeInfo, 'allocatable' | 'allowedPods' | 'requested'> & { readonly pods: { readonly size: number } },
+  { status }: Node,
+  { requested, pods }: { readonly requested: Resources; readonly pods: number },
 ): Refusal | undefined {
   const short = (resource: string, requested: number, used: number, capacity: number): Refusal => ({
     reason: `OutOf${resource}`,
     message: `Node didn't have enough resource: ${resource}, requested: ${requested}, used: ${used}, capacity: ${capacity}`,
   });
-  if (info.pods.size + 1 > info.allowedPods) return short('pods', 1, info.pods.size, info.allowedPods);
-  const { allocatable, requested } = info;
+  const maxPods = Number(status.allocatable?.pods ?? 0);
+  if (pods + 1 > maxPods) return short('pods', 1, pods, maxPods);
+  const allocatable = readResources(status.allocatable);
   for (const [name, want, used, all] of [
     ['cpu', requests.milliCpu, requested.milliCpu, allocatable.milliCpu],
     ['memory', requests.memory, requested.memory, allocatable.memory],
@@ -69,13 +73,13 @@ const failed = (predicate: string, why: string): Refusal => ({
 
 export const portsTaken = failed('NodePorts', "node(s) didn't have free ports for the requested pod ports");
 
-function checkPredicates(pod: Pod, info: NodeInfo, node: Node): Refusal | undefined {
+function checkPredicates(pod: Pod, ports: HostPortSet, node: Node): Refusal | undefined {
   const matches = requiredNodes(pod.spec);
   if (matches && !matches(node)) return failed('NodeAffinity', "node(s) didn't match Pod's node affinity/selector");
   if (pod.spec.nodeName !== node.metadata.name) {
     return failed('NodeName', "node(s) didn't match the requested node name");
   }
-  if (podInfo(pod).hostPorts.some((port) => info.portTaken(port))) return portsTaken;
+  if (hostPortsOf(pod).some((port) => ports.conflicts(port))) return portsTaken;
   if (untolerated(node.spec.taints, pod.spec.tolerations, ['NoExecute'])) {
     return failed('TaintToleration', "node(s) had taints that the pod didn't tolerate");
   }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import {
   events,
   nodes,
@@ -16,7 +17,6 @@ import {
 import { csidrivers, csinodes, volumeattachments } from '../../api/storage/v1.gen.ts';
 import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
 import { InformerFactory } from '../../client/informer.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { silent } from '../../utils/log.ts';
 import { type FakeMounter, fakeMounter } from '../volumes/fake-mounter.ts';
 import type { VolumeManager } from '../volumes/types.ts';

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import {
   type Container,
   configmaps,
@@ -9,7 +10,6 @@ import {
   secrets,
 } from '../../api/core/v1.gen.ts';
 import { Indexer } from '../../client/store.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { ContainerConfigError, type ResolveEnv } from '../volumes/types.ts';
 import { resourceField } from './downward-api.ts';
 import { createEnvResolver } from './env.ts';

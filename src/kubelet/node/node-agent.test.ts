@@ -1,9 +1,9 @@
 import { beforeEach, expect, it } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
 import { strategies } from '../../apiserver/strategies/index.ts';
 import { Informer } from '../../client/informer.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { silent as log } from '../../utils/log.ts';
 import { NodeAgent } from './node-agent.ts';
 

@@ -1,5 +1,5 @@
+import { APPARMOR_PREFIX, profileOfAnnotation } from '../../api/app-armor.ts';
 import type { AppArmorProfile, Container, EphemeralContainer, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
-import { APPARMOR_PREFIX, profileOfAnnotation } from '../../apiserver/strategies/core/app-armor.ts';
 import type { RuntimeContainer } from '../runtime/state.ts';
 
 export type AnyContainer = Container | EphemeralContainer;

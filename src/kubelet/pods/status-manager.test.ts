@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import { type PodStatus, pods } from '../../api/core/v1.gen.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { silent } from '../../utils/log.ts';
 import { container } from './fixtures.ts';
 import { StatusManager } from './status-manager.ts';

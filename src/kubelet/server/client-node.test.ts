@@ -2,10 +2,10 @@ import { appendFile } from 'node:fs/promises';
 import { PassThrough } from 'node:stream';
 import { Attach, Exec, KubeConfig, Log, PortForward, type V1Status } from '@kubernetes/client-node';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { type TestKubelet, testKubelet } from '../../../test/support/test-kubelet.ts';
 import { pods, serviceaccounts } from '../../api/core/v1.gen.ts';
 import { createConnector } from '../../apiserver/http/connect/connector.ts';
 import { createHttpServer, type HttpServer } from '../../apiserver/http/server.ts';
-import { type TestKubelet, testKubelet } from '../../testing/test-kubelet.ts';
 import { silent } from '../../utils/log.ts';
 import type { FakeSession } from './fake-runtime.ts';
 

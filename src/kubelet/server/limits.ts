@@ -2,8 +2,8 @@ import type { RequestListener } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TlsOptions } from 'node:tls';
-import { ConnectionCount } from '../../apiserver/http/connection-count.ts';
-import { defaultLimits, type Limits } from '../../apiserver/http/limits.ts';
+import { ConnectionCount } from '../../component-base/http/connection-count.ts';
+import { defaultLimits, type Limits } from '../../component-base/http/limits.ts';
 
 /** What one client may take of the kubelet's server: of the API server's bounds those that fit, and its own. */
 export interface ServerLimits

@@ -3,10 +3,10 @@ import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { type TestKubelet, testKubelet } from '../../../test/support/test-kubelet.ts';
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
 import { type ContainerStatus, type Pod, serviceaccounts } from '../../api/core/v1.gen.ts';
 import { clusterrolebindings, clusterroles } from '../../api/rbac/v1.gen.ts';
-import { type TestKubelet, testKubelet } from '../../testing/test-kubelet.ts';
 import { logTime } from './log-reader.ts';
 
 let kubelet: TestKubelet;

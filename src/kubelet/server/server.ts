@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { Authorities } from '../../apiserver/authentication/authorities.ts';
-import { ClientCertificates } from '../../apiserver/authentication/client-certificates.ts';
-import { secureOptions } from '../../apiserver/http/tls-options.ts';
 import type { Client } from '../../client/client.ts';
+import { Authorities } from '../../component-base/authentication/authorities.ts';
+import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
+import { secureOptions } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { METRICS_TYPE } from '../../utils/metrics.ts';

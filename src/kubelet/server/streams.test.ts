@@ -4,7 +4,7 @@ import { request as httpsRequest } from 'node:https';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { type TestKubelet, testKubelet } from '../../testing/test-kubelet.ts';
+import { type TestKubelet, testKubelet } from '../../../test/support/test-kubelet.ts';
 import type { FakeSession, FakeStream } from './fake-runtime.ts';
 import { dataFrame, HeaderWriter, ping } from './spdy/frames.ts';
 

@@ -1,32 +1,26 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { NodeInfo } from '../../scheduler/cache/node-info.ts';
-import { hostPortsOf, podInfo } from '../../scheduler/framework/pod-info.ts';
-import { addTo, noResources, podRequests, type Resources, readResources } from '../../scheduler/framework/resources.ts';
+import { type HostPort, HostPortSet, hostPortsOf } from '../../api/host-ports.ts';
+import { addTo, noResources, podRequests, type Resources } from '../../api/resource-amounts.ts';
 import { checkRoom, portsTaken, type Refusal } from '../allocation/admission.ts';
 
-/** The kubelet's admission for one simulated node, as far as resources and host ports go, over running sums. */
+/** The kubelet's admission checks for resources and host ports on one simulated node, over running sums. */
 export class AdmittedPods {
-  /** Their requests, by uid. */
+  /** Requests by pod UID. */
   readonly #pods = new Map<string, Resources>();
   readonly #requested = noResources();
-  /** Holds only the few pods that have host ports. */
-  #ports: NodeInfo | undefined;
+  /** Allocated on first use, because few pods have host ports. */
+  #ports: { readonly inUse: HostPortSet; readonly byPod: Map<string, readonly HostPort[]> } | undefined;
 
   has(pod: Pod): boolean {
     return this.#pods.has(pod.metadata.uid);
   }
 
   /** Counts the pod, or says why there is no room for it. */
-  admit(pod: Pod, { status: { allocatable } }: Node): Refusal | undefined {
+  admit(pod: Pod, node: Node): Refusal | undefined {
     const requests = podRequests(pod);
-    const refusal = checkRoom(requests, {
-      allocatable: readResources(allocatable),
-      allowedPods: Number(allocatable?.pods ?? 0),
-      requested: this.#requested,
-      pods: this.#pods,
-    });
+    const refusal = checkRoom(requests, node, { requested: this.#requested, pods: this.#pods.size });
     if (refusal) return refusal;
-    if (this.#ports && hostPortsOf(pod).some((port) => this.#ports?.portTaken(port))) return portsTaken;
+    if (this.#ports && hostPortsOf(pod).some((port) => this.#ports?.inUse.conflicts(port))) return portsTaken;
     this.set(pod, requests);
     return undefined;
   }
@@ -36,9 +30,11 @@ export class AdmittedPods {
     this.release(pod);
     this.#pods.set(pod.metadata.uid, requests);
     addTo(this.#requested, requests);
-    if (hostPortsOf(pod).length === 0) return;
-    this.#ports ??= new NodeInfo(pod.spec.nodeName ?? '');
-    this.#ports.addPod(podInfo(pod));
+    const ports = hostPortsOf(pod);
+    if (ports.length === 0) return;
+    this.#ports ??= { inUse: new HostPortSet(), byPod: new Map() };
+    this.#ports.inUse.add(ports);
+    this.#ports.byPod.set(pod.metadata.uid, ports);
   }
 
   release({ metadata: { uid } }: Pod): void {
@@ -46,6 +42,7 @@ export class AdmittedPods {
     if (!requests) return;
     this.#pods.delete(uid);
     addTo(this.#requested, requests, -1);
-    this.#ports?.removePod(uid);
+    this.#ports?.inUse.remove(this.#ports.byPod.get(uid) ?? []);
+    this.#ports?.byPod.delete(uid);
   }
 }

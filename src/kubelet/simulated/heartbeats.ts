@@ -1,16 +1,16 @@
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
+import { readyCondition } from '../../api/node-conditions.ts';
+import { isSimulated } from '../../api/simulated-usage.ts';
 import type { Client } from '../../client/client.ts';
 import type { Lister } from '../../client/store.ts';
-import { readyCondition } from '../../controllers/nodelifecycle/conditions.ts';
 import { formatMicroTime } from '../../schema/time.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { inParallel } from './in-parallel.ts';
 import { conditionsOf, isSilenced, leaseOf, type NodeSpec, simulatedNode } from './simulated-node.ts';
-import { isSimulated } from './usage.ts';
 
 /** Half as often as a kubelet; one may still fail within the node lifecycle controller's grace period of 50 s. */
 const PERIOD_MS = 20_000;

@@ -1,9 +1,6 @@
 import { parseLabelSelector } from '../../api/labels.ts';
 import { labelValueProblems } from '../../api/names.ts';
-import { configKind } from '../../apiserver/config-file/kinds.ts';
-import { ConfigError, decodeConfigValue, readConfigFile } from '../../apiserver/config-file/read.ts';
-import { validateLabels } from '../../apiserver/registry/metadata.ts';
-import { checkTaintEffect } from '../../apiserver/validation/pod-scheduling.ts';
+import { checkTaintEffect } from '../../api/validation/pod-scheduling.ts';
 import {
   addAll,
   checkEnum,
@@ -13,7 +10,10 @@ import {
   type Found,
   inclusiveRange,
   required,
-} from '../../apiserver/validation/values.ts';
+  validateLabels,
+} from '../../api/validation/values.ts';
+import { configKind } from '../../component-base/config-file/kinds.ts';
+import { ConfigError, decodeConfigValue, readConfigFile } from '../../component-base/config-file/read.ts';
 import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { messageOf } from '../../utils/message-of.ts';

@@ -1,8 +1,8 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
+import { isPodActive } from '../../api/pod-status.ts';
 import type { Informer } from '../../client/informer.ts';
+import { indexByNode, podsOn } from '../../client/node-pods.ts';
 import { keyOf } from '../../client/store.ts';
-import { indexByNode, podsOn } from '../../controllers/shared/node-pods.ts';
-import { isPodActive } from '../../controllers/shared/pods.ts';
 import { checkNode } from '../allocation/admission.ts';
 import type { PodStep } from './pod-life.ts';
 import { asGranted, resizeStep, wantsResize } from './pod-resize.ts';

@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { jobs } from '../../api/batch/v1.gen.ts';
 import { nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isPodReady } from '../../api/pod-status.ts';
 import type { Draft } from '../../api/resource.ts';
-import { isPodReady } from '../../controllers/shared/pods.ts';
 import { makePod } from '../../scheduler/testing.ts';
 import { FakeClock, type Simulation, startCluster, type TestCluster } from '../../testing/index.ts';
 import { settle } from '../../utils/clock.ts';

@@ -2,10 +2,10 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
+import { orderAnnotation, ordersOf } from '../../api/local-path-orders.ts';
 import { InformerFactory } from '../../client/informer.ts';
-import { orderAnnotation, ordersOf } from '../../controllers/localpath/orders.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { silent } from '../../utils/log.ts';
 import { localPathStorage, startLocalPathAgent } from './local-path.ts';
 

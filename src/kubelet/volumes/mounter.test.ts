@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { canMount, scratchMount } from '../../../test/support/mount-testing.ts';
 import { mountOf } from '../../utils/mount-table.ts';
-import { canMount, scratchMount } from '../../utils/mount-testing.ts';
 import { localPathStorage } from './local-path.ts';
 import { systemMounter as mounter } from './mounter.ts';
 import { setGroup } from './ownership.ts';

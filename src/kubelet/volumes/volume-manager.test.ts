@@ -3,6 +3,7 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
 import {
   configmaps,
@@ -17,7 +18,6 @@ import {
 } from '../../api/core/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { formatTime } from '../../schema/time.ts';
-import { type CoreFixture, coreFixture } from '../../testing/core-fixture.ts';
 import { settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { type FakeMounter, fakeMounter } from './fake-mounter.ts';

@@ -1,5 +1,5 @@
-import { CLUSTER_TRAFFIC_MARK } from '../../proxy/names.ts';
-import type { Run } from '../../proxy/run.ts';
+import { CLUSTER_TRAFFIC_MARK } from '../../dataplane/names.ts';
+import type { Run } from '../../dataplane/run.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import {
   type ChainChange,

@@ -1,4 +1,4 @@
-import { CommandError, type Run } from '../../proxy/run.ts';
+import { CommandError, type Run } from '../../dataplane/run.ts';
 
 export type IptablesProgram = 'iptables-nft' | 'iptables-legacy';
 

@@ -1,14 +1,15 @@
 import { replicasets, statefulsets } from '../../api/apps/v1.gen.ts';
-import { type Pod, replicationcontrollers, services } from '../../api/core/v1.gen.ts';
+import { type Pod, replicationcontrollers, type Service, services } from '../../api/core/v1.gen.ts';
 import { labelSet, Selector } from '../../api/labels.ts';
+import { controllerOf } from '../../api/owner-references.ts';
+import { resolveControllerRef } from '../../client/controller-ref.ts';
 import type { InformerFactory } from '../../client/informer.ts';
-import { ServiceMembership } from '../../controllers/endpointslice/membership.ts';
-import { controllerOf, resolveControllerRef } from '../../controllers/shared/controller-ref.ts';
+import { indexBySelector } from '../../client/selector-index.ts';
 import { readSelector } from '../framework/pod-selector.ts';
 
 /** Which pods are of one kind with a pod that does not say so itself: those that its services and its owner select. */
 export class DefaultSelectors {
-  readonly #services: ServiceMembership;
+  readonly #servicesSelecting: (pod: Pod) => Service[];
   readonly #controllers;
   readonly #replicaSets;
   readonly #statefulSets;
@@ -16,7 +17,7 @@ export class DefaultSelectors {
 
   constructor(informers: InformerFactory) {
     const ofServices = informers.informer(services);
-    this.#services = new ServiceMembership(ofServices);
+    this.#servicesSelecting = indexBySelector(ofServices, ({ spec }) => spec.selector);
     this.#controllers = informers.informer(replicationcontrollers);
     this.#replicaSets = informers.informer(replicasets);
     this.#statefulSets = informers.informer(statefulsets);
@@ -28,7 +29,7 @@ export class DefaultSelectors {
   of(pod: Pod): Selector | undefined {
     const { namespace = '' } = pod.metadata;
     const owner = controllerOf(pod);
-    const selecting = this.#services.selecting(pod).map(({ spec }) => spec.selector);
+    const selecting = this.#servicesSelecting(pod).map(({ spec }) => spec.selector);
     const controller = resolveControllerRef(this.#controllers, namespace, owner);
     const set =
       resolveControllerRef(this.#replicaSets, namespace, owner) ??

@@ -1,4 +1,4 @@
-import type { Resources } from '../framework/resources.ts';
+import type { Resources } from '../../api/resource-amounts.ts';
 
 const FIRST_SIZE = 16;
 

@@ -1,7 +1,8 @@
 import type { Node, Taint } from '../../api/core/v1.gen.ts';
+import { type HostPort, HostPortSet } from '../../api/host-ports.ts';
+import { addTo, type Resources, readResources } from '../../api/resource-amounts.ts';
 import { isMigrated } from '../framework/csi-migration.ts';
-import type { HostPort, PodInfo } from '../framework/pod-info.ts';
-import { addTo, type Resources, readResources } from '../framework/resources.ts';
+import type { PodInfo } from '../framework/pod-info.ts';
 import { NodeColumns, NodeResources } from './node-columns.ts';
 import type { PodCounts } from './pod-counts.ts';
 
@@ -39,8 +40,7 @@ export class NodeInfo {
   inlineVolumeCount = 0;
   /** Pods for which room is being made here, by uid. */
   nominated = nobody;
-  /** "TCP:8080" to the addresses in use. */
-  readonly #ports = new Map<string, string[]>();
+  readonly #ports = new HostPortSet();
   /** How many of the pods use a volume claim, by "namespace/name". */
   readonly #claims = new Map<string, number>();
   readonly #counts: PodCounts | undefined;
@@ -74,12 +74,7 @@ export class NodeInfo {
     addTo(this.nonZero, info.nonZero);
     this.#count(info, 1);
     this.#counts?.add(info, this);
-    for (const p of info.hostPorts) {
-      const { key } = p;
-      const list = this.#ports.get(key);
-      if (list) list.push(p.ip);
-      else this.#ports.set(key, [p.ip]);
-    }
+    this.#ports.add(info.hostPorts);
   }
 
   removePod(uid: string): void {
@@ -91,12 +86,7 @@ export class NodeInfo {
     addTo(this.nonZero, info.nonZero, -1);
     this.#count(info, -1);
     this.#counts?.remove(info, this);
-    for (const p of info.hostPorts) {
-      const { key } = p;
-      const list = this.#ports.get(key) ?? [];
-      list.splice(list.indexOf(p.ip), 1);
-      if (list.length === 0) this.#ports.delete(key);
-    }
+    this.#ports.remove(info.hostPorts);
   }
 
   nominate(info: PodInfo): void {
@@ -133,9 +123,7 @@ export class NodeInfo {
 
   /** Whether a port is taken: on the same address, or on all where either side means all. */
   portTaken(p: HostPort): boolean {
-    const list = this.#ports.get(p.key);
-    if (!list) return false;
-    return everyAddress(p.ip) || list.includes(p.ip) || list.some(everyAddress);
+    return this.#ports.conflicts(p);
   }
 }
 
@@ -147,5 +135,3 @@ function sizesByName({ status }: Node): Map<string, number> | undefined {
   }
   return sizes;
 }
-
-const everyAddress = (ip: string) => ip === '' || ip === '0.0.0.0';

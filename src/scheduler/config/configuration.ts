@@ -1,4 +1,4 @@
-import { type ConfigField, type ConfigTypes, configKind } from '../../apiserver/config-file/kinds.ts';
+import { type ConfigField, type ConfigTypes, configKind } from '../../component-base/config-file/kinds.ts';
 import { extensionPoints } from '../framework/types.ts';
 import type { Plugins } from './plugin-sets.ts';
 

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
-import { ConfigError } from '../../apiserver/config-file/read.ts';
-import { isExtended } from '../../apiserver/validation/resources.ts';
-import { checkQualifiedName, type Found } from '../../apiserver/validation/values.ts';
+import { isExtended } from '../../api/validation/resources.ts';
+import { checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { ConfigError } from '../../component-base/config-file/read.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { fileProblem, readBounded } from '../../utils/text-file.ts';

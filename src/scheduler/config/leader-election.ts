@@ -1,4 +1,4 @@
-import type { Found } from '../../apiserver/validation/values.ts';
+import type { Found } from '../../api/validation/values.ts';
 import { JITTER, type LeaderElectionOptions } from '../../client/lease.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import type { LeaderElectionConfiguration } from './configuration.ts';

@@ -1,8 +1,8 @@
 import type { TopologySpreadConstraint } from '../../api/core/v1.gen.ts';
-import { type ConfigField, type ConfigTypes, configKind } from '../../apiserver/config-file/kinds.ts';
-import { ConfigError, decodeConfigValue } from '../../apiserver/config-file/read.ts';
-import { checkAffinity } from '../../apiserver/validation/pod-scheduling.ts';
-import { addAll, checkQualifiedName, type Found } from '../../apiserver/validation/values.ts';
+import { checkAffinity } from '../../api/validation/pod-scheduling.ts';
+import { addAll, checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { type ConfigField, type ConfigTypes, configKind } from '../../component-base/config-file/kinds.ts';
+import { ConfigError, decodeConfigValue } from '../../component-base/config-file/read.ts';
 import { parseDuration } from '../../schema/duration.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { isJsonObject } from '../../schema/json.ts';

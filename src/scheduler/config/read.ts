@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path';
-import { ConfigError, decodeConfig } from '../../apiserver/config-file/read.ts';
-import type { Found } from '../../apiserver/validation/values.ts';
+import type { Found } from '../../api/validation/values.ts';
+import { ConfigError, decodeConfig } from '../../component-base/config-file/read.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
 import { isJsonObject } from '../../schema/json.ts';

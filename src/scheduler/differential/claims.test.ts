@@ -1,10 +1,10 @@
 /** The plugins about volumes and devices against their rules written plainly, over facts from which the objects are made. */
 import { expect, test } from 'vitest';
+import { NAMESPACE, testCluster } from '../../../test/support/controller-cluster.ts';
 import { type Node, type Pod, persistentvolumeclaims, persistentvolumes } from '../../api/core/v1.gen.ts';
 import { deviceclasses, resourceclaims, resourceslices } from '../../api/resource/v1.gen.ts';
 import { csidrivers, csinodes, csistoragecapacities, storageclasses } from '../../api/storage/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
-import { NAMESPACE, testCluster } from '../../controllers/shared/test-cluster.ts';
 import { Cache } from '../cache/cache.ts';
 import { explainPlacement } from '../explain.ts';
 import { podInfo } from '../framework/pod-info.ts';

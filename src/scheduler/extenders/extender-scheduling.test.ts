@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { NAMESPACE } from '../../../test/support/controller-cluster.ts';
+import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
-import { NAMESPACE } from '../../controllers/shared/test-cluster.ts';
-import { testScheduler } from '../test-scheduler.ts';
 import { type ExtenderRequest, startExtender } from './testing.ts';
 
 const gpu = { 'example.com/gpu': '1' };

@@ -1,11 +1,11 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { configurationText } from '../../../test/support/test-scheduler.ts';
+import { testAuthority, testServerCertificate } from '../../../test/support/x509-testing.ts';
 import { FakeClock } from '../../utils/clock.ts';
-import { testAuthority, testServerCertificate } from '../../utils/x509-testing.ts';
 import { NodeInfo } from '../cache/node-info.ts';
 import { parseSchedulerConfiguration } from '../config/read.ts';
 import { podInfo } from '../framework/pod-info.ts';
 import { candidate } from '../preemption.ts';
-import { configurationText } from '../test-scheduler.ts';
 import { makeNode, makePod } from '../testing.ts';
 import { HttpExtender } from './http-extender.ts';
 import { startExtender } from './testing.ts';

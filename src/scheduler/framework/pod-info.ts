@@ -1,8 +1,9 @@
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
+import { type HostPort, hostPortsOf } from '../../api/host-ports.ts';
 import { claimNamesOf } from '../../api/persistent-volumes.ts';
+import { podRequests, type Resources } from '../../api/resource-amounts.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { type AffinityTerms, affinityTerms } from './affinity-terms.ts';
-import { podRequests, type Resources } from './resources.ts';
 
 /** A pod with what the plugins ask of it again and again, worked out once. */
 export interface PodInfo {
@@ -20,14 +21,6 @@ export interface PodInfo {
   readonly sort: number;
 }
 
-export interface HostPort {
-  /** Protocol and port: "TCP:8080". */
-  readonly key: string;
-  /** "" and "0.0.0.0" mean every address. */
-  readonly ip: string;
-}
-
-const noPorts: readonly HostPort[] = [];
 const noClaims: readonly string[] = [];
 
 export function podInfo(pod: Pod): PodInfo {
@@ -72,17 +65,4 @@ function signatureOf({ volumes, containers, initContainers, ephemeralContainers:
   ];
   const images = volumes?.filter(({ image }) => image) ?? [];
   return JSON.stringify([rest, containers.map(seen), initContainers?.map(seen), images]);
-}
-
-export function hostPortsOf(pod: Pod): readonly HostPort[] {
-  let ports: HostPort[] | undefined;
-  const sidecars = pod.spec.initContainers?.filter((c) => c.restartPolicy === 'Always') ?? [];
-  for (const container of [...pod.spec.containers, ...sidecars]) {
-    for (const p of container.ports ?? []) {
-      if (!p.hostPort) continue;
-      ports ??= [];
-      ports.push({ key: `${p.protocol ?? 'TCP'}:${p.hostPort}`, ip: p.hostIP ?? '' });
-    }
-  }
-  return ports ?? noPorts;
 }

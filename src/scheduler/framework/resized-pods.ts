@@ -5,8 +5,8 @@
  */
 import type { Container, ContainerStatus, Pod, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import { maxResources } from '../../api/pod-resources.ts';
+import { podRequests } from '../../api/resource-amounts.ts';
 import type { PodInfo } from './pod-info.ts';
-import { podRequests } from './resources.ts';
 
 /** Few pods ever get another spec, and only those are worth a look at their status. A deletion is a generation too. */
 const mayBeResized = ({ metadata: { generation = 1, deletionTimestamp } }: Pod): boolean =>

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
-import { ConfigError } from '../../apiserver/config-file/read.ts';
+import { ConfigError } from '../../component-base/config-file/read.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { testScheduler } from '../test-scheduler.ts';
+import { testScheduler } from '../../../test/support/test-scheduler.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'skiff-plugins-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,5 +1,5 @@
+import { amountOf, isScalar, type Resources } from '../../api/resource-amounts.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
-import { amountOf, isScalar, type Resources } from '../framework/resources.ts';
 import { type AnyPlugin, maxNodeScore } from '../framework/types.ts';
 
 export interface BalancedAllocationArgs {

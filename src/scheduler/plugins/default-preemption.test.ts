@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { replicasets } from '../../api/apps/v1.gen.ts';
 import { nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
 import { startReplicaSetController } from '../../controllers/replicaset/replicaset-controller.ts';
-import { type TestCluster, testCluster } from '../../controllers/shared/test-cluster.ts';
 import { startScheduler } from '../scheduler.ts';
 
 let cluster: TestCluster;

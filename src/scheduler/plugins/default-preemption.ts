@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type PodDisruptionBudget, poddisruptionbudgets } from '../../api/policy/v1.gen.ts';
-import { evict } from '../../controllers/shared/evict.ts';
+import { evict } from '../../client/evict.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { PodInfo } from '../framework/pod-info.ts';

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import {
   type Device,
@@ -12,7 +13,6 @@ import {
 } from '../../api/resource/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
 import { startResourceClaimController } from '../../controllers/resourceclaim/resource-claim-controller.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../../controllers/shared/test-cluster.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { startScheduler } from '../scheduler.ts';
 

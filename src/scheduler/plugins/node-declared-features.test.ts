@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
-import { testScheduler } from '../test-scheduler.ts';
 
 test('a pod waits for a node that declares what it needs, though others of its image do not', async () => {
   await using cluster = await testScheduler({}, { a: 1 });

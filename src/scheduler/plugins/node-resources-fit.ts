@@ -1,4 +1,4 @@
-import { isNative } from '../../apiserver/validation/resources.ts';
+import { isNative } from '../../api/validation/resources.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { isDelegated } from '../dynamic-resources/extended-resources.ts';
 import type { PodInfo } from '../framework/pod-info.ts';

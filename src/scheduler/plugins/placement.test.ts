@@ -1,5 +1,6 @@
 /** What kube-scheduler's end-to-end tests ([sig-scheduling]) and its documentation show of pods that look at each other. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { replicasets } from '../../api/apps/v1.gen.ts';
 import {
   type Affinity,
@@ -14,7 +15,6 @@ import {
 import type { Draft } from '../../api/resource.ts';
 import { startReplicaSetController } from '../../controllers/replicaset/replicaset-controller.ts';
 import { startReplicationController } from '../../controllers/replicationcontroller/replication-controller.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../../controllers/shared/test-cluster.ts';
 import { startScheduler } from '../scheduler.ts';
 
 const zone = 'topology.kubernetes.io/zone';

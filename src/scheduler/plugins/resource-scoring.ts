@@ -1,6 +1,6 @@
+import { amountOf, isScalar } from '../../api/resource-amounts.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { PodInfo } from '../framework/pod-info.ts';
-import { amountOf, isScalar } from '../framework/resources.ts';
 import { maxNodeScore } from '../framework/types.ts';
 
 export const scoringStrategies = ['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio'] as const;

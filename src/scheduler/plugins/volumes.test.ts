@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import {
   nodes,
   type PersistentVolume,
@@ -10,7 +11,6 @@ import {
 import type { Draft } from '../../api/resource.ts';
 import { csidrivers, csinodes, csistoragecapacities, storageclasses } from '../../api/storage/v1.gen.ts';
 import { startPersistentVolumeBinder } from '../../controllers/persistentvolume/persistent-volume-binder.ts';
-import { NAMESPACE, type TestCluster, testCluster } from '../../controllers/shared/test-cluster.ts';
 import { startScheduler } from '../scheduler.ts';
 
 let cluster: TestCluster;

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { Etcd, etcdMissing } from '../../../test/support/test-etcd.ts';
+import { TestRelay } from '../../../test/support/test-relay.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { TestRelay } from '../../utils/test-relay.ts';
 import { type EtcdOptions, EtcdStore, raiseEtcdRevision } from '../etcd.ts';
 import { CompactedError, type Store, ValueTooLargeError } from '../store.ts';
-import { Etcd, etcdMissing } from '../test-etcd.ts';
 
 const put = (store: Store, key: string, value = '', expect?: number) =>
   store.txn([{ type: 'put', key, value: Buffer.from(value), expect }]);

@@ -1,13 +1,13 @@
 import type { Pod, ResourceQuota } from '../../../api/core/v1.gen.ts';
 import { errors } from '../../../api/errors.ts';
 import { quantityOf, type ResourceList } from '../../../api/pod-resources.ts';
+import { isInScope, isTerminating, requirementsOf, type ScopeRequirement } from '../../../api/quota/scopes.ts';
+import { describeResources, isAbout, missingRequests, quotaCounts, usageOf } from '../../../api/quota/usage.ts';
 import type { GroupResource } from '../../../api/resource.ts';
 import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../../../schema/quantity.ts';
 import type { AdmissionRequest } from '../../admission.ts';
 import { objectOf, oldObjectOf, refusal } from '../readers.ts';
 import type { LimitedResource } from './configuration.ts';
-import { isInScope, isTerminating, requirementsOf, type ScopeRequirement } from './scopes.ts';
-import { describeResources, isAbout, missingRequests, quotaCounts, usageOf } from './usage.ts';
 
 export const resourceOf = ({ target: { resource } }: AdmissionRequest): GroupResource => ({
   group: resource.group,

@@ -1,10 +1,10 @@
 import type { ResourceQuota } from '../../../api/core/v1.gen.ts';
 import { errors, isConflict, isNotFound } from '../../../api/errors.ts';
+import { isIgnored } from '../../../api/quota/usage.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../admission.ts';
 import type { AdmissionReaders } from '../readers.ts';
 import type { LimitedResource } from './configuration.ts';
 import { evaluate, handles } from './evaluate.ts';
-import { isIgnored } from './usage.ts';
 
 export interface QuotaWriter {
   /** Writes the status; rejects with a conflict when the quota has changed since it was read. */

@@ -1,6 +1,6 @@
+import type { UserInfo } from '../../../component-base/authentication/user.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
-import type { UserInfo } from '../../user.ts';
 import { TokenError } from '../token.ts';
 import { type DistributedClaim, distributedClaim, userOfClaims } from './claims.ts';
 import type { JwtAuthenticatorConfig } from './config.ts';

@@ -1,3 +1,7 @@
+import type { UserInfo } from '../../../component-base/authentication/user.ts';
+import { configHash, decodeConfig } from '../../../component-base/config-file/read.ts';
+import { reloadConfig } from '../../../component-base/config-file/reload.ts';
+import type { WatchedFile } from '../../../component-base/config-file/watch.ts';
 import type { FieldError } from '../../../schema/field-error.ts';
 import { aggregate, fieldErrors, Path } from '../../../schema/field-error.ts';
 import type { Clock } from '../../../utils/clock.ts';
@@ -5,10 +9,6 @@ import { ConfigurationError } from '../../../utils/configuration-error.ts';
 import type { Logger } from '../../../utils/log.ts';
 import { LruMap } from '../../../utils/lru-map.ts';
 import { labelText, type Registry } from '../../../utils/metrics.ts';
-import { configHash, decodeConfig } from '../../config-file/read.ts';
-import { reloadConfig } from '../../config-file/reload.ts';
-import type { WatchedFile } from '../../config-file/watch.ts';
-import type { UserInfo } from '../../user.ts';
 import { aggregated, agnosticAudiences, type TokenAuthenticator, type TokenOwner } from '../token.ts';
 import { JwtAuthenticator } from './authenticator.ts';
 import { type AuthenticationConfiguration, authenticationConfigurationKind } from './config.ts';

@@ -1,4 +1,4 @@
-import { type ConfigField, type ConfigTypes, configKind } from '../../config-file/kinds.ts';
+import { type ConfigField, type ConfigTypes, configKind } from '../../../component-base/config-file/kinds.ts';
 
 /** https://kubernetes.io/docs/reference/config-api/apiserver-config.v1/#apiserver-config-k8s-io-v1-AuthenticationConfiguration */
 export interface AuthenticationConfiguration {

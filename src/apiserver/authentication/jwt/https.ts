@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Agent, get } from 'node:https';
-import { transportProblem } from '../../webhooks/transport-problem.ts';
+import { transportProblem } from '../../../component-base/webhook/transport-problem.ts';
 
 export interface Fetched {
   readonly status: number;

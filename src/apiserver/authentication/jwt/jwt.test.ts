@@ -2,15 +2,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { startIssuer, type TestIssuer } from '../../../../test/support/oidc-issuer.ts';
+import { decodeConfig } from '../../../component-base/config-file/read.ts';
 import { aggregate } from '../../../schema/field-error.ts';
 import { FakeClock } from '../../../utils/clock.ts';
 import { silent } from '../../../utils/log.ts';
 import { Registry } from '../../../utils/metrics.ts';
-import { decodeConfig } from '../../config-file/read.ts';
 import { TokenError } from '../token.ts';
 import { JwtAuthenticators, type JwtSettings } from './authenticators.ts';
 import { type AuthenticationConfiguration, authenticationConfigurationKind } from './config.ts';
-import { startIssuer, type TestIssuer } from './testing.ts';
 import { checkAuthenticationConfiguration } from './validation.ts';
 
 const file = (configuration: object) =>

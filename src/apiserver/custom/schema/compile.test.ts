@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { type JsonSchema, structuralOf } from '../../../api/crd/structural.ts';
 import type { JsonObject } from '../../../schema/json.ts';
 import { compileSchema } from './compile.ts';
 import { applyDefaults, dropNulls } from './defaulting.ts';
 import { pruneObject } from './pruning.ts';
-import { type JsonSchema, structuralOf } from './structural.ts';
 
 const ofSpec = (spec: JsonSchema) => compileSchema({ type: 'object', properties: { spec } }, 'crda.dev/v1.Thing');
 const thing = (spec: unknown): JsonObject => ({

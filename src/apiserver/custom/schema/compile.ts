@@ -3,6 +3,8 @@
  * pure; objects are never changed, results share what could stay. Start reading here.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/
  */
+
+import { type JsonSchema, type Structural, structuralOf } from '../../../api/crd/structural.ts';
 import { model } from '../../../api/model.ts';
 import { type FieldError, type FieldErrorType, fieldErrors, Path } from '../../../schema/field-error.ts';
 import type { JsonObject } from '../../../schema/json.ts';
@@ -16,7 +18,6 @@ import { coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.
 import { Outcome } from './outcome.ts';
 import { pruneObject } from './pruning.ts';
 import { type RuleTree, ruleTree } from './rules.ts';
-import { type JsonSchema, type Structural, structuralOf } from './structural.ts';
 import { type Check, compileCheck } from './validator.ts';
 
 export interface ReadOptions {

@@ -3,9 +3,9 @@
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/4008-crd-ratcheting
  */
 
+import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { isJsonContainer, isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { memberOf, type Structural } from './structural.ts';
 
 /** The elements of a list by the keys that tell them apart; the first of those that have the same. */
 export class KeyedList {

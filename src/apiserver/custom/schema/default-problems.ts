@@ -1,14 +1,15 @@
 /** Defaults must be values of their schemas. https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting */
+
+import type { Structural } from '../../../api/crd/structural.ts';
 import { DecodeError } from '../../../schema/decode.ts';
 import { aggregate, type FieldError, fieldErrors, type Path } from '../../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { sorted } from '../../validation/go-value.ts';
+import { sorted } from '../../../schema/sorted-keys.ts';
 import { evaluateNow } from './evaluate.ts';
 import { CoerceError, coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.ts';
 import { Outcome } from './outcome.ts';
 import { pruneObject, pruneValue } from './pruning.ts';
 import { ruleTree } from './rules.ts';
-import type { Structural } from './structural.ts';
 import { compileCheck } from './validator.ts';
 
 /** Puts a value where it would stand in an object. */

@@ -3,9 +3,10 @@
  * returned shares all that could stay.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting
  */
+
+import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
 import { mapList, mapMembers } from './pruning.ts';
-import { memberOf, type Structural } from './structural.ts';
 
 /** Null, where the schema knows no null. */
 const isWrongNull = (value: unknown, node: Structural | undefined): node is Structural =>

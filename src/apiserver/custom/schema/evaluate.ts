@@ -1,4 +1,6 @@
 /** Evaluating the rules of a schema on an object. */
+
+import { withTypeAndMetadata } from '../../../api/crd/structural.ts';
 import type { Execution, Program } from '../../../cel/program.ts';
 import { CelError, CelOptional, type Value } from '../../../cel/values.ts';
 import { type FieldError, fieldErrors, type Path } from '../../../schema/field-error.ts';
@@ -7,7 +9,6 @@ import { quote } from '../../../schema/quote.ts';
 import { Pace } from '../../../utils/turns.ts';
 import { type Correlated, KeyedList, memberValue } from './correlation.ts';
 import type { CompiledRule, RuleTree } from './rules.ts';
-import { withTypeAndMetadata } from './structural.ts';
 import { toValue } from './values.ts';
 
 /** What all rules together may cost for one object. */

@@ -1,6 +1,7 @@
 /** Paths that definitions name fields by: `.spec.items['key']`. They are held against the schema. */
+
+import type { Structural } from '../../../api/crd/structural.ts';
 import { Path } from '../../../schema/field-error.ts';
-import type { Structural } from './structural.ts';
 
 export interface FieldPath {
   readonly path: Path;

@@ -3,9 +3,9 @@
  * https://kubernetes.io/docs/reference/kubernetes-api/definitions/json-schema-props-v1-apiextensions/
  */
 import { isIP } from 'node:net';
+import type { JsonSchema } from '../../../api/crd/structural.ts';
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../../api/names.ts';
 import { parseDuration } from '../../../schema/duration.ts';
-import type { JsonSchema } from './structural.ts';
 
 const matches = (pattern: RegExp) => (text: string) => pattern.test(text);
 

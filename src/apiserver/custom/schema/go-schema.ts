@@ -1,8 +1,8 @@
 /** Parts of a definition as Go writes its internal types in messages: every field, by its Go name. */
 import type { CustomResourceDefinitionVersion, ValidationRule } from '../../../api/apiextensions/v1.gen.ts';
+import { asWritten, isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 import { asGiven } from '../../../schema/given-empty.ts';
-import { sorted } from '../../validation/go-value.ts';
-import { asWritten, isSchema, type JsonSchema } from './structural.ts';
+import { sorted } from '../../../schema/sorted-keys.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 

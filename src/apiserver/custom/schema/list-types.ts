@@ -1,8 +1,9 @@
 /** Lists that are sets or maps have no two elements that are the same. https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy */
+
+import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { sorted } from '../../validation/go-value.ts';
-import { memberOf, type Structural } from './structural.ts';
+import { sorted } from '../../../schema/sorted-keys.ts';
 
 /** Complaints about duplicates in all lists of an object. */
 export function listTypeProblems(object: JsonObject, root: Structural): FieldError[] {

@@ -1,6 +1,7 @@
 /** A schema as the type model has it, for what is written over the model: apply, strict decoding. */
+
+import type { Structural } from '../../../api/crd/structural.ts';
 import type { Field, ListType, ObjectSchema, Schema } from '../../../schema/model.ts';
-import type { Structural } from './structural.ts';
 
 /** Anything at all. */
 const ANYTHING: Schema = { node: 'scalar', type: 'JSON' };

@@ -1,9 +1,9 @@
 /** Bounds and factors of numbers. */
 
+import type { JsonSchema } from '../../../api/crd/structural.ts';
 import { formatFloat, formatNumber, isInt64, isWhole } from '../../../schema/go-number.ts';
 import { comparable, type JsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { invalid, type Outcome, unplaced } from './outcome.ts';
-import type { JsonSchema } from './structural.ts';
 
 const MAX_FLOAT32 = 3.4028235677973366e38;
 

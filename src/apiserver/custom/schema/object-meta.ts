@@ -2,17 +2,18 @@
  * Metadata of objects and of objects within objects (x-kubernetes-embedded-resource): it is Kubernetes' ObjectMeta,
  * whatever a schema says.
  */
+
+import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import type { ObjectMeta } from '../../../api/meta/v1.gen.ts';
 import { model } from '../../../api/model.ts';
 import { dns1035LabelProblems } from '../../../api/names.ts';
 import { DecodeError, decode } from '../../../schema/decode.ts';
 import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { sorted } from '../../../schema/sorted-keys.ts';
 import { validateMetadata } from '../../registry/metadata.ts';
 import { pathSegment } from '../../registry/names.ts';
-import { sorted } from '../../validation/go-value.ts';
 import { mapList, mapMembers } from './pruning.ts';
-import { memberOf, type Structural } from './structural.ts';
 
 /** What is to become of metadata that is none. */
 export interface CoerceOptions {

@@ -1,7 +1,7 @@
 /** What comes of checking a value. */
 import { type FieldError, fieldErrors, type Path } from '../../../schema/field-error.ts';
 import { quote } from '../../../schema/quote.ts';
-import { sorted } from '../../validation/go-value.ts';
+import { sorted } from '../../../schema/sorted-keys.ts';
 
 /** What is wrong with a value somewhere in an object. */
 export interface Problem {

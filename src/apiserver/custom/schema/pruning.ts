@@ -2,8 +2,9 @@
  * Drops what a schema does not name. Values are not changed: what is returned shares all that could stay.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning
  */
+
+import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
-import { memberOf, type Structural } from './structural.ts';
 
 const metaFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 

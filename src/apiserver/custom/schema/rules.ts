@@ -3,14 +3,14 @@
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation-rules
  */
 import type { ValidationRule } from '../../../api/apiextensions/v1.gen.ts';
+import type { Structural } from '../../../api/crd/structural.ts';
 import { estimateCost } from '../../../cel/cost.ts';
+import { type Declaration, declarationOf, ScopeTypes, sizeAt } from '../../../cel/crd-declarations.ts';
 import type { Environment } from '../../../cel/environment.ts';
 import { kubernetesEnvironment } from '../../../cel/kubernetes.ts';
 import { compile, type Program } from '../../../cel/program.ts';
 import { BOOL, optionalOf, STRING, sameType } from '../../../cel/types.ts';
-import { type Declaration, declarationOf, ScopeTypes, sizeAt } from './declarations.ts';
 import { fieldPath } from './field-path.ts';
-import type { Structural } from './structural.ts';
 
 /** A rule compiled, or why it cannot be. */
 export interface CompiledRule {

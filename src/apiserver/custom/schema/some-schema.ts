@@ -1,4 +1,4 @@
-import { isSchema, type JsonSchema } from './structural.ts';
+import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 
 /** Whether any part of a schema, or all of it, is as asked. */
 export function someSchema(schema: JsonSchema, is: (schema: JsonSchema) => boolean): boolean {

@@ -1,9 +1,10 @@
 /** What keeps a schema from being structural. https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema */
+
+import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 import { compileRegExp } from '../../../cel/regexp.ts';
 import { CelError } from '../../../cel/values.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
-import { isSchema, type JsonSchema } from './structural.ts';
 
 type Found = FieldError[];
 type Level = 'root' | 'item' | 'field';

@@ -3,6 +3,7 @@
  * into checks once; checking a value that is good allocates next to nothing.
  */
 
+import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 import { compileRegExp } from '../../../cel/regexp.ts';
 import { CelError } from '../../../cel/values.ts';
 import { deepEqual } from '../../../schema/equal.ts';
@@ -11,12 +12,11 @@ import { isInt64, isWhole } from '../../../schema/go-number.ts';
 import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { quote } from '../../../schema/quote.ts';
-import { sorted } from '../../validation/go-value.ts';
+import { sorted } from '../../../schema/sorted-keys.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';
 import { numberCheck } from './numbers.ts';
 import { invalid, Outcome, type Problem, place, typeProblem, unplaced } from './outcome.ts';
-import { isSchema, type JsonSchema } from './structural.ts';
 
 /** Checks a value at a path ("spec.rules[0]"). With an old value, problems of what did not change are passed over. */
 export type Check = (value: unknown, path: string, out: Outcome, old: Correlated | undefined) => void;

@@ -1,5 +1,6 @@
 /** Values of objects as expressions see them: read out of plain JSON when an expression asks, as the schema says. */
 
+import { type Structural, withTypeAndMetadata } from '../../../api/crd/structural.ts';
 import { escapeProperty, fieldCalled } from '../../../cel/object-types.ts';
 import { toTimestamp } from '../../../cel/time.ts';
 import {
@@ -18,7 +19,6 @@ import { parseDuration } from '../../../schema/duration.ts';
 import { isInt64 } from '../../../schema/go-number.ts';
 import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { type Structural, withTypeAndMetadata } from './structural.ts';
 
 /** A JSON value of a schema as a value of expressions; a CelError where it is not of the schema. */
 export function toValue(value: unknown, node: Structural): Value {

@@ -2,10 +2,10 @@ import { connect as connectTcp } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { errors } from '../../../api/errors.ts';
+import type { KubeletAddress } from '../../../component-base/node-connector.ts';
 import { joinSockets } from '../../../utils/sockets.ts';
 import type { Exchange } from '../exchange.ts';
 import { forwardableHeaders } from '../forwardable.ts';
-import type { KubeletAddress } from './node-connector.ts';
 
 /** Where a request is passed on to; without `tls` in the clear. */
 export interface Upstream {

@@ -1,7 +1,8 @@
 import type { TLSSocket } from 'node:tls';
-import type { Connection, Exchange } from '../exchange.ts';
+import type { Connection } from '../../../component-base/http/connection.ts';
+import type { Limits } from '../../../component-base/http/limits.ts';
+import type { Exchange } from '../exchange.ts';
 import type { FramedBlock } from '../framed.ts';
-import type { Limits } from '../limits.ts';
 import { underWay } from '../under-way.ts';
 import { FrameReader } from './frame-reader.ts';
 import {

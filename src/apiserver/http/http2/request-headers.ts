@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { type Connection, hopByHop } from '../exchange.ts';
+import type { Connection } from '../../../component-base/http/connection.ts';
+import { hopByHop } from '../exchange.ts';
 import { originForm } from '../origin-form.ts';
 
 export interface RequestHead {

@@ -1,8 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
+import type { Connection } from '../../../component-base/http/connection.ts';
 import {
   BodyTooLargeError,
   ClientGoneError,
-  type Connection,
   type Exchange,
   httpDate,
   type ResponseHeaders,

@@ -1,9 +1,9 @@
 import type { CustomResourceDefinition } from '../../../api/apiextensions/v1.gen.ts';
+import { asWritten } from '../../../api/crd/structural.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { quote } from '../../../schema/quote.ts';
 import { knownFormat } from '../../custom/schema/formats.ts';
 import { someSchema } from '../../custom/schema/some-schema.ts';
-import { asWritten } from '../../custom/schema/structural.ts';
 import {
   validateCustomResourceDefinition,
   validateCustomResourceDefinitionStatus,

@@ -8,7 +8,7 @@ import type {
 } from '../../../api/autoscaling/v2.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { wasGivenEmpty } from '../../../schema/given-empty.ts';
-import { dropScalerAnnotations } from '../../conversion.ts';
+import { dropScalerAnnotations } from '../../conversion/conversion.ts';
 import {
   validateAutoscaler,
   validateAutoscalerStatusUpdate,

@@ -1,3 +1,4 @@
+import { APPARMOR_PREFIX, profileOfAnnotation } from '../../../api/app-armor.ts';
 import type {
   Container,
   ContainerPort,
@@ -17,7 +18,6 @@ import { deepEqual } from '../../../schema/equal.ts';
 import { Path } from '../../../schema/field-error.ts';
 import { quantityMilliValue } from '../../../schema/quantity.ts';
 import { quote } from '../../../schema/quote.ts';
-import { APPARMOR_PREFIX, profileOfAnnotation } from './app-armor.ts';
 import { warnOfIp } from './ip-warnings.ts';
 import { warnOfOverlappingPaths } from './overlapping-paths.ts';
 

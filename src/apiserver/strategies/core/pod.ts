@@ -1,3 +1,4 @@
+import { fillInAppArmor } from '../../../api/app-armor.ts';
 import type { Pod } from '../../../api/core/v1.gen.ts';
 import { qosClass } from '../../../api/pod-qos.ts';
 import type { Mutable } from '../../../api/resource.ts';
@@ -9,7 +10,6 @@ import { validateEphemeralContainersUpdate, validatePod, validatePodUpdate } fro
 import { validatePodResize } from '../../validation/pod-resize.ts';
 import { validatePodStatusUpdate } from '../../validation/pod-status.ts';
 import { define } from '../define.ts';
-import { fillInAppArmor } from './app-armor.ts';
 import { dropDisabledFields, dropDisabledStatus } from './disabled-fields.ts';
 import { warnOfIp } from './ip-warnings.ts';
 import { mergeMatchLabelKeys } from './match-label-keys.ts';

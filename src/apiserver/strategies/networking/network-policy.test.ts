@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { coreFixture } from '../../../../test/support/core-fixture.ts';
 import { networkpolicies } from '../../../api/networking/v1.gen.ts';
-import { coreFixture } from '../../../testing/core-fixture.ts';
 import { strategies } from '../index.ts';
 
 it('warns that a NetworkPolicy is not enforced', async () => {

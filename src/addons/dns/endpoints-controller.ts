@@ -1,0 +1,71 @@
+import { type Node, nodes, services } from '../../api/core/v1.gen.ts';
+import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
+import { isSimulated } from '../../api/simulated-usage.ts';
+import type { Client } from '../../client/client.ts';
+import { runController } from '../../client/controller.ts';
+import type { InformerFactory } from '../../client/informer.ts';
+import { WorkQueue } from '../../client/work-queue.ts';
+import type { Clock } from '../../utils/clock.ts';
+import { addressInRange } from '../../utils/ip.ts';
+import type { Logger } from '../../utils/log.ts';
+import { ensureDnsService, isDnsService, nodeOfDnsSlice, removeDnsEndpoint } from './dns-service.ts';
+
+export const clusterDomain = 'cluster.local';
+const dnsPort = 53;
+
+/** Where a node's name server listens: on the first address of its pod range, which pods and other nodes reach. */
+function dnsAddress(podCIDR: string): string {
+  return addressInRange(podCIDR, 1);
+}
+
+/** Keeps the Service kube-dns, and in it every node that has a name server: all that are not simulated. */
+export function startDnsEndpointsController(options: {
+  readonly client: Client;
+  readonly informers: InformerFactory;
+  readonly clusterIP: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}): { stop(): Promise<void> } {
+  const { client, clock, log, clusterIP } = options;
+  const informer = options.informers.informer(nodes);
+  const queue = new WorkQueue({ name: 'dns-endpoints', clock });
+  const enqueue = (node: Node) => queue.add(node.metadata.name);
+  const repairSlice = (slice: EndpointSlice) => {
+    const node = informer.store.get('', nodeOfDnsSlice(slice) ?? '');
+    if (node) enqueue(node);
+  };
+  const removeHandlers = [
+    informer.addHandler({
+      onAdd: enqueue,
+      onUpdate: (before, node) => {
+        if (before.spec.podCIDR !== node.spec.podCIDR) enqueue(node);
+      },
+      onDelete: enqueue,
+    }),
+    options.informers.informer(endpointslices).addHandler({ onUpdate: repairSlice, onDelete: repairSlice }),
+    options.informers.informer(services).addHandler({
+      onDelete: (service) => {
+        if (isDnsService(service)) for (const node of informer.store.list()) enqueue(node);
+      },
+    }),
+  ];
+  const controller = runController({
+    name: 'dns-endpoints',
+    queue,
+    workers: 1,
+    log,
+    async reconcile(name) {
+      const node = informer.store.get('', name);
+      if (!node) return removeDnsEndpoint(client, name);
+      const { podCIDR } = node.spec;
+      if (!podCIDR || isSimulated(node)) return;
+      await ensureDnsService(client, { clusterIP, nodeName: name, address: dnsAddress(podCIDR), port: dnsPort });
+    },
+  });
+  return {
+    async stop() {
+      for (const remove of removeHandlers) remove();
+      await controller.stop();
+    },
+  };
+}

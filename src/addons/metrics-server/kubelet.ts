@@ -1,0 +1,91 @@
+/** Asks kubelets what they have counted: https://kubernetes.io/docs/reference/instrumentation/node-metrics/ */
+import { Agent, request } from 'node:https';
+import type { KubeletAddress } from '../../component-base/node-connector.ts';
+import type { Count, NodeCount } from './usage.ts';
+
+const PATH = '/metrics/resource';
+const ANSWER_MS = 5_000;
+/** A node with 500 pods says half a megabyte. */
+const MAX_BYTES = 32 * 1024 * 1024;
+
+/** Connections are used again while somebody keeps asking, and end soon after. */
+const agent = new Agent({ keepAlive: true, timeout: 30_000 });
+
+/** Rejects where the kubelet does not answer in time, or with something else. `now`: milliseconds since the epoch. */
+export async function askKubelet({ host, port, tls }: KubeletAddress, now: () => number): Promise<NodeCount> {
+  const signal = AbortSignal.timeout(ANSWER_MS);
+  const text = await new Promise<string>((resolve, reject) => {
+    const sent = request({ host, port, ...tls, path: PATH, agent, signal }, (answer) => {
+      const chunks: Buffer[] = [];
+      let size = 0;
+      answer.on('data', (chunk: Buffer) => {
+        size += chunk.length;
+        if (size > MAX_BYTES) answer.destroy(new Error('the answer is too long'));
+        else chunks.push(chunk);
+      });
+      answer.on('error', reject);
+      answer.on('end', () => {
+        const body = Buffer.concat(chunks).toString();
+        if (answer.statusCode === 200) resolve(body);
+        else reject(new Error(`the kubelet answered with ${answer.statusCode}: ${body.slice(0, 200)}`));
+      });
+    });
+    sent.on('error', reject).end();
+  });
+  return parseCounts(text, now());
+}
+
+type Field = 'cpuNanoseconds' | 'memoryBytes' | 'startedAt';
+
+/** The field that a metric says, and by how much its number is to be multiplied. */
+const fields: ReadonlyMap<string, readonly [of: 'container' | 'node', field: Field, factor: number]> = new Map([
+  ['container_cpu_usage_seconds_total', ['container', 'cpuNanoseconds', 1e9]],
+  ['container_memory_working_set_bytes', ['container', 'memoryBytes', 1]],
+  ['container_start_time_seconds', ['container', 'startedAt', 1000]],
+  ['node_cpu_usage_seconds_total', ['node', 'cpuNanoseconds', 1e9]],
+  ['node_memory_working_set_bytes', ['node', 'memoryBytes', 1]],
+] as const);
+
+/** name{labels} value time */
+const series = /^([a-z_]+)(?:\{(.*)\})? (\S+)(?: (\d+))?$/;
+const label = /(container|namespace|pod)="([^"]*)"/g;
+
+type Draft = { -readonly [K in keyof Count]?: Count[K] };
+
+/** Reads a kubelet's answer in Prometheus' text format. `now`: the time of what is told without one. */
+export function parseCounts(text: string, now: number): NodeCount {
+  const node: Draft = {};
+  const pods = new Map<string, Map<string, Draft>>();
+  for (const line of text.split('\n')) {
+    const [, name = '', labels = '', value, time] = series.exec(line) ?? [];
+    const known = fields.get(name);
+    if (!known) continue;
+    const [of, field, factor] = known;
+    const draft = of === 'node' ? node : containerOf(pods, labels);
+    draft[field] = Math.round(Number(value) * factor);
+    if (field !== 'startedAt') draft.time = time === undefined ? now : Number(time);
+  }
+  const whole = [...pods].map(([pod, containers]) => {
+    const counts = [...containers].flatMap(([name, draft]) => (isWhole(draft) ? [[name, draft] as const] : []));
+    return [pod, new Map(counts)] as const;
+  });
+  return { node: isWhole(node) ? node : undefined, pods: new Map(whole.filter(([, { size }]) => size > 0)) };
+}
+
+function containerOf(pods: Map<string, Map<string, Draft>>, labels: string): Draft {
+  const {
+    namespace = '',
+    pod = '',
+    container = '',
+  } = Object.fromEntries([...labels.matchAll(label)].map(([, name = '', value = '']) => [name, value]));
+  const key = `${namespace}/${pod}`;
+  const containers = pods.get(key) ?? new Map<string, Draft>();
+  pods.set(key, containers);
+  const draft = containers.get(container) ?? {};
+  containers.set(container, draft);
+  return draft;
+}
+
+/** Containers that have ended are still told the start of. */
+const isWhole = (draft: Draft): draft is Count =>
+  draft.time !== undefined && draft.cpuNanoseconds !== undefined && draft.memoryBytes !== undefined;

@@ -1,0 +1,3 @@
+export const lastUsedLabel = 'kubernetes.io/legacy-token-last-used';
+
+export const invalidSinceLabel = 'kubernetes.io/legacy-token-invalid-since';

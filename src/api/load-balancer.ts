@@ -1,0 +1,5 @@
+/**
+ * On Services that Skiff balances: the node that holds their address, or "" where their addresses are the nodes' own.
+ * Nodes read it, see `src/network/balancer-addresses.ts`.
+ */
+export const HOLDER = 'skiff.dev/load-balancer-node';

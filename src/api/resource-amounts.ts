@@ -1,0 +1,135 @@
+import { quantityMilliValue, quantityNumber } from '../schema/quantity.ts';
+import type { Pod, PodSpec } from './core/v1.gen.ts';
+import { podTotals } from './pod-resources.ts';
+
+/** Amounts of resources. CPU in thousandths of a core, the rest in bytes or pieces. */
+export interface Resources {
+  milliCpu: number;
+  memory: number;
+  ephemeralStorage: number;
+  /** Extended resources and huge pages, by name; absent where there are none, which is nearly always. */
+  scalar: Map<string, number> | undefined;
+}
+
+export const noResources = (): Resources => ({ milliCpu: 0, memory: 0, ephemeralStorage: 0, scalar: undefined });
+
+type ResourceList = Readonly<Record<string, string>>;
+
+/** What pods without requests count for when nodes are ranked, so that they spread (kube-scheduler's non-zero requests). */
+const defaultMilliCpu = 100;
+const defaultMemory = 200 * 1024 * 1024;
+
+const parsed = new Map<string, number>();
+const rememberAtMost = 10_000;
+
+/** Quantities repeat from pod to pod; each text is read once. */
+function amount(name: string, text: string): number {
+  const key = name === 'cpu' ? `m${text}` : text;
+  let value = parsed.get(key);
+  if (value === undefined) {
+    value = name === 'cpu' ? Number(quantityMilliValue(text)) : Math.ceil(quantityNumber(text));
+    if (parsed.size >= rememberAtMost) parsed.clear();
+    parsed.set(key, value);
+  }
+  return value;
+}
+
+export function readResources(list: ResourceList | undefined): Resources {
+  const r = noResources();
+  for (const name in list) {
+    const text = list[name];
+    if (text === undefined) continue;
+    const value = amount(name, text);
+    if (name === 'cpu') r.milliCpu = value;
+    else if (name === 'memory') r.memory = value;
+    else if (name === 'ephemeral-storage') r.ephemeralStorage = value;
+    else if (name !== 'pods') {
+      r.scalar ??= new Map();
+      r.scalar.set(name, value);
+    }
+  }
+  return r;
+}
+
+/** CPU in thousandths of a core, as everywhere here. */
+export function amountOf(r: Resources, name: string): number {
+  if (name === 'cpu') return r.milliCpu;
+  if (name === 'memory') return r.memory;
+  return name === 'ephemeral-storage' ? r.ephemeralStorage : (r.scalar?.get(name) ?? 0);
+}
+
+export const isScalar = (name: string): boolean => name !== 'cpu' && name !== 'memory' && name !== 'ephemeral-storage';
+
+export function addTo(sum: Resources, r: Resources, sign: 1 | -1 = 1): void {
+  sum.milliCpu += sign * r.milliCpu;
+  sum.memory += sign * r.memory;
+  sum.ephemeralStorage += sign * r.ephemeralStorage;
+  if (r.scalar) {
+    sum.scalar ??= new Map();
+    for (const [name, value] of r.scalar) sum.scalar.set(name, (sum.scalar.get(name) ?? 0) + sign * value);
+  }
+}
+
+function raiseTo(most: Resources, r: Resources): void {
+  most.milliCpu = Math.max(most.milliCpu, r.milliCpu);
+  most.memory = Math.max(most.memory, r.memory);
+  most.ephemeralStorage = Math.max(most.ephemeralStorage, r.ephemeralStorage);
+  for (const [name, value] of r.scalar ?? []) {
+    most.scalar ??= new Map();
+    most.scalar.set(name, Math.max(most.scalar.get(name) ?? 0, value));
+  }
+}
+
+/**
+ * What a pod needs at its peak: all containers and sidecars together, or one init container beside the sidecars
+ * started before it, whichever is more; pod-level requests take the place of that; plus overhead. `nonZero` counts
+ * containers without requests with the defaults above.
+ */
+export function podRequests(pod: Pod, nonZero = false): Resources {
+  const { spec } = pod;
+  const total = noResources();
+  for (const container of spec.containers) addTo(total, requestsOf(container, nonZero));
+  if (spec.initContainers) {
+    const sidecars = noResources();
+    const peak = noResources();
+    for (const container of spec.initContainers) {
+      const own = requestsOf(container, nonZero);
+      if (container.restartPolicy === 'Always') {
+        addTo(total, own);
+        addTo(sidecars, own);
+        raiseTo(peak, sidecars);
+      } else {
+        addTo(own, sidecars);
+        raiseTo(peak, own);
+      }
+    }
+    raiseTo(total, peak);
+  }
+  if (spec.resources?.requests) {
+    const whole = readResources(spec.resources.requests);
+    if ('cpu' in spec.resources.requests) total.milliCpu = whole.milliCpu;
+    if ('memory' in spec.resources.requests) total.memory = whole.memory;
+    for (const [name, value] of whole.scalar ?? []) {
+      total.scalar ??= new Map();
+      total.scalar.set(name, value);
+    }
+  }
+  if (spec.overhead) addTo(total, readResources(spec.overhead));
+  if (nonZero && spec.resources?.requests) {
+    // With pod-level requests, the defaults stand in only for what nothing in the pod asks for.
+    const asked = podTotals(spec, 'requests');
+    if (asked.cpu) total.milliCpu = amount('cpu', asked.cpu);
+    if (asked.memory) total.memory = amount('memory', asked.memory);
+  }
+  return total;
+}
+
+function requestsOf(container: PodSpec['containers'][number], nonZero: boolean): Resources {
+  const requests = container.resources?.requests;
+  const r = readResources(requests);
+  if (nonZero) {
+    if (!requests || !('cpu' in requests)) r.milliCpu = defaultMilliCpu;
+    if (!requests || !('memory' in requests)) r.memory = defaultMemory;
+  }
+  return r;
+}

@@ -1,0 +1,133 @@
+/** metrics.k8s.io/v1beta1 as the API server serves it: objects that are made when somebody asks. */
+
+import type { Node, Pod } from '../api/core/v1.gen.ts';
+import { errors } from '../api/errors.ts';
+import {
+  type NodeMetrics,
+  nodes as nodeMetrics,
+  type PodMetrics,
+  pods as podMetrics,
+} from '../api/metrics/v1beta1.gen.ts';
+import { metricsV1beta1 } from '../api/metrics/v1beta1.ts';
+import { model } from '../api/model.ts';
+import { addResources } from '../api/pod-resources.ts';
+import { apiVersionOf, type KubeObject, type ResourceType } from '../api/resource.ts';
+import type { Informer } from '../client/informer.ts';
+import type { Metered, Usage } from '../component-base/resource-usage.ts';
+import { formatDuration } from '../schema/duration.ts';
+import { formatQuantity } from '../schema/quantity.ts';
+import { formatTime } from '../schema/time.ts';
+import { compileSelection } from './cache/selection.ts';
+import type { ListParameters, ServedResource } from './core.ts';
+
+/** The two resources. Whatever is not known is left out. */
+export function meteredResources(metered: Metered): ServedResource[] {
+  const { now, usageOf } = metered;
+  const metadata = ({ name, namespace, labels }: KubeObject['metadata']) => ({
+    name,
+    ...(namespace && { namespace }),
+    creationTimestamp: formatTime(now()),
+    ...(labels && { labels }),
+  });
+
+  const ofNodes = (chosen: readonly Node[]) =>
+    known(chosen, async (node) => {
+      const usage = (await usageOf(node.metadata.name))?.node;
+      if (!usage) return undefined;
+      return {
+        ...kindOf(nodeMetrics),
+        metadata: metadata(node.metadata),
+        ...timesOf([usage]),
+        usage: amountsOf(usage),
+      };
+    });
+  const ofPods = (chosen: readonly Pod[]) =>
+    known(chosen, async ({ metadata: meta, spec }) => {
+      const usage = spec.nodeName === undefined ? undefined : await usageOf(spec.nodeName);
+      const containers = [...(usage?.pods.get(`${meta.namespace}/${meta.name}`) ?? [])];
+      if (containers.length === 0) return undefined;
+      return {
+        ...kindOf(podMetrics),
+        metadata: metadata(meta),
+        ...timesOf(containers.map(([, one]) => one)),
+        containers: containers.map(([name, one]) => ({ name, usage: amountsOf(one) })),
+      };
+    });
+  return [
+    served(nodeMetrics, metered.nodes, ofNodes, ({ usage }: NodeMetrics) => usage),
+    served(podMetrics, metered.pods, ofPods, ({ containers }: PodMetrics) =>
+      containers.reduce((sum, { usage }) => addResources(sum, usage), {}),
+    ),
+  ];
+}
+
+/** `of`: what is measured. `total`: what the table shows of a measurement. */
+function served<M extends NodeMetrics | PodMetrics, T extends KubeObject>(
+  type: ResourceType<M>,
+  of: Informer<T>,
+  measure: (objects: readonly T[]) => Promise<readonly object[]>,
+  total: (measured: M) => Readonly<Record<string, string>>,
+): ServedResource {
+  const { group, version, resource, kind } = type;
+  const data = metricsV1beta1.resources.find((one) => one.resource === resource);
+  const schema = model.kind(group, version, kind);
+  if (!data || !schema) throw new Error(`the model has no ${kind}`);
+  const choose = (namespace: string, parameters: ListParameters): T[] => {
+    const selection = compileSelection(own, namespace, '', parameters);
+    return of.store.list(namespace).filter(({ metadata: { labels = {}, ...meta } }) => {
+      const path = meta.namespace ? `${meta.namespace}/${meta.name}` : meta.name;
+      return selection.matches({ key: `${own.prefix}${path}`, labels, fields: () => ({}) });
+    });
+  };
+  const own: ServedResource = {
+    group,
+    version,
+    data,
+    schema,
+    prefix: `/${group}/${resource}/`,
+    strategy: {
+      tableCells: (object) => {
+        // What this resource serves is what it has made.
+        const measured = object as unknown as M;
+        const { cpu = '0', memory = '0' } = total(measured);
+        return [object.metadata.name, cpu, memory, measured.window];
+      },
+    },
+    virtual: {
+      list: (_context, { namespace }, parameters) => measure(choose(namespace, parameters).sort(byName)),
+      async get(_context, { namespace, name }) {
+        const object = of.store.get(namespace, name);
+        if (!object) throw errors.notFound(of.type, name);
+        const [found] = await measure([object]);
+        if (!found)
+          throw errors.notFound({ group, resource: kind.toLowerCase() }, namespace ? `${namespace}/${name}` : name);
+        return found;
+      },
+    },
+  };
+  return own;
+}
+
+async function known<T>(
+  objects: readonly T[],
+  measure: (object: T) => Promise<object | undefined>,
+): Promise<readonly object[]> {
+  const all = await Promise.all(objects.map(measure));
+  return all.filter((one) => one !== undefined);
+}
+
+const kindOf = (type: ResourceType) => ({ kind: type.kind, apiVersion: apiVersionOf(type) });
+
+const nameOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`;
+const byName = (a: KubeObject, b: KubeObject): number => (nameOf(a) < nameOf(b) ? -1 : 1);
+
+/** Of several measurements the one that ended first. */
+function timesOf(all: readonly Usage[]): { readonly timestamp: string; readonly window: string } {
+  const { time, window } = all.reduce((first, one) => (one.time < first.time ? one : first));
+  return { timestamp: formatTime(time), window: formatDuration(BigInt(Math.round(window * 1e6))) };
+}
+
+const amountsOf = ({ cpu, memory }: Usage) => ({
+  cpu: formatQuantity({ value: BigInt(cpu), scale: -9, format: 'DecimalSI' }),
+  memory: formatQuantity({ value: BigInt(memory), scale: 0, format: 'BinarySI' }),
+});

@@ -1,0 +1,64 @@
+import { type Pod, pods } from '../api/core/v1.gen.ts';
+import { isNotFound } from '../api/errors.ts';
+import { formatTime } from '../schema/time.ts';
+import type { Clock } from '../utils/clock.ts';
+import type { Distribution, Registry, Values } from '../utils/metrics.ts';
+import type { Client } from './client.ts';
+
+/** Why a pod goes, as its condition DisruptionTarget tells. */
+export interface Disruption {
+  readonly reason: string;
+  readonly message: string;
+}
+
+/**
+ * Deletes a pod that cannot stay where it is, after its status says why, which Jobs read. Resolves to false when it was
+ * gone already. https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
+ */
+export async function evict(client: Client, clock: Clock, pod: Pod, disruption: Disruption): Promise<boolean> {
+  const { namespace = '', name, uid, generation } = pod.metadata;
+  const resource = client.resource(pods);
+  const told = pod.status.conditions?.some(
+    ({ type, status, reason }) => type === 'DisruptionTarget' && status === 'True' && reason === disruption.reason,
+  );
+  try {
+    if (!told) {
+      const condition = {
+        type: 'DisruptionTarget',
+        status: 'True',
+        ...disruption,
+        lastTransitionTime: formatTime(clock.now()),
+        ...(generation !== undefined && { observedGeneration: generation }),
+      };
+      const body = { metadata: { uid }, status: { conditions: [condition] } };
+      await resource.patch(namespace, name, { type: 'strategic', body }, { subresource: 'status' });
+    }
+    await resource.delete(namespace, name, { preconditions: { uid } });
+    return true;
+  } catch (error) {
+    if (isNotFound(error)) return false;
+    throw error;
+  }
+}
+
+/** Pods that a controller evicted, and how late, under kube-controller-manager's names. */
+export class EvictionMetrics {
+  readonly #total: Values;
+  readonly #latency: Distribution;
+
+  constructor(registry: Registry, subsystem: string) {
+    this.#total = registry.counter(`${subsystem}_pod_deletions_total`, '[ALPHA] Pods deleted for taints.');
+    this.#latency = registry
+      .histogram(
+        `${subsystem}_pod_deletion_duration_seconds`,
+        '[ALPHA] From when a pod was to go until it was deleted.',
+        [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 30, 60, 120, 180, 240],
+      )
+      .of('');
+  }
+
+  evicted(lateMs: number): void {
+    this.#total.add('');
+    this.#latency.observe(lateMs / 1000);
+  }
+}

@@ -1,0 +1,43 @@
+import { existsSync } from 'node:fs';
+import { delimiter, dirname, join, relative } from 'node:path';
+import { resolveSymlinks } from './files.ts';
+import { type ClusterPaths, defaultDataDir } from './paths.ts';
+
+export const shellQuote = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+
+export interface Invocation {
+  readonly node: string;
+  readonly script: string;
+  readonly cwd: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+const currentInvocation = (): Invocation => ({
+  node: process.execPath,
+  script: process.argv[1] ?? '',
+  cwd: process.env.INIT_CWD ?? process.cwd(),
+  env: process.env,
+});
+
+/** The shell command that runs this Skiff. Never `npx skiff`, which can fetch an unrelated package of that name. */
+export function skiffCommand({ node, script, cwd, env }: Invocation = currentInvocation()): string {
+  // npm adds node_modules/.bin to PATH only while it runs a command.
+  const dirs = (env.PATH ?? '').split(delimiter).filter((dir) => dir !== '' && !dir.endsWith('node_modules/.bin'));
+  const onPath = (name: string) => dirs.map((dir) => join(dir, name)).find(existsSync);
+  const checkoutWrapper = join(dirname(resolveSymlinks(script)), '..', 'skiff');
+  const program = existsSync(checkoutWrapper) ? checkoutWrapper : script;
+  const shown = shellQuote(program.startsWith(`${cwd}/`) ? `./${relative(cwd, program)}` : program);
+  const isOnPath = (name: string, file: string) => resolveSymlinks(onPath(name) ?? '/') === resolveSymlinks(file);
+  const sudo = env.SUDO_USER ? 'sudo ' : '';
+  // sudo's PATH often has no Node, or an older one.
+  const needsNode = script.endsWith('.ts') || (sudo ? !isOnPath('node', node) : !onPath('node'));
+  if (program === script && needsNode) return `${sudo}${shellQuote(node)} ${shown}`;
+  return `${sudo}${isOnPath('skiff', program) ? 'skiff' : shown}`;
+}
+
+/** A command for this cluster that can be pasted into a shell: `commandFor(paths, 'logs agent')`. */
+export function commandFor({ dataDir }: Pick<ClusterPaths, 'dataDir'>, subcommand: string): string {
+  const flag = dataDir === resolveSymlinks(defaultDataDir) ? '' : ` --data-dir ${shellQuote(dataDir)}`;
+  return `${skiffCommand()} ${subcommand}${flag}`;
+}

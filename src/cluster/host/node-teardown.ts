@@ -1,0 +1,86 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startContainerd } from '../../kubelet/containerd/containerd.ts';
+import { killAll, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
+import { CriClient } from '../../kubelet/cri/client.ts';
+import { drainRuntime } from '../../kubelet/drain.ts';
+import { tearDownNetwork } from '../../network/teardown.ts';
+import { realClock } from '../../utils/clock.ts';
+import { createLogger } from '../../utils/log.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { unmountBelow } from '../../utils/mount.ts';
+import { untilAborted } from '../../utils/until-aborted.ts';
+import { removeCniCacheEntries } from '../data-dir/cni-cache.ts';
+import { readIfPresent, resolveSymlinks } from '../data-dir/files.ts';
+import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { podProcesses, removeCgroups, removeRuntimeDirs } from '../data-dir/run-dir.ts';
+import { flagValue } from '../supervisor/component-processes.ts';
+import { unmountPodVolumes } from './pod-mounts.ts';
+import { findCniBinDir } from './preflight.ts';
+
+/** Between SIGTERM and SIGKILL for containers, whatever their pods' grace periods. */
+const GRACE_SECONDS = 5;
+const DRAIN_TIMEOUT_MS = 60_000;
+const KILL_TIMEOUT_MS = 10_000;
+
+/**
+ * Stops the node's containers and removes its processes, mounts, interfaces, rules and cgroups. The agent must be
+ * stopped. Safe to repeat after a failure, a crash or a reboot.
+ */
+export async function tearDownNode(paths: ClusterPaths, ownership: OwnershipRecord): Promise<void> {
+  await stopContainers(paths);
+  killAll(runtimeProcesses(paths.containerd.socket));
+  const busyCgroups = await emptyCgroups(paths);
+  await unmountPodVolumes(ownership);
+  await unmountBelow(paths.runDir, { keepSelf: true });
+  await tearDownNetwork(paths);
+  removeCniCacheEntries(paths.instance);
+  removeRuntimeDirs(paths);
+  if (busyCgroups.length > 0)
+    throw new Error(`Processes in ${busyCgroups[0]} survived SIGKILL, probably blocked on I/O. Try again, or reboot.`);
+}
+
+/** A broken runtime must not block the teardown: what it leaves running is killed by cgroup. */
+async function stopContainers(paths: ClusterPaths): Promise<void> {
+  const { dir, runDir, socket } = paths.containerd;
+  if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
+  const log = createLogger({ name: 'down', level: 'error' });
+  try {
+    const cni = { cniBinDir: findCniBinDir() ?? '', cniConfDir: paths.cniConfDir };
+    const containerd = await startContainerd({ dataDir: dir, runDir, ...cni, clock: realClock, log });
+    const cri = new CriClient(socket);
+    try {
+      await untilAborted(drainRuntime(cri, realClock, GRACE_SECONDS, log), AbortSignal.timeout(DRAIN_TIMEOUT_MS));
+    } finally {
+      cri.close();
+      await containerd.stop();
+    }
+  } catch (error) {
+    log.error(`containerd did not stop the containers, killing them: ${messageOf(error)}`);
+    const daemon = recordedContainerd(paths);
+    if (daemon !== undefined) killAll([daemon]);
+  }
+}
+
+/** The pid in containerd's pid file, unless another process has it by now. */
+function recordedContainerd({ containerd }: ClusterPaths): number | undefined {
+  const pid = Number(readIfPresent(join(containerd.runDir, 'containerd.pid')));
+  const config = flagValue((readIfPresent(`/proc/${pid}/cmdline`) ?? '').split('\0'), '--config');
+  return config && resolveSymlinks(config) === join(containerd.dir, 'config.toml') ? pid : undefined;
+}
+
+/** Returns the cgroups that could not be removed. */
+async function emptyCgroups(paths: ClusterPaths): Promise<string[]> {
+  const deadline = performance.now() + KILL_TIMEOUT_MS;
+  for (;;) {
+    // Without a run directory this cluster has not started since the boot, so the processes are not its own.
+    const started = existsSync(paths.runDir);
+    if (started) killAll(podProcesses(paths));
+    const busy = removeCgroups(paths);
+    if (!started) return [];
+    if (busy.length === 0 || performance.now() > deadline) return busy;
+    await sleep(50);
+  }
+}

@@ -1,0 +1,126 @@
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ensureDefaultStorageClass } from '../../controllers/localpath/default-class.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { type Progress, silentProgress } from '../../utils/progress.ts';
+import { commandFor, shellQuote } from '../data-dir/invocation.ts';
+import type { Component } from '../data-dir/layout.ts';
+import { logFile } from '../data-dir/log-files.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { claimRunDir } from '../data-dir/run-dir.ts';
+import { componentArgs, flagName, storeSettings } from '../data-dir/settings.ts';
+import { withClient } from '../pki/connect.ts';
+import { launchOf, nodeIdentity } from '../supervisor/installation.ts';
+import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
+import { hasUnit, writeUnit } from '../supervisor/systemd.ts';
+import { stopInstallation } from './down.ts';
+import { fileSize } from './log-reader.ts';
+import { checkNetwork } from './network-checks.ts';
+import { nextSteps } from './next-steps.ts';
+import { type Prepared, type UpOptions, withPrepared } from './prepare.ts';
+import { StartError, waitUntilReady } from './readiness.ts';
+import { addUserContext } from './user-kubeconfig.ts';
+
+/** For Service rules and DNS endpoints to appear after the node is Ready. */
+const DATA_PATH_DEADLINE_MS = 15_000;
+
+/** Starts whatever is not running and waits until it works. Idempotent; concurrent calls take turns. */
+export const up = (options: UpOptions): Promise<void> =>
+  withPrepared(options, (prepared) => startInstallation(prepared, options.progress));
+
+export async function startInstallation(installation: Prepared, progress: Progress): Promise<void> {
+  const { paths, settings, components } = installation;
+  const started = await startComponents(installation, progress);
+  const access = settings && `https://127.0.0.1:${settings.securePort}, ${configureKubectl(installation, started)}`;
+  if (started && components.includes('agent')) await progress.step('Pod network and DNS', () => waitForDataPath(paths));
+  const failure = !started && components.includes('agent') && (await dataPathFailure(paths));
+  if (failure) progress.say(`Warning: ${failure}`);
+  const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
+  progress.say(
+    `The ${subject} ${started ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
+  );
+  if (!settings) return;
+  const flags = new Set([...(settings.serverFlags ?? []), ...(settings.agentFlags ?? [])].map(flagName));
+  const extra = flags.size > 0 ? ` Stored flags: ${[...flags].join(', ')}.` : '';
+  progress.say(`Pods use ${settings.clusterCidr}, Services ${settings.serviceClusterIpRange}.${extra}`);
+  for (const paragraph of nextSteps(paths, started)) progress.say(`\n${paragraph}`);
+}
+
+/** Returns whether anything had to be started. */
+export async function startComponents(installation: Prepared, progress: Progress): Promise<boolean> {
+  const { paths, components } = installation;
+  const wasDown = !existsSync(paths.runDir);
+  claimRunDir(paths);
+  // The agent first: it needs the server to shut down cleanly.
+  for (const component of components.toReversed())
+    if ((await componentState(paths, component)).mode === 'orphaned') await stopComponent(paths, component);
+  let startedAny = false;
+  for (const component of components) {
+    const title = component === 'server' ? 'Control plane' : `Node ${nodeIdentity(installation).name}`;
+    const stopped = (await componentState(paths, component)).mode === 'stopped';
+    const start = stopped
+      ? { time: Date.now(), logSize: fileSize(logFile(paths, component)) }
+      : { time: 0, logSize: 0 };
+    try {
+      await progress.step(title, async (detail) => {
+        if (stopped) await startComponent(paths, component, launchOf(installation, component));
+        await waitUntilReady(installation, component, start, detail);
+      });
+    } catch (error) {
+      if (error instanceof StartError && stopped) {
+        await rollBack(installation, component, wasDown, progress).catch((failure: unknown) =>
+          progress.say(`Cleanup failed (${messageOf(failure)}). Run: ${commandFor(paths, 'down')}`),
+        );
+      }
+      throw error;
+    }
+    if (stopped && component === 'server' && installation.settings)
+      await withClient(paths.adminKubeconfig, ensureDefaultStorageClass, 60_000);
+    startedAny ||= stopped;
+  }
+  return startedAny;
+}
+
+/** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */
+async function rollBack(installation: Prepared, failed: Component, wasDown: boolean, progress: Progress) {
+  const { paths, settings, previous } = installation;
+  const key = `${failed}Flags` as const;
+  if (settings && settings[key]?.join() !== previous?.[key]?.join()) {
+    const restored = { ...settings, [key]: previous?.[key] };
+    storeSettings(paths.dataDir, restored);
+    if (hasUnit(paths, failed)) await writeUnit(paths, failed, { args: componentArgs(restored, failed), cwd: '/' });
+    progress.say(`The new ${failed} flags were not stored.`);
+  }
+  // Containers that ran before this command keep running.
+  await (wasDown ? stopInstallation(installation, silentProgress) : stopComponent(paths, failed));
+}
+
+/** Returns where kubectl finds the cluster. A user who switched contexts since the start keeps their choice. */
+function configureKubectl({ paths, ownership }: Prepared, started: boolean): string {
+  try {
+    const { context, files } = addUserContext(paths, ownership, { keepCurrent: !started, env: process.env });
+    return `context "${context}" in ${files.join(' and ')}`;
+  } catch (error) {
+    throw new Error(
+      `The cluster is running, but the kubeconfig cannot be updated: ${messageOf(error)}. ` +
+        `Fix that file and run "${commandFor(paths, 'up')}" again, or: export KUBECONFIG=${shellQuote(paths.adminKubeconfig)}`,
+    );
+  }
+}
+
+async function waitForDataPath(paths: ClusterPaths): Promise<void> {
+  const deadline = performance.now() + DATA_PATH_DEADLINE_MS;
+  for (;;) {
+    const failure = await dataPathFailure(paths);
+    if (!failure) return;
+    if (performance.now() > deadline) throw new Error(`The node is running, but ${failure}`);
+    await sleep(100);
+  }
+}
+
+/** Cause and remedy of the first failed check. Overlapping ranges have their own warning. */
+async function dataPathFailure(paths: ClusterPaths): Promise<string | undefined> {
+  const checks = (await checkNetwork(paths)).filter(({ name }) => name !== 'address ranges');
+  const failed = checks.find((check) => !check.healthy);
+  return failed && `${failed.message}. ${failed.remedy}`;
+}

@@ -1,0 +1,107 @@
+import { randomInt } from 'node:crypto';
+import { type Secret, secrets } from '../../api/core/v1.gen.ts';
+import type { OwnerReference } from '../../api/meta/v1.gen.ts';
+import type { Client } from '../../client/client.ts';
+import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { formatTime } from '../../schema/time.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { connect } from '../pki/connect.ts';
+import { authorityHash } from './ca-pinning.ts';
+import { advertisedServer, ensureJoining, joinGroup } from './cluster-info.ts';
+import { joinRangeFlags } from './join-ranges.ts';
+
+const namespace = 'kube-system';
+const type = 'bootstrap.kubernetes.io/token';
+const alphabet = 'abcdefghijklmnopqrstuvwxyz0123456789';
+const word = (length: number) => Array.from({ length }, () => alphabet[randomInt(alphabet.length)]).join('');
+
+/** No role is bound to it, so a server token cannot request node certificates. */
+export const serverJoinGroup = 'system:bootstrappers:skiff:servers';
+
+export interface JoinToken {
+  readonly id: string;
+  /** Milliseconds since the epoch; absent: it does not end. */
+  readonly expires?: number;
+  readonly description: string;
+}
+
+export interface TokenOptions {
+  /** Milliseconds; 0: the token never expires. */
+  readonly ttl: number;
+  readonly description: string;
+}
+
+/** Creates a token for nodes, and the command that joins one. */
+export async function createToken(
+  dataDir: string,
+  options: TokenOptions,
+): Promise<{ readonly token: string; readonly command: string }> {
+  return withAdmin(dataDir, async (client, certificateAuthority) => {
+    const server = await advertisedServer(client);
+    await ensureJoining(client, server, certificateAuthority);
+    const { token } = await createBootstrapToken(client, joinGroup, options);
+    const hash = authorityHash(certificateAuthority);
+    const command = `skiff agent --server ${server} --token ${token} --ca-cert-hash ${hash}`;
+    return { token, command: [command, ...joinRangeFlags(clusterPaths(dataDir))].join(' ') };
+  });
+}
+
+/** https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/ */
+export async function createBootstrapToken(
+  client: Client,
+  group: string,
+  options: TokenOptions,
+): Promise<{ readonly id: string; readonly token: string; readonly owner: OwnerReference }> {
+  const [id, secret] = [word(6), word(16)];
+  const name = `bootstrap-token-${id}`;
+  const { metadata } = await client.resource(secrets).create(namespace, {
+    metadata: { name },
+    type,
+    stringData: {
+      'token-id': id,
+      'token-secret': secret,
+      'usage-bootstrap-authentication': 'true',
+      'usage-bootstrap-signing': String(group === joinGroup),
+      'auth-extra-groups': group,
+      ...(options.description && { description: options.description }),
+      ...(options.ttl > 0 && { expiration: formatTime(Date.now() + options.ttl) }),
+    },
+  });
+  return { id, token: `${id}.${secret}`, owner: { apiVersion: 'v1', kind: 'Secret', name, uid: metadata.uid } };
+}
+
+export async function listTokens(dataDir: string): Promise<JoinToken[]> {
+  return withAdmin(dataDir, async (client) => {
+    const { items } = await client.resource(secrets).list(namespace, { fieldSelector: `type=${type}` });
+    return items.map((secret) => {
+      const text = (key: string) => Buffer.from(field(secret, key), 'base64').toString();
+      const expiration = text('expiration');
+      return {
+        id: text('token-id'),
+        ...(expiration && { expires: Date.parse(expiration) }),
+        description: (text('auth-extra-groups') === serverJoinGroup ? '(server) ' : '') + text('description'),
+      };
+    });
+  });
+}
+
+const field = ({ data = {} }: Secret, key: string): string => data[key] ?? '';
+
+/** Takes an id, or a whole token. Throws where there is none. */
+export async function deleteToken(dataDir: string, token: string): Promise<void> {
+  const [id = ''] = token.split('.');
+  await withAdmin(dataDir, (client) => client.resource(secrets).delete(namespace, `bootstrap-token-${id}`));
+}
+
+export async function withAdmin<T>(
+  dataDir: string,
+  run: (client: Client, certificateAuthority: string) => Promise<T>,
+): Promise<T> {
+  const file = clusterPaths(dataDir).adminKubeconfig;
+  const client = connect(file, 'skiff');
+  try {
+    return await run(client, loadKubeconfig(file).ca ?? '');
+  } finally {
+    await client.close();
+  }
+}

@@ -1,0 +1,35 @@
+import type { Client } from '../../client/client.ts';
+import { createHttpClient } from '../../client/http/http-client.ts';
+import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
+import { realClock } from '../../utils/clock.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { fileProblem } from '../../utils/text-file.ts';
+import { untilAborted } from '../../utils/until-aborted.ts';
+
+/** A client with the server and the credentials of a kubeconfig file. */
+export function connect(kubeconfigFile: string, userAgent: string): Client {
+  return createHttpClient({ config: loadKubeconfig(kubeconfigFile), userAgent, clock: realClock });
+}
+
+/** The same for commands that have --kubeconfig. Throws a ConfigurationError that says what to do. */
+export function connectOrRefuse(kubeconfigFile: string, userAgent: string): Client {
+  try {
+    return connect(kubeconfigFile, userAgent);
+  } catch (error) {
+    throw new ConfigurationError(`--kubeconfig: ${fileProblem(kubeconfigFile, error)}`);
+  }
+}
+
+/** Runs `work` with a short-lived client. The timeout keeps a frozen server from hanging the command. */
+export async function withClient<T>(
+  kubeconfigFile: string,
+  work: (client: Client) => Promise<T>,
+  timeoutMs = 5000,
+): Promise<T> {
+  const client = connect(kubeconfigFile, 'skiff');
+  try {
+    return await untilAborted(work(client), AbortSignal.timeout(timeoutMs));
+  } finally {
+    await client.close();
+  }
+}

@@ -1,0 +1,203 @@
+import { model } from '../../api/model.ts';
+import type { Authorizer } from '../../apiserver/admission.ts';
+import type { AdmissionSettings } from '../../apiserver/admission-plugins/flags.ts';
+import { Aggregator } from '../../apiserver/aggregation/aggregator.ts';
+import { keepAuthenticationConfig } from '../../apiserver/aggregation/authentication-config.ts';
+import { registerCustomApiServices } from '../../apiserver/aggregation/custom-api-services.ts';
+import type { Authenticate } from '../../apiserver/authentication/authenticator.ts';
+import type { ClientTrust } from '../../apiserver/authentication/client-trust.ts';
+import type { ServiceAccountTokens } from '../../apiserver/authentication/service-account-tokens.ts';
+import type { AuthenticationSettings } from '../../apiserver/authentication/settings.ts';
+import type { AuthorizationSettings } from '../../apiserver/authorization/authorization.ts';
+import { authorizationOfModes } from '../../apiserver/authorization/flags.ts';
+import { ensureDefaultServiceCidr } from '../../apiserver/bootstrap/default-service-cidr.ts';
+import { ensureBootstrap } from '../../apiserver/bootstrap/ensure.ts';
+import { keepFlowControl } from '../../apiserver/bootstrap/flow-control.ts';
+import { componentStatuses } from '../../apiserver/component-statuses.ts';
+import { Definitions } from '../../apiserver/custom/definitions.ts';
+import { webhookConversion } from '../../apiserver/custom/webhook-conversion.ts';
+import { EncryptedStore } from '../../apiserver/encryption/encrypted-store.ts';
+import type { Encryption } from '../../apiserver/encryption/encryption.ts';
+import type { Fairness, FairnessOptions } from '../../apiserver/flowcontrol/fairness.ts';
+import { startFairness } from '../../apiserver/flowcontrol/start.ts';
+import { createInProcessClient } from '../../apiserver/in-process-client.ts';
+import { KubeStorage } from '../../apiserver/kube-storage/kube-storage.ts';
+import { meterAuthenticate, meterAuthorizer } from '../../apiserver/metrics/access.ts';
+import { MeteredStore } from '../../apiserver/metrics/metered-store.ts';
+import { buildResourceTable } from '../../apiserver/resource-table.ts';
+import { createSecurity } from '../../apiserver/security.ts';
+import { type Core, createCore, type ObjectReader } from '../../apiserver/server-core.ts';
+import { modelHash, withStoredDefaults } from '../../apiserver/stored-defaults.ts';
+import { strategies } from '../../apiserver/strategies/index.ts';
+import { serviceResolver } from '../../apiserver/webhooks/services.ts';
+import type { Client } from '../../client/client.ts';
+import { loopbackUser } from '../../component-base/authentication/user.ts';
+import { defaultFeatures, type Features } from '../../component-base/features.ts';
+import { WebhookClient } from '../../component-base/webhook/client.ts';
+import type { Store } from '../../store/store.ts';
+import type { Clock } from '../../utils/clock.ts';
+import type { Logger } from '../../utils/log.ts';
+import type { Registry } from '../../utils/metrics.ts';
+import type { KeyPair } from '../../utils/x509.ts';
+
+export interface ControlPlaneOptions {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** PEM private key that signs service account tokens. */
+  readonly serviceAccountKey: string;
+  /** What is served and done that is off by itself; default: nothing. */
+  readonly features?: Features;
+  readonly authentication?: AuthenticationSettings;
+  /** Default: see SecurityOptions. */
+  readonly admission?: AdmissionSettings;
+  /** As --authorization-mode, where no files are needed: "Node,RBAC"; or all that flags can say. */
+  readonly authorizationMode?: string;
+  readonly authorization?: AuthorizationSettings;
+  readonly serviceClusterIpRange: string;
+  /** Whose certificates make users; extension API servers are told. Absent: whoever TLS trusts. */
+  readonly trust?: ClientTrust;
+  /** Other API servers may use the store, too. */
+  readonly shared?: boolean;
+  /** Who this server is to extension API servers. */
+  readonly frontProxyClient?: KeyPair;
+  /** First and last. */
+  readonly serviceNodePorts: readonly [first: number, last: number];
+  /** What API Priority and Fairness shares out; absent: there is none. */
+  readonly seats?: number;
+  /** What is encrypted in the store; absent: nothing. */
+  readonly encryption?: Encryption;
+  /** Where what is done is counted; absent: it is not. */
+  readonly registry?: Registry;
+  /** In [0, 1); default Math.random. */
+  readonly random?: () => number;
+}
+
+/** The API server below HTTP, with everything that guards it, ready to serve. */
+export interface ControlPlane {
+  readonly core: Core;
+  readonly authenticate: Authenticate;
+  readonly authorizer: Authorizer;
+  readonly tokens: ServiceAccountTokens;
+  readonly aggregator: Aggregator;
+  readonly fairness: Fairness | undefined;
+  /** A client in this process; `userAgent` names the component. */
+  client(userAgent: string): Client;
+  close(): Promise<void>;
+}
+
+/** Puts the API server's parts together over a store, and makes the objects that every cluster has. */
+export async function createControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
+  const { clock, log, registry } = options;
+  const random = options.random ?? Math.random;
+  const features = options.features ?? defaultFeatures;
+  const resources = buildResourceTable(model, strategies, features);
+  const { encryption } = options;
+  const readable = encryption ? new EncryptedStore(options.store, encryption.byKey(resources), log) : options.store;
+  const current = await withStoredDefaults(new KubeStorage(readable, resources), resources, modelHash(model));
+  const store = registry ? new MeteredStore(current, resources, registry) : current;
+  const security = createSecurity({
+    clock,
+    log,
+    registry,
+    random,
+    serviceAccountKey: options.serviceAccountKey,
+    authentication: options.authentication,
+    trust: options.trust,
+    authorization: options.authorization ?? authorizationOfModes(options.authorizationMode ?? 'Node,RBAC'),
+    admission: options.admission,
+    features,
+  });
+  let objects: ObjectReader | undefined;
+  const well = () => undefined;
+  const storeAnswers = () =>
+    store.get('health').then(
+      () => undefined,
+      (error: unknown) => String(error),
+    );
+  const webhooks = new WebhookClient(
+    serviceResolver(() => objects, random),
+    clock,
+  );
+  const core = createCore({
+    convert: webhookConversion(webhooks),
+    store,
+    resources,
+    gates: features.gates,
+    admission: security.admission,
+    authorizer: registry ? meterAuthorizer(security.authorizer, registry) : security.authorizer,
+    metrics: registry,
+    virtual: {
+      ...security.virtual,
+      // Scheduler and controllers are of this very process.
+      componentstatuses: componentStatuses({ scheduler: well, 'controller-manager': well, 'etcd-0': storeAnswers }),
+    },
+    services: {
+      clusterIpRanges: options.serviceClusterIpRange.split(','),
+      nodePorts: options.serviceNodePorts,
+    },
+    clock,
+    log,
+    random,
+  });
+  objects = core.objects;
+  const client = (userAgent: string) => createInProcessClient(core, { user: loopbackUser, userAgent });
+  await core.preload(
+    security.reads.map(([group, version, resource]) => {
+      const served = resources.find(group, version, resource);
+      if (!served) throw new Error(`${resource} are not served`);
+      return served;
+    }),
+  );
+  const definitions = new Definitions({ core, clock, log });
+  const aggregator = new Aggregator({
+    core,
+    clock,
+    log,
+    resolve: serviceResolver(() => objects, random),
+    client: options.frontProxyClient,
+  });
+  const { seats, trust } = options;
+  let keepsTrust: { stop(): void } | undefined;
+  const statistics: FairnessOptions['statistics'] = ({ group, version, resource }) =>
+    core.objects.statistics(group, version, resource);
+  const [fair] = await Promise.all([
+    seats === undefined ? undefined : startFairness(core, { clock, seats, statistics, registry }),
+    security.start(core),
+    definitions.ready,
+    aggregator.ready,
+    ensureBootstrap(client('kube-apiserver'), features.gates).then(() => {
+      if (!trust) return undefined;
+      const kept = keepAuthenticationConfig(client('kube-apiserver'), trust, { clock, log, shared: options.shared });
+      keepsTrust = kept;
+      return kept.ready;
+    }),
+    ensureDefaultServiceCidr(client('kube-apiserver'), { cidrs: options.serviceClusterIpRange.split(','), clock, log }),
+  ]);
+  registry?.add(security.webhookMetrics);
+  const registration = registerCustomApiServices({ core, clock, log });
+  const keepsFlowControl = keepFlowControl(client('kube-apiserver'), clock, log);
+  return {
+    core,
+    aggregator,
+    fairness: fair?.fairness,
+    authenticate: registry ? meterAuthenticate(security.authenticate, registry) : security.authenticate,
+    // The core asks again about resources, and counts what is allowed.
+    authorizer: registry
+      ? meterAuthorizer(security.authorizer, registry, ({ resource }, allowed) => !allowed || resource === '')
+      : security.authorizer,
+    tokens: security.tokens,
+    client,
+    async close() {
+      keepsFlowControl();
+      keepsTrust?.stop();
+      fair?.stop();
+      registration.stop();
+      aggregator.close();
+      definitions.close();
+      webhooks.close();
+      security.stop();
+      await core.close();
+    },
+  };
+}

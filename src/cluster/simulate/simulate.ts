@@ -1,0 +1,45 @@
+import type { Client } from '../../client/client.ts';
+import { InformerFactory } from '../../client/informer.ts';
+import { createPodSets } from '../../kubelet/simulated/pod-sets.ts';
+import { type SimulatedNodes, startSimulatedNodes } from '../../kubelet/simulated/simulated-nodes.ts';
+import type { Simulation } from '../../kubelet/simulated/simulation.ts';
+import { realClock } from '../../utils/clock.ts';
+import { createLogger } from '../../utils/log.ts';
+import { connectOrRefuse } from '../pki/connect.ts';
+import { waitForServer } from './wait-for-server.ts';
+
+/** Plays nodes against a running cluster until a signal ends it; the Node objects stay, and turn NotReady. */
+export async function runSimulation(simulation: Simulation, kubeconfig: string, timeoutMs: number): Promise<void> {
+  const connect = () => connectOrRefuse(kubeconfig, 'kubelet');
+  const onWait = (reason: string) => console.error(`Waiting for the API server: ${reason}`);
+  // Timers and connections of the client do not keep the process alive by themselves.
+  const alive = setInterval(() => {}, 2 ** 30);
+  try {
+    await waitForServer({ kubeconfig, timeoutMs, clock: realClock, connect, onWait });
+    await simulate(simulation, connect());
+  } finally {
+    clearInterval(alive);
+  }
+}
+
+async function simulate(simulation: Simulation, client: Client): Promise<void> {
+  const log = createLogger({ name: 'simulate', level: 'warn' });
+  const informers = new InformerFactory(client, { clock: realClock, log });
+  let simulated: SimulatedNodes | undefined;
+  try {
+    simulated = await startSimulatedNodes({ ...simulation, client, informers, clock: realClock, log });
+    informers.start();
+    await informers.waitForSync();
+    const { length } = simulated.names;
+    console.log(`${length} simulated ${length === 1 ? 'node takes' : 'nodes take'} pods. Ctrl-C ends them.`);
+    const created = await createPodSets(client.as('skiff-simulate'), simulation.pods);
+    if (created > 0) console.log(`${created} ${created === 1 ? 'pod' : 'pods'} created.`);
+    await new Promise<void>((resolve) => {
+      for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve());
+    });
+  } finally {
+    await simulated?.stop();
+    informers.stop();
+    await client.close();
+  }
+}

@@ -1,0 +1,138 @@
+import { spawn } from 'node:child_process';
+import { closeSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { isErrno } from '../../utils/errno.ts';
+import { replaceFile } from '../../utils/replace-file.ts';
+
+/**
+ * Restarts a command a second after it dies, until SIGTERM or until it exits with 0, 2 (usage) or 78 (EX_CONFIG). A shell,
+ * because two of them cost one megabyte. The text is fixed and the command arrives as arguments, after the name of a
+ * file for its ProcessRecord, by which it is found if the supervisor is killed.
+ */
+const supervisor = `
+record=$1; shift
+child=
+note() { read -r stat <"/proc/$1/stat" && set -- "$1" \${stat##*)} && echo "$1 \${21}" >"$record"; }
+stop() { trap '' TERM INT; [ -n "$child" ] && kill -TERM "$child" 2>/dev/null; wait "$child"; exit 0; }
+trap stop TERM INT
+while :; do
+  "$@" &
+  child=$!
+  note "$child" 2>/dev/null
+  wait "$child"; code=$?
+  case $code in 0|2|78) exit "$code"; esac
+  echo "exited with status $code, restarting"
+  sleep 1 & child=$!
+  wait "$child"
+done
+`;
+
+/**
+ * For Node processes that run for long: V8 lets the space for young objects grow to 96 MB when there is much to do and
+ * never takes it back. Half of that is as quick. With a quarter, what a hundred requests under way hold is copied twice
+ * as often, which costs a busy API server a tenth of its time and saves no memory: what is copied twice is kept.
+ */
+export const nodeFlags: readonly string[] = ['--max-semi-space-size=16'];
+
+/** Identifies a process even if its pid is reused: `startTime` is field 22 of /proc/PID/stat. */
+export interface ProcessRecord {
+  readonly pid: number;
+  readonly startTime: string;
+}
+
+/** The fields of /proc/PID/stat from the third (state) on; none if the process is gone. */
+function statFields(pid: number): string[] {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  } catch {
+    return [];
+  }
+}
+
+/** Undefined for a zombie too. */
+function startTimeOf(pid: number): string | undefined {
+  const fields = statFields(pid);
+  return fields[0] === 'Z' ? undefined : fields[19];
+}
+
+export const isSuspended = (pid: number): boolean => statFields(pid)[0] === 'T';
+
+export function recordOf(pid: number): ProcessRecord | undefined {
+  const startTime = startTimeOf(pid);
+  return startTime === undefined ? undefined : { pid, startTime };
+}
+
+export function isRunning(record: ProcessRecord): boolean {
+  return startTimeOf(record.pid) === record.startTime;
+}
+
+/** The process a file names, when it still runs. */
+export function readRecord(file: string): ProcessRecord | undefined {
+  try {
+    const [pid, startTime] = readFileSync(file, 'utf8').trim().split(' ');
+    const record = { pid: Number(pid), startTime: startTime ?? '' };
+    return isRunning(record) ? record : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const commandRecord = (pidFile: string) => `${pidFile}.command`;
+
+/** The process that a supervisor started last, if it still runs. */
+export const supervisedCommand = (pidFile: string): ProcessRecord | undefined => readRecord(commandRecord(pidFile));
+
+/** Starts a command in the background, kept running, its output appended to `logFile`, its supervisor named in `pidFile`. */
+export function startSupervised(options: {
+  readonly command: readonly string[];
+  readonly cwd: string;
+  readonly logFile: string;
+  readonly pidFile: string;
+}): ProcessRecord {
+  for (const file of [options.logFile, options.pidFile]) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+  const log = openSync(options.logFile, 'a', 0o600);
+  try {
+    const command = [commandRecord(options.pidFile), ...options.command];
+    const child = spawn('/bin/sh', ['-c', supervisor, 'skiff-supervisor', ...command], {
+      cwd: options.cwd,
+      detached: true,
+      stdio: ['ignore', log, log],
+    });
+    child.on('error', () => {});
+    child.unref();
+    const record = child.pid === undefined ? undefined : recordOf(child.pid);
+    if (!record) throw new Error(`could not start ${options.command[0]}`);
+    replaceFile(options.pidFile, `${record.pid} ${record.startTime}\n`);
+    return record;
+  } finally {
+    closeSync(log);
+  }
+}
+
+/** Stops a supervisor and its command, also one that is orphaned, and deletes their pid files. */
+export async function stopSupervised(pidFile: string, graceMs: number): Promise<void> {
+  const deadline = Date.now() + graceMs;
+  for (const file of [pidFile, commandRecord(pidFile)]) {
+    const record = readRecord(file);
+    if (record) await stopProcess(record, deadline - Date.now());
+    rmSync(file, { force: true });
+  }
+}
+
+/** SIGTERM, then SIGKILL after `graceMs`. */
+export async function stopProcess(record: ProcessRecord, graceMs: number): Promise<void> {
+  const deadline = Date.now() + graceMs;
+  signal(record, 'SIGTERM');
+  while (isRunning(record) && Date.now() < deadline) await new Promise((r) => setTimeout(r, 20));
+  signal(record, 'SIGKILL');
+  while (isRunning(record)) await new Promise((r) => setTimeout(r, 20));
+}
+
+function signal(record: ProcessRecord, name: NodeJS.Signals): void {
+  try {
+    if (isRunning(record)) process.kill(record.pid, name);
+  } catch (error) {
+    if (!isErrno(error, 'ESRCH')) throw error;
+  }
+}

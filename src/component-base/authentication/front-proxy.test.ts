@@ -1,0 +1,85 @@
+import { X509Certificate } from 'node:crypto';
+import { describe, expect, it } from 'vitest';
+import { type TestAuthority, testAuthority } from '../../../test/support/x509-testing.ts';
+import { createAuthenticator } from '../../apiserver/authentication/authenticator.ts';
+import { realClock } from '../../utils/clock.ts';
+import { Authorities } from './authorities.ts';
+import { ClientCertificates } from './client-certificates.ts';
+import type { Headers, PeerCertificate } from './credentials.ts';
+import { FrontProxies, type FrontProxyOptions, standardRequestHeaders } from './front-proxy.ts';
+
+const show = (authority: TestAuthority, CN: string, O: string): PeerCertificate => {
+  const { cert } = authority.issue({ commonName: CN, organizations: [O], extendedUsages: ['client auth'] });
+  return { raw: new X509Certificate(cert).raw, subject: { CN, O } };
+};
+
+describe('FrontProxies', () => {
+  const [proxies, clients] = [testAuthority('front-proxy-ca'), testAuthority('clients')];
+  const authenticator = (options: Partial<FrontProxyOptions> = {}) =>
+    createAuthenticator({
+      audiences: [],
+      certificates: new ClientCertificates({
+        clock: realClock,
+        clients: new Authorities(clients.cert),
+        frontProxies: new FrontProxies({
+          authorities: new Authorities(proxies.cert),
+          hasOthers: false,
+          allowedNames: ['front-proxy-client'],
+          headers: standardRequestHeaders,
+          ...options,
+        }),
+      }),
+    });
+  const authenticate = authenticator();
+  const headers: Headers = {
+    'x-remote-user': 'alice',
+    'x-remote-uid': '7',
+    'x-remote-group': ['dev', 'a,b'],
+    'x-remote-extra-example.com%2fscope': 'all',
+  };
+
+  it('believes what a front proxy says of its client', () => {
+    const peerCertificate = show(proxies, 'front-proxy-client', 'x');
+    expect(authenticate({ headers, peerCertificate, verified: true, path: '/' })).toEqual({
+      name: 'alice',
+      uid: '7',
+      groups: ['dev', 'a,b', 'system:authenticated'],
+      extra: { 'example.com/scope': ['all'] },
+    });
+  });
+
+  it('reads the headers that it was told of, the first user, all groups', () => {
+    const ask = authenticator({
+      allowedNames: [],
+      headers: { username: ['X-A', 'X-B'], uid: [], group: ['X-G', 'X-H'], extraPrefix: ['X-E-', 'X-F-'] },
+    });
+    const peerCertificate = show(proxies, 'whoever', 'x');
+    const given = { 'x-a': '', 'x-b': 'bea', 'x-g': 'g', 'x-h': ['h', 'i'], 'x-e-k': '1', 'x-f-k': '2', ...headers };
+    expect(ask({ headers: given, peerCertificate, verified: true, path: '/' })).toEqual({
+      name: 'bea',
+      groups: ['g', 'h', 'i', 'system:authenticated'],
+      extra: { k: ['1', '2'] },
+    });
+  });
+
+  it('makes nobody a user by a certificate that is for front proxies', () => {
+    const peerCertificate = show(proxies, 'front-proxy-client', 'system:masters');
+    expect(() => authenticate({ headers: {}, peerCertificate, verified: true, path: '/' })).toThrow('Unauthorized');
+    const other = show(proxies, 'admin', 'system:masters');
+    expect(() => authenticate({ headers, peerCertificate: other, verified: true, path: '/' })).toThrow('Unauthorized');
+  });
+
+  it('nor by one of an authority that theirs has signed', () => {
+    const peerCertificate = show(testAuthority('between', proxies), 'admin', 'system:masters');
+    const ask = authenticator({ hasOthers: true });
+    expect(() => ask({ headers, peerCertificate, verified: true, path: '/' })).toThrow('Unauthorized');
+  });
+
+  it('does not look at the headers of anybody else', () => {
+    const peerCertificate = show(clients, 'front-proxy-client', 'staff');
+    expect(authenticate({ headers, peerCertificate, verified: true, path: '/' })).toMatchObject({
+      name: 'front-proxy-client',
+    });
+    expect(authenticate({ headers, verified: false, path: '/' })).toMatchObject({ name: 'system:anonymous' });
+  });
+});

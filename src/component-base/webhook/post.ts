@@ -1,0 +1,59 @@
+import { type IncomingHttpHeaders, type IncomingMessage, request as plainRequest } from 'node:http';
+import { type RequestOptions, request } from 'node:https';
+import { WebhookCallError } from './answer.ts';
+
+export interface HttpAnswer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Buffer;
+}
+
+/** Once more where a kept connection turns out to be closed: nobody has read the request. */
+export async function posted(options: RequestOptions, body: Buffer, maxBytes: number): Promise<HttpAnswer> {
+  try {
+    return await post(options, body, maxBytes);
+  } catch (error) {
+    if (!(error instanceof StaleConnection)) throw error;
+    return await post({ ...options, agent: false }, body, maxBytes);
+  }
+}
+
+class StaleConnection extends Error {}
+
+const closed = new Set(['ECONNRESET', 'EPIPE']);
+
+function post(options: RequestOptions, body: Buffer, maxBytes: number): Promise<HttpAnswer> {
+  return new Promise((resolve, reject) => {
+    const headers = {
+      'user-agent': 'kube-apiserver-admission',
+      ...options.headers,
+      'content-type': 'application/json',
+      'content-length': body.length,
+      accept: 'application/json, */*',
+    };
+    const send = options.protocol === 'http:' ? plainRequest : request;
+    const sent = send({ ...options, headers }, (answer) => {
+      collect(answer, maxBytes).then(resolve, (error) => {
+        sent.destroy();
+        reject(error);
+      });
+    });
+    sent.on('error', (error: NodeJS.ErrnoException) => {
+      reject(sent.reusedSocket && closed.has(error.code ?? '') ? new StaleConnection() : error);
+    });
+    sent.end(body);
+  });
+}
+
+async function collect(answer: IncomingMessage, maxBytes: number): Promise<HttpAnswer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of answer) {
+    // Without an encoding, streams of HTTP give buffers.
+    const bytes = chunk as Buffer;
+    size += bytes.length;
+    if (size > maxBytes) throw new WebhookCallError(`the answer is longer than ${maxBytes} bytes`);
+    chunks.push(bytes);
+  }
+  return { status: answer.statusCode ?? 0, headers: answer.headers, body: Buffer.concat(chunks) };
+}

@@ -1,0 +1,146 @@
+import { setTimeout } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type Service, services } from '../../src/api/core/v1.gen.ts';
+import { endpointslices } from '../../src/api/discovery/v1.gen.ts';
+import { HOLDER } from '../../src/api/load-balancer.ts';
+import type { Run } from '../../src/dataplane/run.ts';
+import { startBalancerAddresses } from '../../src/network/balancer-addresses.ts';
+import { startProxy } from '../../src/proxy/proxy.ts';
+import { realClock } from '../../src/utils/clock.ts';
+import { silent } from '../../src/utils/log.ts';
+import { TestNetwork, whyNoNamespaces } from '../support/netns.ts';
+import { setUpTestRouting } from '../support/pod-network.ts';
+import { FakeCluster, makeService, makeSlice } from '../support/proxy-fixtures.ts';
+
+const reason = await whyNoNamespaces();
+if (reason) console.warn(`skipping tests of load balancers in network namespaces: ${reason}`);
+
+/** Answers a connection with "NAME CLIENT-ADDRESS". */
+const server = (name: string, port: number) => `
+  require('node:net').createServer((s) => s.on('error', () => {}).end('${name} ' + s.remoteAddress))
+    .listen(${port}, '0.0.0.0', () => console.log('up'));`;
+const client = `
+  const [host, port] = process.argv.slice(1);
+  let text = '';
+  const s = require('node:net').connect({ host, port: Number(port), timeout: 1000 });
+  s.on('data', (d) => (text += d)).on('end', () => console.log(text)).on('error', (e) => console.log(e.code));
+  s.on('timeout', () => { s.destroy(); console.log('timeout'); });`;
+
+const vip = '192.0.2.50';
+const nodes = [
+  { name: 'a', address: '192.0.2.10', pod: '10.244.0.5', gateway: '10.244.0.1' },
+  { name: 'b', address: '192.0.2.11', pod: '10.244.1.5', gateway: '10.244.1.1' },
+] as const;
+
+/** Two nodes and a client on one link, a pod on each node. */
+describe.skipIf(reason !== undefined)('the address of a load balancer', () => {
+  const network = new TestNetwork();
+  const cluster = new FakeCluster(realClock);
+  const on = new Map<string, Run>();
+  const stops: (() => Promise<void>)[] = [];
+  const run = (name: string): Run => {
+    const found = on.get(name);
+    if (!found) throw new Error(`no namespace ${name}`);
+    return found;
+  };
+  const ask = async (from: string, host: string, port: number) =>
+    (await run(from)(process.execPath, ['-e', client, host, `${port}`])).trim();
+  const until = async (what: () => Promise<boolean>) => {
+    // A kernel passes over what it hears of a neighbour within a second of the last news; the next one tells it.
+    for (let i = 0; i < 400; i++) {
+      if (await what()) return;
+      await setTimeout(25);
+    }
+    throw new Error(`it never came true: ${what}`);
+  };
+  const holds = async (node: string) =>
+    (await run(node)('ip', ['addr', 'show', 'dev', 'skiff0'])).includes(` ${vip}/32`);
+  const balance = (holder: string, spec: Partial<Service['spec']> = {}) => {
+    const base = makeService('web', { clusterIP: '10.96.0.10', type: 'LoadBalancer', ...spec });
+    const metadata = { ...base.metadata, annotations: { [HOLDER]: holder } };
+    const status = { loadBalancer: { ingress: [{ ip: vip, ipMode: 'VIP' }] } };
+    const balanced: Service = { ...base, metadata, status };
+    cluster.put(services, balanced);
+  };
+
+  beforeAll(async () => {
+    on.set('lan', await network.namespace('lan'));
+    await run('lan')('ip', ['link', 'add', 'switch', 'type', 'bridge']);
+    await run('lan')('ip', ['link', 'set', 'switch', 'up']);
+    const join = async (name: string, address: string) => {
+      on.set(name, await network.namespace(name));
+      await network.cable(name, 'eth0', 'lan', `to-${name}`);
+      await run('lan')('ip', ['link', 'set', `to-${name}`, 'master', 'switch']);
+      await run(name)('ip', ['addr', 'add', `${address}/24`, 'dev', 'eth0']);
+    };
+    await join('client', '192.0.2.1');
+    for (const { name, address } of nodes) await join(name, address);
+    for (const { name, pod, gateway, address } of nodes) {
+      const node = run(name);
+      await node('sysctl', ['-qw', 'net.ipv4.ip_forward=1']);
+      on.set(`pod-${name}`, await network.pod(name, `pod-${name}`, pod, gateway));
+      for (const other of nodes) {
+        if (other.name !== name) await node('ip', ['route', 'add', other.pod, 'via', other.address]);
+      }
+      await network.serve(`pod-${name}`, server(`pod-${name}`, 8080));
+      await network.serve(name, server(`node-${name}`, 2222));
+      const options = {
+        informers: cluster.informers,
+        nodeName: name,
+        clusterCIDRs: ['10.244.0.0/16'],
+        clock: realClock,
+        log: silent,
+        run: node,
+      };
+      await setUpTestRouting(options.run, address);
+      const proxy = startProxy({ ...options, nodeIPs: [address], serviceCIDRs: ['10.96.0.0/12'] });
+      stops.push(() => proxy.stop(), startBalancerAddresses(options).stop);
+    }
+    const slices = nodes.map(({ name, pod }) => ({ ip: pod, nodeName: name }));
+    cluster.put(endpointslices, makeSlice('web', slices));
+    balance('a');
+    cluster.informers.start();
+    await until(() => holds('a'));
+  });
+
+  afterAll(async () => {
+    for (const stop of stops) await stop();
+    cluster.informers.stop();
+    await network.close();
+  });
+
+  test('answers on the link, to pods, and on every node', async () => {
+    await until(async () => (await ask('client', vip, 80)).startsWith('pod-'));
+    for (const from of ['a', 'b', 'pod-a', 'pod-b']) expect(await ask(from, vip, 80)).toMatch(/^pod-[ab] /);
+  });
+
+  test("has none of the machine's own ports", async () => {
+    expect(await ask('client', '192.0.2.10', 2222)).toBe('node-a 192.0.2.1');
+    // Of ICMP's refusals the kernel sends one host a few, then one a second: the first may be kept back.
+    await until(async () => (await ask('client', vip, 2222)) === 'ECONNREFUSED');
+  });
+
+  test('is told to the neighbours when another node takes it', async () => {
+    const link = async () => (await run('client')('ip', ['neigh', 'show', vip])).match(/lladdr (\S+)/)?.[1];
+    const mac = async (node: string) => (await run(node)('cat', ['/sys/class/net/eth0/address'])).trim();
+    expect(await link()).toBe(await mac('a'));
+    balance('b');
+    // The client asks for nothing meanwhile.
+    const other = await mac('b');
+    await until(async () => (await link()) === other);
+    expect([await holds('a'), await holds('b')]).toEqual([false, true]);
+    expect(await ask('client', vip, 80)).toMatch(/^pod-[ab] /);
+  });
+
+  test('with externalTrafficPolicy Local pods see who asks; others than the source ranges get no answer', async () => {
+    balance('b', { externalTrafficPolicy: 'Local' });
+    await until(async () => (await ask('client', vip, 80)) === 'pod-b 192.0.2.1');
+    balance('b', { loadBalancerSourceRanges: ['203.0.113.0/24'] });
+    await until(async () => (await ask('client', vip, 80)) === 'timeout');
+  });
+
+  test('goes with its Service', async () => {
+    cluster.remove(services, 'default', 'web');
+    await until(async () => !(await holds('b')));
+  });
+});

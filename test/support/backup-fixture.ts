@@ -1,0 +1,105 @@
+import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { backup } from '../../src/cluster/backup/backup.ts';
+import { type RestoreOptions, restore } from '../../src/cluster/backup/restore.ts';
+import { claimDataDir } from '../../src/cluster/data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../../src/cluster/data-dir/paths.ts';
+import { ensureCertificates } from '../../src/cluster/pki/certificates.ts';
+import { writeOwnKubeconfigs } from '../../src/cluster/pki/own-kubeconfigs.ts';
+import { openStore, type StoreFlags } from '../../src/cluster/server/open-store.ts';
+import { MODEL_KEY, SYSTEM_NAMESPACE_KEY } from '../../src/cluster/storage/keys.ts';
+import type { Store } from '../../src/store/store.ts';
+import { realClock as clock } from '../../src/utils/clock.ts';
+import { silent } from '../../src/utils/log.ts';
+import type { Progress } from '../../src/utils/progress.ts';
+
+export function scratchDirectory(): string {
+  const dir = realpathSync(mkdtempSync(join(tmpdir(), 'skiff-backup-')));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  return dir;
+}
+
+/** For tests: a data directory with a store and keys, opened as a server opens it, without an API server. */
+export class TestDataDir {
+  readonly paths: ClusterPaths;
+  readonly output: string[] = [];
+  readonly #progress: Progress = { step: (_, work) => work(() => {}), say: (text) => void this.output.push(text) };
+
+  constructor(parent = scratchDirectory()) {
+    this.paths = clusterPaths(join(parent, 'data'));
+  }
+
+  static async create(values: Record<string, string> = {}, flags: StoreFlags = {}): Promise<TestDataDir> {
+    const dir = new TestDataDir();
+    await dir.put(
+      { [SYSTEM_NAMESPACE_KEY]: crypto.randomUUID(), [MODEL_KEY]: '{"hash":"a","since":0}', ...values },
+      flags,
+    );
+    return dir;
+  }
+
+  path(name: string): string {
+    return join(this.paths.dataDir, name);
+  }
+
+  async run<T>(use: (store: Store) => Promise<T>, flags: StoreFlags = {}): Promise<T> {
+    claimDataDir(this.paths, 'server');
+    const opened = await openStore(flags, this.paths, { clock, log: silent });
+    try {
+      const certificates = ensureCertificates(this.paths.certificates, { hostnames: [], ips: [] });
+      await opened.markInitialized();
+      writeOwnKubeconfigs(this.paths, certificates, { port: 1, nodeName: undefined });
+      return await use(opened.store);
+    } finally {
+      await opened.close();
+    }
+  }
+
+  async put(values: Record<string, string>, flags?: StoreFlags): Promise<void> {
+    const puts = Object.entries(values).map(([key, text]) => ({ type: 'put' as const, key, value: Buffer.from(text) }));
+    await this.run((store) => Promise.all(puts.map((put) => store.txn([put]))), flags);
+  }
+
+  async values(flags?: StoreFlags): Promise<Record<string, string>> {
+    const ranges = await this.run(
+      (store) => Promise.all([store.range('/registry/', '/registry0'), store.range('/skiff/', '/skiff0')]),
+      flags,
+    );
+    return Object.fromEntries(ranges.flatMap(({ items }) => items.map(({ key, value }) => [key, value.toString()])));
+  }
+
+  /** Every file with its content, to show that nothing changed. */
+  files(): Record<string, string> {
+    const paths = readdirSync(this.paths.dataDir, { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile() && entry.name !== 'lock.mdb')
+      .map(({ parentPath, name }) => join(parentPath, name));
+    return Object.fromEntries(paths.map((path) => [path, readFileSync(path, 'base64')]));
+  }
+
+  async backup(options: Partial<Parameters<typeof backup>[0]> = {}): Promise<string> {
+    const { file = join(scratchDirectory(), 'backup.tar.gz') } = options;
+    await backup({ file, dataDir: this.paths.dataDir, progress: this.#progress, clock, ...options });
+    return file;
+  }
+
+  restore(file: string, options: Partial<RestoreOptions> = {}): Promise<void> {
+    return restore({ file, dataDir: this.paths.dataDir, progress: this.#progress, clock, ...options });
+  }
+}
+
+/** Options that abort a command the first time it reports progress that matches. */
+export function interruptAt(detail: RegExp): { progress: Progress; signal: AbortSignal } {
+  const controller = new AbortController();
+  const progress: Progress = {
+    step: (_, work) => work((text) => detail.test(text) && controller.abort()),
+    say: () => {},
+  };
+  return { progress, signal: controller.signal };
+}
+
+export const manyValues = (count: number, bytes = 10): Record<string, string> =>
+  Object.fromEntries(
+    Array.from({ length: count }, (_, i) => [`/registry/configmaps/${bytes}-${i}`, `${i}`.padEnd(bytes)]),
+  );

@@ -1,0 +1,48 @@
+/** For tests: an API server in memory that lets everybody do everything, with all its features, and a client of it. */
+import { namespaces } from '../../src/api/core/v1.gen.ts';
+import { allGates } from '../../src/api/feature-gates.ts';
+import { model } from '../../src/api/model.ts';
+import type { CoreOptions } from '../../src/apiserver/core-options.ts';
+import { createInProcessClient } from '../../src/apiserver/in-process-client.ts';
+import { buildResourceTable } from '../../src/apiserver/resource-table.ts';
+import { type Core, createCore } from '../../src/apiserver/server-core.ts';
+import { strategies } from '../../src/apiserver/strategies/index.ts';
+import type { Client } from '../../src/client/client.ts';
+import { loopbackUser } from '../../src/component-base/authentication/user.ts';
+import { featuresOf } from '../../src/component-base/features.ts';
+import { MemoryStore } from '../../src/store/memory.ts';
+import type { Clock } from '../../src/utils/clock.ts';
+import { silent } from '../../src/utils/log.ts';
+
+export interface MemoryServer {
+  readonly client: Client;
+  readonly core: Core;
+  /** The newest revision of the store; stands still when nobody writes. */
+  revision(): Promise<number>;
+  close(): Promise<void>;
+}
+
+export interface MemoryServerOptions {
+  readonly clock: Clock;
+  /** Made before the server is handed over. */
+  readonly namespaces?: readonly string[];
+  /** That of another server, or of one that was; default: an empty one. */
+  readonly store?: MemoryStore;
+  readonly admission?: CoreOptions['admission'];
+}
+
+export async function memoryServer(options: MemoryServerOptions): Promise<MemoryServer> {
+  const { clock, admission = [], store = new MemoryStore({ clock }) } = options;
+  const core = createCore({
+    store,
+    resources: buildResourceTable(model, strategies, featuresOf(allGates)),
+    gates: allGates,
+    admission,
+    authorizer: { authorize: () => ({ allowed: true, reason: '' }) },
+    clock,
+    log: silent,
+  });
+  const client = createInProcessClient(core, { user: loopbackUser, userAgent: 'test' });
+  for (const name of options.namespaces ?? []) await client.resource(namespaces).create('', { metadata: { name } });
+  return { client, core, revision: () => store.revision(), close: () => core.close() };
+}

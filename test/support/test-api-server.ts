@@ -1,0 +1,130 @@
+/** An API server for tests that speak to it as clients do: a whole control plane over TLS, with its state in memory. */
+import { Agent, request } from 'node:https';
+import { errors } from '../../src/api/errors.ts';
+import type { Auditor } from '../../src/apiserver/audit/auditor.ts';
+import { TokenFile } from '../../src/apiserver/authentication/token-file.ts';
+import { createConnector } from '../../src/apiserver/http/connect/connector.ts';
+import { createHttpServer } from '../../src/apiserver/http/server.ts';
+import { testCertificate } from '../../src/apiserver/http/test-server.ts';
+import { type ControlPlaneOptions, createControlPlane } from '../../src/cluster/server/control-plane.ts';
+import { tokenIssuerHandlers } from '../../src/cluster/server/token-issuer.ts';
+import { MemoryStore } from '../../src/store/memory.ts';
+import { realClock } from '../../src/utils/clock.ts';
+import { silent } from '../../src/utils/log.ts';
+import { generateKey, privateKeyPem } from '../../src/utils/x509.ts';
+
+// biome-ignore lint/suspicious/noExplicitAny: what a test looks into is whatever the server said.
+type Json = any;
+
+export interface Reply {
+  readonly status: number;
+  readonly body: Json;
+  readonly bytes: Buffer;
+  /** Of the Warning headers. */
+  readonly warnings: readonly string[];
+}
+
+export interface TestApiServer extends AsyncDisposable {
+  readonly port: number;
+  ask(method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>): Promise<Reply>;
+  /** The same, of what has to succeed. */
+  done(method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>): Promise<Json>;
+  /** Watches, and gives each event to `seen` as it comes, until the function it resolves with is called. */
+  watch(path: string, seen: (event: Json) => void, headers?: Readonly<Record<string, string>>): Promise<() => void>;
+}
+
+export interface TestApiServerOptions {
+  /** Lines of a token file: who they name is authenticated, and authorized by Node and RBAC. Absent: all may do all. */
+  readonly tokens?: string;
+  /** What flags say beside that. */
+  readonly settings?: Partial<Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization'>>;
+  readonly auditor?: Auditor;
+}
+
+export async function startApiServer({ tokens, settings, auditor }: TestApiServerOptions = {}): Promise<TestApiServer> {
+  const plane = await createControlPlane({
+    store: new MemoryStore({ clock: realClock }),
+    clock: realClock,
+    log: silent,
+    serviceAccountKey: privateKeyPem(generateKey().privateKey),
+    authorizationMode: tokens === undefined ? 'AlwaysAllow' : 'Node,RBAC',
+    ...settings,
+    ...(tokens !== undefined && {
+      authentication: { ...settings?.authentication, tokenFile: new TokenFile(tokens, 'tokens') },
+    }),
+    serviceClusterIpRange: '10.96.0.0/16',
+    serviceNodePorts: [30000, 32767],
+  });
+  const http = createHttpServer({
+    core: plane.core,
+    authenticate:
+      tokens === undefined
+        ? () => ({ name: 'admin', groups: ['system:masters', 'system:authenticated'] })
+        : plane.authenticate,
+    authorizer: plane.authorizer,
+    auditor,
+    tls: testCertificate(),
+    log: silent,
+    handlers: tokenIssuerHandlers(plane.tokens, '127.0.0.1', 6443),
+    connector: createConnector({
+      core: plane.core,
+      authorizer: plane.authorizer,
+      nodes: { kubeletFor: () => Promise.reject(errors.notFound({ group: '', resource: 'nodes' }, 'nobody')) },
+    }),
+  });
+  const port = await http.listen(0, '127.0.0.1');
+  const agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
+
+  const ask: TestApiServer['ask'] = (method, path, body, headers = {}) =>
+    new Promise((resolve, reject) => {
+      const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+      const text =
+        body === undefined || typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
+      // Node leaves it out for a DELETE.
+      const length = text === undefined ? {} : { 'content-length': Buffer.byteLength(text) };
+      const sent = request(
+        { host: '127.0.0.1', port, agent, method, path, headers: { 'content-type': type, ...length, ...headers } },
+        async (answer) => {
+          const chunks: Buffer[] = [];
+          for await (const chunk of answer) chunks.push(chunk as Buffer);
+          const bytes = Buffer.concat(chunks);
+          const answered = bytes.toString();
+          const isJson = String(answer.headers['content-type']).startsWith('application/json');
+          const warnings = answer.headersDistinct.warning ?? [];
+          resolve({ status: answer.statusCode ?? 0, body: isJson ? JSON.parse(answered) : answered, bytes, warnings });
+        },
+      );
+      sent.on('error', reject);
+      sent.end(text);
+    });
+
+  return {
+    port,
+    ask,
+    async done(method, path, body, headers) {
+      const reply = await ask(method, path, body, headers);
+      if (reply.status >= 300) throw new Error(`${method} ${path}: ${reply.status} ${JSON.stringify(reply.body)}`);
+      return reply.body;
+    },
+    watch: (path, seen, headers) =>
+      new Promise((resolve, reject) => {
+        const sent = request({ host: '127.0.0.1', port, agent, path, headers }, (answer) => {
+          let rest = '';
+          answer.on('data', (chunk) => {
+            const lines = (rest + chunk).split('\n');
+            rest = lines.pop() ?? '';
+            for (const line of lines) seen(JSON.parse(line));
+          });
+          answer.on('error', () => {});
+          resolve(() => sent.destroy());
+        });
+        sent.on('error', reject);
+        sent.end();
+      }),
+    async [Symbol.asyncDispose]() {
+      agent.destroy();
+      await http.close();
+      await plane.close();
+    },
+  };
+}

@@ -1,0 +1,43 @@
+/** For tests: a scheduler with a configuration, over an API server in memory and a clock that is turned by hand. */
+import { nodes, type Pod, pods } from '../../src/api/core/v1.gen.ts';
+import type { Draft } from '../../src/api/resource.ts';
+import { apiVersion } from '../../src/scheduler/config/configuration.ts';
+import { parseSchedulerConfiguration } from '../../src/scheduler/config/read.ts';
+import { startScheduler } from '../../src/scheduler/scheduler.ts';
+import { Registry } from '../../src/utils/metrics.ts';
+import { testCluster } from './controller-cluster.ts';
+
+/** The text of a KubeSchedulerConfiguration with these fields. */
+export const configurationText = (fields: object): string =>
+  JSON.stringify({ apiVersion, kind: 'KubeSchedulerConfiguration', ...fields });
+
+/** `cpus`: the nodes there are, by name. */
+export async function testScheduler(fields: object, cpus: Readonly<Record<string, number>>) {
+  const configuration = parseSchedulerConfiguration(configurationText(fields));
+  const metrics = new Registry();
+  const cluster = await testCluster((context) => startScheduler({ ...context, configuration, metrics }));
+  const addNode = (name: string, cpu: number) =>
+    cluster.create(nodes, {
+      metadata: { name },
+      status: { allocatable: { cpu: `${cpu}`, memory: '8Gi', pods: '110' } },
+    });
+  for (const [name, cpu] of Object.entries(cpus)) await addNode(name, cpu);
+  return Object.assign(cluster, {
+    configuration,
+    metrics,
+    addNode,
+    /** Asks for one CPU, and what else `limits` say. */
+    addPod: (name: string, spec: Draft<Pod['spec']> = {}, limits: Readonly<Record<string, string>> = {}) =>
+      cluster.create(pods, {
+        metadata: { name },
+        spec: { containers: [{ name: 'c', image: 'i', resources: { limits: { cpu: '1', ...limits } } }], ...spec },
+      }),
+    /** The pod's node, else "reason: message" of its condition, else undefined. */
+    async outcome(name: string): Promise<string | undefined> {
+      const { spec, status } = await cluster.get(pods, name);
+      const condition = status.conditions?.find(({ type }) => type === 'PodScheduled');
+      return spec.nodeName ?? (condition && `${condition.reason}: ${condition.message}`);
+    },
+    [Symbol.asyncDispose]: () => cluster.stop(),
+  });
+}

@@ -1,0 +1,58 @@
+import type { CertificateOptions, KeyPair } from '../../src/utils/x509.ts';
+import { createCertificate, generateKey, loadAuthority, privateKeyPem } from '../../src/utils/x509.ts';
+
+const DAY = 86_400_000;
+
+/** An authority for tests, and what it signs; `issue` makes certificates for a day to either side of now. */
+export interface TestAuthority extends KeyPair {
+  issue(
+    options: Partial<Pick<CertificateOptions, 'extendedUsages' | 'isCa' | 'names' | 'notAfter'>> & TestName,
+  ): KeyPair;
+}
+
+interface TestName {
+  readonly commonName: string;
+  readonly organizations?: readonly string[];
+}
+
+/** `by`: who signs it; absent: itself. */
+export function testAuthority(commonName: string, by?: TestAuthority): TestAuthority {
+  const pair = by
+    ? by.issue({ commonName, isCa: true })
+    : certified(commonName, { isCa: true, usages: ['cert sign', 'digital signature'] });
+  const issuer = loadAuthority(pair);
+  return {
+    ...pair,
+    issue: ({ commonName: name, organizations, ...options }) =>
+      certified(name, {
+        usages: options.isCa ? ['cert sign', 'digital signature'] : ['digital signature'],
+        ...options,
+        subject: { commonName: name, organizations: organizations ?? [] },
+        issuer,
+        signingKey: issuer.key,
+      }),
+  };
+}
+
+function certified(commonName: string, options: Partial<CertificateOptions> & Pick<CertificateOptions, 'usages'>) {
+  const { publicKey, privateKey } = generateKey();
+  const cert = createCertificate({
+    notBefore: Date.now() - DAY,
+    notAfter: Date.now() + DAY,
+    subject: { commonName, organizations: [] },
+    publicKey,
+    signingKey: privateKey,
+    ...options,
+  });
+  return { cert, key: privateKeyPem(privateKey) };
+}
+
+/** For servers of tests, PEM: a certificate for these names, its key, and the authority that clients are to trust. */
+export function testServerCertificate(names: { readonly dns?: readonly string[]; readonly ips: readonly string[] }): {
+  readonly cert: string;
+  readonly key: string;
+  readonly ca: string;
+} {
+  const authority = testAuthority('authority');
+  return { ...authority.issue({ commonName: 'server', extendedUsages: ['server auth'], names }), ca: authority.cert };
+}
