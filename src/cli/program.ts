@@ -1,4 +1,4 @@
-import { Command, CommanderError } from 'commander';
+import { Command, CommanderError, Help } from 'commander';
 import { messageOf } from '../utils/message-of.ts';
 import { agentCommand } from './commands/agent.ts';
 import { backupCommand, restoreCommand } from './commands/backup.ts';
@@ -16,7 +16,7 @@ import { serviceCommand } from './commands/service.ts';
 import { simulateCommand } from './commands/simulate.ts';
 import { tokenCommand } from './commands/token.ts';
 import { versionCommand, versionLine } from './commands/version.ts';
-import { UsageError } from './usage-error.ts';
+import { UsageError } from './flags/usage-error.ts';
 
 export function createProgram(): Command {
   const program = new Command('skiff')
@@ -29,10 +29,10 @@ export function createProgram(): Command {
       `
 First steps:
   skiff up                                  start a cluster on this machine
-  kubectl get nodes                         kubectl uses it: the context is called "skiff"
+  kubectl get nodes                         use it through the kubectl context "skiff"
   kubectl create deployment web --image=IMAGE
   skiff image load FILE                     load an image archive, without a registry
-  skiff down                                stop it; everything is kept for the next "skiff up"`,
+  skiff down                                stop it; data is kept for the next "skiff up"`,
     );
   for (const command of [
     upCommand(),
@@ -58,16 +58,31 @@ First steps:
     program.addCommand(command);
   }
   addCompletionCommands(program);
-  throwOnUsageErrors(program);
+  configure(program);
   return program;
 }
 
-/** Commander would exit with 1 by itself, and does not pass these settings on to added commands. */
-function throwOnUsageErrors(command: Command): void {
+/** Commander does not pass these settings on to added commands. Without the override, it would exit with 1. */
+function configure(command: Command): void {
+  const help = new Help();
+  command.configureHelp({
+    // A boolean flag's preset is an implementation detail, and an empty default says nothing.
+    optionDescription: (option) =>
+      help.optionDescription(option).replace(/, preset: "true"| \((preset: "true"|default: (""|\[\]|false))\)/g, ''),
+  });
+  if (
+    command
+      .createHelp()
+      .visibleOptions(command)
+      .some(({ long }) => long === '--help')
+  ) {
+    command.helpOption('-h, --help', 'Show help');
+  }
+  if (command.commands.length > 0) command.helpCommand('help [command]', 'Show help for a command');
   command.exitOverride().configureOutput({
     outputError: (text, write) => write(`${text.trim().replaceAll('\n', ' ')} (see --help)\n`),
   });
-  command.commands.forEach(throwOnUsageErrors);
+  command.commands.forEach(configure);
 }
 
 /** Exit codes: 0 done, 1 failed, 2 usage error, 78 permanent configuration error (EX_CONFIG of sysexits.h). */

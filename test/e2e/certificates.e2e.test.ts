@@ -167,8 +167,8 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
     running.push(watch);
     await eventually(async () => expect(seen.join('')).toContain('kube-root-ca.crt'));
 
-    expect(await skiff('certs', 'rotate', '--ca')).toContain('The new authority is in force');
-    expect(await skiff('certs', 'status')).toMatch(/Two authorities are trusted/);
+    expect(await skiff('certs', 'rotate', '--ca')).toContain('The new CA took effect');
+    expect(await skiff('certs', 'status')).toMatch(/CA rotation is in progress/);
     // Who knows only the one before is served, and knows the server.
     const oldFile = join(cluster.home, 'old.kubeconfig');
     writeFileSync(oldFile, old, { mode: 0o600 });

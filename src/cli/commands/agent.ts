@@ -7,27 +7,24 @@ import { listOption, logLevelOption } from '../flags/values.ts';
 export function agentCommand(): Command {
   const command = new Command('agent')
     .description('Run a node in the foreground: kubelet, service proxy, pod network, DNS')
-    .option('--data-dir <dir>', 'where the node keeps everything', defaultDataDir)
-    .option('--server <url>', 'the API server, with --token')
-    .option(
-      '--token <token>',
-      'a token of "skiff token create", with which this machine joins; or a bearer token of a node',
-    )
-    .option('--ca-cert-hash <hash>', 'by what the cluster is known: "sha256:...", from "skiff token create"')
-    .option('--certificate-authority <file>', 'certificate authority of the API server, with --server')
-    .option('--kubeconfig <file>', 'server and credentials; default: node.kubeconfig in the data directory')
-    .option('--node-name <name>', 'name of this node (default: the host name)')
-    .option('--node-ip <address>', 'address of this node (default: the one of the default route)')
-    .option('--container-runtime-endpoint <socket>', 'a CRI socket to use instead of a containerd of its own')
-    .option('--resolv-conf <file>', "resolvers for pods and cluster DNS (default: the host's)")
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .option('--server <url>', 'URL of the API server; requires --token')
+    .option('--token <token>', 'Bootstrap token from "skiff token create", or a node bearer token')
+    .option('--ca-cert-hash <hash>', 'Hash that pins the cluster CA ("sha256:..."), from "skiff token create"')
+    .option('--certificate-authority <file>', 'CA certificate that verifies --server')
+    .option('--kubeconfig <file>', 'Kubeconfig of the node (default: DATA_DIR/node.kubeconfig)')
+    .option('--node-name <name>', 'Name of this node (default: the host name)')
+    .option('--node-ip <address>', 'IP address of this node (default: that of the default route)')
+    .option('--container-runtime-endpoint <socket>', 'CRI socket to use instead of starting containerd')
+    .option('--resolv-conf <file>', 'Resolver configuration for pods and cluster DNS (default: that of the host)')
     .addOption(
       listOption(
         '--allowed-unsafe-sysctls <names>',
-        'unsafe sysctls that pods may set, such as "kernel.msg*,net.core.somaxconn"',
+        'Unsafe sysctls that pods may set, such as "kernel.msg*,net.core.somaxconn"',
       ),
     )
-    .option('--cluster-cidr <cidr>', 'addresses of pods', '10.244.0.0/16')
-    .option('--service-cluster-ip-range <cidr>', 'addresses of services', '10.96.0.0/16')
+    .option('--cluster-cidr <cidr>', 'Pod CIDR', '10.244.0.0/16')
+    .option('--service-cluster-ip-range <cidr>', 'Service CIDR', '10.96.0.0/16')
     .addOption(logLevelOption())
     .action(async (options: AgentOptions & { readonly logLevel: string }) => {
       const { runAgent } = await import('../../cluster/run.ts');

@@ -6,8 +6,8 @@ import { realClock } from '../../utils/clock.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { addEtcdFlags } from '../flags/etcd.ts';
-import { consoleProgress } from '../progress.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../flags/usage-error.ts';
+import { consoleProgress } from '../output/progress.ts';
 
 type Flags = EtcdFlags & { readonly dataDir: string };
 

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { table } from '../table.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../flags/usage-error.ts';
+import { table } from '../output/table.ts';
 
 interface RotateOptions {
   readonly dataDir: string;
@@ -14,7 +14,7 @@ export function certsCommand(): Command {
   certs
     .command('status')
     .description('List certificates with subject and expiry')
-    .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async ({ dataDir }: { readonly dataDir: string }) => {
       const { certificateStatus, isAuthorityRotating } = await import('../../cluster/pki/certs.ts');
       const rows = certificateStatus(dataDir, Date.now()).map(({ name, subject, expires, daysLeft, signedBy }) => [
@@ -27,36 +27,35 @@ export function certsCommand(): Command {
       console.log(table([['NAME', 'SUBJECT', 'EXPIRES', 'DAYS', 'SIGNED BY'], ...rows]));
       if (isAuthorityRotating(dataDir)) {
         console.log(
-          '\nTwo authorities are trusted. When every client knows the new one: skiff certs rotate --ca --finish',
+          '\nCA rotation is in progress. Once all clients trust the new CA, run: skiff certs rotate --ca --finish',
         );
       }
     });
   certs
     .command('rotate')
     .description('Reissue certificates; the server reloads them without a restart')
-    .argument('[name...]', 'those to renew, as "skiff certs status" names them (all but the authorities)')
-    .option('--ca', 'a new authority; the one before is trusted until --finish')
-    .option('--finish', 'with --ca: trust the authority before this one no longer')
-    .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
+    .argument('[name...]', 'Certificates to reissue, as listed by "skiff certs status" (default: all except CAs)')
+    .option('--ca', 'Rotate the CA; the previous CA stays trusted until --finish')
+    .option('--finish', 'With --ca: stop trusting the previous CA')
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (names: readonly string[], options: RotateOptions) => {
       const { finishAuthorityRotation, rotateAuthority, rotateCertificates } = await import(
         '../../cluster/pki/certs.ts'
       );
       const { dataDir, ca = false, finish = false } = options;
-      if (finish && !ca) throw new UsageError('--finish goes with --ca.');
-      if (ca && names.length > 0)
-        throw new UsageError('--ca renews what the new authority signs, all of it: no names.');
+      if (finish && !ca) throw new UsageError('--finish requires --ca.');
+      if (ca && names.length > 0) throw new UsageError('--ca reissues all certificates and takes no names.');
       if (finish) {
         finishAuthorityRotation(dataDir);
-        console.log('Only the newest authority is trusted now.');
+        console.log('CA rotation finished: the previous CA is no longer trusted.');
         return;
       }
       const outcome = await (ca ? rotateAuthority(dataDir) : rotateCertificates(dataDir, names));
-      const what = ca ? 'The new authority' : 'What is new';
-      console.log(outcome === 'done' ? `${what} is in force.` : `${what} is made when the server starts.`);
+      const what = ca ? 'The new CA' : 'The new certificates';
+      console.log(outcome === 'done' ? `${what} took effect.` : `${what} will be issued when the server starts.`);
       if (!ca) return;
-      console.log(`Clients that know only the one before are still served. Renew them (kubeconfigs: "skiff up" or "skiff kubeconfig";
-nodes that joined renew themselves; pods when they start anew), then: skiff certs rotate --ca --finish`);
+      console.log(`Clients that trust only the previous CA keep working. Update kubeconfigs with "skiff up" or "skiff kubeconfig" and
+restart pods; joined nodes update automatically. Then run: skiff certs rotate --ca --finish`);
     });
   return certs;
 }

@@ -1,5 +1,5 @@
 import { Argument, type Command } from 'commander';
-import { complete, completionScripts } from '../completion.ts';
+import { complete, completionScripts } from './completion-candidates.ts';
 
 /** Adds `completion`, and the hidden command that its scripts call. */
 export function addCompletionCommands(program: Command): void {

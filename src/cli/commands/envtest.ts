@@ -5,16 +5,16 @@ export function envtestCommand(): Command {
   const command = new Command('envtest').description("Provide an API server for controller-runtime's envtest");
   command
     .command('path')
-    .description('Make a directory for KUBEBUILDER_ASSETS and print its path')
-    .option('--dir <dir>', 'where to make it; default: in the cache directory of the user')
+    .description('Create a directory for KUBEBUILDER_ASSETS and print its path')
+    .option('--dir <dir>', 'Directory to create (default: in the user cache directory)')
     .action(async (options: { readonly dir?: string }) => {
       const { ensureAssets } = await import('../../cluster/envtest/assets.ts');
       const script = process.argv[1] ?? '';
       console.log(ensureAssets({ dir: options.dir, node: process.execPath, script, env: process.env }));
     });
   for (const [name, description] of [
-    ['kube-apiserver', 'run the API server for tests'],
-    ['etcd', 'run what stands in for etcd'],
+    ['kube-apiserver', 'Run the test API server'],
+    ['etcd', 'Run a stub that answers etcd health checks'],
   ] as const) {
     command
       .command(`${name} [flags...]`, { hidden: true })

@@ -1,6 +1,6 @@
 import { Argument, Command } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { parseCount } from '../usage-error.ts';
+import { parseCount } from '../flags/usage-error.ts';
 
 interface DeniedFlags {
   readonly dataDir: string;
@@ -21,24 +21,24 @@ interface PodFlags {
 export function explainCommand(): Command {
   const denied = new Command('denied')
     .description('Show why requests were denied, and what would allow them')
-    .addArgument(new Argument('[audit-id]', 'one request: the Audit-ID header of its answer'))
-    .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
-    .option('--last <number>', 'how many requests', parseCount, 1)
-    .option('--user <name>', 'only of this user')
-    .option('--audit-log <file>', "another log of audit events in JSON, kube-apiserver's for one")
+    .addArgument(new Argument('[audit-id]', 'Audit-ID response header of one request'))
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .option('--last <number>', 'Number of requests to show', parseCount, 1)
+    .option('--user <name>', 'Show only requests of this user')
+    .option('--audit-log <file>', 'Read this JSON audit log instead, such as one from kube-apiserver')
     .action(async (auditID: string | undefined, { auditLog, ...options }: DeniedFlags) => {
       const { explainDenied } = await import('../../cluster/explain/explain.ts');
       for (const line of await explainDenied({ ...options, auditID, file: auditLog })) console.log(line);
     });
   const pod = new Command('pod')
     .description('Show why a pod was scheduled on its node, or is Pending')
-    .argument('<name>', 'the pod')
-    .option('-n, --namespace <name>', 'its namespace', 'default')
-    .option('--config <file>', 'the KubeSchedulerConfiguration of its scheduler; default: the one "skiff up" was given')
-    .option('--no-extenders', 'do not call extenders: some reserve what they are asked about')
-    .option('--all', 'list every node, not only twenty')
-    .option('--kubeconfig <file>', "server and credentials; default: the administrator's in the data directory")
-    .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
+    .argument('<name>', 'Name of the pod')
+    .option('-n, --namespace <name>', 'Namespace of the pod', 'default')
+    .option('--config <file>', 'KubeSchedulerConfiguration of its scheduler (default: the one given to "skiff up")')
+    .option('--no-extenders', 'Do not call extenders, which may reserve resources')
+    .option('--all', 'List all nodes instead of the first 20')
+    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (name: string, flags: PodFlags) => {
       const { namespace, kubeconfig, dataDir } = flags;
       const [{ explainPod, schedulerConfigurationOf }, { connect }, { clusterPaths }, { realClock }] =

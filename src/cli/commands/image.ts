@@ -3,18 +3,18 @@ import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import type { NodeImages } from '../../cluster/host/images.ts';
 import type { ImageSummary } from '../../kubelet/images/inventory.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { table } from '../table.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../flags/usage-error.ts';
+import { table } from '../output/table.ts';
 
-const dataDirOption = ['--data-dir <dir>', 'data directory of the node', defaultDataDir] as const;
+const dataDirOption = ['--data-dir <dir>', 'Data directory of the node', defaultDataDir] as const;
 
 export function imageCommand(): Command {
   const image = new Command('image').description("Load, list and remove the images of this machine's node");
   image
     .command('load')
     .description('Load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
-    .argument('[file...]', 'archives from "docker save", "podman save" or skopeo; "-" or none reads standard input')
-    .option('--name <name:tag>', "load the archive's only image under this name")
+    .argument('[file...]', 'Archives from "docker save", "podman save" or skopeo; "-" or none reads standard input')
+    .option('--name <name:tag>', "Load the archive's only image under this name")
     .option(...dataDirOption)
     .addHelpText('after', '\nExample:\n  docker save myapp:dev | sudo skiff image load -')
     .action(load);
@@ -22,7 +22,7 @@ export function imageCommand(): Command {
     .command('ls')
     .alias('list')
     .description('List images')
-    .addOption(new Option('-o, --output <format>', 'output format').choices(['table', 'json']).default('table'))
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['table', 'json']).default('table'))
     .option(...dataDirOption)
     .action(({ dataDir, output }: { dataDir: string; output: string }) =>
       withImages(dataDir, async (images) => {
@@ -34,8 +34,8 @@ export function imageCommand(): Command {
     .command('rm')
     .alias('remove')
     .description('Remove tags; an image is removed with its last tag')
-    .argument('<image...>', 'names or IDs')
-    .option('-f, --force', 'remove an image even if a pod uses it', false)
+    .argument('<image...>', 'Image names or IDs')
+    .option('-f, --force', 'Remove an image even if a pod uses it', false)
     .option(...dataDirOption)
     .action((references: string[], { dataDir, force }: { dataDir: string; force: boolean }) =>
       forEachArgument(dataDir, references, async (images, reference) => {

@@ -5,7 +5,7 @@ import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
 export function kubeconfigCommand(): Command {
   return new Command('kubeconfig')
     .description('Print the kubeconfig of the cluster administrator')
-    .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (options: { dataDir: string }) => {
       const paths = clusterPaths(options.dataDir);
       const file = paths.adminKubeconfig;
@@ -18,7 +18,7 @@ export function kubeconfigCommand(): Command {
           refuseToOverlookSystemCluster(paths);
           throw new Error(`There is no cluster in ${options.dataDir} yet: start one with "skiff up".`);
         }
-        if (code === 'EACCES') throw new Error(`Only the owner may read ${file}: try again with sudo.`);
+        if (code === 'EACCES') throw new Error(`Permission denied reading ${file}: try again with sudo.`);
         throw error;
       }
     });

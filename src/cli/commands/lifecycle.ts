@@ -1,13 +1,13 @@
 import { Command, Option } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { addUpFlags, readUpFlags } from '../flags/up.ts';
-import { consoleProgress } from '../progress.ts';
+import { consoleProgress } from '../output/progress.ts';
+import { addUpFlags, readUpFlags } from './up-flags.ts';
 
-export const dataDirOption = ['--data-dir <dir>', 'data directory', defaultDataDir] as const;
+export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;
 
 export function upCommand(): Command {
   const command = addUpFlags(new Command('up'));
-  return command.description('Start a cluster in the background and wait until it works').action(async () => {
+  return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
     const { up } = await import('../../cluster/host/up.ts');
     await up({ ...readUpFlags(command), progress: consoleProgress() });
   });
@@ -27,7 +27,7 @@ export function resetCommand(): Command {
   return new Command('reset')
     .description('Stop the cluster or node and delete its objects, images, volumes and certificates')
     .option(...dataDirOption)
-    .option('--yes', 'do not ask for confirmation')
+    .option('--yes', 'Do not ask for confirmation')
     .addHelpText('after', '\nBackups, and files that Skiff did not create, are kept.')
     .action(async (options: { dataDir: string; yes?: boolean }) => {
       const { reset } = await import('../../cluster/host/down.ts');
@@ -39,7 +39,7 @@ export function statusCommand(): Command {
   return new Command('status')
     .description('Check processes, API, nodes, runtime, pod network, DNS and disk; exit 1 on a failure')
     .option(...dataDirOption)
-    .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'))
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
     .action(async (options: { dataDir: string; output: string }) => {
       const { formatStatus, status } = await import('../../cluster/host/status.ts');
       const report = await status(options.dataDir);

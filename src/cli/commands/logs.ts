@@ -3,7 +3,7 @@ import { Argument, Command } from 'commander';
 import { type LogSource, logSources } from '../../cluster/data-dir/log-files.ts';
 import type { LogsOptions } from '../../cluster/host/logs.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../flags/usage-error.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 /** As in kubectl, -1 means all. */
@@ -16,9 +16,9 @@ function parseTail(text: string): number {
 export function logsCommand(): Command {
   return new Command('logs')
     .description('Print Skiff\'s own logs (for pods, use "kubectl logs")')
-    .addArgument(new Argument('[component...]', 'all if omitted').choices(logSources))
-    .option('-f, --follow', 'keep printing new lines')
-    .option('-n, --tail <lines>', 'only the last lines of each log (default: all)', parseTail)
+    .addArgument(new Argument('[component...]', 'Components to show (default: all)').choices(logSources))
+    .option('-f, --follow', 'Stream new log lines')
+    .option('-n, --tail <lines>', 'Number of recent lines to print from each log (default: all)', parseTail)
     .option(...dataDirOption)
     .action(async (sources: LogSource[], options: LogsOptions) => {
       const { readLogs } = await import('../../cluster/host/logs.ts');

@@ -2,8 +2,8 @@ import { Command } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import type { StandaloneSchedulerOptions } from '../../cluster/scheduler/scheduler.ts';
 import { featureGatesOption } from '../flags/features.ts';
+import { parsePort } from '../flags/usage-error.ts';
 import { booleanOption, logLevelOption } from '../flags/values.ts';
-import { parsePort } from '../usage-error.ts';
 
 /** Flags carry kube-scheduler's names. */
 export function schedulerCommand(): Command {
@@ -12,26 +12,29 @@ export function schedulerCommand(): Command {
     .option('--config <file>', 'KubeSchedulerConfiguration: profiles, plugins, extenders, leader election')
     .option(
       '--kubeconfig <file>',
-      "server and credentials; default: clientConnection.kubeconfig, else the administrator's in the data directory",
+      'Kubeconfig to use (default: clientConnection.kubeconfig, then DATA_DIR/admin.kubeconfig)',
     )
-    .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir)
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .addOption(
-      booleanOption('leader-elect', 'place pods only while holding the lease (default: as configured, else true)'),
+      booleanOption(
+        'leader-elect',
+        'Schedule only while holding the leader lease (default: from --config, otherwise true)',
+      ),
     )
     .option(
       '--secure-port <port>',
-      'serve /healthz, /livez, /readyz and /metrics over HTTPS; usually 10259 (default: no port)',
+      'HTTPS port for /healthz, /livez, /readyz and /metrics, usually 10259 (default: disabled)',
       parsePort,
     )
-    .option('--bind-address <address>', 'address that --secure-port listens on', '0.0.0.0')
+    .option('--bind-address <address>', 'IP address to listen on for --secure-port', '0.0.0.0')
     .addOption(featureGatesOption())
     .addOption(logLevelOption())
     .addHelpText(
       'after',
       `
-Beside the server's scheduler: give the profile a schedulerName of its own, which pods name in
-spec.schedulerName, and leaderElection a resourceName of its own.
-In its place: start the server with --disable-scheduler.`,
+To run as a second scheduler, set a unique schedulerName in the profile (pods select it with
+spec.schedulerName) and a unique leaderElection.resourceName.
+To replace the built-in scheduler, start the server with --disable-scheduler.`,
     )
     .action(async (options: StandaloneSchedulerOptions & { readonly logLevel: string }) => {
       const { runScheduler } = await import('../../cluster/run.ts');

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type ClusterSettings, settleSettings } from '../../cluster/data-dir/settings.ts';
-import { parseComponentFlag } from '../flags/component-flags.ts';
+import { parseComponentFlag } from './component-flags.ts';
 
 const parseServerFlag = (text: string) => parseComponentFlag('server', text);
 

@@ -2,8 +2,8 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { DELAY_FORM, parseDelay } from '../../kubelet/simulated/delay.ts';
 import { MAX_NODES, MAX_PODS, type PodStages, type Simulation } from '../../kubelet/simulated/simulation.ts';
+import { UsageError } from '../flags/usage-error.ts';
 import { listOption } from '../flags/values.ts';
-import { UsageError } from '../usage-error.ts';
 
 interface SimulateFlags extends Pick<PodStages, 'startup' | 'run' | 'failureRate' | 'termination'> {
   readonly config?: string;
@@ -22,7 +22,7 @@ interface SimulateFlags extends Pick<PodStages, 'startup' | 'run' | 'failureRate
 }
 
 const help = `
-A delay is a duration (30s) or a range to draw from (500ms..2s).
+A delay is a duration (30s) or a range to sample from (500ms..2s).
 
 Examples:
   skiff simulate --nodes 1000 --zones a,b,c --pods 20000
@@ -30,46 +30,46 @@ Examples:
   skiff simulate --nodes 50 --loss-rate 0.2 --lost-after 1m..5m --back-after 10m
   skiff simulate --config examples/simulate/cluster.yaml
 
-A node plays dead while it has the annotation simulated.skiff.dev/silent=true.
-All do when the simulation ends, and come back with the next one that has their names.
+A node stops sending heartbeats while it has the annotation simulated.skiff.dev/silent=true.
+Nodes become NotReady when the simulation ends; a later simulation adopts them by name.
 "kubectl delete nodes -l skiff.dev/simulated" removes them.`;
 
 export function simulateCommand(): Command {
   const command = new Command('simulate')
     .description('Simulate nodes and pods in the foreground, without root or containers')
-    .option('--config <file>', 'a Simulation, with node groups and stages by selector (docs/simulate.md)')
-    .option(
-      '--seed <number>',
-      'decides what is left to chance; default: that of the file, or 0',
-      wholeNumber('a seed', 0, 2 ** 32),
-    )
-    .option('--kubeconfig <file>', "server and credentials; default: the administrator's in the data directory")
+    .option('--config <file>', 'Simulation file with node groups and stages (docs/simulate.md)')
+    .option('--seed <number>', 'Random seed (default: from --config, otherwise 0)', wholeNumber('a seed', 0, 2 ** 32))
+    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
     .option(
       '--timeout <seconds>',
-      'how long to wait for a starting API server',
+      'How long to wait for the API server',
       wholeNumber('a number of seconds', 0, 86_400),
       30,
     )
-    .option('--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir);
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir);
   for (const option of [
-    new Option('--nodes <count>', 'how many nodes')
+    new Option('--nodes <count>', 'Number of nodes')
       .argParser(wholeNumber('a number of nodes', 1, MAX_NODES))
       .default(1),
-    new Option('--prefix <name>', 'what nodes and pods are called, before their number').default('simulated'),
-    listOption('--capacity <list>', 'of each node, over cpu=32,memory=256Gi,pods=110'),
-    listOption('--zones <list>', 'zones that the nodes get in turn'),
-    new Option('--lost-after <delay>', 'until nodes fall silent; default: never').argParser(delay),
-    new Option('--loss-rate <rate>', 'the chance that a node is among them; default 1').argParser(rate),
-    new Option('--back-after <delay>', 'until they return; default: never').argParser(delay),
-    new Option('--pods <count>', 'pods to create in the namespace default').argParser(
+    new Option('--prefix <name>', 'Name prefix of nodes and pods').default('simulated'),
+    listOption('--capacity <list>', 'Overrides of the node capacity cpu=32,memory=256Gi,pods=110'),
+    listOption('--zones <list>', 'Zones to assign to nodes, round-robin'),
+    new Option('--lost-after <delay>', 'Time until nodes stop sending heartbeats (default: never)').argParser(delay),
+    new Option('--loss-rate <rate>', 'Probability that --lost-after applies to a node (default: 1)').argParser(rate),
+    new Option('--back-after <delay>', 'Time until lost nodes recover (default: never)').argParser(delay),
+    new Option('--pods <count>', 'Number of pods to create in the default namespace').argParser(
       wholeNumber('a number of pods', 1, MAX_PODS),
     ),
-    new Option('--startup <delay>', 'of any pod, from bound to running').argParser(delay),
-    new Option('--run <delay>', 'until it fails, or succeeds unless its restartPolicy is Always').argParser(delay),
-    new Option('--failure-rate <rate>', 'the chance that a run fails; restartPolicy says what follows').argParser(rate),
-    new Option('--termination <delay>', 'from deleted to gone, within the grace period').argParser(delay),
+    new Option('--startup <delay>', 'Time from binding until a pod is Running').argParser(delay),
+    new Option('--run <delay>', 'Time until a pod fails, or succeeds unless its restartPolicy is Always').argParser(
+      delay,
+    ),
+    new Option('--failure-rate <rate>', 'Probability that a run fails; restartPolicy then applies').argParser(rate),
+    new Option('--termination <delay>', 'Time a deleted pod takes to terminate, up to its grace period').argParser(
+      delay,
+    ),
   ]) {
-    command.addOption(option.conflicts('config').helpGroup('Without a file:'));
+    command.addOption(option.conflicts('config').helpGroup('Without --config:'));
   }
   return command.addHelpText('after', help).action(async (flags: SimulateFlags) => {
     const { readSimulation } = await import('../../kubelet/simulated/read-simulation.ts');
@@ -90,7 +90,7 @@ export function simulateCommand(): Command {
 function simulationOf(flags: SimulateFlags): Simulation {
   const { prefix: name, zones, startup, run, failureRate, termination, lossRate, lostAfter, backAfter } = flags;
   if (!lostAfter && (lossRate ?? backAfter) !== undefined)
-    throw new UsageError('--loss-rate and --back-after need --lost-after, which says when nodes get lost.');
+    throw new UsageError('--loss-rate and --back-after need --lost-after.');
   const capacity = Object.fromEntries((flags.capacity ?? []).map(resourceAmount));
   return {
     nodeGroups: [{ name, count: flags.nodes, capacity, zones }],
@@ -104,7 +104,8 @@ function simulationOf(flags: SimulateFlags): Simulation {
 
 function resourceAmount(pair: string): [string, string] {
   const [name, amount] = pair.split(/=(.*)/s);
-  if (!name || !amount) throw new UsageError(`--capacity: "${pair}" is not a resource with its amount, like cpu=8.`);
+  if (!name || !amount)
+    throw new UsageError(`--capacity: "${pair}" is not of the form RESOURCE=QUANTITY, such as cpu=8.`);
   return [name, amount];
 }
 

@@ -1,25 +1,25 @@
 import { Command, Option } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { table } from '../table.ts';
-import { parseWait } from '../usage-error.ts';
+import { parseWait } from '../flags/usage-error.ts';
+import { table } from '../output/table.ts';
 
 export function tokenCommand(): Command {
-  const token = new Command('token').description('Manage the tokens that join nodes and servers');
-  const dataDir = ['--data-dir <dir>', 'where the cluster keeps everything', defaultDataDir] as const;
+  const token = new Command('token').description('Manage bootstrap tokens for joining nodes and servers');
+  const dataDir = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;
   token
     .command('create')
     .description('Create a token and print the command that joins a machine with it')
     .addOption(
-      new Option('--role <role>', 'what the machine joins as; a server needs a cluster on etcd')
+      new Option('--role <role>', 'Role of the joining machine; "server" requires etcd')
         .choices(['agent', 'server'])
         .default('agent'),
     )
     .option(
       '--ttl <duration>',
-      'lifetime (default: 24h for agents, 15m for servers); 0 never expires, for agents only',
+      'Token lifetime; 0 never expires, for agents only (default: 24h for agents, 15m for servers)',
       parseWait,
     )
-    .option('--description <text>', 'what it is for', '')
+    .option('--description <text>', 'Description of the token', '')
     .option(...dataDir)
     .action(async (options: CreateFlags) => console.log(await joinCommand(options)));
   token
@@ -37,8 +37,8 @@ export function tokenCommand(): Command {
     });
   token
     .command('delete')
-    .description('Delete a token; machines that joined with it stay')
-    .argument('<id>')
+    .description('Delete a token; machines that already joined are not affected')
+    .argument('<id>', 'Token ID, or the full token')
     .option(...dataDir)
     .action(async (id: string, options: { readonly dataDir: string }) => {
       const { deleteToken } = await import('../../cluster/join/tokens.ts');

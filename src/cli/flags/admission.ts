@@ -1,22 +1,24 @@
 import type { Command } from 'commander';
-import { parseCount } from '../usage-error.ts';
+import { parseCount } from './usage-error.ts';
 import { listOption } from './values.ts';
 
-/** kube-apiserver's flags about what may be: AdmissionFlags of the API server. */
+/** kube-apiserver's admission flags. */
 export function addAdmissionFlags(command: Command): Command {
   return command
     .optionsGroup('Admission:')
-    .addOption(listOption('--enable-admission-plugins <list>', 'plugins to use beside those that are on by themselves'))
-    .addOption(listOption('--disable-admission-plugins <list>', 'plugins not to use'))
-    .option('--admission-control-config-file <file>', 'an AdmissionConfiguration: what plugins are told')
+    .addOption(
+      listOption('--enable-admission-plugins <list>', 'Admission plugins to enable in addition to the defaults'),
+    )
+    .addOption(listOption('--disable-admission-plugins <list>', 'Admission plugins to disable'))
+    .option('--admission-control-config-file <file>', 'AdmissionConfiguration file with plugin settings')
     .option(
       '--default-not-ready-toleration-seconds <seconds>',
-      'how long pods stay on a node that is not ready, unless they say otherwise (300)',
+      'tolerationSeconds of the not-ready:NoExecute toleration added to pods (default: 300)',
       parseCount,
     )
     .option(
       '--default-unreachable-toleration-seconds <seconds>',
-      'the same for a node that is not reachable (300)',
+      'tolerationSeconds of the unreachable:NoExecute toleration added to pods (default: 300)',
       parseCount,
     );
 }

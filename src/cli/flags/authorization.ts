@@ -1,23 +1,32 @@
 import type { Command } from 'commander';
-import { parseMilliseconds } from '../usage-error.ts';
+import { parseMilliseconds } from './usage-error.ts';
 
-/** kube-apiserver's flags about who may do what: AuthorizationFlags of the API server. */
+/** kube-apiserver's authorization flags. */
 export function addAuthorizationFlags(command: Command): Command {
   return command
     .optionsGroup('Authorization:')
-    .option('--authorization-mode <modes>', 'in order: Node, RBAC, Webhook, ABAC, AlwaysAllow, AlwaysDeny (Node,RBAC)')
-    .option('--authorization-config <file>', 'AuthorizationConfiguration, instead of modes; may change at any time')
-    .option('--authorization-policy-file <file>', 'policies of the mode ABAC, a JSON object a line')
-    .option('--authorization-webhook-config-file <file>', 'kubeconfig: whom the mode Webhook asks')
-    .option('--authorization-webhook-version <version>', 'of the SubjectAccessReview that is sent (v1beta1)')
+    .option(
+      '--authorization-mode <modes>',
+      'Ordered list of Node, RBAC, Webhook, ABAC, AlwaysAllow, AlwaysDeny (default: Node,RBAC)',
+    )
+    .option(
+      '--authorization-config <file>',
+      'AuthorizationConfiguration file, instead of --authorization-mode; reloaded on change',
+    )
+    .option('--authorization-policy-file <file>', 'ABAC policy file, one JSON object per line')
+    .option('--authorization-webhook-config-file <file>', 'Kubeconfig for the authorization webhook')
+    .option(
+      '--authorization-webhook-version <version>',
+      'SubjectAccessReview version: v1 or v1beta1 (default: v1beta1)',
+    )
     .option(
       '--authorization-webhook-cache-authorized-ttl <duration>',
-      'how long a yes of the webhook is good (5m0s)',
+      'How long to cache "authorized" responses (default: 5m0s)',
       parseMilliseconds,
     )
     .option(
       '--authorization-webhook-cache-unauthorized-ttl <duration>',
-      'how long a no of the webhook is good (30s)',
+      'How long to cache "unauthorized" responses (default: 30s)',
       parseMilliseconds,
     );
 }

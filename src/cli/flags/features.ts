@@ -2,12 +2,12 @@ import type { Command, Option } from 'commander';
 import { listOption } from './values.ts';
 
 export const featureGatesOption = (): Option =>
-  listOption('--feature-gates <list>', 'features that are off by themselves: GenericWorkload=true,...');
+  listOption('--feature-gates <list>', 'Feature gates to set, such as GenericWorkload=true');
 
-/** kube-apiserver's flags about what is there at all: FeatureFlags of the API server. */
+/** kube-apiserver's flags for feature gates and API versions. */
 export function addFeatureFlags(command: Command): Command {
   return command
     .optionsGroup('Features:')
     .addOption(featureGatesOption())
-    .addOption(listOption('--runtime-config <list>', 'versions to serve beside the stable ones: api/alpha=true,...'));
+    .addOption(listOption('--runtime-config <list>', 'API versions to enable or disable, such as api/alpha=true'));
 }

@@ -2,7 +2,7 @@ import type { Option } from 'commander';
 import { isCollection, parseAllDocuments } from 'yaml';
 import { readYamlFile } from '../../schema/yaml/file.ts';
 import { readTextFile } from '../../utils/text-file.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from './usage-error.ts';
 
 /** Values by flag name, as they would be typed on the command line. */
 export type FlagValues = ReadonlyMap<string, readonly string[]>;

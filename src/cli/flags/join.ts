@@ -13,10 +13,10 @@ const outputFlag = 'audit-log-path';
 /** Adds the flags that join a cluster, and sets the option `sharedFlags`. Call it after all other flags are added. */
 export function addJoinFlags(command: Command): Command {
   command
-    .optionsGroup('Joining as a further server (see "skiff token create --role server"):')
-    .option('--join <url>', 'a running server, whose credentials and flags this one inherits')
-    .option('--token <token>', 'a server token; needed only for the first start')
-    .option('--ca-cert-hash <hash>', 'pins the cluster CA: "sha256:..."');
+    .optionsGroup('Joining as an additional server (see "skiff token create --role server"):')
+    .option('--join <url>', 'URL of a running server, whose credentials and flags this one inherits')
+    .option('--token <token>', 'Server join token; needed only for the first start')
+    .option('--ca-cert-hash <hash>', 'Hash that pins the cluster CA ("sha256:...")');
   const shared: Flag[] = [];
   for (const option of command.options) {
     const name = option.name();

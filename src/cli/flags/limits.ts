@@ -1,44 +1,48 @@
 import type { Command } from 'commander';
-import { parseCount, parseMilliseconds, parseWait, UsageError } from '../usage-error.ts';
+import { parseCount, parseMilliseconds, parseWait, UsageError } from './usage-error.ts';
 import { booleanOption } from './values.ts';
 
-/** kube-apiserver's flags about how much is served at a time: LimitFlags of the API server. */
+/** kube-apiserver's flags for concurrency, timeouts and shutdown. */
 export function addLimitFlags(command: Command): Command {
   return command
-    .optionsGroup('Fairness and limits:')
-    .addOption(
-      booleanOption(
-        'enable-priority-and-fairness',
-        'whether flow schemas and priority levels say who is served first (true)',
-      ),
-    )
+    .optionsGroup('Request limits and shutdown:')
+    .addOption(booleanOption('enable-priority-and-fairness', 'Enable API Priority and Fairness (default: true)'))
     .option(
       '--max-requests-inflight <number>',
-      'seats, with the next; without fairness: readers at a time (400)',
+      'Maximum non-mutating requests in flight; with API Priority and Fairness, added to the mutating limit (default: 400)',
       parseCount,
     )
-    .option('--max-mutating-requests-inflight <number>', 'the same of writers (200)', parseCount)
-    .option('--request-timeout <duration>', 'how long a request may take (1m0s)', parseMilliseconds)
+    .option(
+      '--max-mutating-requests-inflight <number>',
+      'Maximum mutating requests in flight (default: 200)',
+      parseCount,
+    )
+    .option(
+      '--request-timeout <duration>',
+      'Timeout of requests that are not long-running (default: 1m0s)',
+      parseMilliseconds,
+    )
     .option(
       '--goaway-chance <fraction>',
-      'part of the requests after which a client is asked to connect anew (0)',
+      'Fraction of HTTP/2 requests that get a GOAWAY, to rebalance clients (default: 0)',
       parseFraction,
     )
-    .option('--http2-max-streams-per-connection <number>', 'requests at a time on one connection (250)', parseCount)
+    .option(
+      '--http2-max-streams-per-connection <number>',
+      'Maximum concurrent streams per HTTP/2 connection (default: 250)',
+      parseCount,
+    )
     .option(
       '--shutdown-delay-duration <duration>',
-      'how long a server that is to stop serves as before (0s)',
+      'How long to keep serving after a shutdown signal (default: 0s)',
       parseWait,
     )
     .addOption(
-      booleanOption(
-        'shutdown-send-retry-after',
-        'whether who comes while the last requests are finished is told to come again (false)',
-      ),
+      booleanOption('shutdown-send-retry-after', 'Reject new requests with 429 and Retry-After while draining'),
     )
     .option(
       '--shutdown-watch-termination-grace-period <duration>',
-      'over how long the watches of a server that stops are ended (0s)',
+      'Period over which watches are closed at shutdown (default: 0s)',
       parseWait,
     );
 }

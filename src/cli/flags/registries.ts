@@ -9,11 +9,11 @@ function registryOption(flags: string, description: string, normalize: (text: st
 }
 
 export const registryOptions = (): Option[] => [
-  registryOption('--registry-mirror <registry=url>', 'mirror to try first; a bare URL mirrors docker.io', (text) => {
+  registryOption('--registry-mirror <registry=url>', 'Mirror to try first; a bare URL mirrors docker.io', (text) => {
     const { registry, url } = parseMirror(text);
     return `${registry}=${url}`;
   }),
-  registryOption('--insecure-registry <host:port>', 'registry that may use plain HTTP or unverified TLS', (text) =>
+  registryOption('--insecure-registry <host:port>', 'Registry that may use plain HTTP or unverified TLS', (text) =>
     parseRegistry(text, '--insecure-registry'),
   ),
   registryOption('--registry-ca <registry=file>', 'PEM file with the CA of a registry or mirror', (text) => {

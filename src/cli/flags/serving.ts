@@ -7,15 +7,20 @@ export function addServingFlags(command: Command): Command {
     .optionsGroup('Serving:')
     .option(
       '--tls-cert-file <file>',
-      'certificate to serve with, with those that lead to its authority (one of its own)',
+      'Serving certificate, followed by any intermediates (default: issued by the cluster CA)',
     )
-    .option('--tls-private-key-file <file>', 'its key')
+    .option('--tls-private-key-file <file>', 'Private key of --tls-cert-file')
     .addOption(
       repeatedOption(
         '--tls-sni-cert-key <cert,key[:names]>',
-        'a certificate for clients that ask for one of its names',
+        'Certificate and key to serve for the given SNI names (repeatable)',
       ),
     )
-    .option('--tls-min-version <version>', 'VersionTLS10, VersionTLS11, VersionTLS12 or VersionTLS13 (VersionTLS12)')
-    .addOption(listOption('--tls-cipher-suites <list>', "of TLS 1.2, by Go's names (what Go offers)"));
+    .option(
+      '--tls-min-version <version>',
+      'VersionTLS10, VersionTLS11, VersionTLS12 or VersionTLS13 (default: VersionTLS12)',
+    )
+    .addOption(
+      listOption('--tls-cipher-suites <list>', 'TLS 1.2 cipher suites, by IANA name (default: as kube-apiserver)'),
+    );
 }

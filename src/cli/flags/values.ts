@@ -1,22 +1,22 @@
 import { Option } from 'commander';
 import { parseBool } from '../../schema/go-words.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from './usage-error.ts';
 
 /** A flag that is true when it stands alone: --name, --name=true, --name=false. */
 export function booleanOption(name: string, description: string): Option {
   return new Option(`--${name} [bool]`, description).preset('true').argParser((text) => {
     const value = parseBool(text);
-    if (value === undefined) throw new UsageError(`"${text}" is neither true nor false.`);
+    if (value === undefined) throw new UsageError(`"${text}" is not a boolean: use true or false.`);
     return value;
   });
 }
 
-/** A flag that may be given again; each is one value. */
+/** A repeatable flag with one value per occurrence. */
 export function repeatedOption(flags: string, description: string): Option {
   return new Option(flags, description).argParser((text, before?: readonly string[]) => [...(before ?? []), text]);
 }
 
-/** A flag with values between commas, which may be given again. */
+/** A repeatable flag with comma-separated values. */
 export function listOption(flags: string, description: string): Option {
   return new Option(flags, description).argParser((text, before?: readonly string[]) => [
     ...(before ?? []),
@@ -25,4 +25,6 @@ export function listOption(flags: string, description: string): Option {
 }
 
 export const logLevelOption = (): Option =>
-  new Option('--log-level <level>', 'how much to log').choices(['debug', 'info', 'warn', 'error']).default('info');
+  new Option('--log-level <level>', 'Minimum level of log messages')
+    .choices(['debug', 'info', 'warn', 'error'])
+    .default('info');

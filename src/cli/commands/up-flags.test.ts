@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { componentArgs, settleSettings } from '../../cluster/data-dir/settings.ts';
 import { scratchDir, writeFiles } from '../../cluster/data-dir/test-files.ts';
-import { addUpFlags, forwardedFlags, readUpFlags } from './up.ts';
+import { addUpFlags, forwardedFlags, readUpFlags } from './up-flags.ts';
 
 function read(config: string, ...args: string[]) {
   const dir = scratchDir();

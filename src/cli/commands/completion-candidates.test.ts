@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { complete } from './completion.ts';
-import { createProgram } from './program.ts';
+import { createProgram } from '../program.ts';
+import { complete } from './completion-candidates.ts';
 
 test.each([
   ['sta', ['status']],

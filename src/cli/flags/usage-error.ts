@@ -1,6 +1,6 @@
-import { parseDuration } from '../schema/duration.ts';
+import { parseDuration } from '../../schema/duration.ts';
 
-/** The command line asks for something that makes no sense. */
+/** Invalid command-line arguments. The process exits with code 2. */
 export class UsageError extends Error {
   override name = 'UsageError';
 }
@@ -12,7 +12,7 @@ export function parsePort(text: string): number {
   return port;
 }
 
-/** A number of things, at least one. */
+/** A positive integer. */
 export function parseCount(text: string): number {
   const count = Number(text);
   if (!/^\d+$/.test(text) || count < 1 || !Number.isSafeInteger(count))
@@ -26,11 +26,11 @@ export function parseMilliseconds(text: string): number {
   try {
     milliseconds = Number(parseDuration(text)) / 1e6;
   } catch {
-    // Told below, as what is no time at all.
+    // Reported below.
   }
   if (milliseconds <= 0) throw new UsageError(`"${text}" is not a duration such as 1m0s.`);
   return milliseconds;
 }
 
-/** The same, and 0. */
+/** Like `parseMilliseconds`, but also accepts 0. */
 export const parseWait = (text: string): number => (/^0[a-z]*$/.test(text) ? 0 : parseMilliseconds(text));

@@ -4,10 +4,10 @@ import { type Component, components } from '../../cluster/data-dir/layout.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { type ClusterSettings, overrideFlags } from '../../cluster/data-dir/settings.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { parsePort, UsageError } from '../usage-error.ts';
+import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
+import { parsePort, UsageError } from '../flags/usage-error.ts';
+import { repeatedOption } from '../flags/values.ts';
 import { componentOptions, parseComponentFlag } from './component-flags.ts';
-import { type FlagValues, readFlagFile } from './flag-file.ts';
-import { repeatedOption } from './values.ts';
 
 /** Flags of the components that `up` offers under their own names. */
 export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
@@ -26,12 +26,12 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
 export function addUpFlags(command: Command): Command {
   command
     .option('--config <file>', 'YAML or JSON file whose keys are these flags; the command line overrides it')
-    .option('--data-dir <dir>', `data directory (default: ${defaultDataDir})`)
-    .option('--secure-port <port>', 'port of the API server (default: 6443)')
-    .option('--node-ip <address>', 'fixed address of this node (default: "auto", which follows the default route)')
-    .option('--node-name <name>', 'name of this node (default: the host name)')
-    .option('--service-cluster-ip-range <cidr>', 'Service addresses (default: 10.96.0.0/16, or a free range)')
-    .option('--cluster-cidr <cidr>', 'pod addresses (default: 10.244.0.0/16, or a free range)');
+    .option('--data-dir <dir>', `Data directory (default: ${defaultDataDir})`)
+    .option('--secure-port <port>', 'Port of the API server (default: 6443)')
+    .option('--node-ip <address>', 'Fixed address of this node (default: "auto", which follows the default route)')
+    .option('--node-name <name>', 'Name of this node (default: the host name)')
+    .option('--service-cluster-ip-range <cidr>', 'Service CIDR (default: 10.96.0.0/16, or a free range)')
+    .option('--cluster-cidr <cidr>', 'Pod CIDR (default: 10.244.0.0/16, or a free range)');
   for (const component of components) {
     for (const option of componentOptions(component).filter((one) => forwardedFlags[component].includes(one.name()))) {
       const { flags, description } = option;
@@ -42,7 +42,7 @@ export function addUpFlags(command: Command): Command {
     command.addOption(
       repeatedOption(
         `--${component}-flag <name=value>`,
-        `any flag of "skiff ${component}"; NAME= removes it (repeatable)`,
+        `Any flag of "skiff ${component}"; NAME= removes it (repeatable)`,
       ),
     );
   }

@@ -1,4 +1,4 @@
-import type { Progress } from '../utils/progress.ts';
+import type { Progress } from '../../utils/progress.ts';
 
 /** Shows each step as it is worked on and how long it took; on a terminal the line is rewritten, elsewhere it is printed once. */
 export function consoleProgress(): Progress {

@@ -2,9 +2,9 @@ import { resolve } from 'node:path';
 import type { Option } from 'commander';
 import type { Component } from '../../cluster/data-dir/layout.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { agentCommand } from '../commands/agent.ts';
-import { serverCommand } from '../commands/server.ts';
-import { UsageError } from '../usage-error.ts';
+import { UsageError } from '../flags/usage-error.ts';
+import { agentCommand } from './agent.ts';
+import { serverCommand } from './server.ts';
 
 export const componentOptions = (component: Component): readonly Option[] =>
   (component === 'server' ? serverCommand() : agentCommand()).options;
