@@ -73,7 +73,7 @@ const { metafile } = await build({
   entryPoints: {
     scheduler: 'src/scheduler/index.ts',
     testing: 'src/testing/index.ts',
-    'yaml-worker': 'src/apiserver/http/yaml-worker.ts',
+    'yaml-worker': 'src/apiserver/http/encoding/yaml-worker.ts',
   },
   outdir: 'dist',
   outExtension: { '.js': '.mjs' },

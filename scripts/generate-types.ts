@@ -92,6 +92,6 @@ for (const gv of groupVersions) {
   for (const [file, names] of [...imports].sort()) {
     head.push(`import type { ${[...names].sort().join(', ')} } from '../${file}.gen.ts';`);
   }
-  if (constants.length) head.push(`import type { ResourceType } from '../resource.ts';`);
+  if (constants.length) head.push(`import type { ResourceType } from '../meta/types.ts';`);
   writeFileSync(`src/api/${pathOf(gv)}.gen.ts`, `${[...head, '', ...body, ...constants].join('\n')}\n`);
 }

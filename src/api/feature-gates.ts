@@ -2,7 +2,7 @@
  * Feature gates of v1.36: what users turn on that is off by itself.
  * https://kubernetes.io/docs/reference/command-line-tools-reference/feature-gates/
  */
-import { parseBool } from '../schema/go-words.ts';
+import { parseBool } from '../schema/go-type-names.ts';
 import { quote } from '../schema/quote.ts';
 
 /** Those that make a difference in Skiff. */

@@ -15,7 +15,7 @@ import { quote } from '../schema/quote.ts';
 import { KeylessElement, type Shape, shapeOf } from '../schema/shape.ts';
 import { formatTime } from '../schema/time.ts';
 import { fieldSetOf, mergeValues, reconciled, removeFields, withNamedFields } from '../schema/typed-value.ts';
-import { capUpdaters, identity, type Owner, type Owners, order, readOwners, writeOwners } from './field-owners.ts';
+import { capUpdaters, identity, type Owner, type Owners, order, readOwners, writeOwners } from './field-managers.ts';
 import { lastAppliedFields, MIGRATING_MANAGER, withLastApplied } from './managed-fields-last-applied.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 

@@ -1,36 +1,14 @@
-import type { ListMeta, ObjectMeta } from './meta/v1.gen.ts';
+import type { GroupResource } from './meta/types.ts';
+import type { ListMeta } from './meta/v1.gen.ts';
 
-/** What every persisted object has. */
-export interface KubeObject {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: ObjectMeta;
-}
+// Defined in meta/ so that the generated group folders need nothing from this folder.
+export type { GroupResource, GroupVersionResource, KubeObject, ResourceType } from './meta/types.ts';
 
 export interface KubeList<T> {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: ListMeta;
   readonly items: readonly T[];
-}
-
-export interface GroupResource {
-  /** "" is the core group. */
-  readonly group: string;
-  /** Plural name as in paths: "pods". */
-  readonly resource: string;
-}
-
-export interface GroupVersionResource extends GroupResource {
-  readonly version: string;
-}
-
-/** A resource that objects of type T are kept under; one constant for each is generated from the model (`pods`). */
-export interface ResourceType<T extends KubeObject = KubeObject> extends GroupVersionResource {
-  readonly kind: string;
-  readonly namespaced: boolean;
-  /** Never set; carries T through inference. */
-  readonly phantom?: T;
 }
 
 /** "v1", "apps/v1". */

@@ -1,4 +1,4 @@
-import { kindOf } from '../schema/go-words.ts';
+import { kindOf } from '../schema/go-type-names.ts';
 import { DepthError, isJsonObject } from '../schema/json.ts';
 import { jsonSyntaxError } from '../schema/json-syntax.ts';
 import { type ApiError, errors } from './errors.ts';

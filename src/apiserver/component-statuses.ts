@@ -1,5 +1,5 @@
 import { errors } from '../api/errors.ts';
-import type { VirtualHandler } from './core.ts';
+import type { VirtualHandler } from './interfaces/core.ts';
 
 /** Undefined where the component is well, otherwise what is wrong with it. */
 export type ComponentCheck = () => string | undefined | Promise<string | undefined>;

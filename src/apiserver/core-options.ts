@@ -4,16 +4,17 @@ import type { Store } from '../store/store.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { type Family, labelText, type Registry, Values } from '../utils/metrics.ts';
-import type { AdmissionPlugin, Authorizer } from './admission.ts';
 import type { WatchCaches } from './cache/caches.ts';
-import type { VirtualHandler } from './core.ts';
+import type { ObjectReader } from './cache/object-reader.ts';
 import type { ConvertObjects } from './custom/versions.ts';
-import type { ObjectReader } from './object-reader.ts';
+import type { AdmissionPlugin } from './interfaces/admission.ts';
+import type { Authorizer } from './interfaces/authorizer.ts';
+import type { VirtualHandler } from './interfaces/core.ts';
 import type { RegistryHooks } from './registry/hooks.ts';
 import { IpRange } from './registry/ip-range.ts';
 import { namespaceHooks } from './registry/namespaces.ts';
 import { nodePortsInUse, ServiceAllocator } from './registry/service-allocator.ts';
-import type { Resources } from './resource-table.ts';
+import type { Resources } from './resources/resource-table.ts';
 
 export interface CoreOptions {
   readonly store: Store;

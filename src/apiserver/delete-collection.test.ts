@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../test/support/core-fixture.ts';
 import { errors } from '../api/errors.ts';
-import type { AdmissionPlugin } from './admission.ts';
-import type { DeleteParameters, ListParameters } from './core.ts';
+import type { AdmissionPlugin } from './interfaces/admission.ts';
+import type { DeleteParameters, ListParameters } from './interfaces/core.ts';
 
 /** Config maps a to f, the last without the label. */
 async function maps(admission: readonly AdmissionPlugin[] = []) {

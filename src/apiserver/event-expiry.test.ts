@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { coreFixture } from '../../test/support/core-fixture.ts';
 import { events } from '../api/core/v1.gen.ts';
 import { events as newEvents } from '../api/events/v1.gen.ts';
-import { LmdbStore } from '../store/lmdb.ts';
+import { LmdbStore } from '../store/lmdb/lmdb-store.ts';
 import type { Store } from '../store/store.ts';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';

@@ -15,7 +15,7 @@ import type {
 } from '../client/client.ts';
 import type { UserInfo } from '../component-base/authentication/user.ts';
 import { deepFreeze } from '../schema/freeze.ts';
-import type { ApiCore, DeleteParameters, RequestContext, Stored, Target, WatchEventType } from './core.ts';
+import type { ApiCore, DeleteParameters, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
 
 export interface InProcessOptions {
   readonly user: UserInfo;

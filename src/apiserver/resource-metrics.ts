@@ -18,7 +18,7 @@ import { formatDuration } from '../schema/duration.ts';
 import { formatQuantity } from '../schema/quantity.ts';
 import { formatTime } from '../schema/time.ts';
 import { compileSelection } from './cache/selection.ts';
-import type { ListParameters, ServedResource } from './core.ts';
+import type { ListParameters, ServedResource } from './interfaces/core.ts';
 
 /** The two resources. Whatever is not known is left out. */
 export function meteredResources(metered: Metered): ServedResource[] {

@@ -12,10 +12,10 @@ import { silent } from '../utils/log.ts';
 import { generateKey, privateKeyPem } from '../utils/x509.ts';
 import { ensureBootstrap } from './bootstrap/ensure.ts';
 import { createInProcessClient } from './in-process-client.ts';
-import { buildResourceTable } from './resource-table.ts';
+import type { Strategy } from './interfaces/strategy.ts';
+import { buildResourceTable } from './resources/resource-table.ts';
 import { createSecurity, type Security } from './security.ts';
 import { type Core, createCore } from './server-core.ts';
-import type { Strategy } from './strategy.ts';
 
 const virtual = (group: string, resource: string, kind: string): ResourceType => ({
   group,

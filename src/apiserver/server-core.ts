@@ -6,21 +6,28 @@ import { groupResourceName, type KubeObject, type Mutable } from '../api/resourc
 import type { Model } from '../schema/resolve.ts';
 import type { Clock } from '../utils/clock.ts';
 import { Pace, turns } from '../utils/turns.ts';
-import type { Authorizer } from './admission.ts';
-import { AdmissionChain } from './admission-chain.ts';
+import { AdmissionChain } from './admission/chain.ts';
 import { refusal, refusalText } from './authorization/forbidden.ts';
 import { WatchCaches } from './cache/caches.ts';
 import type { Entry } from './cache/entry.ts';
+import { inStoredFields } from './cache/field-labels.ts';
+import { CachedObjects } from './cache/object-reader.ts';
 import { Reader } from './cache/reader.ts';
 import { validateListOptions } from './cache/resource-version.ts';
 import { splitSelection } from './cache/selection.ts';
 import { identity, type Versions, versionsOf, viewed } from './conversion/versions.ts';
+import { builtinHooks, type CoreOptions } from './core-options.ts';
+import { listCustom } from './custom/converted-list.ts';
+import { ConvertedSink } from './custom/converted-watch.ts';
+import { type ConvertObjects, CustomVersions, isCustomResource } from './custom/versions.ts';
+import type { Authorizer } from './interfaces/authorizer.ts';
 import type {
   ApiCore,
   Body,
   ConnectOptions,
   CoreWatch,
   CoreWatchSink,
+  CustomKind,
   DeleteParameters,
   DeleteResult,
   ListParameters,
@@ -34,19 +41,12 @@ import type {
   VirtualHandler,
   WatchParameters,
   WriteParameters,
-} from './core.ts';
-import { builtinHooks, type CoreOptions } from './core-options.ts';
-import { listCustom } from './custom/converted-list.ts';
-import { ConvertedSink } from './custom/converted-watch.ts';
-import type { CustomKind } from './custom/kind.ts';
-import { type ConvertObjects, CustomVersions, isCustomResource } from './custom/versions.ts';
-import { inStoredFields } from './field-labels.ts';
+} from './interfaces/core.ts';
+import { managerOf } from './metadata/manager-names.ts';
 import { AdmissionMetrics } from './metrics/admission.ts';
-import { CachedObjects } from './object-reader.ts';
 import { decodeBody, decodeObject, type ExpectedKind, kindOf, parseBody, repeatedBody } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
 import { evictPod } from './registry/eviction.ts';
-import { managerOf } from './registry/manager-names.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
 import { patcher } from './registry/patcher.ts';
 import { bindPod } from './registry/pods.ts';
@@ -55,12 +55,19 @@ import type { RepeatedBody } from './registry/repeated-bodies.ts';
 import { createAgain, createAnew } from './registry/repeated-creates.ts';
 import { checkScales, scaleOf } from './registry/scale.ts';
 import { scalePathsOf, updateScale } from './registry/scale-update.ts';
+import {
+  answer,
+  attributesOf,
+  checkIdentity,
+  expectedKind,
+  isBindings,
+  mustServe,
+  type Selectors,
+} from './registry/targets.ts';
 import { prepareVirtual } from './registry/virtual.ts';
-import type { Resources } from './resource-table.ts';
-import { answer, attributesOf, checkIdentity, expectedKind, isBindings, mustServe, type Selectors } from './targets.ts';
+import type { Resources } from './resources/resource-table.ts';
 
 export type { CoreOptions } from './core-options.ts';
-export type { ObjectReader } from './object-reader.ts';
 
 export function createCore(options: CoreOptions): Core {
   return new Core(options);

@@ -4,7 +4,7 @@ import { deployments } from '../api/apps/v1.gen.ts';
 import { model } from '../api/model.ts';
 import { MemoryStore } from '../store/memory.ts';
 import type { Store } from '../store/store.ts';
-import { buildResourceTable } from './resource-table.ts';
+import { buildResourceTable } from './resources/resource-table.ts';
 import { modelHash, withStoredDefaults } from './stored-defaults.ts';
 import { strategies } from './strategies/index.ts';
 

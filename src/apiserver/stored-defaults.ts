@@ -8,9 +8,9 @@ import { MappedStore } from '../store/mapped-store.ts';
 import type { KeyValue, Store } from '../store/store.ts';
 import { skiffVersion } from '../utils/version.ts';
 import { storedText } from './cache/stored-text.ts';
-import { KeyResources } from './key-resources.ts';
 import { decodeAs, kindOf } from './registry/body.ts';
-import type { Resources } from './resource-table.ts';
+import { KeyResources } from './resources/key-resources.ts';
+import type { Resources } from './resources/resource-table.ts';
 
 /** Beside the objects of the API: which model the newest of them were written with, and since when. */
 export const MODEL_KEY = '/skiff/model';

@@ -8,8 +8,9 @@ import { ApiError, errors } from '../api/errors.ts';
 import { events } from '../api/events/v1.gen.ts';
 import { poddisruptionbudgets } from '../api/policy/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../api/resource.ts';
-import type { AdmissionPlugin, AuthorizerAttributes } from './admission.ts';
-import { mutableOf } from './admission-plugins/readers.ts';
+import { mutableOf } from './admission/readers.ts';
+import type { AdmissionPlugin } from './interfaces/admission.ts';
+import type { AuthorizerAttributes } from './interfaces/authorizer.ts';
 import { strategies } from './strategies/index.ts';
 
 const named = (name: string) => ({ metadata: { name } });

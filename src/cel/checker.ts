@@ -1,5 +1,7 @@
 /** Types of all nodes, and which function each call means. https://github.com/google/cel-spec/blob/master/doc/langdef.md#type-checking */
+
 import { type Ast, type CallExpr, type ComprehensionExpr, type Expr, qualifiedName, type StructExpr } from './ast.ts';
+import type { CheckedAst, Reference } from './checked-ast.ts';
 import type { Environment, FunctionDeclaration } from './environment.ts';
 import type { Issue } from './issues.ts';
 import {
@@ -22,26 +24,6 @@ import {
 } from './types.ts';
 import { validate } from './validators.ts';
 import { valueType } from './values.ts';
-
-/** What a name or a call turned out to mean. */
-export type Reference =
-  | { readonly kind: 'variable'; readonly name: string }
-  | { readonly kind: 'type'; readonly type: CelType }
-  /** The function's full name, whether the call's target is an argument, and the overloads that may be meant. */
-  | {
-      readonly kind: 'function';
-      readonly declaration: FunctionDeclaration;
-      readonly overloads: readonly string[];
-      readonly member: boolean;
-    };
-
-export interface CheckedAst extends Ast {
-  /** By node id. */
-  readonly types: ReadonlyMap<number, CelType>;
-  readonly references: ReadonlyMap<number, Reference>;
-  /** Of the whole. */
-  readonly type: CelType;
-}
 
 export type Checked = { readonly ast: CheckedAst } | { readonly issues: readonly Issue[] };
 

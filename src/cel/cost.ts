@@ -4,7 +4,7 @@
  * https://kubernetes.io/docs/reference/using-api/cel/#estimated-cost-limits
  */
 import { ACCUMULATOR, type CallExpr, type ComprehensionExpr, type Expr } from './ast.ts';
-import type { CheckedAst } from './checker.ts';
+import type { CheckedAst } from './checked-ast.ts';
 import { estimateLibraryCall } from './cost-libraries.ts';
 import {
   add,

@@ -2,7 +2,7 @@
 
 import { LruMap } from '../utils/lru-map.ts';
 import { messageOf } from '../utils/message-of.ts';
-import type { CheckedAst } from './checker.ts';
+import type { CheckedAst } from './checked-ast.ts';
 import { check } from './checker.ts';
 import type { Environment } from './environment.ts';
 import { displayIssues } from './issues.ts';

@@ -1,6 +1,6 @@
 /** What is checked of an expression after its types: literals that could only fail, and literals of mixed types. */
 import { type CallExpr, children, type Expr } from './ast.ts';
-import type { CheckedAst } from './checker.ts';
+import type { CheckedAst } from './checked-ast.ts';
 import { checkFormatCall } from './format-string.ts';
 import type { Issue } from './issues.ts';
 import { compileRegExp } from './regexp.ts';

@@ -2,7 +2,7 @@ import { type FeatureGate, type FeatureGates, noGates, readFeatureGates } from '
 import { groupVersions } from '../api/groups.ts';
 import { apiVersionOf } from '../api/resource.ts';
 import { isUnservedVersion } from '../api/unserved-kinds.ts';
-import { parseBool } from '../schema/go-words.ts';
+import { parseBool } from '../schema/go-type-names.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import type { Logger } from '../utils/log.ts';
 import { messageOf } from '../utils/message-of.ts';

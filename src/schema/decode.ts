@@ -13,7 +13,7 @@ import { formatDuration, parseDuration } from './duration.ts';
 import { embeddedName } from './embedded.ts';
 import { noteGivenEmpty } from './given-empty.ts';
 import { typeOfField } from './go-aliases.ts';
-import { describe, goType, kindOf } from './go-words.ts';
+import { describe, goType, kindOf } from './go-type-names.ts';
 import { LargeInt } from './int64.ts';
 import { cloneJson, DepthError, inKeyOrder, isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
 import type { Field, ObjectSchema, ScalarSchema, ScalarType, Schema } from './model.ts';

@@ -9,7 +9,7 @@ import { backup } from '../../src/cluster/backup/backup.ts';
 import { BackupReader } from '../../src/cluster/backup/reader.ts';
 import { restore } from '../../src/cluster/backup/restore.ts';
 import { ensureCertificates } from '../../src/cluster/pki/certificates.ts';
-import { LmdbStore } from '../../src/store/lmdb.ts';
+import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
 import type { RangeResult } from '../../src/store/store.ts';
 import { realClock as clock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';

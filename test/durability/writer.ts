@@ -1,6 +1,6 @@
 // The process that is killed: writes the seed's transactions and prints each acknowledged revision.
 import { flushCompileCache } from 'node:module';
-import { LmdbStore } from '../../src/store/lmdb.ts';
+import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
 import { realClock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { transactionAt } from './workload.ts';

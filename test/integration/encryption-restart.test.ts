@@ -13,7 +13,7 @@ import { createEventRecorder } from '../../src/client/recorder.ts';
 import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { featuresOf } from '../../src/component-base/features.ts';
 import { startStorageVersionMigrator } from '../../src/controllers/storageversionmigrator/storage-version-migrator.ts';
-import { LmdbStore } from '../../src/store/lmdb.ts';
+import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
 import { realClock, settle } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { generateKey, privateKeyPem } from '../../src/utils/x509.ts';

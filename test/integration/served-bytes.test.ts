@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { roles } from '../../src/api/rbac/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
-import { decodeProtobuf } from '../../src/apiserver/http/protobuf.ts';
+import { decodeProtobuf } from '../../src/apiserver/http/encoding/protobuf.ts';
 import { json, TestServer } from '../../src/apiserver/http/test-server.ts';
 import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { ProtoReader } from '../../src/schema/protobuf-wire.ts';

@@ -1,6 +1,7 @@
 import { ApiError } from '../../src/api/errors.ts';
 import { model } from '../../src/api/model.ts';
 import type { KubeObject } from '../../src/api/resource.ts';
+import { createInProcessClient } from '../../src/apiserver/in-process-client.ts';
 import type {
   CoreWatch,
   CoreWatchSink,
@@ -9,9 +10,8 @@ import type {
   Target,
   WatchEventType,
   WatchParameters,
-} from '../../src/apiserver/core.ts';
-import { createInProcessClient } from '../../src/apiserver/in-process-client.ts';
-import { buildResourceTable, type Strategies } from '../../src/apiserver/resource-table.ts';
+} from '../../src/apiserver/interfaces/core.ts';
+import { buildResourceTable, type Strategies } from '../../src/apiserver/resources/resource-table.ts';
 import { type Core, type CoreOptions, createCore } from '../../src/apiserver/server-core.ts';
 import type { Client } from '../../src/client/client.ts';
 import { MemoryStore } from '../../src/store/memory.ts';

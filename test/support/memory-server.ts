@@ -4,7 +4,7 @@ import { allGates } from '../../src/api/feature-gates.ts';
 import { model } from '../../src/api/model.ts';
 import type { CoreOptions } from '../../src/apiserver/core-options.ts';
 import { createInProcessClient } from '../../src/apiserver/in-process-client.ts';
-import { buildResourceTable } from '../../src/apiserver/resource-table.ts';
+import { buildResourceTable } from '../../src/apiserver/resources/resource-table.ts';
 import { type Core, createCore } from '../../src/apiserver/server-core.ts';
 import { strategies } from '../../src/apiserver/strategies/index.ts';
 import type { Client } from '../../src/client/client.ts';

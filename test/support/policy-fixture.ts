@@ -16,7 +16,7 @@ import { ApiError } from '../../src/api/errors.ts';
 import type { Status } from '../../src/api/meta/v1.gen.ts';
 import { model } from '../../src/api/model.ts';
 import type { Draft } from '../../src/api/resource.ts';
-import type { Authorizer } from '../../src/apiserver/admission.ts';
+import type { Authorizer } from '../../src/apiserver/interfaces/authorizer.ts';
 import { mutatingAdmissionPolicy } from '../../src/apiserver/policies/mutating.ts';
 import { type PolicyOptions, validatingAdmissionPolicy } from '../../src/apiserver/policies/validating.ts';
 import { strategies } from '../../src/apiserver/strategies/index.ts';

@@ -4,7 +4,7 @@ import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import { alwaysAllow } from '../../apiserver/authorization/modes.ts';
 import { createInProcessClient } from '../../apiserver/in-process-client.ts';
-import { buildResourceTable } from '../../apiserver/resource-table.ts';
+import { buildResourceTable } from '../../apiserver/resources/resource-table.ts';
 import { createCore } from '../../apiserver/server-core.ts';
 import type { Client } from '../../client/client.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';

@@ -5,7 +5,7 @@ import { nodes as nodeMetrics } from '../../api/metrics/v1beta1.gen.ts';
 import { clusterroles } from '../../api/rbac/v1.gen.ts';
 import { isSimulated, simulatedUsage } from '../../api/simulated-usage.ts';
 import { meteredResources } from '../../apiserver/resource-metrics.ts';
-import type { Resources } from '../../apiserver/resource-table.ts';
+import type { Resources } from '../../apiserver/resources/resource-table.ts';
 import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { indexByNode, podsOn } from '../../client/node-pods.ts';

@@ -2,7 +2,7 @@
 
 import type { PersistentVolumeClaim, PodTemplateSpec } from '../core/v1.gen.ts';
 import type { LabelSelector, ListMeta, ObjectMeta } from '../meta/v1.gen.ts';
-import type { ResourceType } from '../resource.ts';
+import type { ResourceType } from '../meta/types.ts';
 
 export interface ControllerRevision {
   readonly apiVersion: 'apps/v1';

@@ -2,7 +2,7 @@
 
 import type { EventSource, ObjectReference } from '../core/v1.gen.ts';
 import type { ListMeta, ObjectMeta } from '../meta/v1.gen.ts';
-import type { ResourceType } from '../resource.ts';
+import type { ResourceType } from '../meta/types.ts';
 
 export interface Event {
   readonly apiVersion: 'events.k8s.io/v1';

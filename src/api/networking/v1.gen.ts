@@ -2,7 +2,7 @@
 
 import type { TypedLocalObjectReference } from '../core/v1.gen.ts';
 import type { Condition, LabelSelector, ListMeta, ObjectMeta } from '../meta/v1.gen.ts';
-import type { ResourceType } from '../resource.ts';
+import type { ResourceType } from '../meta/types.ts';
 
 export interface HTTPIngressPath {
   readonly path?: string;

@@ -2,7 +2,7 @@
 
 import type { NodeSelector } from '../core/v1.gen.ts';
 import type { Condition, ListMeta, ObjectMeta } from '../meta/v1.gen.ts';
-import type { ResourceType } from '../resource.ts';
+import type { ResourceType } from '../meta/types.ts';
 
 export interface AllocatedDeviceStatus {
   readonly driver: string;

@@ -2,7 +2,7 @@
 
 import type { PersistentVolumeSpec, TopologySelectorTerm } from '../core/v1.gen.ts';
 import type { LabelSelector, ListMeta, ObjectMeta } from '../meta/v1.gen.ts';
-import type { ResourceType } from '../resource.ts';
+import type { ResourceType } from '../meta/types.ts';
 
 export interface CSIDriver {
   readonly apiVersion: 'storage.k8s.io/v1';

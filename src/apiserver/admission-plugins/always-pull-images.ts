@@ -1,8 +1,8 @@
 import type { Container, EphemeralContainer, Pod } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { mutableOf, objectOf, oldObjectOf, refusal } from './readers.ts';
+import { mutableOf, objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const lists = ['initContainers', 'containers', 'ephemeralContainers'] as const;
 

@@ -1,5 +1,5 @@
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { refusal } from './readers.ts';
+import { refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /** Lets everything through: of use in lists of plugins alone. */
 export const alwaysAdmit = (): AdmissionPlugin => ({ name: 'AlwaysAdmit', handles: () => false });

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { objectOf, refusal } from './readers.ts';
+import { objectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const hostname = 'kubernetes.io/hostname';
 

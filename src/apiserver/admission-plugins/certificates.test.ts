@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
-import type { Authorizer } from '../admission.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from './certificates.ts';
 import { runPlugins, type TestRequest } from './testing.ts';
 

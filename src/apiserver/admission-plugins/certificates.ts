@@ -4,8 +4,9 @@ import { groups } from '../../component-base/authentication/users.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509.ts';
-import type { AdmissionPlugin, AdmissionRequest, Authorizer } from '../admission.ts';
-import { objectOf, oldObjectOf, refusal } from './readers.ts';
+import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
 
 const group = 'certificates.k8s.io';
 

@@ -1,7 +1,7 @@
 import { defaultClass } from '../../api/default-class.ts';
 import type { Ingress } from '../../api/networking/v1.gen.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { type AdmissionReaders, mutableOf } from './readers.ts';
+import { type AdmissionReaders, mutableOf } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
  * Ingresses without a class get the cluster's default one.

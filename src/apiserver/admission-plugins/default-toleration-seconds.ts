@@ -1,6 +1,6 @@
 import type { Pod, Toleration } from '../../api/core/v1.gen.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { mutableOf } from './readers.ts';
+import { mutableOf } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const keys = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'] as const;
 

@@ -1,6 +1,6 @@
 import type { Service } from '../../api/core/v1.gen.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { objectOf, oldObjectOf, refusal } from './readers.ts';
+import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
  * No service takes over addresses of its own choice, which may be somebody else's.

@@ -4,9 +4,9 @@ import type { Event as NewEvent } from '../../api/events/v1.gen.ts';
 import { configKind } from '../../component-base/config-file/kinds.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import type { PluginConfigurations } from './configuration.ts';
-import { objectOf } from './readers.ts';
+import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
+import { objectOf } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const name = 'EventRateLimit';
 const limitTypes = ['Server', 'Namespace', 'User', 'SourceAndObject'] as const;

@@ -2,8 +2,8 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { qualifiedNameProblems } from '../../api/names.ts';
 import type { Mutable } from '../../api/resource.ts';
 import { isNative } from '../../api/validation/resources.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { mutableOf } from './readers.ts';
+import { mutableOf } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import { withToleration } from './tolerations.ts';
 
 /** Whether a resource is one that nodes advertise beside those of Kubernetes: "example.com/gpu". */

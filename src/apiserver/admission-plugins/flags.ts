@@ -1,5 +1,5 @@
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { PluginConfigurations } from './configuration.ts';
+import { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { type EventLimit, readEventLimits } from './event-rate-limit.ts';
 import { type ImagePolicySettings, readImagePolicy } from './image-policy.ts';
 import { type PluginName, selectPlugins } from './names.ts';

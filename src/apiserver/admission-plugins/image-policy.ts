@@ -5,9 +5,9 @@ import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import type { PluginConfigurations } from './configuration.ts';
-import { mutableOf, objectOf, refusal } from './readers.ts';
+import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
+import { mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const name = 'ImagePolicyWebhook';
 const auditPrefix = 'imagepolicywebhook.image-policy.k8s.io/';

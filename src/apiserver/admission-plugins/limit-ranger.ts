@@ -2,8 +2,8 @@ import type { Container, LimitRange, LimitRangeItem, PersistentVolumeClaim, Pod 
 import { containerTotals, quantityOf, type ResourceList } from '../../api/pod-resources.ts';
 import type { Mutable } from '../../api/resource.ts';
 import { canonicalQuantity, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { type AdmissionReaders, mutableOf, objectOf, refusal } from './readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const annotation = 'kubernetes.io/limit-ranger';
 

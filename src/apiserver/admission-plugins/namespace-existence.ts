@@ -1,7 +1,7 @@
 import { errors, isAlreadyExists } from '../../api/errors.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { type AdmissionReaders, refusal } from './readers.ts';
+import { type AdmissionReaders, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /** Namespaces are of no namespace, whatever their path says. */
 const isNamespaced = ({ target: { namespace, resource } }: AdmissionRequest): boolean =>

@@ -1,7 +1,7 @@
 import type { Namespace } from '../../api/core/v1.gen.ts';
 import { ApiError, errors } from '../../api/errors.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { type AdmissionReaders, refusal, resourceOf } from './readers.ts';
+import { type AdmissionReaders, refusal, resourceOf } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /** Namespaces that a cluster cannot be without. */
 const immortal: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);

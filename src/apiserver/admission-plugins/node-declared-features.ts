@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { objectOf, oldObjectOf, refusal } from './readers.ts';
+import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /** The features that updates of pods may need of their node, and which do. */
 const features: readonly { readonly name: string; needs(pod: Pod, old: Pod): boolean }[] = [

@@ -1,8 +1,8 @@
 import type { Container, Pod, ProjectedVolumeSource, Volume } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { quote } from '../../schema/quote.ts';
-import type { AdmissionRequest } from '../admission.ts';
-import { type AdmissionReaders, objectOf, refusal } from './readers.ts';
+import { type AdmissionReaders, objectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionRequest } from '../interfaces/admission.ts';
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 

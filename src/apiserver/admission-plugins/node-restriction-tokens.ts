@@ -2,9 +2,9 @@ import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { quote } from '../../schema/quote.ts';
-import type { AdmissionRequest } from '../admission.ts';
-import type { NodeRestrictionOptions } from './node-restriction.ts';
-import { refusal } from './readers.ts';
+import { refusal } from '../admission/readers.ts';
+import type { AdmissionRequest } from '../interfaces/admission.ts';
+import type { NodeRestrictionOptions } from './node-restriction-options.ts';
 
 /** A node asks for tokens for the pods that run on it, and for those audiences that their volumes mention. */
 export async function checkNodeToken(

@@ -8,11 +8,12 @@ import { groups } from '../../component-base/authentication/users.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509.ts';
-import type { AdmissionPlugin, AdmissionRequest, Authorizer } from '../admission.ts';
+import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
 import { nodeNameOf } from '../authorization/node.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { checkMirrorPod } from './node-restriction-mirror-pods.ts';
+import type { NodeRestrictionOptions } from './node-restriction-options.ts';
 import { checkNodeToken } from './node-restriction-tokens.ts';
-import { type AdmissionReaders, objectOf, oldObjectOf, refusal } from './readers.ts';
 
 /** Labels of the kubernetes.io and k8s.io domains that a kubelet may put on its node. */
 const nodeLabels: ReadonlySet<string> = new Set([
@@ -28,12 +29,6 @@ const nodeLabels: ReadonlySet<string> = new Set([
   'topology.kubernetes.io/region',
   'topology.kubernetes.io/zone',
 ]);
-
-export interface NodeRestrictionOptions {
-  readonly readers: Pick<AdmissionReaders, 'pod' | 'node' | 'persistentVolumeClaim' | 'persistentVolume' | 'csiDriver'>;
-  /** Whether a node may ask for tokens that none of its pods' volumes mentions. */
-  readonly authorizer: Authorizer;
-}
 
 type Check = (request: AdmissionRequest, node: string, options: NodeRestrictionOptions) => Promise<void> | void;
 

@@ -2,9 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
 import { parseApiVersion } from '../../api/resource.ts';
 import { quote } from '../../schema/quote.ts';
-import type { AdmissionPlugin, AdmissionRequest, Authorizer } from '../admission.ts';
-import type { ResourceTable, ServedResource } from '../core.ts';
-import { refusal } from './readers.ts';
+import { refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
+import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 
 /** Owners of the object that its deletion will wait for, and did not before. */
 function newlyBlocking(now: readonly OwnerReference[], before: readonly OwnerReference[]): OwnerReference[] {

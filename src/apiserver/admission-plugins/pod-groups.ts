@@ -1,7 +1,7 @@
 import type { PodGroup } from '../../api/scheduling/v1alpha2.gen.ts';
 import { quote } from '../../schema/quote.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { type AdmissionReaders, mutableOf, objectOf, refusal } from './readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const FINALIZER = 'scheduling.k8s.io/podgroup-protection';
 

@@ -3,8 +3,8 @@ import { ApiError } from '../../api/errors.ts';
 import { podTotals, quantityOf, type ResourceList } from '../../api/pod-resources.ts';
 import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { objectOf, oldObjectOf, refusal } from './readers.ts';
+import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /**
  * A pod is not resized beyond what its node has.

@@ -6,9 +6,9 @@ import { configKind } from '../../component-base/config-file/kinds.ts';
 import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
 import { parseExactJson } from '../../schema/json.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import type { PluginConfigurations } from './configuration.ts';
-import { type AdmissionReaders, mutableOf, objectOf } from './readers.ts';
+import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
+import { type AdmissionReaders, mutableOf, objectOf } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { allAllowed, mergeTolerations } from './tolerations.ts';
 
 const annotations = {

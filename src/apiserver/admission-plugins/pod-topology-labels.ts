@@ -1,6 +1,6 @@
 import type { Binding, Node, Pod } from '../../api/core/v1.gen.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { mutableOf } from './readers.ts';
+import { mutableOf } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const labels = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
 

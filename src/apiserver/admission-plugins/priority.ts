@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { PriorityClass } from '../../api/scheduling/v1.gen.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf, refusal } from './readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
  * A pod gets its priority from its class, or from the cluster's default one; there is one default at most.

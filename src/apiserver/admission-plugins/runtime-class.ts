@@ -1,8 +1,8 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { type AdmissionReaders, mutableOf, objectOf, refusal } from './readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { mergeTolerations } from './tolerations.ts';
 
 /**

@@ -2,9 +2,9 @@ import type { Container, Pod, ProjectedVolumeSource, ServiceAccount, VolumeProje
 import { errors } from '../../api/errors.ts';
 import type { Mutable } from '../../api/resource.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../admission.ts';
+import { type AdmissionReaders, isTrue, mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { ENFORCE_MOUNTABLE_SECRETS } from '../strategies/core/config.ts';
-import { type AdmissionReaders, isTrue, mutableOf, objectOf, refusal } from './readers.ts';
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';

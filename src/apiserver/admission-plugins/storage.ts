@@ -2,8 +2,8 @@ import type { PersistentVolumeClaim } from '../../api/core/v1.gen.ts';
 import { defaultClass } from '../../api/default-class.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
-import type { AdmissionPlugin } from '../admission.ts';
-import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf, refusal } from './readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
  * Claims without a class get the cluster's default one.

@@ -1,9 +1,9 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { loopbackUser, type UserInfo } from '../../component-base/authentication/user.ts';
 import type { ObjectSchema, ResourceData } from '../../schema/model.ts';
-import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest } from '../admission.ts';
-import { AdmissionChain } from '../admission-chain.ts';
-import type { AdmissionReaders } from './readers.ts';
+import { AdmissionChain } from '../admission/chain.ts';
+import type { AdmissionReaders } from '../admission/readers.ts';
+import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /** Readers over nothing, but for what a test gives. */
 export function readersOf(given: Partial<AdmissionReaders> = {}): AdmissionReaders {

@@ -2,7 +2,7 @@ import { isAbsolute } from 'node:path';
 import { configKind } from '../../component-base/config-file/kinds.ts';
 import { type KubeconfigUser, readKubeconfigUsers } from '../../component-base/webhook/kubeconfig.ts';
 import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
-import type { PluginConfigurations } from './configuration.ts';
+import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
 
 const kind = configKind<{ readonly kubeConfigFile?: string }>('WebhookAdmissionConfiguration', {
   'apiserver.config.k8s.io/v1': { WebhookAdmissionConfiguration: { kubeConfigFile: { type: 'string' } } },

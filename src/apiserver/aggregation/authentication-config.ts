@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isConflict } from '../../api/errors.ts';
-import { certificatesOf } from '../../component-base/authentication/authorities.ts';
+import { certificatesOf } from '../../component-base/authentication/ca-bundle.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ClientTrust } from '../authentication/client-trust.ts';
-import type { BootstrapClient } from '../bootstrap/ensure.ts';
+import type { BootstrapClient } from '../bootstrap/client.ts';
 
 const meta = { name: 'extension-apiserver-authentication', namespace: 'kube-system' };
 /** However little there is to do; kube-apiserver's. Milliseconds. */

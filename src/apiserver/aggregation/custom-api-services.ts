@@ -4,8 +4,8 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { ApiCore, RequestContext, Target } from '../core.ts';
-import { feedObjects } from '../object-feed.ts';
+import type { ApiCore, RequestContext, Target } from '../interfaces/core.ts';
+import { feedObjects } from '../resources/object-feed.ts';
 
 const AUTOMANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 const internal: RequestContext = { user: loopbackUser, userAgent: 'kube-apiserver', warn: () => {} };

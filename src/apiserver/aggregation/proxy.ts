@@ -1,12 +1,12 @@
 /** Passes requests on to extension API servers. */
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { joinSockets } from '../../utils/sockets.ts';
-import { commonHeaders, respondText } from '../http/answer.ts';
-import { readBody } from '../http/bodies.ts';
-import { relay, relayedHeaders } from '../http/connect/forward.ts';
-import { type Exchange, hopByHop, type Upgrade } from '../http/exchange.ts';
-import { forwardableHeaders, forwardablePath } from '../http/forwardable.ts';
-import type { Request } from '../http/request.ts';
+import { readBody } from '../http/encoding/bodies.ts';
+import type { Request } from '../http/request/request.ts';
+import { commonHeaders, respondText } from '../http/request/response.ts';
+import { type Exchange, hopByHop, type Upgrade } from '../http/transport/exchange.ts';
+import { relay, relayedHeaders } from '../http/upstream/forward.ts';
+import { forwardableHeaders, forwardablePath } from '../http/upstream/forwardable.ts';
 import { RemoteError, type RemoteServer } from './remote-server.ts';
 
 /** Whom the server lets in is its business on its own address, not on this one's. */

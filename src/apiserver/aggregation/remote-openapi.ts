@@ -1,9 +1,10 @@
 /** The documents of OpenAPI that an extension API server has. */
-import type { Json } from '../openapi/definitions.ts';
+
 import { jsonDocument } from '../openapi/documents.ts';
 import { openApi3Of } from '../openapi/from-v2.ts';
 import { encodeGnostic } from '../openapi/gnostic.ts';
 import { encodeGnostic3 } from '../openapi/gnostic3.ts';
+import type { Json } from '../openapi/json.ts';
 import { partBelow, type SwaggerPart } from '../openapi/merge.ts';
 import { inSlices } from '../openapi/slices.ts';
 import { fetchJson } from './remote-discovery.ts';

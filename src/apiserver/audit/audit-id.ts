@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { Exchange } from '../http/exchange.ts';
+import type { Exchange } from '../http/transport/exchange.ts';
 
 /** What a request is called in audit events and its answer: as its client called it, else by a name of its own. */
 export function auditIdOf(exchange: Exchange): string {

@@ -11,10 +11,10 @@ import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { forbidden } from '../authorization/forbidden.ts';
 import { admin, TestServer, testCertificate } from '../http/test-server.ts';
-import { refusedBy } from '../refusals.ts';
+import { refusedBy } from '../interfaces/denial.ts';
 import type { Auditor } from './auditor.ts';
+import type { RefusalLog } from './denial-log.ts';
 import { type AuditFlags, createAuditor, openRefusalLog } from './flags.ts';
-import type { RefusalLog } from './refusal-log.ts';
 
 interface Event {
   readonly auditID: string;

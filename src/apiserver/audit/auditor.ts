@@ -1,9 +1,9 @@
 import type { Status } from '../../api/meta/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { Exchange } from '../http/exchange.ts';
-import { isLongRunning } from '../http/flights.ts';
-import type { RequestInfo } from '../http/request-info.ts';
+import type { Exchange } from '../http/transport/exchange.ts';
+import type { RequestInfo } from '../http/transport/request-info.ts';
+import { isLongRunning } from '../http/transport/request-info.ts';
 import { auditIdOf } from './audit-id.ts';
 import type { AuditMetrics, Backend } from './backend.ts';
 import type { AuditEvent } from './event.ts';

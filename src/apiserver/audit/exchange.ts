@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Connection } from '../../component-base/http/connection.ts';
-import type { Exchange, ResponseHeaders, ResponseStream, Upgrade } from '../http/exchange.ts';
+import type { Exchange, ResponseHeaders, ResponseStream, Upgrade } from '../http/transport/exchange.ts';
 import type { AuditRecord } from './record.ts';
 
 /** Answers of the server's own that are objects begin so. */

@@ -4,7 +4,7 @@ import { configKind } from '../../component-base/config-file/kinds.ts';
 import { readConfigFile } from '../../component-base/config-file/read.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import type { AuthorizerAttributes } from '../admission.ts';
+import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 export const levels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
 /** How much of a request is recorded. */

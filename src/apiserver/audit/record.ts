@@ -4,15 +4,15 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { formatDuration } from '../../schema/duration.ts';
 import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { AuthorizerDecision } from '../admission.ts';
+import type { Exchange } from '../http/transport/exchange.ts';
+import type { RequestInfo } from '../http/transport/request-info.ts';
 import {
   type AuditAnnotations,
   type AuditLevel,
   CollectedAnnotations,
   type RequestObserver,
-} from '../audit-annotations.ts';
-import type { Exchange } from '../http/exchange.ts';
-import type { RequestInfo } from '../http/request-info.ts';
+} from '../interfaces/audit-annotations.ts';
+import type { AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { type AuditEvent, type ObjectReference, type ResponseStatus, responseStatus } from './event.ts';
 import type { RequestPolicy, Stage } from './policy.ts';
 import { sourceIPs } from './source-ips.ts';

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { canonicalAddress } from '../../utils/ip.ts';
-import type { Exchange } from '../http/exchange.ts';
+import type { Exchange } from '../http/transport/exchange.ts';
 
 /**
  * Where a request comes from, the first first: what X-Forwarded-For and X-Real-Ip say, which anybody can write, and the

@@ -6,11 +6,12 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { generateKey, privateKeyPem } from '../../utils/x509.ts';
-import type { Authorizer } from '../admission.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
+import { audienceAgnostic, TokenError, TokenUnion } from '../interfaces/token-authenticator.ts';
 import { type AnonymousOptions, createAuthenticator } from './authenticator.ts';
+import type { Identity } from './identity.ts';
 import { Impersonation } from './impersonation.ts';
-import { defaultIssuer, type Identity, ServiceAccountTokens } from './service-account-tokens.ts';
-import { audienceAgnostic, TokenError, TokenUnion } from './token.ts';
+import { defaultIssuer, ServiceAccountTokens } from './service-account-tokens.ts';
 import { TokenFile } from './token-file.ts';
 
 describe('token file', () => {

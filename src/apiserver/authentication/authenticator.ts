@@ -3,8 +3,8 @@ import type { ClientCertificates } from '../../component-base/authentication/cli
 import type { Credentials, Headers } from '../../component-base/authentication/credentials.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { anonymousUser, asAuthenticated } from '../../component-base/authentication/users.ts';
-import { refusedBy } from '../refusals.ts';
-import { type TokenAuthenticator, TokenError, type TokenOwner } from './token.ts';
+import { refusedBy } from '../interfaces/denial.ts';
+import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfaces/token-authenticator.ts';
 
 export interface AuthenticatorOptions {
   /** Whoever knows bearer tokens, in one. */

@@ -1,4 +1,4 @@
-import { Authorities } from '../../component-base/authentication/authorities.ts';
+import { Authorities } from '../../component-base/authentication/ca-bundle.ts';
 import {
   FrontProxies,
   type RequestHeaders,

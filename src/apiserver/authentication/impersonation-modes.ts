@@ -9,8 +9,8 @@ import {
 } from '../../component-base/authentication/users.ts';
 import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Authorizer, AuthorizerAttributes } from '../admission.ts';
 import { forbidden } from '../authorization/forbidden.ts';
+import type { Authorizer, AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { checkDomainPrefixedPath } from '../validation/domain-path.ts';
 
 /** Whom the headers ask for, as they do. */

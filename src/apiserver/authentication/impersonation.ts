@@ -3,7 +3,7 @@ import type { Headers } from '../../component-base/authentication/credentials.ts
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { quote } from '../../schema/quote.ts';
 import { exponential, labelText, type Registry } from '../../utils/metrics.ts';
-import type { Authorizer, AuthorizerAttributes } from '../admission.ts';
+import type { Authorizer, AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import {
   type ImpersonationMode,
   impersonateBy,

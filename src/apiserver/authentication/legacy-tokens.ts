@@ -4,8 +4,8 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { serviceAccountGroups, serviceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import type { Identity, NameAndUid } from './service-account-tokens.ts';
-import { TokenError } from './token.ts';
+import { TokenError } from '../interfaces/token-authenticator.ts';
+import type { Identity, NameAndUid } from './identity.ts';
 
 /** What a token from a secret hangs on. */
 export interface SecretIdentity extends Identity {

@@ -9,8 +9,8 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { asAuthenticated } from '../../component-base/authentication/users.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { RequestContext, Target } from '../core.ts';
-import { type TokenAuthenticator, TokenError } from './token.ts';
+import type { RequestContext, Target } from '../interfaces/core.ts';
+import { type TokenAuthenticator, TokenError } from '../interfaces/token-authenticator.ts';
 
 export interface IdentityReviewOptions {
   readonly tokens: TokenAuthenticator;

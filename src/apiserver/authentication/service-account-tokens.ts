@@ -11,6 +11,8 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { extraKeys, serviceAccountGroups, serviceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
+import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfaces/token-authenticator.ts';
+import type { Identity, NameAndUid } from './identity.ts';
 import {
   type LegacyClaims,
   type LegacyTokenReaders,
@@ -19,13 +21,6 @@ import {
   legacyIssuer,
   readLegacyClaims,
 } from './legacy-tokens.ts';
-import { type TokenAuthenticator, TokenError, type TokenOwner } from './token.ts';
-
-/** What a token's validity hangs on. `deleted` is deletionTimestamp in milliseconds. */
-export interface Identity {
-  readonly uid: string;
-  readonly deleted?: number;
-}
 
 /** Live lookups; undefined for what does not exist. */
 export interface TokenReaders extends LegacyTokenReaders {
@@ -49,11 +44,6 @@ export interface ServiceAccountTokenOptions {
   readonly usedSecret?: (namespace: string, name: string, today: string) => void;
   readonly clock: Pick<Clock, 'now'>;
   readonly registry?: Registry;
-}
-
-export interface NameAndUid {
-  readonly name: string;
-  readonly uid: string;
 }
 
 /** The node of a pod: its name alone where it is not there. */

@@ -9,10 +9,10 @@ import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { generateKey, privateKeyPem } from '../../utils/x509.ts';
 import { testCertificate } from '../http/test-server.ts';
+import { TokenError } from '../interfaces/token-authenticator.ts';
 import { bootstrapTokens } from './bootstrap-tokens.ts';
 import type { SecretIdentity } from './legacy-tokens.ts';
 import { ServiceAccountTokens } from './service-account-tokens.ts';
-import { TokenError } from './token.ts';
 import { TokenCache } from './token-cache.ts';
 import { WebhookTokens } from './webhook-tokens.ts';
 

@@ -3,11 +3,11 @@ import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
+import { audienceAgnostic, type TokenAuthenticator, TokenUnion } from '../interfaces/token-authenticator.ts';
 import { bootstrapTokens } from './bootstrap-tokens.ts';
 import { JwtAuthenticators } from './jwt/authenticators.ts';
 import type { ServiceAccountTokens } from './service-account-tokens.ts';
 import type { AuthenticationSettings } from './settings.ts';
-import { audienceAgnostic, type TokenAuthenticator, TokenUnion } from './token.ts';
 import { TokenCache } from './token-cache.ts';
 import { WebhookTokens } from './webhook-tokens.ts';
 

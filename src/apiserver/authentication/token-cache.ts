@@ -1,7 +1,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Clock } from '../../utils/clock.ts';
 import { defaultBounds, labelText, type Registry } from '../../utils/metrics.ts';
-import type { TokenAuthenticator, TokenOwner } from './token.ts';
+import type { TokenAuthenticator, TokenOwner } from '../interfaces/token-authenticator.ts';
 
 export interface TokenCacheOptions {
   readonly clock: Pick<Clock, 'now'>;

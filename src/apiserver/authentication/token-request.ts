@@ -6,9 +6,10 @@ import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts'
 import { quote } from '../../schema/quote.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { RequestContext, Target } from '../core.ts';
-import { canonicalMetadata } from '../registry/metadata.ts';
-import type { NameAndUid, ServiceAccountTokens, TokenSpec } from './service-account-tokens.ts';
+import type { RequestContext, Target } from '../interfaces/core.ts';
+import { canonicalMetadata } from '../metadata/object-meta.ts';
+import type { NameAndUid } from './identity.ts';
+import type { ServiceAccountTokens, TokenSpec } from './service-account-tokens.ts';
 
 export interface TokenRequestReaders {
   serviceAccount(namespace: string, name: string): ServiceAccount | undefined;

@@ -4,7 +4,7 @@ import { groups as wellKnown } from '../../component-base/authentication/users.t
 import { isJsonObject, parseJson } from '../../schema/json.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { hasInvalidBytes, INVALID_BYTES } from '../../utils/text-file.ts';
-import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
+import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import type { ResolvedRules, RuleResolver } from './rule-resolver.ts';
 import { pathMatches } from './rules.ts';
 

@@ -8,7 +8,7 @@ import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509.ts';
-import type { AuthorizerAttributes } from '../admission.ts';
+import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { AbacAuthorizer } from './abac.ts';
 import { Authorization } from './authorization.ts';
 import { parseAuthorizationConfiguration } from './config.ts';

@@ -1,6 +1,5 @@
 import type { Clock } from '../../utils/clock.ts';
 import { LruMap } from '../../utils/lru-map.ts';
-import type { WebhookStatus } from './webhook.ts';
 
 /** As many answers as Kubernetes keeps of one webhook. */
 const MOST = 8192;
@@ -25,4 +24,11 @@ export class DecisionCache {
     if (ttl <= 0) return;
     this.#entries.set(key, { status, expires: this.#clock.now() + ttl });
   }
+}
+
+/** What a webhook answered. */
+export interface WebhookStatus {
+  readonly allowed: boolean;
+  readonly denied: boolean;
+  readonly reason: string;
 }

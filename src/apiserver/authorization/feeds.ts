@@ -3,8 +3,8 @@ import { clusterrolebindings, clusterroles, rolebindings, roles } from '../../ap
 import { resourceslices } from '../../api/resource/v1.gen.ts';
 import { volumeattachments } from '../../api/storage/v1.gen.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { ApiCore } from '../core.ts';
-import { feedObjects } from '../object-feed.ts';
+import type { ApiCore } from '../interfaces/core.ts';
+import { feedObjects } from '../resources/object-feed.ts';
 import type { NodeGraph } from './node-graph.ts';
 import type { RbacAuthorizer, RbacObject } from './rbac.ts';
 

@@ -1,7 +1,7 @@
 import { type ApiError, errors } from '../../api/errors.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
-import { refusedBy } from '../refusals.ts';
+import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
+import { refusedBy } from '../interfaces/denial.ts';
 
 /** Names come from the request; browsers must not take them for markup. */
 const sanitize = (text: string): string =>

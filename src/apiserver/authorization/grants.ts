@@ -1,7 +1,6 @@
-import type { PolicyRule, RoleRef } from '../../api/rbac/v1.gen.ts';
+import type { ClusterRoleBinding, PolicyRule, RoleBinding, RoleRef } from '../../api/rbac/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { AuthorizerAttributes } from '../admission.ts';
-import type { Binding } from './rbac.ts';
+import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { RoleIndex } from './role-index.ts';
 
 /** More distinct roles than this, and a subject's rules are put together into one index. */
@@ -160,3 +159,5 @@ export class GrantIndex {
     }
   }
 }
+
+export type Binding = RoleBinding | ClusterRoleBinding;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
+import type { AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { AuthorizerChain, type Link } from './chain.ts';
 import { parseModes } from './modes.ts';
 

@@ -1,4 +1,4 @@
-import type { Authorizer } from '../admission.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
 import { authorizerTypes } from './config.ts';
 import type { RuleResolver } from './rule-resolver.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { PersistentVolume, Pod } from '../../api/core/v1.gen.ts';
-import type { AuthorizerAttributes } from '../admission.ts';
+import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { NodeAuthorizer } from './node.ts';
 
 const meta = (name: string, namespace = '') => ({

@@ -1,8 +1,8 @@
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { groups } from '../../component-base/authentication/users.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
-import { clusterRoleRules } from '../bootstrap/cluster-role-rules.ts';
+import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
+import { clusterRoleRules } from './cluster-role-rules.ts';
 import { NodeGraph } from './node-graph.ts';
 import { RoleIndex } from './role-index.ts';
 import type { ResolvedRules, RuleResolver } from './rule-resolver.ts';

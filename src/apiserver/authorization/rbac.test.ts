@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, Subject } from '../../api/rbac/v1.gen.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
-import type { AuthorizerAttributes } from '../admission.ts';
 import { bootstrapObjects } from '../bootstrap/objects.ts';
+import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { forbidden } from './forbidden.ts';
 import { RbacAuthorizer } from './rbac.ts';
 import { compact, ruleAllows, uncovered } from './rules.ts';

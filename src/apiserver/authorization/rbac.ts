@@ -9,13 +9,12 @@ import type {
 } from '../../api/rbac/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
-import { GrantIndex } from './grants.ts';
+import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
+import { type Binding, GrantIndex } from './grants.ts';
 import { RoleIndex } from './role-index.ts';
 import { aggregated, type ResolvedRules, type RuleResolver } from './rule-resolver.ts';
 
 export type RbacObject = Role | ClusterRole | RoleBinding | ClusterRoleBinding;
-export type Binding = RoleBinding | ClusterRoleBinding;
 
 const scoped = (namespace: string, name: string): string => `${namespace}/${name}`;
 const none: readonly Binding[] = [];

@@ -12,8 +12,8 @@ import { type FieldRequirement, parseFieldSelector } from '../../api/fields.ts';
 import { parseLabelSelector, type Requirement } from '../../api/labels.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { FieldError } from '../../schema/field-error.ts';
-import type { Authorizer } from '../admission.ts';
-import type { RequestContext, Target } from '../core.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
+import type { RequestContext, Target } from '../interfaces/core.ts';
 import { checkLocalReview, checkNoMetadata, checkReviewSpec } from '../validation/access-reviews.ts';
 import { aggregated, type RuleResolver } from './rule-resolver.ts';
 

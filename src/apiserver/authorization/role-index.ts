@@ -1,5 +1,5 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
-import type { AuthorizerAttributes } from '../admission.ts';
+import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { nameMatches, pathMatches, verbMatches } from './rules.ts';
 
 /** No more rules than this are read from the first to the last: that takes less than to look them up. */

@@ -1,5 +1,5 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
-import type { AuthorizerAttributes } from '../admission.ts';
+import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 /*
  * Pure functions over RBAC rules: what one allows, and whether some cover others.

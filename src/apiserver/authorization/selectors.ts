@@ -1,6 +1,6 @@
 import { type FieldRequirement, parseFieldSelector } from '../../api/fields.ts';
 import { parseLabelSelector, type Requirement, SelectorError } from '../../api/labels.ts';
-import type { AuthorizerAttributes } from '../admission.ts';
+import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 /*
  * What the selectors of a request ask for, for authorizers that look at them. One that cannot be read narrows nothing.

@@ -1,12 +1,12 @@
 import type { ResourceAttributes, SubjectAccessReviewSpec } from '../../api/authorization/v1.gen.ts';
 import type { FieldRequirement } from '../../api/fields.ts';
 import type { LabelOperator } from '../../api/labels.ts';
-import { WebhookCallError } from '../../component-base/webhook/answer.ts';
 import type { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
+import { WebhookCallError } from '../../component-base/webhook/response.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
-import { DecisionCache } from './decision-cache.ts';
+import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
+import { DecisionCache, type WebhookStatus } from './decision-cache.ts';
 import { type Condition, conditionsHold } from './match-conditions.ts';
 import type { AuthorizationMetrics } from './metrics.ts';
 import type { ResolvedRules, RuleResolver } from './rule-resolver.ts';
@@ -25,13 +25,6 @@ export interface WebhookAuthorizerOptions {
   readonly conditions: readonly Condition[];
   readonly clock: Clock;
   readonly metrics?: AuthorizationMetrics;
-}
-
-/** What a webhook answered. */
-export interface WebhookStatus {
-  readonly allowed: boolean;
-  readonly denied: boolean;
-  readonly reason: string;
 }
 
 const skipped: AuthorizerDecision = { allowed: false, reason: '' };

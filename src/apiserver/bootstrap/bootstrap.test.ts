@@ -3,8 +3,9 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { clusterrolebindings, clusterroles, rolebindings } from '../../api/rbac/v1.gen.ts';
 import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts';
 import { apiVersionOf } from '../../api/resource.ts';
-import { controllerRules, events, on } from './cluster-role-rules.ts';
-import { type BootstrapClient, ensureBootstrap } from './ensure.ts';
+import { controllerRules, events, on } from '../authorization/cluster-role-rules.ts';
+import type { BootstrapClient } from './client.ts';
+import { ensureBootstrap } from './ensure.ts';
 import { bootstrapObjects } from './objects.ts';
 
 const facts = new URL('../../../../shared/facts/bootstrap-objects.json', import.meta.url);

@@ -2,24 +2,13 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { AggregationRule, PolicyRule, Subject } from '../../api/rbac/v1.gen.ts';
-import type { Draft, KubeList, KubeObject, ResourceType } from '../../api/resource.ts';
+import type { Draft, KubeObject } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { uncovered } from '../authorization/rules.ts';
+import type { BootstrapClient } from './client.ts';
 import { ensureFlowControl } from './flow-control.ts';
 import { type BootstrapObjects, bootstrapObjects } from './objects.ts';
 import { removeRetiredRbac } from './retired.ts';
-
-/** The part of a client that bootstrap needs; `Client` of src/client is one. */
-export interface BootstrapClient {
-  resource<T extends KubeObject>(
-    type: ResourceType<T>,
-  ): {
-    list(namespace: string): Promise<KubeList<T>>;
-    create(namespace: string, object: Draft<T>): Promise<T>;
-    update(object: T): Promise<T>;
-    delete(namespace: string, name: string): Promise<void>;
-  };
-}
 
 /**
  * Makes the objects that every cluster has, and repairs those that lost something: permissions, subjects and labels

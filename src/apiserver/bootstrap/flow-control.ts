@@ -2,7 +2,7 @@ import { isAlreadyExists, isConflict, isNotFound } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { BootstrapClient } from './ensure.ts';
+import type { BootstrapClient } from './client.ts';
 import { type BootstrapObjects, bootstrapObjects } from './objects.ts';
 
 const AUTOUPDATE = 'apf.kubernetes.io/autoupdate-spec';

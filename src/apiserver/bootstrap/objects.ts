@@ -23,7 +23,14 @@ import {
 } from '../../api/rbac/v1.gen.ts';
 import { apiVersionOf, type Draft, type KubeObject, type ResourceType } from '../../api/resource.ts';
 import { type PriorityClass, priorityclasses } from '../../api/scheduling/v1.gen.ts';
-import { clusterRoleRules, controllerRules, events, on, podGroupRules, read } from './cluster-role-rules.ts';
+import {
+  clusterRoleRules,
+  controllerRules,
+  events,
+  on,
+  podGroupRules,
+  read,
+} from '../authorization/cluster-role-rules.ts';
 
 /*
  * The objects that a Kubernetes API server makes by itself, as they are after aggregation and defaulting.

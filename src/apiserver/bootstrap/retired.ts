@@ -2,8 +2,8 @@ import { isConflict, isNotFound } from '../../api/errors.ts';
 import { clusterrolebindings, clusterroles, type RoleBinding, rolebindings } from '../../api/rbac/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { events, on } from './cluster-role-rules.ts';
-import type { BootstrapClient } from './ensure.ts';
+import { events, on } from '../authorization/cluster-role-rules.ts';
+import type { BootstrapClient } from './client.ts';
 
 const PUBLISHER = 'system:controller:service-ca-cert-publisher';
 const publisherRules = [on('create update', 'core', 'configmaps'), events];

@@ -2,7 +2,7 @@ import { ApiError, errors } from '../../api/errors.ts';
 import { type Change, prefixEnd, type Store, type WatchHandle } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { ServedResource } from '../core.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
 import { MAX_TOTAL_RING_BYTES, trimRings } from './event-ring.ts';
 import { WatchCache } from './watch-cache.ts';

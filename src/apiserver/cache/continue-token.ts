@@ -1,5 +1,5 @@
 import { ApiError, errors } from '../../api/errors.ts';
-import { describe, kindOf } from '../../schema/go-words.ts';
+import { describe, kindOf } from '../../schema/go-type-names.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 

@@ -4,8 +4,8 @@ import { parseExactJson } from '../../schema/json.ts';
 import type { KeyValue, PutOperation } from '../../store/store.ts';
 import { jsonGrowth, jsonSize } from '../../utils/json-size.ts';
 import { Slab } from '../../utils/slab.ts';
-import type { Stored } from '../core.ts';
-import { canonicalMetadata } from '../registry/metadata.ts';
+import type { Stored } from '../interfaces/core.ts';
+import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { resourceVersionOffset } from './json-bytes.ts';
 import { changedSections } from './stored-text.ts';
 

@@ -13,7 +13,7 @@ import type {
   Stored,
   StoredList,
   WatchParameters,
-} from '../core.ts';
+} from '../interfaces/core.ts';
 import type { WatchCaches } from './caches.ts';
 import { type ContinueToken, decodeContinue, encodeContinue, expiredContinue } from './continue-token.ts';
 import { Entry } from './entry.ts';

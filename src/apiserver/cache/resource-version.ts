@@ -1,7 +1,7 @@
 import { errors } from '../../api/errors.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
-import type { WatchParameters } from '../core.ts';
+import type { WatchParameters } from '../interfaces/core.ts';
 import { readSelectors } from './selection.ts';
 
 const MAX = 2n ** 64n - 1n;

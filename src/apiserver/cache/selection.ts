@@ -3,7 +3,7 @@ import { everyField, FieldSelector, parseFieldSelector } from '../../api/fields.
 import { parseLabelSelector, SelectorError, selectEverything } from '../../api/labels.ts';
 import { groupResourceName, type KubeObject } from '../../api/resource.ts';
 import { quote } from '../../schema/quote.ts';
-import type { ListParameters, ServedResource, Stored } from '../core.ts';
+import type { ListParameters, ServedResource, Stored } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
 
 const NAME = 'metadata.name';

@@ -1,5 +1,5 @@
 import { Backlog, type BacklogBudget, type BacklogItem } from '../../utils/backlog.ts';
-import type { CoreWatchSink, Stored, WatchEventType } from '../core.ts';
+import type { CoreWatchSink, Stored, WatchEventType } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
 import type { CacheEvent } from './event.ts';
 import type { Selection } from './selection.ts';

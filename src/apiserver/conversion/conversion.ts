@@ -7,7 +7,7 @@ import { groupResourceName, type KubeObject, type Mutable, parseApiVersion } fro
 import { goJson } from '../../schema/go-text.ts';
 import { inKeyOrder, type JsonObject } from '../../schema/json.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
-import type { ServedResource } from '../core.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import { camelCased, goBehavior, metricStatusToV1, metricStatusToV2, metricToV1, metricToV2 } from './hpa.ts';
 
 /** Between a served version and the stored one. Both keep every field the other can say. */

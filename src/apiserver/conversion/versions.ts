@@ -1,6 +1,6 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { Entry } from '../cache/entry.ts';
-import type { ServedResource, Stored } from '../core.ts';
+import type { ServedResource, Stored } from '../interfaces/core.ts';
 import { conversionOf } from './conversion.ts';
 
 /** How a served version shows what another one stores. */

@@ -6,7 +6,7 @@ import { LargeInt } from '../../schema/int64.ts';
 import type { ColumnData } from '../../schema/model.ts';
 import { sorted } from '../../schema/sorted-keys.ts';
 import { canonicalTime } from '../../schema/time.ts';
-import { since, UNKNOWN } from '../strategies/cells.ts';
+import { since, UNKNOWN } from '../strategies/shared/cells.ts';
 import { type JsonPath, parseJsonPath } from './json-path.ts';
 
 /** What tables of a custom resource show. */

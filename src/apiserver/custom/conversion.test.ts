@@ -8,9 +8,9 @@ import type { KubeObject } from '../../api/resource.ts';
 import { WebhookClient } from '../../component-base/webhook/client.ts';
 import { FakeClock, settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import type { ListParameters, Target } from '../core.ts';
+import type { ListParameters, Target } from '../interfaces/core.ts';
 import { strategies } from '../strategies/index.ts';
-import { Definitions } from './definitions.ts';
+import { Definitions } from './crd-controller.ts';
 import { webhookConversion } from './webhook-conversion.ts';
 
 const GROUP = 'stable.example.com';

@@ -1,7 +1,7 @@
 import type { Reader } from '../cache/reader.ts';
 import { splitSelection } from '../cache/selection.ts';
 import type { Versions } from '../conversion/versions.ts';
-import type { ListParameters, Stored, StoredList, Target } from '../core.ts';
+import type { ListParameters, Stored, StoredList, Target } from '../interfaces/core.ts';
 
 /** A page of custom resources in the version asked for. What a webhook converts is selected afterwards, by the fields of that version. */
 export async function listCustom(

@@ -1,7 +1,7 @@
 import { untypedForm } from '../../schema/stored-form.ts';
 import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
-import type { CoreWatch, CoreWatchSink, Stored, WatchEventType } from '../core.ts';
+import type { CoreWatch, CoreWatchSink, Stored, WatchEventType } from '../interfaces/core.ts';
 
 /** What is converted in one call. Further events wait in the watcher's queue, which is bounded. */
 const BATCH = 100;

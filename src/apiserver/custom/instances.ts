@@ -1,13 +1,12 @@
 import { isNotFound } from '../../api/errors.ts';
-import type { RequestContext, ServedResource, Target } from '../core.ts';
-import type { Core } from '../server-core.ts';
+import type { ApiCore, RequestContext, ServedResource, Target } from '../interfaces/core.ts';
 
 /** Objects deleted at a time. */
 const WORKERS = 16;
 
 /** Deletes all objects of a resource, and waits until the last is gone: others may have put finalizers on them. */
 export async function removeInstances(
-  core: Core,
+  core: ApiCore,
   resource: ServedResource,
   context: RequestContext,
   signal: AbortSignal,

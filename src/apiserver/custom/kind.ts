@@ -4,39 +4,11 @@ import type {
   CustomResourceSubresources,
 } from '../../api/apiextensions/v1.gen.ts';
 import type { SubresourceData, Verb } from '../../schema/model.ts';
-import type { ServedResource } from '../core.ts';
-import type { ScalePaths } from '../registry/scale.ts';
+import type { CustomKind, ServedResource } from '../interfaces/core.ts';
 import { ageColumn, columnsOf } from './columns.ts';
 import { deprecationWarning } from './deprecation.ts';
 import { customStrategy, type SelectFields } from './strategy.ts';
 import { VersionShape } from './version-shape.ts';
-
-/** What a served version of a custom resource has beyond what all resources have. */
-export interface CustomKind {
-  /** Of the definition: another one of the same name is another resource. */
-  readonly uid: string;
-  readonly version: string;
-  /** What the resource was made of: equal forms of a definition make equal resources. */
-  readonly form: string;
-  /** The version in which objects are stored; served or not. */
-  readonly storage: () => ServedResource;
-  /** A version by its name, served or not. */
-  readonly sibling: (version: string) => ServedResource | undefined;
-  /** What the schema makes of objects. */
-  readonly shape: VersionShape;
-  readonly conversion: Conversion;
-  /** Told to whoever asks for this version in whatever way. */
-  readonly warning: string | undefined;
-  /** The definition is being deleted: nothing is created any more. */
-  readonly terminating: boolean;
-  readonly scale: ScalePaths | undefined;
-  /** What field selectors may name, beyond name and namespace. */
-  readonly selectable: ReadonlySet<string>;
-  /** Objects of this revision and older may have been written under another form of the schema. */
-  readonly since: number;
-}
-
-export type Conversion = NonNullable<CustomResourceDefinition['spec']['conversion']>;
 
 export const isTrue = ({ status }: CustomResourceDefinition, type: string): boolean =>
   (status.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
@@ -117,7 +89,7 @@ export function resourcesOf(
       get schema() {
         return shape.schema;
       },
-      strategy: customStrategy(custom, version.subresources, columns, select),
+      strategy: customStrategy(custom, shape, version.subresources, columns, select),
       prefix: `/registry/${group}/${names.plural}/`,
       custom,
     });

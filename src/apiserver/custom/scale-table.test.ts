@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { objectTable } from '../http/encoding/table.ts';
 import { builtInResources } from '../http/fake-core.ts';
-import { objectTable } from '../http/table.ts';
 import { builtinScale, scaleOf } from '../registry/scale.ts';
 import { tabled } from './scale-table.ts';
 

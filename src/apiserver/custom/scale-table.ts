@@ -1,9 +1,9 @@
 import type { Scale } from '../../api/autoscaling/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { ColumnData } from '../../schema/model.ts';
-import type { ServedResource, Target } from '../core.ts';
-import { age } from '../strategies/cells.ts';
-import { define } from '../strategies/define.ts';
+import type { ServedResource, Target } from '../interfaces/core.ts';
+import { age } from '../strategies/shared/cells.ts';
+import { define } from '../strategies/shared/define.ts';
 import { ageColumn, columnsOf } from './columns.ts';
 
 const desired = 'Number of desired replicas';

@@ -5,25 +5,24 @@ import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import type { JsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
-import type { ScalePaths } from '../registry/scale.ts';
-import type { Strategy } from '../strategy.ts';
+import type { CustomKind, ScalePaths } from '../interfaces/core.ts';
+import type { Strategy } from '../interfaces/strategy.ts';
 import type { Columns } from './columns.ts';
-import type { CustomKind } from './kind.ts';
 import { nestedInteger, nestedString } from './nested-field.ts';
 import type { Found } from './schema/compile.ts';
-import { fieldsOf } from './version-shape.ts';
+import { fieldsOf, type VersionShape } from './version-shape.ts';
 
 export type SelectFields = (object: KubeObject) => Readonly<Record<string, string>>;
 
 /** What all custom resources do, as far as their definition says so. */
 export function customStrategy(
-  custom: CustomKind,
+  { scale }: CustomKind,
+  shape: VersionShape,
   subresources: CustomResourceSubresources | undefined,
   columns: Columns,
   select: SelectFields | undefined,
 ): Strategy {
   const hasStatus = subresources?.status !== undefined;
-  const { scale, shape } = custom;
   return {
     allowUnconditionalUpdate: false,
     prepareForCreate: (object) => {

@@ -4,7 +4,8 @@ import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.
 import { DecodeError } from '../../schema/decode.ts';
 import { cloneJson, DepthError, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
-import type { StrategyContext } from '../strategy.ts';
+import type { StrategyContext } from '../interfaces/strategy.ts';
+import type { VersionSchema } from '../interfaces/version-schema.ts';
 import { type CompiledSchema, compileSchema, type Found } from './schema/compile.ts';
 import { dropNulls } from './schema/defaulting.ts';
 import { CoerceError, coerceEmbedded } from './schema/object-meta.ts';
@@ -20,7 +21,7 @@ interface Kind {
  * What one version's schema makes of objects. Compiled when the version is first used: most of a thousand definitions
  * never are.
  */
-export class VersionShape {
+export class VersionShape implements VersionSchema {
   readonly #kind: Kind;
   readonly #apiVersion: string;
   readonly #read: () => JSONSchemaProps | undefined;

@@ -4,8 +4,7 @@ import { deepEqual } from '../../schema/equal.ts';
 import { untypedForm } from '../../schema/stored-form.ts';
 import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
-import type { ServedResource, Stored } from '../core.ts';
-import type { CustomKind } from './kind.ts';
+import type { CustomKind, ServedResource, Stored } from '../interfaces/core.ts';
 
 /** Asks a definition's webhook for objects in another version. Rejects with what is to be told to the client. */
 export type ConvertObjects = (

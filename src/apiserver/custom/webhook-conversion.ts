@@ -9,8 +9,8 @@ import { aggregate, type FieldError, Path } from '../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import type { ServedResource } from '../core.ts';
-import { validateAnnotations } from '../registry/metadata.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import { validateAnnotations } from '../metadata/object-meta.ts';
 import type { ConvertObjects } from './versions.ts';
 
 /** How long Kubernetes waits for a conversion. */

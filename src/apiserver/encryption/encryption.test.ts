@@ -7,7 +7,7 @@ import { storeConformance } from '../../store/conformance.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { buildResourceTable } from '../resource-table.ts';
+import { buildResourceTable } from '../resources/resource-table.ts';
 import { strategies } from '../strategies/index.ts';
 import { aesGcm, named } from './ciphers.ts';
 import { EncryptedStore } from './encrypted-store.ts';

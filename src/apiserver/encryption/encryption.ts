@@ -6,8 +6,8 @@ import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import { KeyResources } from '../key-resources.ts';
-import type { Resources } from '../resource-table.ts';
+import { KeyResources } from '../resources/key-resources.ts';
+import type { Resources } from '../resources/resource-table.ts';
 import { aesCbc, aesGcm, type Cipher, named, secretbox } from './ciphers.ts';
 import {
   decodeKey,

@@ -1,5 +1,5 @@
-import { commonHeaders } from '../http/answer.ts';
-import type { PathHandler, PathRouter } from '../http/paths.ts';
+import type { PathHandler, PathRouter } from '../http/request/path-router.ts';
+import { commonHeaders } from '../http/request/response.ts';
 import type { Fairness } from './fairness.ts';
 import type { PriorityLevel } from './level.ts';
 import type { Ticket } from './ticket.ts';

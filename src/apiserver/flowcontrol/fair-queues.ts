@@ -1,16 +1,8 @@
 import { LruMap } from '../../utils/lru-map.ts';
 import { dealHand, flowHash } from './shuffle-sharding.ts';
-import { GUESSED_SECONDS, type Ticket } from './ticket.ts';
+import { GUESSED_SECONDS, type Queue, type Ticket } from './ticket.ts';
 
 const MAX_CACHED_HANDS = 4096;
-
-export interface Queue {
-  readonly index: number;
-  /** In order of arrival. */
-  readonly waiting: Set<Ticket>;
-  /** Seat-seconds charged to this queue. Only differences between queues matter. */
-  usage: number;
-}
 
 /**
  * Orders the waiting requests of a priority level: the queue with the least usage goes next. Usage counts only while

@@ -4,10 +4,11 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { bootstrapObjects } from '../bootstrap/objects.ts';
-import { parseRequestInfo, type RequestInfo } from '../http/request-info.ts';
+import { parseRequestInfo, type RequestInfo } from '../http/transport/request-info.ts';
 import { allocate } from './allocation.ts';
 import { DroppedRequests } from './dropped-requests.ts';
 import { Fairness } from './fairness.ts';
+import type { PriorityLevel } from './level.ts';
 import type { Ticket } from './ticket.ts';
 
 let clock: FakeClock;
@@ -47,7 +48,7 @@ const authenticated = (name: string, ...groups: string[]): UserInfo => ({
 const node = authenticated('system:node:n', 'system:nodes');
 const account = authenticated('system:serviceaccount:default:x', 'system:serviceaccounts');
 
-function enter(method: string, url: string, user: UserInfo): Ticket {
+function enter(method: string, url: string, user: UserInfo): Ticket<PriorityLevel> {
   const [path = '', search] = url.split('?');
   const query = search === undefined ? undefined : new URLSearchParams(search);
   return fairness.enter(parseRequestInfo(method, path, query) as RequestInfo, user, query);

@@ -2,16 +2,16 @@ import type { FlowSchema, PriorityLevelConfiguration } from '../../api/flowcontr
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
-import type { Exchange } from '../http/exchange.ts';
-import type { RequestInfo } from '../http/request-info.ts';
+import type { Exchange } from '../http/transport/exchange.ts';
+import type { RequestInfo } from '../http/transport/request-info.ts';
+import { mandatoryLevels, mandatorySchemas } from '../validation/flowcontrol-mandatory.ts';
 import { adjust } from './borrowing.ts';
-import type { Lane } from './lane.ts';
+import type { Lane } from './flow-binding.ts';
 import { PriorityLevel } from './level.ts';
-import { mandatoryLevels, mandatorySchemas } from './mandatory.ts';
 import { matchingOrder, type RulesOfUser, SchemaMatcher } from './matching.ts';
 import { FairnessMetrics } from './metrics.ts';
-import { Slices } from './slices.ts';
 import { Ticket, type WorkEstimate } from './ticket.ts';
+import { Slices } from './time-slicer.ts';
 import { WatchCount } from './watch-count.ts';
 import { isList, isWrite, listEstimate, type ObjectStatistics, plainEstimate, writeEstimate } from './work-estimate.ts';
 
@@ -129,7 +129,7 @@ export class Fairness {
   }
 
   /** Finds a request's level and asks for its seats: it executes, waits or is rejected when this returns. */
-  enter(info: RequestInfo, user: UserInfo, query: URLSearchParams | undefined): Ticket {
+  enter(info: RequestInfo, user: UserInfo, query: URLSearchParams | undefined): Ticket<PriorityLevel> {
     const schema = this.#schemaOf(info, user);
     const { level } = schema;
     schema.lane ??= this.#metrics.lane(schema.name, level.name, schema.headers);
@@ -143,7 +143,7 @@ export class Fairness {
   }
 
   /** Resolves when a request that waits may execute or is turned away: after a quarter of its time, at the latest. */
-  wait(ticket: Ticket, exchange: Exchange, timeoutMs: number): Promise<void> {
+  wait(ticket: Ticket<PriorityLevel>, exchange: Exchange, timeoutMs: number): Promise<void> {
     const { clock } = this.#options;
     const { level, lane } = ticket;
     return new Promise((resolve) => {
@@ -164,7 +164,7 @@ export class Fairness {
   }
 
   /** A request is done, or a watch has begun. Once is enough, more does no harm. */
-  leave(ticket: Ticket): void {
+  leave(ticket: Ticket<PriorityLevel>): void {
     if (ticket.state !== 'executing') return;
     const { level, lane, info } = ticket;
     const seconds = (this.#options.clock.now() - ticket.startedAt) / 1000;

@@ -6,7 +6,7 @@ import type {
   Subject,
 } from '../../api/flowcontrol/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { RequestInfo } from '../http/request-info.ts';
+import type { RequestInfo } from '../http/transport/request-info.ts';
 
 const ACCOUNT = 'system:serviceaccount:';
 

@@ -1,6 +1,6 @@
 import { type Cell, type Distribution, labelText, Registry } from '../../utils/metrics.ts';
-import type { ResponseHeaders } from '../http/exchange.ts';
-import type { Lane } from './lane.ts';
+import type { ResponseHeaders } from '../http/transport/exchange.ts';
+import type { Lane } from './flow-binding.ts';
 
 const PREFIX = 'apiserver_flowcontrol_';
 const queueLengths = [0, 10, 25, 50, 100, 250, 500, 1000];

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
-import { parseRequestInfo, type RequestInfo } from '../http/request-info.ts';
+import { parseRequestInfo, type RequestInfo } from '../http/transport/request-info.ts';
 import { PriorityLevel } from './level.ts';
 import { FairnessMetrics } from './metrics.ts';
 import { dealHand, flowHash } from './shuffle-sharding.ts';

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../utils/clock.ts';
-import { FairQueues, type Queue } from './fair-queues.ts';
+import { FairQueues } from './fair-queues.ts';
 import { Integrator } from './seat-demand.ts';
-import type { Ticket } from './ticket.ts';
+import type { Queue, Ticket } from './ticket.ts';
 
 export interface QueueSettings {
   /** With 0, a request that finds no seat is rejected. */

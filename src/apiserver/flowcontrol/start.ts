@@ -5,8 +5,8 @@ import {
   prioritylevelconfigurations,
 } from '../../api/flowcontrol/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import type { ApiCore } from '../core.ts';
-import { feedObjects, type ObjectSink } from '../object-feed.ts';
+import type { ApiCore } from '../interfaces/core.ts';
+import { feedObjects, type ObjectSink } from '../resources/object-feed.ts';
 import { Fairness, type FairnessOptions } from './fairness.ts';
 
 /** Fairness by the objects that the core has, whenever they change. Ready when the first of them are in force. */

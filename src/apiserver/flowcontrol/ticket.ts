@@ -1,8 +1,6 @@
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { RequestInfo } from '../http/request-info.ts';
-import type { Queue } from './fair-queues.ts';
-import type { Lane } from './lane.ts';
-import type { PriorityLevel } from './level.ts';
+import type { RequestInfo } from '../http/transport/request-info.ts';
+import type { Lane } from './flow-binding.ts';
 
 /** How many seats a request takes while it executes, and afterwards while its watchers are served (milliseconds). */
 export interface WorkEstimate {
@@ -15,9 +13,9 @@ export interface WorkEstimate {
 export const GUESSED_SECONDS = 0.003;
 
 /** A request on its way through its priority level. */
-export class Ticket {
+export class Ticket<Level = unknown> {
   readonly lane: Lane;
-  readonly level: PriorityLevel;
+  readonly level: Level;
   readonly info: RequestInfo;
   readonly user: UserInfo;
   /** Tells the flows of a flow schema apart: a user, a namespace or nothing. */
@@ -39,7 +37,7 @@ export class Ticket {
 
   constructor(
     lane: Lane,
-    level: PriorityLevel,
+    level: Level,
     info: RequestInfo,
     user: UserInfo,
     distinguisher: string,
@@ -70,4 +68,12 @@ export class Ticket {
     this.onDecision = undefined;
     tell?.();
   }
+}
+
+export interface Queue {
+  readonly index: number;
+  /** In order of arrival. */
+  readonly waiting: Set<Ticket>;
+  /** Seat-seconds charged to this queue. Only differences between queues matter. */
+  usage: number;
 }

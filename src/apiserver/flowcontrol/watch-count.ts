@@ -1,4 +1,4 @@
-import type { RequestInfo } from '../http/request-info.ts';
+import type { RequestInfo } from '../http/transport/request-info.ts';
 
 /** Watches of one resource: of all of it, and of a namespace or an object. */
 class Watches {

@@ -1,4 +1,4 @@
-import type { RequestInfo } from '../http/request-info.ts';
+import type { RequestInfo } from '../http/transport/request-info.ts';
 import type { WorkEstimate } from './ticket.ts';
 
 /** A list occupies a seat for so many bytes that are in memory at once. */

@@ -1,8 +1,8 @@
 import { type ApiError, errors } from '../../api/errors.ts';
-import type { ServedResource } from '../core.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import { groupResourceOf } from '../registry/registry.ts';
-import type { RequestInfo } from './request-info.ts';
-import type { Route } from './resources.ts';
+import type { Route } from './route.ts';
+import type { RequestInfo } from './transport/request-info.ts';
 
 /** Verbs of requests for all namespaces at once. */
 const across: ReadonlySet<string> = new Set(['list', 'watch']);

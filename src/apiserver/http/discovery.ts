@@ -4,13 +4,13 @@ import { apiVersionOf } from '../../api/resource.ts';
 import { compareVersions } from '../../api/version-priority.ts';
 import { encodeProtoEnvelope, encodeProtoMessage } from '../../schema/protobuf.ts';
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
-import type { ResourceTable, ServedResource } from '../core.ts';
 import { discoveredVerbs } from '../custom/kind.ts';
-import { acceptsGzip, commonHeaders, respondGzip, respondJson } from './answer.ts';
-import { NEWLINE } from './encode.ts';
-import { checkRouteAccepts, negotiate, prettier, wantsPretty } from './negotiate.ts';
-import type { PathHandler, PathRouter } from './paths.ts';
-import type { Request } from './request.ts';
+import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
+import { NEWLINE } from './encoding/encode.ts';
+import { checkRouteAccepts, negotiate, prettier, wantsPretty } from './encoding/negotiate.ts';
+import type { PathHandler, PathRouter } from './request/path-router.ts';
+import type { Request } from './request/request.ts';
+import { acceptsGzip, commonHeaders, respondGzip, respondJson } from './request/response.ts';
 
 /**
  * What the server has, told in two ways: the list of groups with a list of resources for each version, and all at

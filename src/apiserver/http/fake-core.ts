@@ -11,8 +11,8 @@ import type {
   Stored,
   Target,
   WatchEventType,
-} from '../core.ts';
-import { buildResourceTable } from '../resource-table.ts';
+} from '../interfaces/core.ts';
+import { buildResourceTable } from '../resources/resource-table.ts';
 
 /** The built-in resources, for tests of what is in front of the core. */
 export const builtInResources = (): ResourceTable => buildResourceTable(model, {});

@@ -1,7 +1,7 @@
 import type { Logger } from '../../utils/log.ts';
 import { type Family, labelText, type Registry, Values } from '../../utils/metrics.ts';
-import { commonHeaders, respondText } from './answer.ts';
-import type { PathHandler, PathRouter } from './paths.ts';
+import type { PathHandler, PathRouter } from './request/path-router.ts';
+import { commonHeaders, respondText } from './request/response.ts';
 
 /** One thing that must be well for the server to be. */
 export interface HealthCheck {

@@ -1,7 +1,7 @@
 import { Distribution, exponential, type Family, Histogram, header, sample, Values } from '../../utils/metrics.ts';
-import type { ServedResource } from '../core.ts';
-import { isLongRunning } from './flights.ts';
-import type { Request } from './request.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import type { Request } from './request/request.ts';
+import { isLongRunning } from './transport/request-info.ts';
 
 /** Upper bounds in seconds, kube-apiserver's. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];

@@ -1,11 +1,11 @@
 import type { Clock } from '../../utils/clock.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
-import type { ResourceTable } from '../core.ts';
+import type { ResourceTable } from '../interfaces/core.ts';
 import { type Document, OpenApiDocuments } from '../openapi/documents.ts';
-import { acceptsGzip, commonHeaders, respondGzip } from './answer.ts';
-import { chooseMediaType } from './negotiate.ts';
-import type { PathRouter } from './paths.ts';
-import type { Request } from './request.ts';
+import { chooseMediaType } from './encoding/negotiate.ts';
+import type { PathRouter } from './request/path-router.ts';
+import type { Request } from './request/request.ts';
+import { acceptsGzip, commonHeaders, respondGzip } from './request/response.ts';
 
 const INDEX = '/openapi/v3';
 /** A document under its own hash never changes. */

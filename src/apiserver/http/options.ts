@@ -1,7 +1,13 @@
 import { errors } from '../../api/errors.ts';
 import { parseInt64 } from '../../schema/go-number.ts';
-import type { DeleteParameters, ListParameters, PatchParameters, WatchParameters, WriteParameters } from '../core.ts';
-import { booleanParameter } from './request-info.ts';
+import type {
+  DeleteParameters,
+  ListParameters,
+  PatchParameters,
+  WatchParameters,
+  WriteParameters,
+} from '../interfaces/core.ts';
+import { booleanParameter } from './transport/request-info.ts';
 
 const none = new URLSearchParams();
 

@@ -7,25 +7,26 @@ import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
 import type { Auditor } from '../audit/auditor.ts';
+import type { RefusalLog } from '../audit/denial-log.ts';
 import type { AuditedExchange } from '../audit/exchange.ts';
-import type { RefusalLog } from '../audit/refusal-log.ts';
 import type { Authenticate } from '../authentication/authenticator.ts';
 import { type Impersonation, wantsImpersonation } from '../authentication/impersonation.ts';
 import { AuthorizationError } from '../authorization/forbidden.ts';
-import type { ServedResource } from '../core.ts';
 import type { Fairness } from '../flowcontrol/fairness.ts';
+import type { PriorityLevel } from '../flowcontrol/level.ts';
 import type { Ticket } from '../flowcontrol/ticket.ts';
-import { refusedBy } from '../refusals.ts';
-import { commonHeaders, respondError, respondText } from './answer.ts';
-import { authorize } from './authorize.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import { refusedBy } from '../interfaces/denial.ts';
 import type { Discovery } from './discovery.ts';
-import { ClientGoneError, type Exchange } from './exchange.ts';
-import { Flights, isLongRunning } from './flights.ts';
+import { Flights } from './in-flight-limiter.ts';
 import type { RequestMetrics } from './metrics.ts';
-import type { PathRouter } from './paths.ts';
-import { Request } from './request.ts';
-import { parseRequestInfo, type RequestInfo } from './request-info.ts';
+import { authorize } from './request/authorize.ts';
+import type { PathRouter } from './request/path-router.ts';
+import { Request } from './request/request.ts';
+import { commonHeaders, respondError, respondText } from './request/response.ts';
 import { type ResourceServices, serveResource } from './resources.ts';
+import { ClientGoneError, type Exchange } from './transport/exchange.ts';
+import { isLongRunning, parseRequestInfo, type RequestInfo } from './transport/request-info.ts';
 
 /** A handler of some subresource that is not an object: logs, exec, proxies. */
 export interface Connector {
@@ -81,7 +82,7 @@ async function serve(options: PipelineOptions, flights: Flights, asked: Exchange
   let done: ((status: number) => void) | undefined;
   let landed: (() => void) | undefined;
   let leave: (() => void) | undefined;
-  let ticket: Ticket | undefined;
+  let ticket: Ticket<PriorityLevel> | undefined;
   const { fairness } = options;
   try {
     const { url } = exchange;

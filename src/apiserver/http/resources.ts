@@ -2,29 +2,31 @@ import { ApiError, errors } from '../../api/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import type { Limits } from '../../component-base/http/limits.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Clock } from '../../utils/clock.ts';
-import type { Authorizer } from '../admission.ts';
+import { checkSelection } from '../cache/field-labels.ts';
+import { tabled } from '../custom/scale-table.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
 import type {
-  ApiCore,
   DeleteParameters,
   ServedResource,
   Stored,
   StoredList,
   Target,
   WriteParameters,
-} from '../core.ts';
-import { tabled } from '../custom/scale-table.ts';
-import { checkSelection } from '../field-labels.ts';
-import { pathSegment } from '../registry/names.ts';
+} from '../interfaces/core.ts';
+import { pathSegment } from '../metadata/names.ts';
 import { validateWriteOptions } from '../registry/options.ts';
-import { returnsDeleted } from '../returns-deleted.ts';
-import { acceptsGzip, COMPRESS_FROM, commonHeaders, respondGzip, respondJson, warningHeader } from './answer.ts';
-import { authorize } from './authorize.ts';
-import { type ObjectReading, patchType, readDeleteOptions, readObject, readPatch, readReplacement } from './bodies.ts';
+import { returnsDeleted } from '../resources/returns-deleted.ts';
 import { customRoute } from './custom-route.ts';
-import { isCustom, listBody, partialMetadata } from './encode.ts';
-import { joined } from './join.ts';
-import { listDocument, pieces } from './list-pieces.ts';
+import {
+  type ObjectReading,
+  patchType,
+  readDeleteOptions,
+  readObject,
+  readPatch,
+  readReplacement,
+} from './encoding/bodies.ts';
+import { isCustom, listBody, partialMetadata } from './encoding/encode.ts';
+import { listDocument, pieces } from './encoding/list-chunks.ts';
 import {
   checkRouteAccepts,
   checkTransform,
@@ -34,38 +36,31 @@ import {
   type Representation,
   untransformed,
   wantsPretty,
-} from './negotiate.ts';
+} from './encoding/negotiate.ts';
+import { encodeObject, encodeStatus, listPieces } from './encoding/protobuf.ts';
+import { includeObject, objectTable, tableDocument } from './encoding/table.ts';
 import { deleteOptionsOfQuery, getOptions, listOptions, patchOptions, watchOptions, writeOptions } from './options.ts';
-import { pour } from './pour.ts';
-import { encodeObject, encodeStatus, listPieces } from './protobuf.ts';
-import type { Request } from './request.ts';
-import { nameInSelector, type RequestInfo } from './request-info.ts';
-import { includeObject, objectTable, tableDocument } from './table.ts';
-import { serveWatch, type WatchFrames } from './watch.ts';
+import { authorize } from './request/authorize.ts';
+import type { Request } from './request/request.ts';
+import {
+  acceptsGzip,
+  COMPRESS_FROM,
+  commonHeaders,
+  respondGzip,
+  respondJson,
+  warningHeader,
+} from './request/response.ts';
+import { pour } from './request/stream-response.ts';
+import type { Route } from './route.ts';
+import { joined } from './transport/chunks.ts';
+import { nameInSelector, type RequestInfo } from './transport/request-info.ts';
+import { serveWatch, type WatchServices } from './watch.ts';
 
 /** What handlers of resources need of the server. */
-export interface ResourceServices {
-  readonly core: ApiCore;
+export interface ResourceServices extends WatchServices {
   readonly authorizer: Authorizer;
-  readonly clock: Clock;
   readonly limits: Limits;
-  readonly frames: WatchFrames;
-  /** Called when the server closes, to end what would go on for ever. */
-  readonly endless: Set<() => void>;
 }
-
-/** What a request's method means on its path, or why it means nothing: the router of resource paths. */
-export type Route =
-  | 'get'
-  | 'list'
-  | 'watch'
-  | 'create'
-  | 'update'
-  | 'patch'
-  | 'delete'
-  | 'deletecollection'
-  | 'not-found'
-  | 'not-allowed';
 
 function route(resource: ServedResource | undefined, request: Request): Route | ApiError {
   const { info, exchange } = request;

@@ -4,7 +4,7 @@ import { WebSocket } from 'ws';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { silent } from '../../utils/log.ts';
 import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509.ts';
-import type { Authorizer } from '../admission.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
 import { FakeCore } from './fake-core.ts';
 import { createHttpServer, type HttpServer, type HttpServerOptions } from './server.ts';
 

@@ -1,8 +1,10 @@
 import { ApiError, errors } from '../../api/errors.ts';
 import { BacklogBudget } from '../../utils/backlog.ts';
+import type { Clock } from '../../utils/clock.ts';
 import { type Cell, type Distribution, exponential, labelText, Registry } from '../../utils/metrics.ts';
 import { turns } from '../../utils/turns.ts';
 import type {
+  ApiCore,
   CoreWatch,
   CoreWatchSink,
   ServedResource,
@@ -10,20 +12,27 @@ import type {
   Target,
   WatchEventType,
   WatchParameters,
-} from '../core.ts';
-import { commonHeaders, warningHeader } from './answer.ts';
-import { wholeBookmark } from './bookmark.ts';
-import { NEWLINE, partialMetadata } from './encode.ts';
-import type { ResponseStream } from './exchange.ts';
-import { FrameWriter, MAX_STALLED_BYTES } from './frame-writer.ts';
-import { PIECE_BYTES } from './join.ts';
-import type { Representation } from './negotiate.ts';
-import { Flow } from './pour.ts';
-import { protobufError, protobufFrame } from './protobuf.ts';
-import type { Request } from './request.ts';
-import type { ResourceServices } from './resources.ts';
-import { type IncludeObject, includeObject, objectTable } from './table.ts';
-import { openStream, watchProtocols } from './websocket-stream.ts';
+} from '../interfaces/core.ts';
+import { wholeBookmark } from './encoding/bookmark.ts';
+import { NEWLINE, partialMetadata } from './encoding/encode.ts';
+import type { Representation } from './encoding/negotiate.ts';
+import { protobufError, protobufFrame } from './encoding/protobuf.ts';
+import { type IncludeObject, includeObject, objectTable } from './encoding/table.ts';
+import type { Request } from './request/request.ts';
+import { commonHeaders, warningHeader } from './request/response.ts';
+import { Flow } from './request/stream-response.ts';
+import { PIECE_BYTES } from './transport/chunks.ts';
+import type { ResponseStream } from './transport/exchange.ts';
+import { FrameWriter, MAX_STALLED_BYTES } from './transport/frame-writer.ts';
+import { openStream, watchProtocols } from './transport/websocket-stream.ts';
+
+export interface WatchServices {
+  readonly core: ApiCore;
+  readonly clock: Clock;
+  readonly frames: WatchFrames;
+  /** Callbacks that end long-running requests when the server closes. */
+  readonly endless: Set<() => void>;
+}
 
 /**
  * Events as bytes. An event goes to all watchers of its resource in one turn, so remembering the last frame made for
@@ -147,7 +156,7 @@ function eventFrame(resource: ServedResource, rep: Representation, type: WatchEv
 
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes */
 export async function serveWatch(
-  services: ResourceServices,
+  services: WatchServices,
   request: Request,
   at: Target,
   options: WatchParameters,

@@ -3,10 +3,10 @@ import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json
 import { decodeProtoMessage, openProto, ProtobufError } from '../../schema/protobuf.ts';
 import { storedForm, untypedForm } from '../../schema/stored-form.ts';
 import { conversionOf } from '../conversion/conversion.ts';
-import type { ServedResource } from '../core.ts';
 import { ENCRYPTED, hasPrefix } from '../encryption/provider.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import { decodeAs, kindOf } from '../registry/body.ts';
-import type { Resources } from '../resource-table.ts';
+import type { Resources } from '../resources/resource-table.ts';
 import { BETA_CRD, crdToV1, readableVersion } from './storage-versions.ts';
 
 export const PROTOBUF = 'k8s\0';

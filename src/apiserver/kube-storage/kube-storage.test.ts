@@ -8,7 +8,7 @@ import { silent } from '../../utils/log.ts';
 import { aesGcm, named } from '../encryption/ciphers.ts';
 import { EncryptedStore } from '../encryption/encrypted-store.ts';
 import { inOrder } from '../encryption/provider.ts';
-import { buildResourceTable } from '../resource-table.ts';
+import { buildResourceTable } from '../resources/resource-table.ts';
 import { strategies } from '../strategies/index.ts';
 import { checkStoredObjects } from './check.ts';
 import { decodeCustom, isNative } from './decode.ts';

@@ -2,8 +2,8 @@ import { MappedStore } from '../../store/mapped-store.ts';
 import { type KeyValue, type Store, StoreUnavailableError } from '../../store/store.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { storedText } from '../cache/stored-text.ts';
-import { KeyResources } from '../key-resources.ts';
-import type { Resources } from '../resource-table.ts';
+import { KeyResources } from '../resources/key-resources.ts';
+import type { Resources } from '../resources/resource-table.ts';
 import { decodeBuiltIn, decodeCustom, isNative } from './decode.ts';
 
 /** Shows the objects that kube-apiserver wrote as Skiff would have written them, at their own revisions. */

@@ -2,8 +2,8 @@ import { ApiError } from '../../api/errors.ts';
 import type { Credentials } from '../../component-base/authentication/credentials.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { type Distribution, exponential, labelText, type Registry } from '../../utils/metrics.ts';
-import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
 import type { Authenticate } from '../authentication/authenticator.ts';
+import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 
 /** Seconds, kube-apiserver's: from one millisecond to sixteen seconds. */
 const bounds = exponential(0.001, 2, 15);

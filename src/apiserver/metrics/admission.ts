@@ -1,5 +1,5 @@
 import { type Distribution, type Histogram, labelText, type Registry } from '../../utils/metrics.ts';
-import type { AdmissionOperation } from '../admission.ts';
+import type { AdmissionOperation } from '../interfaces/admission.ts';
 
 /** Seconds, kube-apiserver's. */
 const bounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5];

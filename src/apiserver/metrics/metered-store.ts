@@ -8,8 +8,8 @@ import {
   type Registry,
   type Values,
 } from '../../utils/metrics.ts';
-import { KeyResources } from '../key-resources.ts';
-import type { Resources } from '../resource-table.ts';
+import { KeyResources } from '../resources/key-resources.ts';
+import type { Resources } from '../resources/resource-table.ts';
 
 /** Seconds, kube-apiserver's. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];

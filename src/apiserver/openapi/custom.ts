@@ -1,8 +1,8 @@
 import type { Structural } from '../../api/crd/structural.ts';
 import type { JsonObject } from '../../schema/json.ts';
 import { isJsonObject } from '../../schema/json.ts';
-import type { ServedResource } from '../core.ts';
-import { gvk, type Json } from './definitions.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import { gvk, type Json } from './json.ts';
 
 /** "dev.example.v1.Widget" for a Widget of example.dev/v1. */
 export const customName = ({ group, version, data }: ServedResource): string =>

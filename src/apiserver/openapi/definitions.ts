@@ -3,17 +3,9 @@ import { groupVersions } from '../../api/groups.ts';
 import { model } from '../../api/model.ts';
 import type { Field, FieldData, ObjectSchema, ScalarType, Schema } from '../../schema/model.ts';
 import { fileOf } from '../../schema/resolve.ts';
-import type { ServedResource } from '../core.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import { customDefinition, customName, selectable } from './custom.ts';
-
-/** A JSON document under construction. */
-export type Json = { [key: string]: unknown };
-
-export interface GroupVersionKind {
-  readonly group: string;
-  readonly kind: string;
-  readonly version: string;
-}
+import { type GroupVersionKind, gvk, type Json } from './json.ts';
 
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 
@@ -256,9 +248,4 @@ const v3Forms: Partial<Record<ScalarType, Json>> = {
 
 function union({ discriminator, fields }: { discriminator?: string; fields: Readonly<Record<string, string>> }): Json {
   return { ...(discriminator !== undefined && { discriminator }), 'fields-to-discriminateBy': fields };
-}
-
-/** A GroupVersionKind with its fields in OpenAPI's order. */
-export function gvk(group: string, version: string, kind: string): GroupVersionKind {
-  return { group, kind, version };
 }

@@ -1,6 +1,6 @@
 /** Documents of OpenAPI v3 made out of those of v2, for extension servers that have no others. */
 import { isJsonObject } from '../../schema/json.ts';
-import type { Json } from './definitions.ts';
+import type { Json } from './json.ts';
 
 const METHODS = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch'];
 const OPERATION = ['description', 'externalDocs', 'tags', 'summary', 'deprecated', 'operationId'];

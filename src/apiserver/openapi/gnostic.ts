@@ -1,5 +1,4 @@
 import { ProtoWriter } from '../../schema/protobuf-wire.ts';
-import type { Json } from './definitions.ts';
 import {
   any,
   each,
@@ -13,6 +12,7 @@ import {
   type Write,
   wrapped,
 } from './gnostic-wire.ts';
+import type { Json } from './json.ts';
 
 /**
  * An OpenAPI v2 document in protobuf, as kubectl asks for it: the message openapi.v2.Document of

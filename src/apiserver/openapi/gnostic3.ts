@@ -1,7 +1,7 @@
 import { isJsonNumber } from '../../schema/int64.ts';
 import { ProtoWriter } from '../../schema/protobuf-wire.ts';
-import type { Json } from './definitions.ts';
 import { any, each, entries, entry, flag, message, named, text, type Write, wrapped } from './gnostic-wire.ts';
+import type { Json } from './json.ts';
 
 /**
  * An OpenAPI v3 document in protobuf, as client-go asks for it: the message openapi.v3.Document of

@@ -2,7 +2,7 @@
 
 import { deepEqual } from '../../schema/equal.ts';
 import { isJsonContainer } from '../../schema/json.ts';
-import type { Json } from './definitions.ts';
+import type { Json } from './json.ts';
 
 const DEFINITION = '#/definitions/';
 const PARAMETER = '#/parameters/';

@@ -1,4 +1,4 @@
-import type { Json } from './definitions.ts';
+import type { Json } from './json.ts';
 
 /** A parameter of an operation. One that stands in the path is required. */
 export interface Parameter {

@@ -1,8 +1,9 @@
 import { model } from '../../api/model.ts';
 import type { SubresourceData, Verb } from '../../schema/model.ts';
-import type { ServedResource } from '../core.ts';
-import { returnsDeleted } from '../returns-deleted.ts';
-import { type Definitions, type GroupVersionKind, gvk, type Json } from './definitions.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import { returnsDeleted } from '../resources/returns-deleted.ts';
+import type { Definitions } from './definitions.ts';
+import { type GroupVersionKind, gvk, type Json } from './json.ts';
 import {
   collectionParameters,
   connections,

@@ -1,5 +1,6 @@
 import { model } from '../../api/model.ts';
-import type { Definitions, Json } from './definitions.ts';
+import type { Definitions } from './definitions.ts';
+import type { Json } from './json.ts';
 import type { Paths } from './paths.ts';
 
 export type AddPaths = (paths: Paths, definitions: Definitions) => void;

@@ -1,4 +1,4 @@
-import type { Json } from './definitions.ts';
+import type { Json } from './json.ts';
 
 /** Old kubectl look for these two in each operation itself. */
 const inPlace: ReadonlySet<unknown> = new Set(['fieldValidation', 'dryRun']);

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../schema/json.ts';
-import type { AdmissionOperation } from '../admission.ts';
-import type { ServedResource } from '../core.ts';
+import type { AdmissionOperation } from '../interfaces/admission.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import type { Attributes, Matched } from './attributes.ts';
 
 const optionsKinds: Readonly<Partial<Record<AdmissionOperation, string>>> = {

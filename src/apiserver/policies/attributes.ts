@@ -3,11 +3,11 @@ import type { Namespace } from '../../api/core/v1.gen.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
 import { Pace } from '../../utils/turns.ts';
-import type { AdmissionRequest } from '../admission.ts';
 import { conversionOf } from '../conversion/conversion.ts';
-import type { ServedResource, Target } from '../core.ts';
-import type { Resources } from '../resource-table.ts';
-import { expectedKind } from '../targets.ts';
+import type { AdmissionRequest } from '../interfaces/admission.ts';
+import type { ServedResource, Target } from '../interfaces/core.ts';
+import { expectedKind } from '../registry/targets.ts';
+import type { Resources } from '../resources/resource-table.ts';
 
 export interface GroupVersionKind {
   readonly group: string;

@@ -1,4 +1,4 @@
-import type { AdmissionOperation } from '../admission.ts';
+import type { AdmissionOperation } from '../interfaces/admission.ts';
 
 const configurations: ReadonlySet<string> = new Set([
   'validatingadmissionpolicies',

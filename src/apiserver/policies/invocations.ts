@@ -1,7 +1,7 @@
 import type { MatchResources, ParamKind, ParamRef } from '../../api/admissionregistration/v1.gen.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import type { ObjectReader } from '../object-reader.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
 import type { Attributes, Matched, Surroundings } from './attributes.ts';
 import { resourcesMatch } from './matching.ts';
 import { ConfigurationError, collectParams, paramResource } from './params.ts';

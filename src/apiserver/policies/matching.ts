@@ -4,7 +4,7 @@ import { errors } from '../../api/errors.ts';
 import { type Labels, labelSelector, type Selector } from '../../api/labels.ts';
 import type { LabelSelector } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import type { ServedResource } from '../core.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import type { Attributes, Matched } from './attributes.ts';
 
 const has = (items: readonly string[] | undefined, wanted: string): boolean =>

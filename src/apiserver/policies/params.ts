@@ -1,9 +1,9 @@
 import type { ParamKind, ParamRef } from '../../api/admissionregistration/v1.gen.ts';
 import { type KubeObject, parseApiVersion } from '../../api/resource.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
 import { versionsOf } from '../conversion/versions.ts';
-import type { ServedResource } from '../core.ts';
-import type { ObjectReader } from '../object-reader.ts';
-import type { Resources } from '../resource-table.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import type { Resources } from '../resources/resource-table.ts';
 import { selectorOf } from './matching.ts';
 
 /** A policy or binding that cannot be followed; the policy's failurePolicy says what comes of it. */

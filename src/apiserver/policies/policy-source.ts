@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../api/resource.ts';
-import type { ServedResource, Stored } from '../core.ts';
-import type { ObjectReader } from '../object-reader.ts';
-import type { Resources } from '../resource-table.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
+import type { ServedResource, Stored } from '../interfaces/core.ts';
+import type { Resources } from '../resources/resource-table.ts';
 
 type Binding = KubeObject & { readonly spec: { readonly policyName?: string } };
 

@@ -6,7 +6,7 @@ import {
 } from '../../cel/authorizer.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { serviceAccountGroups, splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
-import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../admission.ts';
+import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 
 /** Distinct questions that expressions of one request may ask. */
 const MAX_QUESTIONS = 1024;

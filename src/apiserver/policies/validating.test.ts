@@ -4,7 +4,7 @@ import type { MatchResources, NamedRuleWithOperations, Validation } from '../../
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { configmaps, namespaces, secrets } from '../../api/core/v1.gen.ts';
 import { turns } from '../../utils/turns.ts';
-import { CollectedAnnotations } from '../audit-annotations.ts';
+import { CollectedAnnotations } from '../interfaces/audit-annotations.ts';
 
 const labels = { app: 'x' };
 const config = (name: string, data: Record<string, string> = {}) => ({ metadata: { name, labels }, data });

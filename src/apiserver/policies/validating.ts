@@ -3,9 +3,10 @@ import type {
   ValidatingAdmissionPolicyBinding,
 } from '../../api/admissionregistration/v1.gen.ts';
 import { ApiError, errors } from '../../api/errors.ts';
-import type { AdmissionPlugin, Authorizer } from '../admission.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
-import type { ObjectReader } from '../object-reader.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
 import { Attributes, type Surroundings } from './attributes.ts';
 import { type CompiledValidatingPolicy, compileValidating } from './compile.ts';
 import { handlesAllBut } from './exempt.ts';

@@ -1,7 +1,7 @@
 /** Objects of a request in the version that a rule matched, and back. */
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import type { ServedResource } from '../core.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import type { Attributes, Matched } from './attributes.ts';
 
 /** How an object of the request looks in the version that was matched. */

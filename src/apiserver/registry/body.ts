@@ -12,8 +12,8 @@ import type { ObjectSchema } from '../../schema/model.ts';
 import { quote } from '../../schema/quote.ts';
 import { mayHaveDuplicates, strictProblems, withSortedNames } from '../../schema/strict.ts';
 import { strictError } from '../../schema/strict-error.ts';
-import type { Body, ServedResource } from '../core.ts';
-import type { VersionShape } from '../custom/version-shape.ts';
+import type { Body, ServedResource } from '../interfaces/core.ts';
+import type { VersionSchema } from '../interfaces/version-schema.ts';
 import { type DecodedBody, RepeatedBodies, type RepeatedBody } from './repeated-bodies.ts';
 
 /** Warnings that one request's unknown fields may cause. */
@@ -26,7 +26,7 @@ export interface ExpectedKind {
   readonly kind: string;
   readonly schema: ObjectSchema;
   /** Of custom resources: what decodes them in place of the model. */
-  readonly shape?: VersionShape;
+  readonly shape?: VersionSchema;
   /** Runs on the decoded object, after the model's constant defaults. */
   readonly setDefaults?: (object: Mutable<KubeObject>) => void;
   /** The same for patches that leave the spec alone; see SubresourceStrategy. */

@@ -2,8 +2,8 @@ import { groupResourceName, type KubeObject, type Mutable } from '../../api/reso
 import { decode } from '../../schema/decode.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import type { ServedResource } from '../core.ts';
-import type { SubresourceStrategy } from '../strategy.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import type { SubresourceStrategy } from '../interfaces/strategy.ts';
 
 /** Kinds whose metadata.generation counts the changes that their controllers are to follow. */
 const generational: ReadonlySet<string> = new Set([

@@ -4,9 +4,16 @@ import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.
 import { decodeKind } from '../../schema/decode.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
 import { Entry } from '../cache/entry.ts';
-import type { DeleteParameters, DeleteResult, RequestContext, ServedResource, Stored, Target } from '../core.ts';
-import { isDefinitions, markedDefinition } from '../custom/definition-deletion.ts';
-import { FOREGROUND_FINALIZER, ORPHAN_FINALIZER } from './metadata.ts';
+import type {
+  DeleteParameters,
+  DeleteResult,
+  RequestContext,
+  ServedResource,
+  Stored,
+  Target,
+} from '../interfaces/core.ts';
+import { FOREGROUND_FINALIZER, ORPHAN_FINALIZER } from '../metadata/object-meta.ts';
+import { isDefinitions, markedDefinition } from './crd-deletion.ts';
 import { groupResourceOf, MODIFIED, type Registry, type Write } from './registry.ts';
 
 const MAX_RACES = 100;

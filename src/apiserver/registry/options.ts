@@ -1,7 +1,7 @@
 import { errors } from '../../api/errors.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import type { DeleteParameters, PatchParameters, PatchType, WriteParameters } from '../core.ts';
-import { managerProblems } from './manager-names.ts';
+import type { DeleteParameters, PatchParameters, PatchType, WriteParameters } from '../interfaces/core.ts';
+import { managerProblems } from '../metadata/manager-names.ts';
 
 const policies = ['Foreground', 'Background', 'Orphan'];
 

@@ -15,9 +15,9 @@ import { PatchError } from '../../schema/patch-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { sorted as wholly } from '../../schema/sorted-keys.ts';
 import { applyStrategicMerge, restOfPatch } from '../../schema/strategic-merge.ts';
-import type { PatchBody } from '../core.ts';
+import type { PatchBody } from '../interfaces/core.ts';
+import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { checkCustomKind, decodeExpected, type ExpectedKind, kindMismatch } from './body.ts';
-import { canonicalMetadata } from './metadata.ts';
 
 /** Patches of values; apply is another thing. */
 export type ValuePatch = PatchBody & { readonly type: 'json' | 'merge' | 'strategic' };

@@ -2,13 +2,13 @@ import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
 import type { Clock } from '../../utils/clock.ts';
-import type { PatchBody, PatchParameters, RequestContext, Target } from '../core.ts';
-import { checkOwners } from '../custom/owners.ts';
-import { checkIdentity, expectedKind } from '../targets.ts';
+import type { PatchBody, PatchParameters, RequestContext, Target } from '../interfaces/core.ts';
 import { appliedObject, tellRepeated } from './apply.ts';
+import { checkOwners } from './custom-field-managers.ts';
 import { patchedObject } from './patch.ts';
 import { groupResourceOf } from './registry.ts';
 import { resetFields } from './reset-fields.ts';
+import { checkIdentity, expectedKind } from './targets.ts';
 
 /** What a patch makes of an object, each time another one is there; without one only apply makes anything. */
 export function patcher(

@@ -18,28 +18,35 @@ import { tooLong } from '../../store/operations.ts';
 import { type Store, type TxnResult, ValueTooLargeError } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { turns } from '../../utils/turns.ts';
-import type { AdmissionOperation, AdmissionRequest } from '../admission.ts';
-import type { AdmissionChain } from '../admission-chain.ts';
+import type { AdmissionChain } from '../admission/chain.ts';
 import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';
 import { parseResourceVersion } from '../cache/resource-version.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
 import { type Versions, viewed } from '../conversion/versions.ts';
-import type { DeleteParameters, RequestContext, ServedResource, Stored, Target, WriteParameters } from '../core.ts';
-import { ownersProblem } from '../custom/owners.ts';
-import type { Dependencies, NotingReader } from '../dependencies.ts';
-import type { AskedAlso, StrategyContext } from '../strategy.ts';
-import { dropRepeatedOwners, mutated } from './admitted.ts';
-import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
-import type { RegistryHooks, Reservation } from './hooks.ts';
-import { canonicalMetadata } from './metadata.ts';
+import type { AdmissionOperation, AdmissionRequest } from '../interfaces/admission.ts';
+import type {
+  DeleteParameters,
+  RequestContext,
+  ServedResource,
+  Stored,
+  Target,
+  WriteParameters,
+} from '../interfaces/core.ts';
+import type { Dependencies, NotingReader } from '../interfaces/dependencies.ts';
+import type { AskedAlso, StrategyContext } from '../interfaces/strategy.ts';
 import {
   createdMetadataProblems,
   orderedOnCreate,
   orderedOnUpdate,
   updatedMetadataProblems,
-} from './metadata-rules.ts';
-import { generateName, newUid } from './names.ts';
+} from '../metadata/metadata-rules.ts';
+import { generateName, newUid } from '../metadata/names.ts';
+import { canonicalMetadata } from '../metadata/object-meta.ts';
+import { ownersProblem } from './custom-field-managers.ts';
+import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
+import type { RegistryHooks, Reservation } from './hooks.ts';
+import { dropRepeatedOwners, mutated } from './mutating-admission.ts';
 import { maxStoredBytes, objectTooLarge } from './object-size.ts';
 import { resetFields } from './reset-fields.ts';
 

@@ -4,7 +4,6 @@ import { deepFreeze } from '../../schema/freeze.ts';
 import { givenEmptyCopier } from '../../schema/given-empty.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
 import type { ObjectSchema, Schema } from '../../schema/model.ts';
-import type { RepeatedCreate } from './repeated-creates.ts';
 
 /** Shorter bodies are decoded sooner than looked up, longer ones are not kept. */
 const SHORTEST = 128;
@@ -31,8 +30,6 @@ export interface RepeatedBody {
   /** What it is decoded to, for those who only look. */
   readonly object: KubeObject;
   readonly copy: () => Mutable<KubeObject>;
-  /** What the last create with it came to; null where that says nothing about the next. */
-  created?: RepeatedCreate | null;
 }
 
 /**

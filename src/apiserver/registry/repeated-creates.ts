@@ -7,22 +7,22 @@ import { formatTime } from '../../schema/time.ts';
 import { jsonSize } from '../../utils/json-size.ts';
 import { Entry, EntryPut, type Sections } from '../cache/entry.ts';
 import { changedSections, storedText } from '../cache/stored-text.ts';
-import type { RequestContext, Stored, Target } from '../core.ts';
-import { Dependencies } from '../dependencies.ts';
-import { generateName, newUid } from './names.ts';
+import type { RequestContext, Stored, Target } from '../interfaces/core.ts';
+import { Dependencies } from '../interfaces/dependencies.ts';
+import { generateName, newUid } from '../metadata/names.ts';
 import { groupResourceOf, keyOf, NAME_ATTEMPTS, type Registry, type Write } from './registry.ts';
 import type { RepeatedBody } from './repeated-bodies.ts';
+
+/** The result of the last create with each body; null if it cannot be reused. */
+const lastCreates = new WeakMap<RepeatedBody, RepeatedCreate | null>();
 
 /**
  * A create whose body came before, as that of a pod from a template does. Undefined where something has changed since,
  * and where an object may be changed on its way in a manner of its own.
  */
-export function createAgain(
-  registry: Registry,
-  write: Write,
-  { created, complaints }: RepeatedBody,
-): Promise<Entry> | undefined {
-  if (!created || complaints.length > 0 || write.dryRun || !created.holdsFor(write)) return undefined;
+export function createAgain(registry: Registry, write: Write, body: RepeatedBody): Promise<Entry> | undefined {
+  const created = lastCreates.get(body);
+  if (!created || body.complaints.length > 0 || write.dryRun || !created.holdsFor(write)) return undefined;
   if (!registry.admission.repeats('CREATE', write.target, write.context.user)) return undefined;
   return insertNext(registry, write, created);
 }
@@ -61,7 +61,7 @@ export async function createAnew(
   const { context, storage } = write;
   const { generateName, name } = object.metadata;
   const isSuited = generateName && !name && !write.dryRun && !storage.strategy.ttlSeconds;
-  if (body.created === null || !isSuited) return registry.create(write, object);
+  if (lastCreates.get(body) === null || !isSuited) return registry.create(write, object);
   const warnings: string[] = [];
   const warn = (text: string): void => {
     warnings.push(text);
@@ -72,7 +72,7 @@ export async function createAnew(
   // What a webhook converts on its way into the store is asked of it each time.
   const isOwn = !storage.custom || stored.object.apiVersion === apiVersionOf(write.target.resource);
   const created = isOwn && dependencies.unchanged && RepeatedCreate.of(write, dependencies, stored.object, warnings);
-  body.created = created || null;
+  lastCreates.set(body, created || null);
   return stored;
 }
 

@@ -1,6 +1,6 @@
 import { groupResourceName } from '../../api/resource.ts';
 import { FieldSet, nameStep } from '../../schema/field-set.ts';
-import type { ServedResource } from '../core.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 
 type Names = readonly string[];
 

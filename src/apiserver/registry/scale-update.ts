@@ -1,20 +1,19 @@
 import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { type Versions, viewed } from '../conversion/versions.ts';
-import type { Stored, Target } from '../core.ts';
-import { answer } from '../targets.ts';
+import type { ScalePaths, Stored, Target } from '../interfaces/core.ts';
 import { groupResourceOf, type Registry, type Write } from './registry.ts';
 import {
   asScale,
   builtinScale,
   checkScaled,
   ownedScaleOf,
-  type ScalePaths,
   scaleOf,
   trackScale,
   validateScale,
   withScale,
 } from './scale.ts';
+import { answer } from './targets.ts';
 
 /** Where the target's kind has what a Scale shows. */
 export const scalePathsOf = ({ resource }: Target): ScalePaths => resource.custom?.scale ?? builtinScale;

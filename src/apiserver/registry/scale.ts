@@ -3,20 +3,13 @@ import { errors } from '../../api/errors.ts';
 import { type FieldManager, trackUpdate } from '../../api/managed-fields.ts';
 import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { parentOwners, scaleOwners } from '../../api/scale-owners.ts';
+import { parentOwners, scaleOwners } from '../../api/scale-managed-fields.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
+import type { ScalePaths } from '../interfaces/core.ts';
 import type { ExpectedKind } from './body.ts';
 import { decodeAs } from './body.ts';
-
-/** Where an object that scales keeps what its Scale shows. Paths are of field names. */
-export interface ScalePaths {
-  readonly replicas: readonly string[];
-  readonly statusReplicas: readonly string[];
-  /** Of a metav1.LabelSelector, a map of labels, or text that is a selector already; empty where there is none. */
-  readonly selector: readonly string[];
-}
 
 /** Deployments, replica sets, stateful sets; replication controllers select by a plain map. */
 export const builtinScale: ScalePaths = {

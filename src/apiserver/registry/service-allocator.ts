@@ -13,8 +13,8 @@ import { needsHealthCheck } from '../validation/service.ts';
 import type { RegistryHooks, Reservation } from './hooks.ts';
 import { IpRange } from './ip-range.ts';
 import { initFamilies } from './service-families.ts';
-import { keepAllocated } from './service-kept.ts';
 import { giveNodePorts, hasNodePorts } from './service-node-ports.ts';
+import { keepAllocated } from './service-preserve.ts';
 
 /** A key below it for each port that is held. */
 export const NODE_PORTS_PREFIX = '/registry/ranges/servicenodeports/';

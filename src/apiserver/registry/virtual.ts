@@ -1,6 +1,6 @@
 import { trackUpdate } from '../../api/managed-fields.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import type { Target } from '../core.ts';
+import type { Target } from '../interfaces/core.ts';
 import type { ExpectedKind } from './body.ts';
 import { setNamespace, type Write } from './registry.ts';
 

@@ -1,4 +1,4 @@
-import type { Strategies } from '../resource-table.ts';
+import type { Strategies } from '../resources/resource-table.ts';
 import {
   mutatingAdmissionPolicy,
   mutatingAdmissionPolicyBinding,

@@ -4,10 +4,10 @@ import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { FieldError } from '../../schema/field-error.ts';
-import type { ServedResource } from '../core.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import type { StrategyContext } from '../interfaces/strategy.ts';
 import { decodeAs, kindOf } from '../registry/body.ts';
-import { buildResourceTable } from '../resource-table.ts';
-import type { StrategyContext } from '../strategy.ts';
+import { buildResourceTable } from '../resources/resource-table.ts';
 import { strategies } from './index.ts';
 
 export const table = buildResourceTable(model, strategies);

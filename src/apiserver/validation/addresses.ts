@@ -14,7 +14,7 @@ import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { quote } from '../../schema/quote.ts';
 import { addressNumber, addressText, familyOf, familyOfRange, looseAddress } from '../../utils/ip.ts';
-import { pathSegment } from '../registry/names.ts';
+import { pathSegment } from '../metadata/names.ts';
 
 const SPEC = Path.of('spec');
 const NAME = Path.of('metadata', 'name');

@@ -3,7 +3,7 @@ import { dns1035LabelProblems } from '../../api/names.ts';
 import { addAll, checkOptionalEnum, checkSubdomain, type Found, portProblems } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
-import { pathSegment } from '../registry/names.ts';
+import { pathSegment } from '../metadata/names.ts';
 
 const SPEC = Path.of('spec');
 

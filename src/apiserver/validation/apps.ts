@@ -13,7 +13,7 @@ import {
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { isJsonObject } from '../../schema/json.ts';
-import { legacyNumber, ROLLBACK_TO } from '../legacy-annotations.ts';
+import { legacyNumber, ROLLBACK_TO } from './legacy-annotations.ts';
 import { checkEndless, checkEndlessPodTemplate, checkPodTemplate } from './pod-spec.ts';
 
 const SPEC = Path.of('spec');

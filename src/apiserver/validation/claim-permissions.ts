@@ -7,7 +7,7 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { extraKeys, splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import type { StrategyContext } from '../strategy.ts';
+import type { StrategyContext } from '../interfaces/strategy.ts';
 import { deviceKey } from './resource-claims.ts';
 
 const STATUS = Path.of('status');

@@ -5,7 +5,7 @@ import { checkQuantity } from '../../api/validation/resources.ts';
 import { BAD_CIDR, checkQualifiedName, type Found } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
-import { finalizerNameProblem } from '../registry/metadata.ts';
+import { finalizerNameProblem } from '../metadata/object-meta.ts';
 import { checkCidr, cidrProblem } from './addresses.ts';
 
 const SPEC = Path.of('spec');

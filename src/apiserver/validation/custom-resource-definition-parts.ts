@@ -12,9 +12,9 @@ import type { Structural } from '../../api/crd/structural.ts';
 import { dns1035LabelProblems } from '../../api/names.ts';
 import { checkEnum } from '../../api/validation/values.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { APPROVAL, approvalOf } from '../custom/approval.ts';
 import { fieldPath } from '../custom/schema/field-path.ts';
 import { checkClient } from './admission.ts';
+import { APPROVAL, approvalOf } from './crd-approval.ts';
 
 type Found = FieldError[];
 

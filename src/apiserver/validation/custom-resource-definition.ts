@@ -15,9 +15,9 @@ import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.
 import { checkEnum, checkImmutable } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { someSchema } from '../custom/schema/any-schema.ts';
 import { defaultProblems, hasUnprunedDefaults } from '../custom/schema/default-problems.ts';
 import { goSchema, goVersion } from '../custom/schema/go-schema.ts';
-import { someSchema } from '../custom/schema/some-schema.ts';
 import { isStructural, structuralProblems, unsupportedKeyword } from '../custom/schema/structural-problems.ts';
 import { hasNonAtomicSet, listItemProblems } from './custom-resource-definition-keywords.ts';
 import {

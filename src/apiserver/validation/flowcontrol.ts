@@ -16,7 +16,7 @@ import {
 } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { mandatoryLevels, mandatorySchemas } from '../flowcontrol/mandatory.ts';
+import { mandatoryLevels, mandatorySchemas } from './flowcontrol-mandatory.ts';
 import { goValue } from './go-value.ts';
 
 const SPEC = Path.of('spec');

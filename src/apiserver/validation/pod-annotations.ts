@@ -4,7 +4,7 @@ import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
 import { checkDescendingPath, type Found } from '../../api/validation/values.ts';
 import { DecodeError, decode } from '../../schema/decode.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { kindOf } from '../../schema/go-words.ts';
+import { kindOf } from '../../schema/go-type-names.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import { quote } from '../../schema/quote.ts';
 

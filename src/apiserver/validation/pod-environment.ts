@@ -10,7 +10,7 @@ import {
   required,
 } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { subdomainName } from '../registry/names.ts';
+import { subdomainName } from '../metadata/names.ts';
 import { checkFieldRef, checkResourceFieldRef } from './downward-api.ts';
 
 const environmentFields = [

@@ -21,7 +21,7 @@ import {
 } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { wasGivenEmpty } from '../../schema/given-empty.ts';
-import { validateAnnotations } from '../registry/metadata.ts';
+import { validateAnnotations } from '../metadata/object-meta.ts';
 import { checkPodAnnotations, checkProfilesMatch } from './pod-annotations.ts';
 import { checkContainers, checkEphemeralContainers, checkInitContainers, type PodScope } from './pod-containers.ts';
 import { checkVolumesOfVariables } from './pod-environment.ts';

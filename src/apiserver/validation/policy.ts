@@ -13,7 +13,7 @@ import {
 } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { pathSegment } from '../registry/names.ts';
+import { pathSegment } from '../metadata/names.ts';
 import { compile } from './apps.ts';
 import { checkMetaConditions } from './conditions.ts';
 

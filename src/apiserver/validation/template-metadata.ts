@@ -3,7 +3,7 @@ import type { Found } from '../../api/validation/values.ts';
 import { validateLabels } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { wasGivenEmpty } from '../../schema/given-empty.ts';
-import { metadataFields, validateAnnotations } from '../registry/metadata.ts';
+import { metadataFields, validateAnnotations } from '../metadata/object-meta.ts';
 
 /** Of a claim that is yet to be made, for a volume or a device, only labels and annotations can be told. */
 export function checkTemplateMetadata(meta: Partial<ObjectMeta>, path: Path, found: Found): void {

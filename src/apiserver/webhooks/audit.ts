@@ -1,5 +1,5 @@
 import { isJsonObject } from '../../schema/json.ts';
-import type { AuditAnnotations } from '../audit-annotations.ts';
+import type { AuditAnnotations } from '../interfaces/audit-annotations.ts';
 import type { Hook } from './hooks.ts';
 
 /** What audit events say of one call of a mutating webhook, in the round and at the place that it has. */

@@ -1,8 +1,8 @@
 /** Asks one webhook about one request, whatever kind of webhook it is. */
 import type { MutatingWebhook, ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
-import { WebhookCallError } from '../../component-base/webhook/answer.ts';
 import type { WebhookClient } from '../../component-base/webhook/client.ts';
+import { WebhookCallError } from '../../component-base/webhook/response.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Attributes } from '../policies/attributes.ts';

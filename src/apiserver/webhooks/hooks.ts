@@ -8,8 +8,8 @@ import type {
 import type { KubeObject } from '../../api/resource.ts';
 import { AdmissionCompiler } from '../../cel/admission.ts';
 import { BOOL } from '../../cel/types.ts';
-import type { ServedResource, Stored } from '../core.ts';
-import type { ObjectReader } from '../object-reader.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
+import type { ServedResource, Stored } from '../interfaces/core.ts';
 import type { Expression } from '../policies/activation.ts';
 
 export interface Hook<W extends MutatingWebhook | ValidatingWebhook = MutatingWebhook | ValidatingWebhook> {

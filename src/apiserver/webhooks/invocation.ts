@@ -2,8 +2,8 @@
 import type { MutatingWebhook, ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import type { Authorizer } from '../admission.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
 import { Activation, CONDITIONS_BUDGET } from '../policies/activation.ts';
 import { admissionRequest } from '../policies/admission-request.ts';
 import type { Attributes, Matched } from '../policies/attributes.ts';

@@ -1,6 +1,6 @@
 import { ApiError } from '../../api/errors.ts';
 import { Histogram, labelText, Values } from '../../utils/metrics.ts';
-import type { AdmissionOperation } from '../admission.ts';
+import type { AdmissionOperation } from '../interfaces/admission.ts';
 import { CallFailed } from './caller.ts';
 
 /** From 5 ms to the longest that a webhook may take. */

@@ -6,7 +6,7 @@ import { cloneJson, isJsonObject, parseExactJson } from '../../schema/json.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import { goJsonKind } from '../../schema/patch-error.ts';
 import { quote } from '../../schema/quote.ts';
-import type { AdmissionPlugin, AdmissionRequest, Reinvocation } from '../admission.ts';
+import type { AdmissionPlugin, AdmissionRequest, Reinvocation } from '../interfaces/admission.ts';
 import { Attributes } from '../policies/attributes.ts';
 import { replaceContents, unviewed } from '../policies/views.ts';
 import { WebhookAudit } from './audit.ts';

@@ -7,9 +7,9 @@ import { applyJsonPatch } from '../../schema/json-patch.ts';
 import { PatchError } from '../../schema/patch-error.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Model } from '../../schema/resolve.ts';
-import type { Target } from '../core.ts';
+import type { Target } from '../interfaces/core.ts';
 import { decodeExpected, type ExpectedKind } from '../registry/body.ts';
-import { expectedKind } from '../targets.ts';
+import { expectedKind } from '../registry/targets.ts';
 
 /**
  * The object as a webhook's patch leaves it, in canonical form with defaults, as if a client had sent it. Throws

@@ -1,6 +1,6 @@
 import type { WebhookClient } from '../../component-base/webhook/client.ts';
-import type { AdmissionOperation } from '../admission.ts';
-import type { ObjectReader } from '../object-reader.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
+import type { AdmissionOperation } from '../interfaces/admission.ts';
 import type { Surroundings } from '../policies/attributes.ts';
 import type { InvocationOptions } from './invocation.ts';
 import type { WebhookMetrics } from './metrics.ts';

@@ -1,5 +1,5 @@
 import type { ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
-import type { AdmissionPlugin } from '../admission.ts';
+import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import { Attributes } from '../policies/attributes.ts';
 import { ask, CallFailed, failedClosed, refuseAbandoned } from './caller.ts';
 import { type Hook, HookSource } from './hooks.ts';

@@ -1,7 +1,7 @@
 import { accessSync, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { dataFile } from '../../store/lmdb-environment.ts';
-import { openSnapshot } from '../../store/lmdb-snapshot.ts';
+import { dataFile } from '../../store/lmdb/environment.ts';
+import { openSnapshot } from '../../store/lmdb/snapshot.ts';
 import { rangeSnapshot, type Snapshot } from '../../store/snapshot.ts';
 import { CompactedError } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';

@@ -1,6 +1,6 @@
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { dataFile } from '../../store/lmdb-environment.ts';
+import { dataFile } from '../../store/lmdb/environment.ts';
 import type { Snapshot } from '../../store/snapshot.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';

@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { raiseEtcdRevision } from '../../store/etcd.ts';
+import { raiseEtcdRevision } from '../../store/etcd/etcd-store.ts';
 import { keyPages, type RestoredRecord, rangeSnapshot } from '../../store/snapshot.ts';
 import { type Operation, type Store, ValueTooLargeError } from '../../store/store.ts';
 import { batches } from '../../utils/batches.ts';

@@ -1,9 +1,9 @@
 // Checks of the data directory that a restore is about to change.
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { StoreDamagedError } from '../../store/lmdb-checksum.ts';
-import { dataFile } from '../../store/lmdb-environment.ts';
-import { openSnapshot } from '../../store/lmdb-snapshot.ts';
+import { StoreDamagedError } from '../../store/lmdb/checksum.ts';
+import { dataFile } from '../../store/lmdb/environment.ts';
+import { openSnapshot } from '../../store/lmdb/snapshot.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
 import { withPinned } from '../../utils/pinned-file.ts';

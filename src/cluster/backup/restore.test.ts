@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { interruptAt, manyValues, scratchDirectory, TestDataDir } from '../../../test/support/backup-fixture.ts';
-import { LmdbStore } from '../../store/lmdb.ts';
+import { LmdbStore } from '../../store/lmdb/lmdb-store.ts';
 import { CompactedError } from '../../store/store.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';

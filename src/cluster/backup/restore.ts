@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { importFile } from '../../store/lmdb-build.ts';
+import { importFile } from '../../store/lmdb/build.ts';
 import type { RestoredRecord } from '../../store/snapshot.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';

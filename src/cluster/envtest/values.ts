@@ -1,7 +1,7 @@
 /** What is wrong with a value of kube-apiserver's flags, in the words in which it refuses to start. */
 import { isIP } from 'node:net';
 import { parseDuration } from '../../schema/duration.ts';
-import { parseBool } from '../../schema/go-words.ts';
+import { parseBool } from '../../schema/go-type-names.ts';
 import { quote } from '../../schema/quote.ts';
 
 /** A command line that kube-apiserver would refuse, in its words. */

@@ -1,9 +1,9 @@
 import { ApiError } from '../../api/errors.ts';
 import { groupResourceName } from '../../api/resource.ts';
-import { statusWords } from '../../api/status-words.ts';
+import { statusWords } from '../../api/status-messages.ts';
 import type { Aggregator, RemoteVersion } from '../../apiserver/aggregation/aggregator.ts';
 import { RemoteError } from '../../apiserver/aggregation/remote-server.ts';
-import { parseRequestInfo } from '../../apiserver/http/request-info.ts';
+import { parseRequestInfo } from '../../apiserver/http/transport/request-info.ts';
 import type { ExtensionResources } from '../../controllers/shared/extensions.ts';
 
 /** Controllers' way to what extension API servers keep. */

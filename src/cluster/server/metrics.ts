@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import type { CachedObjects } from '../../apiserver/cache/object-reader.ts';
 import { version } from '../../apiserver/http/version.ts';
-import type { CachedObjects } from '../../apiserver/object-reader.ts';
 import type { WorkQueueMetrics } from '../../client/work-queue.ts';
 import { type Family, type Histogram, header, labelText, type Registry, sample, Values } from '../../utils/metrics.ts';
 

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
-import { LmdbStore } from '../../store/lmdb.ts';
-import { dataFile } from '../../store/lmdb-environment.ts';
+import { dataFile } from '../../store/lmdb/environment.ts';
+import { LmdbStore } from '../../store/lmdb/lmdb-store.ts';
 import { rangeSnapshot, type Snapshot } from '../../store/snapshot.ts';
 import type { Store } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';

@@ -1,5 +1,5 @@
 import type { ServiceAccountTokens } from '../../apiserver/authentication/service-account-tokens.ts';
-import type { PathHandler } from '../../apiserver/http/paths.ts';
+import type { PathHandler } from '../../apiserver/http/request/path-router.ts';
 
 /** How others check this cluster's service account tokens (OpenID Connect discovery). */
 export function tokenIssuerHandlers(

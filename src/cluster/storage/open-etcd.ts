@@ -1,4 +1,4 @@
-import type { EtcdOptions, EtcdStore } from '../../store/etcd.ts';
+import type { EtcdOptions, EtcdStore } from '../../store/etcd/etcd-store.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { readTextFile } from '../../utils/text-file.ts';
 
@@ -51,6 +51,6 @@ export function etcdOptions(flags: EtcdFlags, context: Context): EtcdOptions {
 export async function openEtcd(flags: EtcdFlags, context: Context): Promise<EtcdStore> {
   const options = etcdOptions(flags, context);
   // gRPC is loaded only where it is needed.
-  const { EtcdStore } = await import('../../store/etcd.ts');
+  const { EtcdStore } = await import('../../store/etcd/etcd-store.ts');
   return EtcdStore.open(options);
 }

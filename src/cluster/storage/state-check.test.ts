@@ -1,8 +1,8 @@
 import { cpSync, existsSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { TestDataDir } from '../../../test/support/backup-fixture.ts';
-import { LmdbStore } from '../../store/lmdb.ts';
-import { downgradeToFormat1 } from '../../store/lmdb-testing.ts';
+import { LmdbStore } from '../../store/lmdb/lmdb-store.ts';
+import { downgradeToFormat1 } from '../../store/lmdb/testing.ts';
 import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { silent } from '../../utils/log.ts';

@@ -2,8 +2,8 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { StoreDamagedError } from '../../store/lmdb-checksum.ts';
-import { dataFile } from '../../store/lmdb-environment.ts';
+import { StoreDamagedError } from '../../store/lmdb/checksum.ts';
+import { dataFile } from '../../store/lmdb/environment.ts';
 import type { Store } from '../../store/store.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { commandFor } from '../data-dir/invocation.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../utils/clock.ts';
-import type { Authorities } from './authorities.ts';
+import type { Authorities } from './ca-bundle.ts';
 import type { Credentials, PeerCertificate } from './credentials.ts';
 import type { FrontProxies } from './front-proxy.ts';
 import type { UserInfo } from './user.ts';

@@ -1,4 +1,4 @@
-import type { Authorities } from './authorities.ts';
+import type { Authorities } from './ca-bundle.ts';
 import type { Headers, PeerCertificate } from './credentials.ts';
 import type { UserInfo } from './user.ts';
 

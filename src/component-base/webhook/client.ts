@@ -7,9 +7,9 @@ import { Agent, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { posix } from 'node:path';
 import type { Clock } from '../../utils/clock.ts';
-import { readAnswer, WebhookCallError } from './answer.ts';
 import type { KubeconfigUser } from './kubeconfig.ts';
 import { posted } from './post.ts';
+import { readAnswer, WebhookCallError } from './response.ts';
 import { plainHttp, transportProblem } from './transport-problem.ts';
 
 export interface WebhookTarget {

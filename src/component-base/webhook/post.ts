@@ -1,12 +1,6 @@
-import { type IncomingHttpHeaders, type IncomingMessage, request as plainRequest } from 'node:http';
+import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
-import { WebhookCallError } from './answer.ts';
-
-export interface HttpAnswer {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly body: Buffer;
-}
+import { type HttpAnswer, WebhookCallError } from './response.ts';
 
 /** Once more where a kept connection turns out to be closed: nobody has read the request. */
 export async function posted(options: RequestOptions, body: Buffer, maxBytes: number): Promise<HttpAnswer> {

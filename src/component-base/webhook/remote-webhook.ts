@@ -3,9 +3,9 @@ import { Agent, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { formatDuration } from '../../schema/duration.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { readAnswer, WebhookCallError } from './answer.ts';
 import type { WebhookKubeconfig } from './kubeconfig.ts';
-import { type HttpAnswer, posted } from './post.ts';
+import { posted } from './post.ts';
+import { type HttpAnswer, readAnswer, WebhookCallError } from './response.ts';
 import { plainHttp, transportProblem } from './transport-problem.ts';
 
 export interface RemoteWebhookOptions {

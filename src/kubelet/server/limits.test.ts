@@ -6,7 +6,7 @@ import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { type TestKubelet, testKubelet } from '../../../test/support/test-kubelet.ts';
 import type { Client } from '../../client/client.ts';
-import { Authorities } from '../../component-base/authentication/authorities.ts';
+import { Authorities } from '../../component-base/authentication/ca-bundle.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import { realClock } from '../../utils/clock.ts';
 import { ServerAuth } from './auth.ts';

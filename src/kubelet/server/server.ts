@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Client } from '../../client/client.ts';
-import { Authorities } from '../../component-base/authentication/authorities.ts';
+import { Authorities } from '../../component-base/authentication/ca-bundle.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import { secureOptions } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';

@@ -3,8 +3,8 @@ import { Etcd, etcdMissing } from '../../../test/support/test-etcd.ts';
 import { TestRelay } from '../../../test/support/test-relay.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { type EtcdOptions, EtcdStore, raiseEtcdRevision } from '../etcd.ts';
 import { CompactedError, type Store, ValueTooLargeError } from '../store.ts';
+import { type EtcdOptions, EtcdStore, raiseEtcdRevision } from './etcd-store.ts';
 
 const put = (store: Store, key: string, value = '', expect?: number) =>
   store.txn([{ type: 'put', key, value: Buffer.from(value), expect }]);

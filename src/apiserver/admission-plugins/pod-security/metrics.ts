@@ -1,5 +1,5 @@
 import { type Cell, labelText, type Registry, type Values } from '../../../utils/metrics.ts';
-import type { AdmissionRequest } from '../../admission.ts';
+import type { AdmissionRequest } from '../../interfaces/admission.ts';
 import type { LevelVersion } from './levels.ts';
 import type { Mode } from './policy.ts';
 

@@ -4,12 +4,12 @@ import { errors } from '../../../api/errors.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { aggregate, type FieldError } from '../../../schema/field-error.ts';
 import type { Clock } from '../../../utils/clock.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../../admission.ts';
-import { type AdmissionReaders, objectOf, oldObjectOf, refusal } from '../readers.ts';
+import { type AdmissionReaders, objectOf, oldObjectOf, refusal } from '../../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../../interfaces/admission.ts';
 import type { PodSecuritySettings } from './configuration.ts';
+import { podsBreaking } from './existing-pods.ts';
 import { describeViolations, type LevelVersion, violations } from './levels.ts';
 import { PodSecurityMetrics } from './metrics.ts';
-import { podsBreaking } from './pods-breaking.ts';
 import {
   compareLevels,
   describe,

@@ -5,8 +5,8 @@ import { isInScope, isTerminating, requirementsOf, type ScopeRequirement } from 
 import { describeResources, isAbout, missingRequests, quotaCounts, usageOf } from '../../../api/quota/usage.ts';
 import type { GroupResource } from '../../../api/resource.ts';
 import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../../../schema/quantity.ts';
-import type { AdmissionRequest } from '../../admission.ts';
-import { objectOf, oldObjectOf, refusal } from '../readers.ts';
+import { objectOf, oldObjectOf, refusal } from '../../admission/readers.ts';
+import type { AdmissionRequest } from '../../interfaces/admission.ts';
 import type { LimitedResource } from './configuration.ts';
 
 export const resourceOf = ({ target: { resource } }: AdmissionRequest): GroupResource => ({

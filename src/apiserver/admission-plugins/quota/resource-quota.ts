@@ -1,8 +1,8 @@
 import type { ResourceQuota } from '../../../api/core/v1.gen.ts';
 import { errors, isConflict, isNotFound } from '../../../api/errors.ts';
 import { isIgnored } from '../../../api/quota/usage.ts';
-import type { AdmissionPlugin, AdmissionRequest } from '../../admission.ts';
-import type { AdmissionReaders } from '../readers.ts';
+import type { AdmissionReaders } from '../../admission/readers.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../../interfaces/admission.ts';
 import type { LimitedResource } from './configuration.ts';
 import { evaluate, handles } from './evaluate.ts';
 

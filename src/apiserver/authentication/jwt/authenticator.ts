@@ -1,7 +1,7 @@
 import type { UserInfo } from '../../../component-base/authentication/user.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
-import { TokenError } from '../token.ts';
+import { TokenError } from '../../interfaces/token-authenticator.ts';
 import { type DistributedClaim, distributedClaim, userOfClaims } from './claims.ts';
 import type { JwtAuthenticatorConfig } from './config.ts';
 import { HttpsClient } from './https.ts';

@@ -9,7 +9,12 @@ import { ConfigurationError } from '../../../utils/configuration-error.ts';
 import type { Logger } from '../../../utils/log.ts';
 import { LruMap } from '../../../utils/lru-map.ts';
 import { labelText, type Registry } from '../../../utils/metrics.ts';
-import { aggregated, agnosticAudiences, type TokenAuthenticator, type TokenOwner } from '../token.ts';
+import {
+  aggregated,
+  agnosticAudiences,
+  type TokenAuthenticator,
+  type TokenOwner,
+} from '../../interfaces/token-authenticator.ts';
 import { JwtAuthenticator } from './authenticator.ts';
 import { type AuthenticationConfiguration, authenticationConfigurationKind } from './config.ts';
 import { parseJws, signingAlgorithms } from './jws.ts';

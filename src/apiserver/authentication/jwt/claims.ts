@@ -1,8 +1,8 @@
 import type { UserInfo } from '../../../component-base/authentication/user.ts';
 import { extraKeys } from '../../../component-base/authentication/users.ts';
-import { kindOf } from '../../../schema/go-words.ts';
+import { kindOf } from '../../../schema/go-type-names.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { TokenError } from '../token.ts';
+import { TokenError } from '../../interfaces/token-authenticator.ts';
 import type { JwtAuthenticatorConfig } from './config.ts';
 import { evaluate, stringList, variableOf } from './expressions.ts';
 import type { Rules } from './validation.ts';

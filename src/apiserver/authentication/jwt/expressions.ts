@@ -6,7 +6,7 @@ import { compile, type Program } from '../../../cel/program.ts';
 import { DYN, mapOf, STRING, structType } from '../../../cel/types.ts';
 import { CelDouble, CelError, CelList, CelMap, type Value } from '../../../cel/values.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
-import { TokenError } from '../token.ts';
+import { TokenError } from '../../interfaces/token-authenticator.ts';
 
 /** An expression over `claims` or `user`, ready to run. */
 export interface Expression {

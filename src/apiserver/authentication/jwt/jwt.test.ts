@@ -8,7 +8,7 @@ import { aggregate } from '../../../schema/field-error.ts';
 import { FakeClock } from '../../../utils/clock.ts';
 import { silent } from '../../../utils/log.ts';
 import { Registry } from '../../../utils/metrics.ts';
-import { TokenError } from '../token.ts';
+import { TokenError } from '../../interfaces/token-authenticator.ts';
 import { JwtAuthenticators, type JwtSettings } from './authenticators.ts';
 import { type AuthenticationConfiguration, authenticationConfigurationKind } from './config.ts';
 import { checkAuthenticationConfiguration } from './validation.ts';

@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { isJsonObject, parseJson } from '../../../schema/json.ts';
 import type { Clock } from '../../../utils/clock.ts';
-import { TokenError } from '../token.ts';
+import { TokenError } from '../../interfaces/token-authenticator.ts';
 import type { Fetched, HttpsClient } from './https.ts';
 import { type Jws, signedBy } from './jws.ts';
 

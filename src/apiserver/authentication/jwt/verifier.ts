@@ -1,8 +1,8 @@
-import { kindOf } from '../../../schema/go-words.ts';
+import { kindOf } from '../../../schema/go-type-names.ts';
 import { isJsonObject, parseJson } from '../../../schema/json.ts';
 import type { Clock, Timer } from '../../../utils/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
-import { TokenError } from '../token.ts';
+import { TokenError } from '../../interfaces/token-authenticator.ts';
 import type { HttpsClient } from './https.ts';
 import type { Jws } from './jws.ts';
 import { RemoteKeySet } from './key-set.ts';

@@ -15,9 +15,9 @@ import { evaluateRules, type Warn } from './evaluate.ts';
 import { listTypeProblems } from './list-types.ts';
 import { toModel } from './model.ts';
 import { coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.ts';
-import { Outcome } from './outcome.ts';
 import { pruneObject } from './pruning.ts';
 import { type RuleTree, ruleTree } from './rules.ts';
+import { Outcome } from './validation-result.ts';
 import { type Check, compileCheck } from './validator.ts';
 
 export interface ReadOptions {

@@ -7,9 +7,9 @@ import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
 import { evaluateNow } from './evaluate.ts';
 import { CoerceError, coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.ts';
-import { Outcome } from './outcome.ts';
 import { pruneObject, pruneValue } from './pruning.ts';
 import { ruleTree } from './rules.ts';
+import { Outcome } from './validation-result.ts';
 import { compileCheck } from './validator.ts';
 
 /** Puts a value where it would stand in an object. */

@@ -3,7 +3,7 @@
 import type { JsonSchema } from '../../../api/crd/structural.ts';
 import { formatFloat, formatNumber, isInt64, isWhole } from '../../../schema/go-number.ts';
 import { comparable, type JsonNumber, LargeInt } from '../../../schema/int64.ts';
-import { invalid, type Outcome, unplaced } from './outcome.ts';
+import { invalid, type Outcome, unplaced } from './validation-result.ts';
 
 const MAX_FLOAT32 = 3.4028235677973366e38;
 

@@ -11,8 +11,8 @@ import { DecodeError, decode } from '../../../schema/decode.ts';
 import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
-import { validateMetadata } from '../../registry/metadata.ts';
-import { pathSegment } from '../../registry/names.ts';
+import { pathSegment } from '../../metadata/names.ts';
+import { validateMetadata } from '../../metadata/object-meta.ts';
 import { mapList, mapMembers } from './pruning.ts';
 
 /** What is to become of metadata that is none. */

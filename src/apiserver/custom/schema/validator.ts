@@ -16,7 +16,7 @@ import { sorted } from '../../../schema/sorted-keys.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';
 import { numberCheck } from './numbers.ts';
-import { invalid, Outcome, type Problem, place, typeProblem, unplaced } from './outcome.ts';
+import { invalid, Outcome, type Problem, place, typeProblem, unplaced } from './validation-result.ts';
 
 /** Checks a value at a path ("spec.rules[0]"). With an old value, problems of what did not change are passed over. */
 export type Check = (value: unknown, path: string, out: Outcome, old: Correlated | undefined) => void;

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { Authorizer } from '../../admission.ts';
+import type { Authorizer } from '../../interfaces/authorizer.ts';
 import { everybody, json, TestServer, testCertificate } from '../test-server.ts';
 import { createConnector } from './connector.ts';
 import { podUpstream, serviceUpstream, splitSchemeNamePort } from './proxy.ts';

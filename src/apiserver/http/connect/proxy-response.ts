@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import { PassThrough, pipeline, Readable, type Transform } from 'node:stream';
 import { createBrotliDecompress, createGunzip } from 'node:zlib';
-import type { Exchange } from '../exchange.ts';
-import { relay, relayedHeaders } from './forward.ts';
+import type { Exchange } from '../transport/exchange.ts';
+import { relay, relayedHeaders } from '../upstream/forward.ts';
 
 /** Where a proxied backend appears to its client. */
 export interface ProxyMount {

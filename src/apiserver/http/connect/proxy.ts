@@ -3,7 +3,7 @@ import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
 import { type ApiError, errors } from '../../../api/errors.ts';
 import { quote } from '../../../schema/quote.ts';
-import type { Upstream } from './tunnel.ts';
+import type { Upstream } from '../upstream/tunnel.ts';
 
 /** `name`, `name:port` or `scheme:name:port` as the path of a proxy names its target; undefined for anything else. */
 export function splitSchemeNamePort(id: string): { scheme: string; name: string; port: string } | undefined {

@@ -1,7 +1,7 @@
 import type { PodExecOptions, PodPortForwardOptions } from '../../../api/core/v1.gen.ts';
 import { errors } from '../../../api/errors.ts';
-import type { ConnectOptions } from '../../core.ts';
-import { booleanParameter } from '../request-info.ts';
+import type { ConnectOptions } from '../../interfaces/core.ts';
+import { booleanParameter } from '../transport/request-info.ts';
 
 /** PodExecOptions, PodAttachOptions or PodPortForwardOptions. */
 export type SessionOptions = ConnectOptions & Partial<PodExecOptions & PodPortForwardOptions>;

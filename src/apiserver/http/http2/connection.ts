@@ -1,9 +1,9 @@
 import type { TLSSocket } from 'node:tls';
 import type { Connection } from '../../../component-base/http/connection.ts';
 import type { Limits } from '../../../component-base/http/limits.ts';
-import type { Exchange } from '../exchange.ts';
-import type { FramedBlock } from '../framed.ts';
-import { underWay } from '../under-way.ts';
+import type { Exchange } from '../transport/exchange.ts';
+import type { FramedBlock } from '../transport/framed.ts';
+import { underWay } from '../transport/write-buffer-budget.ts';
 import { FrameReader } from './frame-reader.ts';
 import {
   ConnectionError,
@@ -15,18 +15,17 @@ import {
   frameType,
   HEADER_BYTES,
   LARGEST_WINDOW,
+  STREAM_WINDOW,
   setting,
   unpad,
   writeFrameHeader,
 } from './frames.ts';
 import { HpackDecoder, HpackError } from './hpack.ts';
 import { Output } from './output.ts';
-import { Patience } from './patience.ts';
 import { HeaderBlock } from './request-headers.ts';
+import { Patience } from './reset-rate-limiter.ts';
 import { Http2Stream } from './stream.ts';
 
-/** What a stream may send before anybody reads it. */
-export const STREAM_WINDOW = 256 * 1024;
 /** The same for all streams of a connection together. */
 const CONNECTION_WINDOW = 4 * 1024 * 1024;
 /** With so much waiting nothing more is read: answers without a body need no window of the client. */

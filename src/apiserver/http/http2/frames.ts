@@ -85,3 +85,6 @@ export function unpad(flags: number, payload: Buffer): Buffer {
     throw new ConnectionError(errorCode.protocol, 'more padding than payload');
   return payload.subarray(1, payload.length - padding);
 }
+
+/** What a stream may send before anybody reads it. */
+export const STREAM_WINDOW = 256 * 1024;

@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream';
-import { Share, underWay } from '../under-way.ts';
+import { Share, underWay } from '../transport/write-buffer-budget.ts';
 
 const SMALLEST = 4 * 1024;
 const LARGEST = 256 * 1024;

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Connection } from '../../../component-base/http/connection.ts';
-import { hopByHop } from '../exchange.ts';
-import { originForm } from '../origin-form.ts';
+import { hopByHop } from '../transport/exchange.ts';
+import { originForm } from '../transport/origin-form.ts';
 
 export interface RequestHead {
   readonly method: string;

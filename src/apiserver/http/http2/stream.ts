@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Connection } from '../../../component-base/http/connection.ts';
+import { PIECE_BYTES } from '../transport/chunks.ts';
 import {
   BodyTooLargeError,
   ClientGoneError,
@@ -7,13 +8,23 @@ import {
   httpDate,
   type ResponseHeaders,
   type ResponseStream,
-} from '../exchange.ts';
-import { blockOf, type FramedBlock } from '../framed.ts';
-import { PIECE_BYTES } from '../join.ts';
-import { type Http2Connection, STREAM_WINDOW } from './connection.ts';
-import { errorCode } from './frames.ts';
+} from '../transport/exchange.ts';
+import { blockOf, type FramedBlock } from '../transport/framed.ts';
+import type { ErrorCode } from './frames.ts';
+import { errorCode, STREAM_WINDOW } from './frames.ts';
 import { fieldBound, writeField, writeStatus } from './hpack.ts';
 import type { RequestHead } from './request-headers.ts';
+
+/** What a stream needs from its HTTP/2 connection. */
+export interface StreamOwner {
+  readonly connection: Connection;
+  consumed(bytes: number): void;
+  growWindow(stream: Http2Stream, increment: number): void;
+  resetStream(stream: Http2Stream, code: ErrorCode): void;
+  sendHeaders(stream: Http2Stream, bound: number, write: (room: Buffer, at: number) => number, ends: boolean): void;
+  pump(stream: Http2Stream): void;
+  forget(stream: Http2Stream): void;
+}
 
 /**
  * How long a client that is answered before it has sent all of its body may go on. A reset that comes together with the
@@ -36,7 +47,7 @@ export class Http2Stream implements Exchange, ResponseStream {
   sent = 0;
   onDrain: (() => void) | undefined;
 
-  readonly #connection: Http2Connection;
+  readonly #connection: StreamOwner;
   readonly #bodyTimeoutMs: number;
   #closed = false;
   #abort: AbortController | undefined;
@@ -68,7 +79,7 @@ export class Http2Stream implements Exchange, ResponseStream {
   #full = false;
 
   constructor(
-    connection: Http2Connection,
+    connection: StreamOwner,
     id: number,
     request: RequestHead,
     complete: boolean,

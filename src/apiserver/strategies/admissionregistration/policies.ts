@@ -16,9 +16,9 @@ import {
   validateValidatingPolicy,
   validateValidatingPolicyStatus,
 } from '../../validation/admission-policies.ts';
-import { age, UNSET } from '../cells.ts';
-import { define } from '../define.ts';
-import { countsChanges, updateOnlyStatus, updateSpec } from '../spec-and-status.ts';
+import { age, UNSET } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { countsChanges, updateOnlyStatus, updateSpec } from '../shared/spec-and-status.ts';
 import { setRuleDefaults } from './webhooks.ts';
 
 function setMatchDefaults(match: Mutable<MatchResources> | undefined): void {

@@ -6,9 +6,9 @@ import type {
 } from '../../../api/admissionregistration/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { validateWebhooks } from '../../validation/admission.ts';
-import { age } from '../cells.ts';
-import { define } from '../define.ts';
-import { countsChanges } from '../spec-and-status.ts';
+import { age } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { countsChanges } from '../shared/spec-and-status.ts';
 
 export function setRuleDefaults(rules: readonly Mutable<RuleWithOperations>[] | undefined): void {
   for (const rule of rules ?? []) rule.scope ??= '*';

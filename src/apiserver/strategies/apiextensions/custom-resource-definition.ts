@@ -2,15 +2,15 @@ import type { CustomResourceDefinition } from '../../../api/apiextensions/v1.gen
 import { asWritten } from '../../../api/crd/structural.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { quote } from '../../../schema/quote.ts';
+import { someSchema } from '../../custom/schema/any-schema.ts';
 import { knownFormat } from '../../custom/schema/formats.ts';
-import { someSchema } from '../../custom/schema/some-schema.ts';
 import {
   validateCustomResourceDefinition,
   validateCustomResourceDefinitionStatus,
   validateCustomResourceDefinitionUpdate,
 } from '../../validation/custom-resource-definition.ts';
-import { define } from '../define.ts';
-import { updateSpec, updateStatus } from '../spec-and-status.ts';
+import { define } from '../shared/define.ts';
+import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 /** Versions that objects may be stored in: that of now, and all of before until somebody has rewritten them. */
 function markStored({ spec, status }: Mutable<CustomResourceDefinition>): void {

@@ -1,8 +1,8 @@
 import type { APIService } from '../../../api/apiregistration/v1.gen.ts';
 import { validateApiService, validateApiServiceStatus } from '../../validation/api-machinery.ts';
-import { age } from '../cells.ts';
-import { define } from '../define.ts';
-import { keepStatus, updateOnlyStatus } from '../spec-and-status.ts';
+import { age } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 
 /** What this server serves itself is always there. */
 const localAvailable = (now: number) => ({

@@ -2,14 +2,14 @@ import type { DaemonSet } from '../../../api/apps/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { maxInt64, toBigInt } from '../../../schema/int64.ts';
-import { legacyNumber, setLegacyNumber, TEMPLATE_GENERATION } from '../../legacy-annotations.ts';
 import { validateDaemonSet, validateDaemonSetStatusUpdate, validateDaemonSetUpdate } from '../../validation/apps.ts';
-import { age, containersCells, labelsCell, selectorCell } from '../cells.ts';
+import { legacyNumber, setLegacyNumber, TEMPLATE_GENERATION } from '../../validation/legacy-annotations.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { podTemplateWarnings } from '../core/pod-warnings.ts';
-import { define } from '../define.ts';
-import { updateSpec, updateStatus } from '../spec-and-status.ts';
+import { age, containersCells, labelsCell, selectorCell } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 const templateGeneration = (daemonSet: DaemonSet | Mutable<DaemonSet>): number =>
   legacyNumber(daemonSet, TEMPLATE_GENERATION) ?? 1;

@@ -1,14 +1,14 @@
 import type { Deployment } from '../../../api/apps/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { deepEqual } from '../../../schema/equal.ts';
-import { legacyNumber, ROLLBACK_TO, setLegacyNumber } from '../../legacy-annotations.ts';
 import { validateDeployment, validateDeploymentStatusUpdate, validateDeploymentUpdate } from '../../validation/apps.ts';
-import { age, containersCells, selectorCell } from '../cells.ts';
+import { legacyNumber, ROLLBACK_TO, setLegacyNumber } from '../../validation/legacy-annotations.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
-import { define } from '../define.ts';
-import { keepStatus, raiseGeneration, updateStatus } from '../spec-and-status.ts';
-import { nameWarnings, templateWarnings } from '../workload-warnings.ts';
+import { nameWarnings, templateWarnings } from '../core/workload-warnings.ts';
+import { age, containersCells, selectorCell } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, raiseGeneration, updateStatus } from '../shared/spec-and-status.ts';
 
 /** An empty annotation asks for nothing, and goes. */
 function normalizeRollback(deployment: Mutable<Deployment>): void {

@@ -1,11 +1,11 @@
 import type { ReplicaSet } from '../../../api/apps/v1.gen.ts';
 import { validateReplicaSet, validateReplicaSetUpdate, validateReplicaStatusUpdate } from '../../validation/apps.ts';
-import { age, containersCells, selectorCell } from '../cells.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
-import { define } from '../define.ts';
-import { updateSpec, updateStatus } from '../spec-and-status.ts';
-import { nameWarnings, templateWarnings } from '../workload-warnings.ts';
+import { nameWarnings, templateWarnings } from '../core/workload-warnings.ts';
+import { age, containersCells, selectorCell } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/ */
 export const replicaSet = define<ReplicaSet>({

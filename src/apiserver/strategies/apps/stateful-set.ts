@@ -1,21 +1,21 @@
 import type { ControllerRevision, StatefulSet } from '../../../api/apps/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { Path } from '../../../schema/field-error.ts';
-import type { StrategyContext } from '../../strategy.ts';
+import type { StrategyContext } from '../../interfaces/strategy.ts';
 import { validateControllerRevision, validateControllerRevisionUpdate } from '../../validation/apps.ts';
 import {
   validateStatefulSet,
   validateStatefulSetStatusUpdate,
   validateStatefulSetUpdate,
 } from '../../validation/stateful-set.ts';
-import { age, containersCells, NONE } from '../cells.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setClaimDefaults } from '../core/persistent-volume.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { claimSpecWarnings } from '../core/pod-warnings.ts';
-import { define } from '../define.ts';
-import { updateSpec, updateStatus } from '../spec-and-status.ts';
-import { templateWarnings } from '../workload-warnings.ts';
+import { templateWarnings } from '../core/workload-warnings.ts';
+import { age, containersCells, NONE } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 function setDefaults({ spec }: Mutable<StatefulSet>): void {
   spec.replicas ??= 1;

@@ -14,9 +14,9 @@ import {
   validateAutoscalerStatusUpdate,
   validateAutoscalerUpdate,
 } from '../../validation/autoscaling.ts';
-import { age, UNKNOWN, UNSET } from '../cells.ts';
-import { define } from '../define.ts';
-import { keepStatus, updateStatus } from '../spec-and-status.ts';
+import { age, UNKNOWN, UNSET } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 
 /** Scaling of CPU towards this percentage, where nothing is said. */
 const CPU_UTILIZATION = 80;

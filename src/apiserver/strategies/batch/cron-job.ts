@@ -1,11 +1,11 @@
 import type { CronJob } from '../../../api/batch/v1.gen.ts';
 import { Path } from '../../../schema/field-error.ts';
 import { validateCronJob, validateCronJobUpdate } from '../../validation/cron-job.ts';
-import { age, containersCells, NONE, selectorCell, since, UNSET } from '../cells.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
-import { define } from '../define.ts';
-import { updateSpec, updateStatus } from '../spec-and-status.ts';
+import { age, containersCells, NONE, selectorCell, since, UNSET } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 import { jobWarnings, setFailurePolicyDefaults } from './job.ts';
 
 function cronJobWarnings(cronJob: CronJob, old: CronJob | undefined): readonly string[] {

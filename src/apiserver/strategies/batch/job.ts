@@ -7,13 +7,13 @@ import { inKeyOrder } from '../../../schema/json.ts';
 import { timeToMs } from '../../../schema/time.ts';
 import { validateJob, validateJobUpdate } from '../../validation/batch.ts';
 import { validateJobStatusUpdate } from '../../validation/job-status.ts';
-import { age, containersCells, selectorCell, since } from '../cells.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { podTemplateWarnings } from '../core/pod-warnings.ts';
-import { define } from '../define.ts';
-import { updateSpec, updateStatus } from '../spec-and-status.ts';
-import { nameWarnings, specChanged } from '../workload-warnings.ts';
+import { nameWarnings, specChanged } from '../core/workload-warnings.ts';
+import { age, containersCells, selectorCell, since } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 const MAX_INT32 = 2 ** 31 - 1;
 

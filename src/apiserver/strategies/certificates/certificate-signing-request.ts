@@ -3,9 +3,9 @@ import type { Mutable } from '../../../api/resource.ts';
 import { humanDuration } from '../../../schema/duration.ts';
 import { formatTime } from '../../../schema/time.ts';
 import { validateCertificateRequest, validateCertificateRequestUpdate } from '../../validation/certificates.ts';
-import { age, NONE } from '../cells.ts';
-import { define } from '../define.ts';
-import { keepStatus } from '../spec-and-status.ts';
+import { age, NONE } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus } from '../shared/spec-and-status.ts';
 
 type Request = CertificateSigningRequest;
 type Condition = NonNullable<Request['status']['conditions']>[number];

@@ -1,5 +1,5 @@
 import type { ComponentStatus } from '../../../api/core/v1.gen.ts';
-import { define } from '../define.ts';
+import { define } from '../shared/define.ts';
 
 /** Computed when asked for (../../component-statuses.ts); there is nothing to write. */
 export const componentStatus = define<ComponentStatus>({

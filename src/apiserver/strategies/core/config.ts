@@ -12,9 +12,9 @@ import {
   validateResourceQuotaStatusUpdate,
   validateResourceQuotaUpdate,
 } from '../../validation/resource-quota.ts';
-import { age, nameAndAge } from '../cells.ts';
-import { define } from '../define.ts';
-import { keepStatus, updateStatus } from '../spec-and-status.ts';
+import { age, nameAndAge } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 import { keyPairProblem } from './key-pair.ts';
 import { roundQuantities } from './resource-list.ts';
 

@@ -1,6 +1,6 @@
 import type { Container, PodSpec, PodStatus, PodTemplateSpec } from '../../../api/core/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
-import type { StrategyContext } from '../../strategy.ts';
+import type { StrategyContext } from '../../interfaces/strategy.ts';
 
 type Gated = Pick<StrategyContext, 'gates'>;
 

@@ -1,8 +1,8 @@
 import type { Endpoints } from '../../../api/core/v1.gen.ts';
 import { Path } from '../../../schema/field-error.ts';
 import { validateEndpoints } from '../../validation/endpoints.ts';
-import { age, NONE } from '../cells.ts';
-import { define } from '../define.ts';
+import { age, NONE } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
 import { warnOfIp } from './ip-warnings.ts';
 
 /** Addresses that fit into the cell; of the others only the number is told. */

@@ -1,8 +1,8 @@
 import type { Event } from '../../../api/core/v1.gen.ts';
 import type { Event as NewEvent } from '../../../api/events/v1.gen.ts';
 import { validateEvent, validateEventUpdate } from '../../validation/events.ts';
-import { since } from '../cells.ts';
-import { define } from '../define.ts';
+import { since } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
 
 /** Events tell of what just happened; they go after an hour. */
 const TTL_SECONDS = 3600;

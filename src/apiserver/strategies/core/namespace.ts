@@ -5,8 +5,8 @@ import {
   validateNamespaceFinalizers,
   validateNamespaceStatusUpdate,
 } from '../../validation/cluster.ts';
-import { age } from '../cells.ts';
-import { define } from '../define.ts';
+import { age } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
 
 export const namespace = define<Namespace>({
   validateCreate: validateNamespace,

@@ -2,8 +2,8 @@ import type { Node } from '../../../api/core/v1.gen.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { Path } from '../../../schema/field-error.ts';
 import { validateNode, validateNodeStatusUpdate, validateNodeUpdate } from '../../validation/cluster.ts';
-import { age, NONE, UNKNOWN } from '../cells.ts';
-import { define } from '../define.ts';
+import { age, NONE, UNKNOWN } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
 import { warnOfCidr } from './ip-warnings.ts';
 
 const ROLE_PREFIX = 'node-role.kubernetes.io/';

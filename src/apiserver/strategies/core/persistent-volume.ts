@@ -9,9 +9,9 @@ import {
   validateClaimStatusUpdate,
   validateClaimUpdate,
 } from '../../validation/persistent-volume-claim.ts';
-import { age, UNSET } from '../cells.ts';
-import { define } from '../define.ts';
-import { keepStatus, updateStatus } from '../spec-and-status.ts';
+import { age, UNSET } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 import { setClaimSpecDefaults } from './pod-spec-defaults.ts';
 import { claimSpecWarnings, nodeTermWarnings } from './pod-warnings.ts';
 import { roundQuantities } from './resource-list.ts';

@@ -1,7 +1,7 @@
 import type { Container, ContainerStatus, Pod } from '../../../api/core/v1.gen.ts';
 import { humanDuration } from '../../../schema/duration.ts';
 import { timeToMs } from '../../../schema/time.ts';
-import { age, NONE, orNone } from '../cells.ts';
+import { age, NONE, orNone } from '../shared/cells.ts';
 
 /** How often containers were started anew, and when the last of them ended. */
 class Restarts {

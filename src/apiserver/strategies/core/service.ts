@@ -5,8 +5,8 @@ import { Path } from '../../../schema/field-error.ts';
 import { hasNodePorts } from '../../registry/service-node-ports.ts';
 import { isExternal, needsHealthCheck, type ServiceSpec, validateService } from '../../validation/service.ts';
 import { validateServiceStatusUpdate, validateServiceUpdate } from '../../validation/service-update.ts';
-import { age, labelsCell, NONE, UNKNOWN } from '../cells.ts';
-import { define } from '../define.ts';
+import { age, labelsCell, NONE, UNKNOWN } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
 import { warnOfCidr, warnOfIp } from './ip-warnings.ts';
 
 const AFFINITY_SECONDS = 10_800;

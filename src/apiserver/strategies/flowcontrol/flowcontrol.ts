@@ -5,9 +5,9 @@ import {
   validatePriorityLevel,
   validatePriorityLevelStatusUpdate,
 } from '../../validation/flowcontrol.ts';
-import { age, NONE } from '../cells.ts';
-import { define } from '../define.ts';
-import { updateOnlyStatus, updateSpec } from '../spec-and-status.ts';
+import { age, NONE } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { updateOnlyStatus, updateSpec } from '../shared/spec-and-status.ts';
 
 /** https://kubernetes.io/docs/concepts/cluster-administration/flow-control/ */
 export const flowSchema = define<FlowSchema>({

@@ -5,9 +5,9 @@ import {
   validateServiceCidr,
   validateServiceCidrUpdate,
 } from '../../validation/addresses.ts';
-import { age, NONE } from '../cells.ts';
-import { define } from '../define.ts';
-import { keepStatus, updateOnlyStatus } from '../spec-and-status.ts';
+import { age, NONE } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 
 export const ipAddress = define<IPAddress>({
   validateCreate: validateIpAddress,

@@ -4,10 +4,10 @@ import type { Mutable } from '../../../api/resource.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { Path } from '../../../schema/field-error.ts';
 import { validateEndpointSlice, validateEndpointSliceUpdate } from '../../validation/endpoints.ts';
-import { age, UNSET } from '../cells.ts';
 import { warnOfIp } from '../core/ip-warnings.ts';
-import { define } from '../define.ts';
-import { raiseGeneration } from '../spec-and-status.ts';
+import { age, UNSET } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { raiseGeneration } from '../shared/spec-and-status.ts';
 
 /** Ports and addresses that fit into a cell. */
 const SHOWN = 3;

@@ -7,9 +7,9 @@ import {
   validateIngressStatusUpdate,
   validateIngressUpdate,
 } from '../../validation/networking.ts';
-import { age, classNameCell, NONE } from '../cells.ts';
-import { define } from '../define.ts';
-import { countsChanges, updateSpec, updateStatus } from '../spec-and-status.ts';
+import { age, classNameCell, NONE } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { countsChanges, updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 /** Hosts that fit into the cell. */
 const SHOWN = 3;

@@ -1,10 +1,10 @@
 import type { NetworkPolicy } from '../../../api/networking/v1.gen.ts';
 import { Path } from '../../../schema/field-error.ts';
 import { validateNetworkPolicy, validateNetworkPolicyUpdate } from '../../validation/networking.ts';
-import { age, selectorCell } from '../cells.ts';
 import { warnOfCidr } from '../core/ip-warnings.ts';
-import { define } from '../define.ts';
-import { countsChanges } from '../spec-and-status.ts';
+import { age, selectorCell } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { countsChanges } from '../shared/spec-and-status.ts';
 
 const NOT_ENFORCED = "NetworkPolicy is stored but not enforced: Skiff's pod network allows all traffic";
 

@@ -1,8 +1,8 @@
 import type { PodDisruptionBudget } from '../../../api/policy/v1.gen.ts';
 import { validateBudgetStatusUpdate, validatePodDisruptionBudget } from '../../validation/policy.ts';
-import { age } from '../cells.ts';
-import { define } from '../define.ts';
-import { updateSpec, updateStatus } from '../spec-and-status.ts';
+import { age } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 const NOT_APPLICABLE = 'N/A';
 

@@ -8,8 +8,8 @@ import {
   validateRoleBinding,
   validateRoleBindingUpdate,
 } from '../../validation/policy.ts';
-import { age } from '../cells.ts';
-import { define } from '../define.ts';
+import { age } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
 type Binding = RoleBinding | ClusterRoleBinding;

@@ -22,9 +22,9 @@ import {
   validateResourceClaimUpdate,
 } from '../../validation/resource-claims.ts';
 import { validateResourceSlice } from '../../validation/resource-slices.ts';
-import { age, nameAndAge } from '../cells.ts';
-import { define } from '../define.ts';
-import { countsChanges, keepStatus, updateOnlyStatus } from '../spec-and-status.ts';
+import { age, nameAndAge } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { countsChanges, keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 
 function setRequestDefaults(request: Mutable<ExactDeviceRequest> | Mutable<DeviceSubRequest>): void {
   request.allocationMode ??= 'ExactCount';

@@ -10,9 +10,9 @@ import {
   validateRuntimeClass,
   validateRuntimeClassUpdate,
 } from '../../validation/classes.ts';
-import { age } from '../cells.ts';
 import { roundQuantities } from '../core/resource-list.ts';
-import { define } from '../define.ts';
+import { age } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/ */
 export const priorityClass = define<PriorityClass>({

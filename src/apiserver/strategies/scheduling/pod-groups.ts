@@ -7,8 +7,8 @@ import {
   validateWorkload,
   validateWorkloadUpdate,
 } from '../../validation/pod-groups.ts';
-import { define } from '../define.ts';
-import { keepStatus, updateOnlyStatus } from '../spec-and-status.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 
 /** Fields of features that are off: constraints of topology, shared devices, preemption of whole groups. */
 function dropDisabledFields(group: Mutable<PodGroup['spec']> | Mutable<PodGroupTemplate>): void {

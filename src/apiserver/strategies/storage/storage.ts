@@ -24,10 +24,10 @@ import {
   validateVolumeAttributesClass,
   validateVolumeAttributesClassUpdate,
 } from '../../validation/storage.ts';
-import { age, classNameCell, UNSET } from '../cells.ts';
 import { setVolumeSpecDefaults } from '../core/persistent-volume.ts';
-import { define } from '../define.ts';
-import { keepStatus, updateOnlyStatus, updateSpec } from '../spec-and-status.ts';
+import { age, classNameCell, UNSET } from '../shared/cells.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, updateOnlyStatus, updateSpec } from '../shared/spec-and-status.ts';
 
 function topologyWarnings({ allowedTopologies }: StorageClass): readonly string[] {
   const found: string[] = [];

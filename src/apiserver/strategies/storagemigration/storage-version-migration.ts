@@ -5,8 +5,8 @@ import {
   validateMigrationStatusUpdate,
   validateMigrationUpdate,
 } from '../../validation/storage-version-migration.ts';
-import { define } from '../define.ts';
-import { keepStatus, updateOnlyStatus } from '../spec-and-status.ts';
+import { define } from '../shared/define.ts';
+import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
 
 /** https://kubernetes.io/docs/tasks/manage-kubernetes-objects/storage-version-migration/ */
 export const storageVersionMigration = define<StorageVersionMigration>({

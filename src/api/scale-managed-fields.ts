@@ -1,0 +1,50 @@
+import { FieldSet, nameStep } from '../schema/field-set.ts';
+import { type Owner, type Owners, readOwners, writeOwners } from './field-managers.ts';
+import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
+
+const SCALE_VERSION = 'autoscaling/v1';
+
+/** The set of one field, and whether a set has it. */
+const fieldAt = (path: readonly string[]): FieldSet =>
+  path.reduceRight((below, name) => FieldSet.node(false, [[nameStep(name), below]]), FieldSet.leaf);
+const owns = (set: FieldSet, path: readonly string[]): boolean =>
+  path.reduce((at, name) => at.at(nameStep(name)), set).member;
+
+const replicas = ['spec', 'replicas'];
+
+/** The owners of an object's Scale: of its `spec.replicas` those of the object's field at `path`. */
+export function scaleOwners(
+  entries: readonly ManagedFieldsEntry[] | undefined,
+  apiVersion: string,
+  path: readonly string[],
+): readonly ManagedFieldsEntry[] | undefined {
+  const owners: Owners = new Map();
+  for (const [id, owner] of readOwners(entries) ?? []) {
+    if (owner.apiVersion !== apiVersion || !owns(owner.set, path)) continue;
+    owners.set(id, { ...owner, apiVersion: SCALE_VERSION, set: fieldAt(replicas) });
+  }
+  return writeOwners(owners);
+}
+
+/** The other way: the owners of an object after its Scale was applied and has got the owners `scale`. */
+export function parentOwners(
+  entries: readonly ManagedFieldsEntry[] | undefined,
+  apiVersion: string,
+  path: readonly string[],
+  scale: readonly ManagedFieldsEntry[] | undefined,
+): readonly ManagedFieldsEntry[] | undefined {
+  const before = readOwners(entries) ?? new Map<string, Owner>();
+  const ofScale = readOwners(scale) ?? new Map<string, Owner>();
+  const owners: Owners = new Map();
+  const field = fieldAt(path);
+  for (const [id, owner] of before) {
+    if (owner.apiVersion !== apiVersion) continue;
+    const kept = !owns(owner.set, path) || ofScale.delete(id);
+    const set = kept ? owner.set : owner.set.difference(field);
+    if (!set.empty) owners.set(id, { ...owner, set });
+  }
+  for (const [id, owner] of ofScale) {
+    if (owns(owner.set, replicas)) owners.set(id, { ...owner, apiVersion, time: before.get(id)?.time, set: field });
+  }
+  return writeOwners(owners);
+}

@@ -1,0 +1,10 @@
+/** What a token's validity hangs on. `deleted` is deletionTimestamp in milliseconds. */
+export interface Identity {
+  readonly uid: string;
+  readonly deleted?: number;
+}
+
+export interface NameAndUid {
+  readonly name: string;
+  readonly uid: string;
+}

@@ -1,0 +1,13 @@
+import type { Draft, KubeList, KubeObject, ResourceType } from '../../api/resource.ts';
+
+/** The part of a client that bootstrap needs; `Client` of src/client is one. */
+export interface BootstrapClient {
+  resource<T extends KubeObject>(
+    type: ResourceType<T>,
+  ): {
+    list(namespace: string): Promise<KubeList<T>>;
+    create(namespace: string, object: Draft<T>): Promise<T>;
+    update(object: T): Promise<T>;
+    delete(namespace: string, name: string): Promise<void>;
+  };
+}

@@ -1,0 +1,216 @@
+import { ApiError, errors, isReason } from '../../../api/errors.ts';
+import { model } from '../../../api/model.ts';
+import { metaComplaint, parseComplaint, unrecognized } from '../../../api/unrecognized.ts';
+import { DecodeError, decode } from '../../../schema/decode.ts';
+import { withFloatLiterals } from '../../../schema/float-literals.ts';
+import { kindOf } from '../../../schema/go-type-names.ts';
+import { DepthError, isJsonObject, type JsonObject, parseJson } from '../../../schema/json.ts';
+import { jsonSyntaxError } from '../../../schema/json-syntax.ts';
+import { ProtobufError } from '../../../schema/protobuf.ts';
+import { quote } from '../../../schema/quote.ts';
+import { mayHaveDuplicates, strictProblems } from '../../../schema/strict.ts';
+import { YamlError } from '../../../schema/yaml/parse.ts';
+import { turns } from '../../../utils/turns.ts';
+import type { Body, DeleteParameters, PatchBody, PatchType } from '../../interfaces/core.ts';
+import { BodyTooLargeError, type Exchange } from '../transport/exchange.ts';
+import { bodyMediaType, type MediaType, unsupportedByRoute } from './negotiate.ts';
+import { decodeProtobuf } from './protobuf.ts';
+import { decodeYamlBody, readYaml, readYamlStrictly } from './yaml-body.ts';
+
+/** Reads a request's body; throws 413 past the limit (bytes). */
+export async function readBody(exchange: Exchange, limit: number): Promise<Buffer> {
+  try {
+    return await exchange.readBody(limit);
+  } catch (error) {
+    if (error instanceof BodyTooLargeError) throw errors.entityTooLarge(`limit is ${limit}`);
+    throw error;
+  }
+}
+
+export interface ObjectReading {
+  /** Bytes. */
+  readonly limit: number;
+  /** What a good body would hold, for messages. */
+  readonly kind: string;
+  readonly protobuf: boolean;
+  /** Throws for options that are no good: those are told before what is wrong with the body. */
+  readonly checkOptions: () => void;
+}
+
+/** An object to be written; its decoding is the registry's, which wants JSON's own text to find fields given twice. */
+export async function readObject(exchange: Exchange, reading: ObjectReading): Promise<Body> {
+  const mediaType = bodyMediaType(exchange.headers['content-type'], reading.protobuf);
+  const bytes = await readBody(exchange, reading.limit);
+  if (mediaType === 'application/json') return { bytes, mediaType };
+  try {
+    return await valueBody(bytes, mediaType, reading.kind);
+  } catch (error) {
+    reading.checkOptions();
+    throw error;
+  }
+}
+
+/** The same of an object that replaces another, where Kubernetes looks at the type last. */
+export async function readReplacement(exchange: Exchange, reading: ObjectReading): Promise<Body> {
+  try {
+    return await readObject(exchange, reading);
+  } catch (error) {
+    if (!isReason(error, 'UnsupportedMediaType')) throw error;
+    await readBody(exchange, reading.limit);
+    reading.checkOptions();
+    throw error;
+  }
+}
+
+async function valueBody(bytes: Buffer, mediaType: MediaType, kind: string): Promise<Body> {
+  let object: unknown;
+  let repeated: readonly string[] = [];
+  try {
+    if (mediaType === 'application/yaml') {
+      const read = await readYamlStrictly(decodeYamlBody(bytes));
+      object = read.value;
+      repeated = read.repeated;
+    } else object = decodeProtobuf(bytes);
+  } catch (error) {
+    if (!(error instanceof YamlError || error instanceof ProtobufError)) throw error;
+    throw unrecognized(kind, error.message.replace(/^error converting YAML to JSON: /, ''), bytes);
+  }
+  const complaint = metaComplaint(object);
+  if (complaint) throw unrecognized(kind, complaint, bytes);
+  // YAML's nothing is an object without fields, as JSON's null.
+  return { object: object ?? {}, repeated };
+}
+
+const patchTypes: Readonly<Record<string, PatchType>> = {
+  'application/json-patch+json': 'json',
+  'application/merge-patch+json': 'merge',
+  'application/strategic-merge-patch+json': 'strategic',
+  'application/apply-patch+yaml': 'apply',
+};
+
+/** The kind of patch that a content type announces; custom resources have no strategic merge patch. Throws 415. */
+export function patchType(contentType: string | undefined, custom: boolean): PatchType {
+  const before = contentType?.split(';', 1)[0] ?? '';
+  // Kubernetes compares letter by letter; only its router overlooks spaces.
+  const type = Object.hasOwn(patchTypes, before) ? patchTypes[before] : undefined;
+  if (type === undefined && !custom) {
+    if (Object.hasOwn(patchTypes, before.trim())) throw errors.unsupportedMediaType(Object.keys(patchTypes));
+    throw unsupportedByRoute();
+  }
+  if (type === undefined || (custom && type === 'strategic')) {
+    const accepted = Object.keys(patchTypes).filter((name) => patchTypes[name] !== 'strategic');
+    throw errors.unsupportedMediaType(accepted);
+  }
+  return type;
+}
+
+/** `lenient`: nobody wants to hear of unknown fields, and Kubernetes reads patches another way. */
+export async function readPatch(
+  exchange: Exchange,
+  limit: number,
+  type: PatchType,
+  lenient: boolean,
+): Promise<PatchBody> {
+  const bytes = await readBody(exchange, limit);
+  const began = performance.now();
+  const refused = (why: string): PatchBody => ({ type, value: undefined, refusal: errors.badRequest(why) });
+  if (type === 'apply') {
+    try {
+      const { value, repeated } = await readYamlStrictly(decodeYamlBody(bytes));
+      if (turns.over(began)) await turns.take();
+      return { type, value: applied(value), repeated };
+    } catch (error) {
+      if (error instanceof YamlError) return refused(`error decoding YAML: ${error.message}`);
+      throw error;
+    }
+  }
+  try {
+    const text = bytes.toString();
+    const value = parseJson(text);
+    const source = type === 'strategic' ? undefined : text;
+    if (lenient) return { type, value, text: source };
+    const repeated = mayHaveDuplicates(text, value) ? strictProblems(text, undefined, false) : [];
+    return { type, value, text: source, repeated: type === 'json' ? operationProblems(value, repeated) : repeated };
+  } catch (error) {
+    return refused(patchComplaint(type, error, bytes, lenient));
+  }
+}
+
+const members: ReadonlySet<string> = new Set(['op', 'path', 'from', 'value']);
+
+/** What strict decoding has against the operations of a JSON patch. */
+function operationProblems(operations: unknown, repeated: readonly string[]): readonly string[] {
+  const unknown = (Array.isArray(operations) ? operations : []).flatMap((operation: unknown, i) => {
+    const names = isJsonObject(operation) ? Object.keys(operation).filter((name) => !members.has(name)) : [];
+    return names.map((name) => `unknown field ${quote(`[${i}].${name}`)}`);
+  });
+  return [...unknown, ...repeated].map((problem) => `json patch ${problem}`);
+}
+
+/** The configuration to be applied; no text at all is an object without fields. Throws YamlError. */
+function applied(value: unknown): object {
+  if (value === null || value === undefined) return {};
+  if (isJsonObject(value)) return value;
+  const why = `json: cannot unmarshal ${kindOf(value)} into Go value of type map[string]interface {}`;
+  throw new YamlError(`error unmarshaling JSON: while decoding JSON: ${why}`);
+}
+
+/** A strategic merge patch is not told that the patch is what cannot be read. */
+function patchComplaint(type: PatchType, error: unknown, bytes: Buffer, lenient: boolean): string {
+  const why = error instanceof DepthError ? error.message : (jsonSyntaxError(bytes) ?? 'unexpected end of JSON input');
+  if (lenient && type === 'merge') return 'Invalid JSON Patch';
+  return lenient || type === 'strategic' ? why : `error decoding patch: ${why}`;
+}
+
+/** The DeleteOptions that a body holds; undefined without a body. */
+export async function readDeleteOptions(exchange: Exchange, limit: number): Promise<DeleteParameters | undefined> {
+  const bytes = await readBody(exchange, limit);
+  if (bytes.length === 0) return undefined;
+  const mediaType = bodyMediaType(exchange.headers['content-type'], true);
+  const value = await plainValue(bytes, mediaType);
+  const complaint = metaComplaint(value);
+  if (complaint) throw errors.badRequest(complaint);
+  if (isJsonObject(value)) checkIsDeleteOptions(value);
+  try {
+    const literal = mediaType === 'application/json' ? withFloatLiterals(bytes.toString()) : undefined;
+    // The decoder has made the value what the model says DeleteOptions is.
+    return decode(model.type('meta/v1.DeleteOptions'), literal ?? value, { defaults: false })
+      .object as DeleteParameters;
+  } catch (error) {
+    if (error instanceof DecodeError) throw errors.badRequest(error.message);
+    throw error;
+  }
+}
+
+/** Kinds that are the same in all groups and versions: Kubernetes knows them here too. */
+const unversioned = ['Status', 'WatchEvent', 'APIVersions', 'APIGroup', 'APIGroupList', 'APIResourceList'];
+
+/** Options of any version are taken; another kind is refused in the words of Kubernetes' scheme. Throws BadRequest. */
+function checkIsDeleteOptions({ kind, apiVersion }: JsonObject): void {
+  if (typeof kind !== 'string' || kind === '' || kind === 'DeleteOptions') return;
+  const version = typeof apiVersion === 'string' && apiVersion !== '' ? apiVersion : 'v1';
+  throw errors.badRequest(
+    version === 'v1' && unversioned.includes(kind)
+      ? `converting (v1.${kind}) to (v1.DeleteOptions): unknown conversion`
+      : `no kind ${quote(kind)} is registered for version ${quote(version)} in scheme "pkg/runtime/scheme.go:111"`,
+  );
+}
+
+async function plainValue(bytes: Buffer, mediaType: MediaType): Promise<unknown> {
+  try {
+    switch (mediaType) {
+      case 'application/json':
+        return parseJson(bytes.toString());
+      case 'application/yaml':
+        return await readYaml(decodeYamlBody(bytes));
+      case 'application/vnd.kubernetes.protobuf':
+        return decodeProtobuf(bytes);
+    }
+  } catch (error) {
+    if (error instanceof ApiError) throw error;
+    if (error instanceof ProtobufError) throw errors.badRequest(error.message);
+    if (error instanceof YamlError)
+      throw errors.badRequest(error.message.replace(/^error converting YAML to JSON: /, ''));
+    throw errors.badRequest(parseComplaint(error, bytes));
+  }
+}

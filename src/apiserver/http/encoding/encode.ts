@@ -1,0 +1,103 @@
+import { model } from '../../../api/model.ts';
+import { apiVersionOf, type KubeObject } from '../../../api/resource.ts';
+import { parseExactJson } from '../../../schema/json.ts';
+import { storedForm as typedForm } from '../../../schema/stored-form.ts';
+import { metadataBytes, metadataOffset } from '../../cache/json-bytes.ts';
+import { storedForm } from '../../conversion/versions.ts';
+import type { ServedResource, Stored, StoredList } from '../../interfaces/core.ts';
+import { framedBodies } from '../transport/framed.ts';
+import type { Representation } from './negotiate.ts';
+import { yamlText } from './yaml-text.ts';
+
+/**
+ * Answers out of the bytes that were made when the objects were written: nothing here parses or stringifies an object
+ * but for YAML and pretty printing, which only people ask for.
+ */
+
+export const NEWLINE = Buffer.from('\n');
+const COMMA = Buffer.from(',');
+const COMMA_OPEN = Buffer.from(',{');
+const LIST_END = Buffer.from(']}\n');
+
+/** Built-in kinds leave out apiVersion and kind in lists, as Go's encoder does for them; custom resources do not. */
+export const isCustom = (resource: ServedResource): boolean => resource.custom !== undefined;
+
+export const listKindOf = ({ data }: ServedResource): string => data.listKind ?? `${data.kind}List`;
+
+/**
+ * The metadata to show alone, where it is not that of the stored bytes: without annotations that stand for fields, and
+ * of custom resources in the order of the type that metadata has then.
+ */
+export function shownMetadata(
+  { strategy, custom }: ServedResource,
+  stored: Stored,
+): KubeObject['metadata'] | undefined {
+  const { metadata } = stored.object;
+  if (custom) return typedForm(model.type('meta/v1.ObjectMeta'), metadata);
+  const hidden = strategy.hiddenAnnotations;
+  if (!hidden) return undefined;
+  const given = Object.entries(metadata.annotations ?? {});
+  const left = given.filter(([name]) => !hidden.includes(name));
+  if (left.length === given.length) return undefined;
+  return { ...metadata, annotations: left.length > 0 ? Object.fromEntries(left) : undefined };
+}
+
+/** `{"kind":"PartialObjectMetadata",...}` of an object, spliced from its bytes. */
+export function partialMetadata(resource: ServedResource, stored: Stored, version: string): string {
+  const origin = storedForm(stored);
+  const shown = shownMetadata(resource, origin);
+  const metadata = shown ? JSON.stringify(shown) : metadataBytes(origin.json).toString();
+  return `{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/${version}","metadata":${metadata}}`;
+}
+
+/** What an item of a list says after its `{`, where it does not say its kind. */
+export const itemJson = (json: Buffer): Buffer => json.subarray(metadataOffset(json));
+
+/** A list of whole objects as the concatenation of their bytes: views of them, and what stands between. */
+export function listBody(list: StoredList): readonly Uint8Array[] {
+  const { resource, items } = list;
+  const [kind, apiVersion, meta] = [listKindOf(resource), apiVersionOf(resource), listMeta(list, true)];
+  const custom = isCustom(resource);
+  let parts = itemPartsOf.get(items);
+  if (!parts) {
+    parts = custom ? itemParts(items, COMMA, (json) => json) : itemParts(items, COMMA_OPEN, itemJson);
+    if (!custom) parts.push(LIST_END);
+    itemPartsOf.set(items, parts);
+  }
+  const body = framedBodies.of(items, parts);
+  if (custom) {
+    const tail = `],"kind":"${kind}","metadata":${meta}}\n`;
+    return [Buffer.from(`{"apiVersion":"${apiVersion}","items":[`), ...body, Buffer.from(tail)];
+  }
+  const head = `{"kind":"${kind}","apiVersion":"${apiVersion}","metadata":${meta},"items":[`;
+  return [Buffer.from(items.length === 0 ? head : `${head}{`), ...body];
+}
+
+/** Items of one cache at one time, which are of one resource, are listed again and again while nothing changes. */
+const itemPartsOf = new WeakMap<readonly Stored[], Uint8Array[]>();
+
+function itemParts(items: readonly Stored[], separator: Buffer, part: (json: Buffer) => Buffer): Uint8Array[] {
+  const parts: Uint8Array[] = [];
+  for (const { json } of items) {
+    if (parts.length > 0) parts.push(separator);
+    parts.push(part(json));
+  }
+  return parts;
+}
+
+/** ListMeta as JSON. */
+export function listMeta(list: StoredList, whole = false): string {
+  const { resource, resourceVersion, continue: next, remainingItemCount } = list;
+  // Lists that were computed are of no state.
+  if (resourceVersion === '') return '{}';
+  const remaining = next && remainingItemCount !== undefined ? { remainingItemCount } : undefined;
+  // Go has no type for lists of custom resources: it sorts the fields, and leaves none out.
+  if (whole && isCustom(resource)) return JSON.stringify({ continue: next ?? '', ...remaining, resourceVersion });
+  return JSON.stringify({ resourceVersion, ...(next && { continue: next }), ...remaining });
+}
+
+/** JSON bytes turned into what people read. As Go's encoder writes it, JSON ends in a newline only where it is not indented. */
+export function render(json: Buffer, rep: Representation): Buffer {
+  if (rep.mediaType === 'application/yaml') return Buffer.from(yamlText(parseExactJson(json.toString())));
+  return rep.pretty ? Buffer.from(JSON.stringify(parseExactJson(json.toString()), null, 2)) : json;
+}

@@ -1,0 +1,97 @@
+import { apiVersionOf } from '../../../api/resource.ts';
+import { parseExactJson } from '../../../schema/json.ts';
+import type { Stored, StoredList } from '../../interfaces/core.ts';
+import { PIECE_BYTES } from '../transport/chunks.ts';
+import { isCustom, itemJson, listKindOf, listMeta, partialMetadata } from './encode.ts';
+import type { Representation } from './negotiate.ts';
+import { yamlText } from './yaml-text.ts';
+
+type Fields = readonly (readonly [name: string, json: string])[];
+
+/** A document that is long because of the array in it: a list, or a table. */
+export interface LongDocument {
+  /** The fields before the array, as JSON, in the API server's order. */
+  readonly fields: Fields;
+  /** Those behind it. */
+  readonly more?: Fields;
+  readonly array: 'items' | 'rows';
+  readonly length: number;
+  /** An array without elements is written as null. */
+  readonly nullable?: boolean;
+  /** JSON of one item. */
+  item(index: number): string;
+}
+
+export function listDocument(list: StoredList, rep: Representation): LongDocument {
+  const { resource, items } = list;
+  const partial = rep.as !== '';
+  const kind = partial ? 'PartialObjectMetadataList' : listKindOf(resource);
+  const apiVersion = partial ? `meta.k8s.io/${rep.metaVersion}` : apiVersionOf(resource);
+  const bare = !isCustom(resource);
+  const ofKind = ['kind', JSON.stringify(kind)] as const;
+  const inVersion = ['apiVersion', JSON.stringify(apiVersion)] as const;
+  const about = ['metadata', listMeta(list, !partial)] as const;
+  return {
+    // Go has no type for lists of custom resources, and sorts what they have.
+    ...(bare || partial ? { fields: [ofKind, inVersion, about] } : { fields: [inVersion], more: [ofKind, about] }),
+    array: 'items',
+    length: items.length,
+    nullable: partial,
+    item(index) {
+      const stored = items[index] as Stored;
+      if (partial) return partialMetadata(resource, stored, rep.metaVersion);
+      const { json } = stored;
+      return bare ? `{${itemJson(json).toString()}` : json.toString();
+    },
+  };
+}
+
+/** The document in the form that was negotiated, piece by piece: each is made when it is asked for. */
+export function* pieces(document: LongDocument, rep: Representation): Generator<Buffer, void> {
+  let text = '';
+  for (const part of rep.mediaType === 'application/yaml' ? yaml(document) : json(document, rep.pretty)) {
+    text += part;
+    if (text.length < PIECE_BYTES) continue;
+    yield Buffer.from(text);
+    text = '';
+  }
+  if (text !== '') yield Buffer.from(text);
+}
+
+function* json(
+  { fields, more = [], array, length, nullable, item }: LongDocument,
+  pretty: boolean,
+): Generator<string, void> {
+  const some = (list: Fields) => list.map(([name, value]) => `"${name}":${value}`);
+  if (nullable && length === 0) {
+    const text = `{${[...some(fields), `"${array}":null`, ...some(more)].join()}}`;
+    yield pretty ? indented(text, '') : `${text}\n`;
+    return;
+  }
+  if (!pretty) {
+    yield `{${some(fields).join()},"${array}":[`;
+    for (let i = 0; i < length; i++) yield i === 0 ? item(i) : `,${item(i)}`;
+    yield `${[']', ...some(more)].join()}}\n`;
+    return;
+  }
+  const lines = (list: Fields) => list.map(([name, value]) => `  "${name}": ${indented(value, '  ')}`);
+  yield `{\n${lines(fields).join(',\n')},\n  "${array}": [`;
+  for (let i = 0; i < length; i++) yield `${i === 0 ? '' : ','}\n    ${indented(item(i), '    ')}`;
+  yield [length === 0 ? ']' : '\n  ]', ...lines(more)].join(',\n');
+  yield '\n}';
+}
+
+const indented = (text: string, by: string): string =>
+  JSON.stringify(parseExactJson(text), null, 2).replaceAll('\n', `\n${by}`);
+
+function* yaml({ fields, more = [], array, length, nullable, item }: LongDocument): Generator<string, void> {
+  const sorted = [...fields, ...more, [array, undefined] as const].sort(([a], [b]) => (a < b ? -1 : 1));
+  for (const [name, value] of sorted) {
+    if (value !== undefined) yield yamlText({ [name]: parseExactJson(value) });
+    else if (length === 0) yield `${name}: ${nullable ? 'null' : '[]'}\n`;
+    else {
+      yield `${name}:\n`;
+      for (let i = 0; i < length; i++) yield yamlText([parseExactJson(item(i))]);
+    }
+  }
+}

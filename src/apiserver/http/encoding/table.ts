@@ -1,0 +1,115 @@
+import { errors } from '../../../api/errors.ts';
+import type { KubeObject } from '../../../api/resource.ts';
+import type { ColumnData } from '../../../schema/model.ts';
+import { quote } from '../../../schema/quote.ts';
+import { storedForm } from '../../conversion/versions.ts';
+import type { ServedResource, Stored, StoredList } from '../../interfaces/core.ts';
+import { listMeta, partialMetadata } from './encode.ts';
+import type { LongDocument } from './list-chunks.ts';
+
+/** What each row of a table carries of its object. */
+export type IncludeObject = 'None' | 'Metadata' | 'Object';
+
+export function includeObject(query: URLSearchParams | undefined): IncludeObject {
+  const value = query?.get('includeObject') ?? '';
+  switch (value) {
+    case '':
+    case 'Metadata':
+      return 'Metadata';
+    case 'None':
+    case 'Object':
+      return value;
+    default:
+      throw errors.badRequest(
+        `Unable to convert to Table as requested: includeObject: Invalid value: ${quote(value)}: must be 'Metadata', 'Object', 'None', or empty`,
+      );
+  }
+}
+
+const described: Readonly<Record<string, string>> = {
+  Name: 'Name must be unique within a namespace. Is required when creating resources, although some resources may allow a client to request the generation of an appropriate name automatically. Name is primarily intended for creation idempotence and configuration definition. Cannot be updated. More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names#names',
+};
+
+function columnDefinitions(columns: readonly ColumnData[] = []): string {
+  return JSON.stringify(
+    columns.map(([name, type, format, priority, description]) => ({
+      name,
+      type,
+      format,
+      description: description ?? described[name] ?? '',
+      priority,
+    })),
+  );
+}
+
+function row(resource: ServedResource, stored: Stored, include: IncludeObject, version: string, now: number): string {
+  const { strategy } = resource;
+  const { object: shown } = storedForm(stored);
+  const filled = strategy.tableCells?.(shown, now) ?? plainCells(shown);
+  // Bookmarks are shown as well, and lack what every other object has.
+  const cells = filled.map((cell) => (cell === undefined ? '' : cell));
+  const object =
+    include === 'None'
+      ? 'null'
+      : include === 'Metadata'
+        ? partialMetadata(resource, stored, version)
+        : stored.json.toString();
+  const conditions = strategy.rowConditions?.(shown);
+  const before = conditions ? `"conditions":${JSON.stringify(conditions)},` : '';
+  return `{"cells":${JSON.stringify(cells)},${before}"object":${object}}`;
+}
+
+/** Go's time that is none. */
+const ZERO_TIME = '0001-01-01T00:00:00Z';
+
+/** Of kinds that Kubernetes has no table for. */
+const plainCells = ({ metadata }: KubeObject): readonly unknown[] => [
+  metadata.name,
+  metadata.creationTimestamp ?? ZERO_TIME,
+];
+
+export interface TableOptions {
+  readonly include: IncludeObject;
+  readonly version: string;
+  /** Milliseconds since the epoch, for ages. */
+  readonly now: number;
+}
+
+/** A list as a table: https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables */
+export function tableDocument(list: StoredList, { include, version, now }: TableOptions): LongDocument {
+  const { resource } = list;
+  const { tableOrder } = resource.strategy;
+  const items = tableOrder ? list.items.toSorted((a, b) => tableOrder(a.object, b.object)) : list.items;
+  return {
+    fields: [
+      ['kind', '"Table"'],
+      ['apiVersion', JSON.stringify(`meta.k8s.io/${version}`)],
+      ['metadata', listMeta(list)],
+      ['columnDefinitions', columnDefinitions(resource.data.columns)],
+    ],
+    array: 'rows',
+    length: items.length,
+    nullable: !resource.strategy.tableCells,
+    item: (index) => row(resource, items[index] as Stored, include, version, now),
+  };
+}
+
+/** One object as a table of one row; watches leave the columns out after their first event. */
+export function objectTable(
+  resource: ServedResource,
+  stored: Stored,
+  { include, version, now }: TableOptions,
+  columns = true,
+): Buffer {
+  // What a dry run would create has no version but the one it was sent with.
+  const resourceVersion = stored.revision === 0 ? stored.object.metadata.resourceVersion : String(stored.revision);
+  const meta = JSON.stringify({ resourceVersion });
+  const definitions = columns ? columnDefinitions(resource.data.columns) : 'null';
+  return table(meta, definitions, row(resource, stored, include, version, now), version);
+}
+
+function table(meta: string, columns: string, rows: string, version: string): Buffer {
+  return Buffer.from(
+    `{"kind":"Table","apiVersion":"meta.k8s.io/${version}","metadata":${meta},"columnDefinitions":${columns},"rows":[${rows}]}\n`,
+  );
+}

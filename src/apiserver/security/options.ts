@@ -1,0 +1,28 @@
+import type { Features } from '../../component-base/features.ts';
+import type { Clock } from '../../utils/clock.ts';
+import type { Logger } from '../../utils/log.ts';
+import type { Registry } from '../../utils/metrics.ts';
+import type { AdmissionSettings } from '../admission-plugins/flags.ts';
+import type { ClientTrust } from '../authentication/client-trust.ts';
+import type { AuthenticationSettings } from '../authentication/settings.ts';
+import type { AuthorizationSettings } from '../authorization/authorization.ts';
+
+export interface SecurityOptions {
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Metrics are recorded only if this is set. */
+  readonly registry?: Registry;
+  /** Default: Node, then RBAC. */
+  readonly authorization?: AuthorizationSettings;
+  readonly authentication?: AuthenticationSettings;
+  /** The CAs of client certificates. Default: any certificate that TLS has verified. */
+  readonly trust?: ClientTrust;
+  /** Default: kube-apiserver's default plugins and NodeRestriction. */
+  readonly admission?: AdmissionSettings;
+  /** PEM private key that signs service account tokens, unless `authentication` sets one. */
+  readonly serviceAccountKey: string;
+  /** Default: the default feature gates and API versions. */
+  readonly features?: Features;
+  /** Returns a number in [0, 1). */
+  readonly random: () => number;
+}

@@ -1,0 +1,22 @@
+import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { DecodeError } from '../../schema/decode.ts';
+import { parseInt64 } from '../../schema/go-number.ts';
+
+/** Whole numbers that were fields before apps/v1 and have stood in annotations since. */
+export const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
+export const ROLLBACK_TO = 'deprecated.deployment.rollback.to';
+
+/** Throws DecodeError, whose message begins with `prefix`, where the annotation holds something else. */
+export function legacyNumber({ metadata }: KubeObject, annotation: string, prefix = ''): number | undefined {
+  const text = metadata.annotations?.[annotation];
+  if (text === undefined) return undefined;
+  try {
+    return parseInt64(text);
+  } catch (error) {
+    throw new DecodeError(prefix + (error as Error).message);
+  }
+}
+
+export function setLegacyNumber({ metadata }: Mutable<KubeObject>, annotation: string, value: number | bigint): void {
+  metadata.annotations = { ...metadata.annotations, [annotation]: String(value) };
+}

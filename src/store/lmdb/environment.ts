@@ -1,0 +1,100 @@
+import { accessSync, constants, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Database, type Key, open } from 'lmdb';
+import { StoreDamagedError } from './checksum.ts';
+import { type ExpiryKey, expiryKey, FORMAT, type KeyEncoder, numberKey, type TABLE_NAMES, textKey } from './records.ts';
+import { type ReadTransaction, Table } from './table.ts';
+
+export const dataFile = (directory: string): string => join(directory, 'data.mdb');
+export const lockFile = (directory: string): string => join(directory, 'lock.mdb');
+
+/** `build` does not sync: it is for a new file that is flushed once, before it is moved into place. */
+type Mode = 'read' | 'write' | 'build';
+
+export interface Environment {
+  readonly root: Root;
+  readonly file: string;
+  readonly format: number;
+  readonly meta: Table<string>;
+  readonly index: Table<string>;
+  readonly log: Table<number>;
+  readonly expiry: Table<ExpiryKey>;
+  readonly times: Table<number>;
+}
+
+/** Maps the store file. An existing file must have passed lmdb-verify.ts. */
+export function openEnvironment(directory: string, mode: Mode): Environment {
+  requireAccess(directory, mode);
+  const root = openRoot(directory, mode);
+  const file = dataFile(directory);
+  const raw = <K extends Key>(name: (typeof TABLE_NAMES)[number], keyEncoder: KeyEncoder<K>) => {
+    const table = root.openDB<Buffer, K>(Object.assign({ name, keyEncoder }, { encoding: 'binary' as const }));
+    if (!table) throw new StoreDamagedError(file, `the table "${name}" is missing`);
+    return table;
+  };
+  try {
+    const meta = raw('meta', textKey);
+    const format = meta.get('format')?.readUInt32LE(0) ?? FORMAT;
+    const checksums = format > 1;
+    return {
+      root,
+      file,
+      format,
+      meta: new Table<string>(meta, textKey, file, checksums),
+      index: new Table<string>(raw('index', textKey), textKey, file, checksums),
+      log: new Table<number>(raw('log', numberKey), numberKey, file, checksums),
+      expiry: new Table<ExpiryKey>(raw('expiry', expiryKey), expiryKey, file, checksums),
+      times: new Table<number>(raw('times', numberKey), numberKey, file, checksums),
+    };
+  } catch (error) {
+    void root.close();
+    throw error;
+  }
+}
+
+/** lmdb 3.5.6 aborts the process when it cannot open one of its files. */
+function requireAccess(directory: string, mode: Mode): void {
+  for (const file of [dataFile(directory), lockFile(directory)]) {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    if (stats && !stats.isFile()) throw new StoreDamagedError(file, 'it is not a regular file');
+    const onlyRead = mode === 'read' && file === dataFile(directory);
+    accessSync(stats ? file : directory, constants.R_OK | (onlyRead ? 0 : constants.W_OK));
+  }
+}
+
+/** The environment itself, with the methods that lmdb's types leave out. */
+interface Root {
+  openDB<V, K extends Key>(options: { name: string; encoding: 'binary' }): Database<V, K> | undefined;
+  batch(write: () => void): Promise<boolean>;
+  resetReadTxn(): void;
+  useReadTransaction(): ReadTransaction;
+  readerList(): string;
+  readerCheck(): number;
+  transactionSync(write: () => void): void;
+  close(): Promise<void>;
+}
+
+/**
+ * Address space, not memory or disk: a map that starts small is mapped anew as the file grows, and the old maps stay,
+ * so that the same pages count several times as resident memory. A larger file grows the map all the same.
+ */
+const MAP_BYTES = 2 ** 36;
+
+function openRoot(path: string, mode: Mode): Root {
+  const options = {
+    path,
+    noSubdir: false,
+    readOnly: mode === 'read',
+    noSync: mode === 'build',
+    maxDbs: 8,
+    mapSize: MAP_BYTES,
+    // Promises resolve when data and meta page are synced, not when they are merely visible.
+    overlappingSync: false,
+    // One transaction a batch, as it is handed over; what lmdb would add to it has a promise that nobody watches.
+    eventTurnBatching: false,
+    txnStartThreshold: 1,
+    encoding: 'binary' as const,
+  };
+  const root: unknown = open(Object.assign(options, { permissionsMode: 0o600 }));
+  return root as Root; // lmdb's own object; its types know neither permissionsMode nor ReadTransaction.use
+}
