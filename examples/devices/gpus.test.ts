@@ -1,4 +1,4 @@
-// What gpus.yaml does.
+// Applies gpus.yaml to a simulated cluster and checks the device allocations.
 import { readFileSync } from 'node:fs';
 import {
   deployments,
@@ -24,12 +24,12 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('two of three trainers have a large GPU, and the third gets it when one of them leaves', async () => {
+test('allocates two large GPUs among three pods, and reallocates one when its pod is deleted', async () => {
   const namespace = await cluster.createNamespace('training');
   for (const document of parseAllDocuments(readFileSync(new URL('gpus.yaml', import.meta.url), 'utf8'))) {
     const object = document.toJS() as KubeObject;
     const type = types.find(({ kind }) => kind === object.kind);
-    if (!type) throw new Error(`what is a ${object.kind}?`);
+    if (!type) throw new Error(`unknown kind ${object.kind}`);
     await cluster.client.resource(type).create(type.namespaced ? namespace : '', object);
   }
 
@@ -47,19 +47,19 @@ test('two of three trainers have a large GPU, and the third gets it when one of 
   const [first] = await trainers('Running', 2);
   const [waiting] = await trainers('Pending', 1);
   expect(await inUse()).toEqual(['gpu-1', 'gpu-2']);
-  const why = await cluster.waitFor(async () => {
+  const message = await cluster.waitFor(async () => {
     const { status } = await cluster.client.resource(pods).get(namespace, waiting?.metadata.name ?? '');
     return status.conditions?.find(({ reason }) => reason === 'Unschedulable')?.message;
   }, 60_000);
-  expect(why).toContain('0/2 nodes are available: 2 cannot allocate all claims.');
+  expect(message).toContain('0/2 nodes are available: 2 cannot allocate all claims.');
 
-  // The deployment makes another in its place: again there are three.
+  // The Deployment replaces the deleted pod, so one of three is Pending again.
   await cluster.client.resource(pods).delete(namespace, first?.metadata.name ?? '', { gracePeriodSeconds: 0 });
   await trainers('Running', 2);
   await trainers('Pending', 1);
   expect(await inUse()).toEqual(['gpu-1', 'gpu-2']);
 
-  // With their pods the claims go, and the GPUs are free.
+  // Deleting the pods deletes their ResourceClaims and frees the GPUs.
   await cluster.client.resource(deployments).delete(namespace, 'trainer', { propagationPolicy: 'Foreground' });
   await cluster.waitFor(async () => (await inUse()).length === 0, 60_000);
 });

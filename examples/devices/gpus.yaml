@@ -1,5 +1,4 @@
-# Pods that ask for GPUs, and what a driver would say of them. With simulated nodes there is nothing to install:
-# docs/devices.md tells how.
+# Dynamic Resource Allocation on simulated nodes, without a driver. See docs/scheduler.md.
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
 metadata:
@@ -9,7 +8,7 @@ spec:
     - cel:
         expression: device.driver == "gpu.example.com"
 ---
-# A driver publishes a slice for each node. This one is for a box of GPUs that all nodes reach.
+# A DRA driver normally publishes ResourceSlices. This one describes GPUs that are available to all nodes.
 apiVersion: resource.k8s.io/v1
 kind: ResourceSlice
 metadata:
@@ -47,7 +46,7 @@ spec:
               - cel:
                   expression: device.capacity["gpu.example.com"].memory.compareTo(quantity("40Gi")) >= 0
 ---
-# Three want a large one, and there are two.
+# Three pods compete for two large GPUs.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,19 +1,19 @@
-// A scheduler plugin: prefers cheap nodes, and keeps pods off nodes that cost more than they allow.
+// A scheduler plugin: prefers cheap nodes, and filters out nodes above a pod's maximum price.
 import type { NodeInfo, PluginFactory } from 'skiff/scheduler';
 
 interface Args {
-  /** The label of nodes that has their price; a node without it is free. */
+  /** Node label that holds the price. A node without it costs 0. */
   readonly label?: unknown;
 }
 
-/** The annotation of pods that has the highest price they accept. */
+/** Pod annotation that holds the maximum price. */
 const MAX_PRICE = 'example.com/max-price';
 
 const nodePrice: PluginFactory<Args> = ({ label } = {}) => {
-  if (typeof label !== 'string') throw new Error('args.label must name the label that has the price of a node');
+  if (typeof label !== 'string') throw new Error('args.label must name the node label that holds the price');
   const priceOf = ({ node }: NodeInfo) => Number(node?.metadata.labels?.[label]) || 0;
   return {
-    // A pod that this plugin refused is tried again after these, and when it changes itself.
+    // Rejected pods are requeued on these events, and when the pod itself changes.
     events: ['Node/Add', 'Node/UpdateLabel'],
     preFilter(state, { pod }) {
       const text = pod.metadata.annotations?.[MAX_PRICE];
@@ -25,13 +25,13 @@ const nodePrice: PluginFactory<Args> = ({ label } = {}) => {
     },
     filter(state, _pod, node) {
       if (priceOf(node) <= (state.read<number>(MAX_PRICE) ?? Infinity)) return undefined;
-      // Unresolvable: preempting other pods makes no node cheaper.
+      // Unresolvable: preemption cannot lower the price.
       return { code: 'UnschedulableAndUnresolvable', reasons: ['node(s) were too expensive'] };
     },
     score(_state, _pod, nodes, scores) {
       scores.set(nodes.map(priceOf));
     },
-    // From prices to scores: 0 for the most expensive node, 100 for a free one.
+    // Scores are 0 for the most expensive node, 100 for a free one.
     normalize(scores) {
       const highest = scores.reduce((a, b) => Math.max(a, b), 0);
       scores.set(scores.map((price) => (highest === 0 ? 100 : 100 * (1 - price / highest))));

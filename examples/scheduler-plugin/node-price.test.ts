@@ -1,4 +1,4 @@
-// Tests a plugin in a whole cluster.
+// Tests a scheduler plugin in a cluster with simulated nodes.
 import { join } from 'node:path';
 import { nodes, pods, startCluster, type TestCluster } from 'skiff/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -24,17 +24,17 @@ const create = (name: string, annotations = {}) =>
 const get = (name: string) => cluster.client.resource(pods).get(namespace, name);
 const nodeOf = (name: string) => cluster.waitFor(async () => (await get(name)).spec.nodeName);
 
-test('pods go to the cheapest node', async () => {
+test('schedules pods on the cheapest node', async () => {
   for (const name of ['a', 'b', 'c']) {
     await create(name);
     expect(await nodeOf(name)).toBe(cluster.nodes.names[1]);
   }
 });
 
-test('a pod waits until a node is cheap enough', async () => {
+test('keeps a pod Pending until a node is within its maximum price', async () => {
   await create('thrifty', { 'example.com/max-price': '5' });
-  const why = await cluster.waitFor(async () => (await get('thrifty')).status.conditions?.[0]?.message);
-  expect(why).toContain('0/3 nodes are available: 3 node(s) were too expensive.');
+  const message = await cluster.waitFor(async () => (await get('thrifty')).status.conditions?.[0]?.message);
+  expect(message).toContain('0/3 nodes are available: 3 node(s) were too expensive.');
   await setPrice(0, '4');
   expect(await nodeOf('thrifty')).toBe(cluster.nodes.names[0]);
 });

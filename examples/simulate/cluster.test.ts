@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { FakeClock, nodes, pods, startCluster } from 'skiff/testing';
 import { expect, onTestFinished, test } from 'vitest';
 
-test('cluster.yaml: batch pods end, some of them badly; spot nodes go and return', async () => {
+test('batch pods succeed or fail, and spot nodes become unreachable and recover', async () => {
   const clock = new FakeClock();
   const { client, stop, waitFor } = await startCluster({
     clock,

@@ -21,7 +21,7 @@ nodeGroups:
     conditions: [{ type: DiskPressure, status: "True" }]
 
 nodeStages:
-  # About half of the spot nodes are away for two minutes.
+  # About half of the spot nodes stop sending heartbeats for two minutes.
   - selector: pool=spot
     lossRate: 0.5
     lostAfter: 30s..1m
@@ -32,7 +32,7 @@ podStages:
     startup: 1s..3s
     run: 10s..20s
     failureRate: 0.1
-  # All other pods, also those that you create yourself.
+  # All other pods, including those that you create.
   - startup: 500ms..2s
     termination: 5s
 

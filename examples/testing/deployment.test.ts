@@ -1,4 +1,4 @@
-// How a test of your own uses a whole cluster.
+// Runs a Deployment in an in-process cluster with simulated nodes.
 
 import { deployments, pods, startCluster, type TestCluster } from 'skiff/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -9,7 +9,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('a deployment runs, and goes with its namespace', async () => {
+test('runs a Deployment and deletes it with its namespace', async () => {
   const namespace = await cluster.createNamespace('shop');
   await cluster.client.resource(deployments).create(namespace, {
     metadata: { name: 'web' },
