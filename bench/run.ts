@@ -1,5 +1,5 @@
 /**
- * Measures what docs/design.md promises and prints one table: node bench/run.ts [rows...]; of another API server with
+ * Measures the rows of docs/performance.md and prints one table: node bench/run.ts [rows...]; of another API server with
  * --server URL --token-file FILE. See README.md.
  */
 import { execFileSync, fork, spawnSync } from 'node:child_process';
