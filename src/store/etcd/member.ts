@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { Client, type ClientDuplexStream, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
 import { realClock } from '../../utils/clock.ts';
+import { readBounded } from '../../utils/text-file.ts';
 import { NotProcessedError, toStoreError } from './errors.ts';
 import { type Method, type Response, rpc, type WatchRequest, type WatchResponse } from './proto.ts';
 
@@ -117,7 +117,7 @@ function createClient({ protocol, hostname, port }: URL, { caFile, certFile, key
     'grpc.service_config_disable_resolution': 1,
   };
   if (protocol === 'http:') return new Client(`${hostname}:${port || 80}`, credentials.createInsecure(), options);
-  const read = (file: string | undefined) => (file ? readFileSync(file) : null);
+  const read = (file: string | undefined) => (file ? Buffer.from(readBounded(file)) : null);
   const host = hostname.replace(/^\[|\]$/g, '');
   const secure = credentials.createSsl(read(caFile), read(keyFile), read(certFile), {
     checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
