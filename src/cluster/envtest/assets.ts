@@ -24,6 +24,7 @@ export interface AssetOptions {
   readonly node: string;
   readonly script: string;
   readonly env: Readonly<Record<string, string | undefined>>;
+  readonly platform?: NodeJS.Platform;
 }
 
 /**
@@ -32,7 +33,10 @@ export interface AssetOptions {
  * https://book.kubebuilder.io/reference/envtest.html
  */
 export function ensureAssets(options: AssetOptions): string {
-  const { node, env } = options;
+  const { node, env, platform = process.platform } = options;
+  if (platform === 'win32') {
+    throw new ConfigurationError('The envtest programs are shell scripts, which Windows cannot run. Use WSL.');
+  }
   const script = realpathSync(options.script);
   const dir = resolve(options.dir ?? join(cacheDir(env), 'skiff', 'envtest', `${skiffVersion}-${hash(node, script)}`));
   mkdirSync(dir, { recursive: true, mode: 0o700 });

@@ -21,3 +21,9 @@ it("keeps the user's kubectl in the assets directory", () => {
   ensureAssets({ ...options, dir, env: { PATH: bin } });
   expect(readFileSync(join(dir, 'kubectl'), 'utf8')).toBe('mine');
 });
+
+it('refuses on Windows, which cannot run the scripts', () => {
+  const dir = scratchDir();
+  expect(() => ensureAssets({ ...options, dir, env: {}, platform: 'win32' })).toThrow('Use WSL');
+  expect(listTree(dir)).toEqual([]);
+});
