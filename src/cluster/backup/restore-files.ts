@@ -1,5 +1,6 @@
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
@@ -22,6 +23,7 @@ export function stageFiles(
   const top = staging.directory('.');
   for (const [name, text] of files)
     replaceFile(join(name.startsWith('pki/') ? staging.directory('pki') : top, basename(name)), text);
+  const notes = dropDamagedSettings(top);
   writeStoreRecord(top, target);
   const location = etcdLocationFlags(target);
   // Flags name addresses and files of one host, so a server that has run here keeps its own.
@@ -40,10 +42,25 @@ export function stageFiles(
     storeSettings(top, restored);
     launch = { cwd: '/', args: [...componentArgs(restored, 'server'), ...componentArgs(restored, 'agent')] };
   }
-  const notes = launch ? hostSpecificFlags(launch) : [];
+  if (launch) notes.push(...hostSpecificFlags(launch));
   if (hasUnit(paths, 'server'))
     notes.push(`If the flags changed, update the systemd unit: ${commandFor(paths, 'service install')}`);
   return notes;
+}
+
+/** Settings that were already damaged when the backup was taken must not keep its objects and keys from being restored. */
+function dropDamagedSettings(dir: string): string[] {
+  const readers = { 'cluster.json': () => readSettings(dir), 'skiff-server.json': () => readLaunch(dir, 'server') };
+  return Object.entries(readers).flatMap(([name, read]) => {
+    try {
+      read();
+      return [];
+    } catch (error) {
+      if (!(error instanceof ConfigurationError)) throw error;
+      rmSync(join(dir, name));
+      return `Warning: ${name} in the backup is damaged and was not restored. Start the cluster with its original flags, address ranges and node name.`;
+    }
+  });
 }
 
 function hostSpecificFlags({ args, cwd }: Launch): string[] {

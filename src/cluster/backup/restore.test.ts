@@ -48,6 +48,15 @@ test('a new directory gets the objects, keys and flags, with old revisions compa
   expect(existsSync(target.paths.dataDir)).toBe(false);
 });
 
+test.each(['cluster.json', 'skiff-server.json'])('a backup of a damaged %s still restores', async (name) => {
+  const source = await TestDataDir.create(manyValues(3));
+  writeFileSync(source.path(name), '');
+  const target = new TestDataDir();
+  await target.restore(await source.backup());
+  expect(target.output).toContainEqual(expect.stringContaining(`${name} in the backup is damaged`));
+  expect(await target.values()).toEqual(await source.values());
+});
+
 test('restoring one backup twice raises the revision again', async () => {
   const dir = await TestDataDir.create();
   const file = await dir.backup();
