@@ -13,6 +13,7 @@ import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { withClient } from '../pki/connect.ts';
+import { checkState } from '../storage/state-health.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import { findInstallation, type Installation, nodeIdentity, startCommand } from '../supervisor/installation.ts';
 import { isSuspended } from '../supervisor/process.ts';
@@ -61,6 +62,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     components.map((component) => checkComponent(installation, component, states[component])),
     checkApi(installation),
     ...nodeChecks,
+    states.server.pid === undefined ? [] : checkState(paths, states.server.pid),
     checkDisks(paths),
   ]);
   return report('running', checks.flat());
