@@ -60,7 +60,7 @@ describe.skipIf(etcdMissing !== undefined)('backup and restore with etcd', () =>
     const dir = await TestDataDir.create({ '/registry/masterleases/10.0.0.1': '{}' }, flags);
     const values = await dir.values(flags);
     const other = await TestDataDir.create();
-    await expect(other.restore(await other.backup(), flags)).rejects.toThrow('holds another cluster');
+    await expect(other.restore(await other.backup(), flags)).rejects.toThrow('holds a different cluster');
     await other.put(manyValues(1, 1_800_000));
     await expect(other.restore(await other.backup(), flags)).rejects.toThrow('--max-request-bytes');
     let skipped = 0;

@@ -85,7 +85,7 @@ async function prepare(store: Store, restore: EtcdRestore): Promise<void> {
   const uid = clusterUid((await store.get(SYSTEM_NAMESPACE_KEY))?.value);
   if (!(await store.get(MODEL_KEY)) || (uid && contents.clusterUid && uid !== contents.clusterUid)) {
     throw new ConfigurationError(
-      `etcd at ${restore.flags.etcdServers} holds another cluster than the backup: restore into an empty etcd or another --etcd-prefix`,
+      `etcd at ${restore.flags.etcdServers} holds a different cluster from the one in the backup: restore into an empty etcd or another --etcd-prefix`,
     );
   }
   await waitForServersToStop(store, restore);

@@ -99,7 +99,7 @@ describe.skipIf(etcdMissing !== undefined)('servers on one etcd', () => {
     await expect(inheritFlags({ ...flags, token: `${token}.${key}` })).rejects.toThrow('rejected the token');
     await expect(inheritFlags({ ...flags, token: `${id}.${secret}.${'0'.repeat(64)}` })).rejects.toThrow('decrypt');
     await expect(inheritFlags({ ...flags, caCertHash: 'sha256:00' })).rejects.toThrow('--ca-cert-hash');
-    await expect(inheritFlags({ ...flags, caCertHash: undefined })).rejects.toThrow('go together');
+    await expect(inheritFlags({ ...flags, caCertHash: undefined })).rejects.toThrow('must be set together');
     expect(existsSync(flags.dataDir)).toBe(false);
     const asNode = connect('a', { token, cert: undefined, key: undefined }).resource(secrets);
     await expect(asNode.get('kube-system', `skiff-server-join-${id}`)).rejects.toMatchObject({ code: 403 });

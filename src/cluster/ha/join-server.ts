@@ -53,7 +53,7 @@ async function joinCluster(options: JoinFlags, paths: ClusterPaths, dir: string)
   const { join: server, caCertHash } = options;
   if ((server ?? options.token ?? caCertHash) === undefined) return undefined;
   if (!server || !options.token || !caCertHash) {
-    throw new ConfigurationError(`--join, --token and --ca-cert-hash go together. ${NEW_TOKEN}`);
+    throw new ConfigurationError(`--join, --token and --ca-cert-hash must be set together. ${NEW_TOKEN}`);
   }
   const token = parseServerToken(options.token);
   if (!token)

@@ -45,7 +45,7 @@ export interface MembershipOptions {
   readonly log: Logger;
 }
 
-/** This server's place among those that share an etcd: its address, its credentials, and CA rotations. */
+/** Registers this server with the others that share an etcd, checks its credentials and follows CA rotations. */
 export class Membership {
   /** Of the servers last listed. No node may get a serving certificate for one of them. */
   addresses: readonly string[] = [];

@@ -30,7 +30,7 @@ export async function createServerToken(dataDir: string, options: TokenOptions):
   const shared = readFlagsFile(sharedFlagsFile(paths));
   if (!shared) {
     throw new ConfigurationError(
-      `No server on etcd has run in ${paths.dataDir}, and only such a cluster can have several servers. To move a cluster to etcd, use "skiff backup" and "skiff restore --etcd-servers".`,
+      `Several servers need etcd, and no server has run with --etcd-servers in ${paths.dataDir}. To move a cluster to etcd, use "skiff backup" and "skiff restore --etcd-servers".`,
     );
   }
   const bundle = collectBundle(paths.certificates, shared.flags ?? []);

@@ -34,13 +34,13 @@ export function etcdOptions(flags: EtcdFlags, context: Context): EtcdOptions {
   } = flags;
   for (const server of servers) {
     if (!URL.canParse(server) || !/^https?:$/.test(new URL(server).protocol)) {
-      throw new ConfigurationError(`--etcd-servers: ${server} is no URL like https://10.0.0.1:2379`);
+      throw new ConfigurationError(`--etcd-servers: ${server} is not a URL such as https://10.0.0.1:2379`);
     }
   }
   if (prefix !== undefined && /^\/*$|(^|\/)\.\.?(\/|$)/.test(prefix)) {
-    throw new ConfigurationError(`--etcd-prefix: "${prefix}" is not a key prefix like /registry or /clusters/test`);
+    throw new ConfigurationError(`--etcd-prefix: "${prefix}" is not a key prefix such as /registry or /clusters/test`);
   }
-  if (!certFile !== !keyFile) throw new ConfigurationError('--etcd-certfile and --etcd-keyfile go together');
+  if (!certFile !== !keyFile) throw new ConfigurationError('--etcd-certfile and --etcd-keyfile must be set together');
   for (const [name, file] of Object.entries({ caFile, certFile, keyFile })) {
     if (file) readTextFile(file, `--etcd-${name.toLowerCase()}`);
   }
