@@ -32,6 +32,8 @@ export interface InformerDependencies {
   readonly random?: () => number;
   /** Hears of each failure before an informer has its first list; it tries again all the same. */
   readonly onSyncError?: (error: unknown, resource: string) => void;
+  /** Lets a factory borrow informers that another factory starts and stops. */
+  readonly shared?: <T extends KubeObject>(type: ResourceType<T>, options: InformerOptions) => Informer<T> | undefined;
 }
 
 interface Listener<T> {
@@ -284,23 +286,22 @@ export class InformerFactory {
   ): Informer<KubeObject>;
   informer<T extends KubeObject>(type: ResourceType<T>, options?: InformerOptions): Informer<T>;
   informer<T extends KubeObject>(type: ResourceType<T>, options: InformerOptions = {}): Informer<T> {
-    const whole = JSON.stringify([
-      type.group,
-      type.version,
-      type.resource,
-      options.namespace ?? '',
-      options.labelSelector ?? '',
-      options.fieldSelector ?? '',
-    ]);
-    const key = options.metadataOnly ? `${whole} metadata` : whole;
-    const known = this.#informers.get(key) ?? this.#informers.get(whole);
-    // The key names the resource, and a resource has one type.
-    if (known) return known as unknown as Informer<T>;
+    const known = this.find(type, options) ?? this.#dependencies.shared?.(type, options);
+    if (known) return known;
     const informer = new Informer(this.#client.resource(type), options, this.#dependencies);
-    this.#informers.set(key, informer as unknown as Informer<KubeObject>);
+    this.#informers.set(informerKey(type, options), informer as unknown as Informer<KubeObject>);
     if (this.#stopped) informer.stop();
     else if (this.#started) informer.start();
     return informer;
+  }
+
+  /** The informer that `informer` would return, if this factory has created it. */
+  find<T extends KubeObject>(type: ResourceType<T>, options: InformerOptions = {}): Informer<T> | undefined {
+    const known =
+      this.#informers.get(informerKey(type, options)) ??
+      this.#informers.get(informerKey(type, { ...options, metadataOnly: false }));
+    // The key names the resource, and a resource has one type.
+    return known as unknown as Informer<T> | undefined;
   }
 
   /** Starts what was asked for so far; informers asked for later start at once. */
@@ -318,4 +319,9 @@ export class InformerFactory {
     this.#stopped = true;
     for (const informer of this.#informers.values()) informer.stop();
   }
+}
+
+function informerKey({ group, version, resource }: ResourceType, options: InformerOptions): string {
+  const { namespace = '', labelSelector = '', fieldSelector = '', metadataOnly = false } = options;
+  return JSON.stringify([group, version, resource, namespace, labelSelector, fieldSelector, metadataOnly]);
 }

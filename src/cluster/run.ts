@@ -5,10 +5,11 @@ import { createLogger, type Logger, logPlain } from '../utils/log.ts';
 import { startMemoryReclaimer } from '../utils/memory-reclaimer.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { processMemory } from '../utils/process-memory.ts';
-import type { AgentOptions } from './agent/agent.ts';
+import type { AgentOptions } from './agent/options.ts';
+import type { Running } from '../component-base/component.ts';
 import { startInDataDir } from './host/component-setup.ts';
 import type { StandaloneSchedulerOptions } from './scheduler/scheduler.ts';
-import type { ServerOptions } from './server/server.ts';
+import type { ServerOptions } from './server/config.ts';
 
 /** What has not stopped by then never will; everything that matters is on disk. */
 const STOP_MS = 15_000;
@@ -46,7 +47,7 @@ export async function runScheduler(options: StandaloneSchedulerOptions & { reado
 export async function runComponent(
   name: string,
   level: string,
-  start: (log: Logger) => Promise<{ stop(): Promise<void> }>,
+  start: (log: Logger) => Promise<Running>,
   stopMs = STOP_MS,
 ): Promise<void> {
   // Secrets and tokens belong on no disk.
@@ -77,7 +78,7 @@ export async function runComponent(
         log.error(`did not stop in ${stopMs / 1000} s, exiting`);
         process.exit(1);
       }, stopMs);
-      void component.stop().then(
+      void Promise.resolve(component.stop()).then(
         () => process.exit(0),
         (error: unknown) => {
           log.error({ err: error }, 'graceful shutdown failed');

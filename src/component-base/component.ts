@@ -9,7 +9,7 @@ export interface Running {
 
 /** One entry in a process's list of components. `Context` holds what the process gives to all of them. */
 export interface Component<Context> {
-  /** Appears in errors and as a check of /readyz. */
+  /** Appears in the errors of `health` and `stop`. */
   readonly name: string;
   /** Returns undefined if the configuration turns the component off. */
   start(context: Context): Running | undefined | Promise<Running | undefined>;

@@ -1,27 +1,24 @@
+import { metricsServer } from '../addons/metrics-server/addon.ts';
+import { ComponentManager } from '../component-base/component.ts';
+import { startComponents } from '../cluster/server/components.ts';
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startMetrics } from '../addons/metrics-server/metrics.ts';
 import { type Node, namespaces, nodes as nodeType, serviceaccounts } from '../api/core/v1.gen.ts';
 import { isNotFound } from '../api/errors.ts';
 import type { FeatureGate } from '../api/feature-gates.ts';
 import { createHttpServer } from '../apiserver/http/server.ts';
 import type { Client } from '../client/client.ts';
-import { InformerFactory } from '../client/informer.ts';
-import { createEventRecorder } from '../client/recorder.ts';
 import { ensureCertificates } from '../cluster/pki/certificates.ts';
 import { buildKubeconfig } from '../cluster/pki/kubeconfig.ts';
 import { type ControlPlane, createControlPlane } from '../cluster/server/control-plane.ts';
-import { extensionResources } from '../cluster/server/extension-resources.ts';
 import { featuresOf } from '../component-base/features.ts';
-import { startControllers } from '../controllers/index.ts';
 import { createPodSets } from '../kubelet/simulated/pod-sets.ts';
 import { readSimulation } from '../kubelet/simulated/read-simulation.ts';
 import { type SimulatedNodes, startSimulatedNodes } from '../kubelet/simulated/simulated-nodes.ts';
 import type { NodeGroup, Simulation } from '../kubelet/simulated/simulation.ts';
 import { readSchedulerConfiguration } from '../scheduler/config/read.ts';
-import { startScheduler } from '../scheduler/scheduler.ts';
 import { MemoryStore } from '../store/memory.ts';
 import { type Clock, realClock } from '../utils/clock.ts';
 import { type Logger, silent } from '../utils/log.ts';
@@ -80,12 +77,19 @@ export interface TestCluster {
  * A whole cluster in this process: API server over a store in memory, all controllers, the scheduler, and simulated
  * nodes on which pods run. Namespaces empty themselves and owned objects go with their owners, as in a real cluster.
  */
-export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+export function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  return ComponentManager.run((manager) => start(options, manager));
+}
+
+const SERVICE_RANGE = '10.96.0.0/16';
+
+async function start(options: TestClusterOptions, manager: ComponentManager): Promise<TestCluster> {
   const { clock = realClock, log = silent, random } = options;
   const simulation = options.simulation ? readSimulation(options.simulation, 'simulation') : {};
   const features = featuresOf(new Set(options.featureGates));
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const store = new MemoryStore({ clock, log });
+  manager.defer('store', () => store.close());
   const plane = await createControlPlane({
     store,
     clock,
@@ -94,45 +98,24 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
     features,
     serviceAccountKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     authorizationMode: 'Node,RBAC',
-    serviceClusterIpRange: '10.96.0.0/16',
+    serviceClusterIpRange: SERVICE_RANGE,
     serviceNodePorts: [30000, 32767],
   });
+  manager.defer('apiserver', () => plane.close());
   const client = plane.client('test');
   const https = options.https ? await serveHttps(plane, log) : undefined;
-  const controllerClient = plane.client('kube-controller-manager');
-  const informers = new InformerFactory(controllerClient, { clock, log, random });
-  const recorder = createEventRecorder({
-    client: controllerClient,
-    clock,
-    log,
-    component: 'kube-controller-manager',
-    random,
-  });
-  const controllers = startControllers({
-    client: controllerClient,
-    informers,
-    clock,
-    log,
-    recorder,
-    rootCA: { current: () => https?.certificateAuthority ?? '' },
+  manager.defer('listener', () => https?.close());
+  const { schedulerConfig } = options;
+  const { informers, synced } = await startComponents(manager, {
+    plane,
     features,
-    extensions: extensionResources(plane.aggregator),
-    namespaceGraceMs: 0,
-  });
-  const scheduler = startScheduler({
-    client: plane.client('kube-scheduler'),
-    informers,
     clock,
     log,
     random,
-    recorder,
-    gates: features.gates,
-    configuration: options.schedulerConfig
-      ? readSchedulerConfiguration(options.schedulerConfig, 'schedulerConfig')
-      : undefined,
+    controllers: { rootCA: { current: () => https?.certificateAuthority ?? '' } },
+    scheduler: { configuration: schedulerConfig ? readSchedulerConfiguration(schedulerConfig, 'schedulerConfig') : undefined },
+    addons: { available: [metricsServer], disabled: [], serviceClusterIpRange: SERVICE_RANGE },
   });
-  const metrics = startMetrics({ client, informers, resources: plane.core.resources, clock, log });
-  informers.start();
   const nodes = await startSimulatedNodes({
     client: plane.client('kubelet'),
     informers,
@@ -141,22 +124,24 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
     nodeGroups: [{ name: 'node', count: options.nodes ?? 1, capacity: options.capacity, labels: options.labels }],
     ...simulation,
   });
-  await informers.waitForSync();
+  manager.add('simulated-nodes', nodes);
+  await Promise.all([synced, informers.waitForSync()]);
   await until((ready) => {
     const waiting = new Set(nodes.names);
-    // New nodes are tainted until the node lifecycle controller has seen that they are well.
-    const look = (node: Node) => {
+    // New nodes are tainted until the node lifecycle controller has seen them Ready.
+    const onNode = (node: Node) => {
       if (!node.spec.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready'))
         waiting.delete(node.metadata.name);
       if (waiting.size === 0) ready();
     };
     if (waiting.size === 0) ready();
-    return informers.informer(nodeType).addHandler({ onAdd: look, onUpdate: (_, node) => look(node) });
+    return informers.informer(nodeType).addHandler({ onAdd: onNode, onUpdate: (_, node) => onNode(node) });
   });
 
-  const pacer = startLargeGarbagePacer(processMemory(log), realClock);
+  manager.add('garbage-pacer', startLargeGarbagePacer(processMemory(log), realClock));
+  await createPodSets(client, simulation.pods);
   let serial = 0;
-  const cluster: TestCluster = {
+  return {
     client,
     clock,
     nodes,
@@ -195,25 +180,8 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
       });
     },
     waitFor,
-    async stop() {
-      pacer.stop();
-      await nodes.stop();
-      metrics.stop();
-      await Promise.all([controllers.stop(), scheduler.stop()]);
-      informers.stop();
-      await recorder.stop();
-      await https?.close();
-      await plane.close();
-      await store.close();
-    },
+    stop: () => manager.stop(),
   };
-  try {
-    await createPodSets(client, simulation.pods);
-  } catch (error) {
-    await cluster.stop();
-    throw error;
-  }
-  return cluster;
 }
 
 /** Waits for something that a watch sees; `start` gets what to call then, and answers with how to end the watch. */

@@ -17,6 +17,8 @@ export interface DnsServiceOptions {
 
 const NAMESPACE = 'kube-system';
 const SERVICE = 'kube-dns';
+const MANAGED_BY_LABEL = 'endpointslice.kubernetes.io/managed-by';
+const MANAGER = 'skiff-dns';
 const PORTS = [
   { name: 'dns', protocol: 'UDP' },
   { name: 'dns-tcp', protocol: 'TCP' },
@@ -71,7 +73,7 @@ export async function ensureDnsService(client: Client, options: DnsServiceOption
     metadata: {
       name: dnsSliceName(options.nodeName),
       namespace: NAMESPACE,
-      labels: { [SERVICE_NAME_LABEL]: SERVICE, 'endpointslice.kubernetes.io/managed-by': 'skiff-dns' },
+      labels: { [SERVICE_NAME_LABEL]: SERVICE, [MANAGED_BY_LABEL]: MANAGER },
     },
     addressType: family,
     endpoints: [
@@ -111,6 +113,20 @@ async function serviceExists(client: Client): Promise<boolean> {
 export async function removeDnsEndpoint(client: Client, nodeName: string): Promise<void> {
   try {
     await client.resource(endpointslices).delete(NAMESPACE, dnsSliceName(nodeName));
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+  }
+}
+
+/** Frees the DNS address for a replacement. A kube-dns Service that selects pods is that replacement's, and stays. */
+export async function removeDnsService(client: Client): Promise<void> {
+  const slices = client.resource(endpointslices);
+  const { items } = await slices.list(NAMESPACE, { labelSelector: `${MANAGED_BY_LABEL}=${MANAGER}` });
+  for (const { metadata } of items) await slices.delete(NAMESPACE, metadata.name);
+  try {
+    const { spec, metadata } = await client.resource(services).get(NAMESPACE, SERVICE);
+    const preconditions = { resourceVersion: metadata.resourceVersion };
+    if (!spec.selector) await client.resource(services).delete(NAMESPACE, SERVICE, { preconditions });
   } catch (error) {
     if (!isNotFound(error)) throw error;
   }

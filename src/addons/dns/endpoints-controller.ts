@@ -1,16 +1,13 @@
+import type { ServerAddonContext } from '../../component-base/addon.ts';
+import type { Running } from '../../component-base/component.ts';
 import { type Node, nodes, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import { isSimulated } from '../../api/simulated-usage.ts';
-import type { Client } from '../../client/client.ts';
 import { runController } from '../../client/controller.ts';
-import type { InformerFactory } from '../../client/informer.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
-import type { Clock } from '../../utils/clock.ts';
 import { addressInRange } from '../../utils/ip.ts';
-import type { Logger } from '../../utils/log.ts';
 import { ensureDnsService, isDnsService, nodeOfDnsSlice, removeDnsEndpoint } from './dns-service.ts';
 
-export const clusterDomain = 'cluster.local';
 const dnsPort = 53;
 
 /** Where a node's name server listens: on the first address of its pod range, which pods and other nodes reach. */
@@ -19,14 +16,9 @@ function dnsAddress(podCIDR: string): string {
 }
 
 /** Keeps the Service kube-dns, and in it every node that has a name server: all that are not simulated. */
-export function startDnsEndpointsController(options: {
-  readonly client: Client;
-  readonly informers: InformerFactory;
-  readonly clusterIP: string;
-  readonly clock: Clock;
-  readonly log: Logger;
-}): { stop(): Promise<void> } {
-  const { client, clock, log, clusterIP } = options;
+export function startDnsEndpointsController(options: ServerAddonContext): Running {
+  const { client, clock, log } = options;
+  const clusterIP = addressInRange(options.serviceClusterIpRange, 10);
   const informer = options.informers.informer(nodes);
   const queue = new WorkQueue({ name: 'dns-endpoints', clock });
   const enqueue = (node: Node) => queue.add(node.metadata.name);

@@ -1,3 +1,6 @@
+import type { NodeAddon, NodeAddonContext } from '../../component-base/addon.ts';
+import { clusterDomain } from '../../component-base/cluster-domain.ts';
+import { addressInRange } from '../../utils/ip.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { type DnsOptions, type DnsServer, startDns } from './dns.ts';
 
@@ -7,10 +10,20 @@ import { type DnsOptions, type DnsServer, startDns } from './dns.ts';
  */
 const PREFERRED_PORT = 10053;
 
+export async function startNodeDns(context: NodeAddonContext): Promise<NodeAddon> {
+  const { informers, clock, log, resolvConf, serviceClusterIpRange, clusterCidr, setDnsServer } = context;
+  const serviceIPs = [addressInRange(serviceClusterIpRange, 10)];
+  const ranges = [serviceClusterIpRange, clusterCidr];
+  const server = new NodeDns({ informers, clock, log, resolvConf, clusterDomain, serviceIPs, ranges });
+  await setDnsServer(server);
+  return { stop: () => server.stop(), cleanUp: () => setDnsServer(undefined) };
+}
+
 /** The node's DNS server, which moves when the node gets another pod range. */
-export class NodeDns {
+class NodeDns {
   readonly #options: Omit<DnsOptions, 'bind'>;
   #server: DnsServer | undefined;
+  #stopped = false;
 
   constructor(options: Omit<DnsOptions, 'bind'>) {
     this.#options = options;
@@ -18,16 +31,23 @@ export class NodeDns {
 
   /** Returns where the server listens. Calls must not overlap. */
   async listenOn(address: string): Promise<DnsServer['addresses'][number] | undefined> {
-    if (this.#server?.addresses[0]?.address !== address) await this.stop();
+    if (this.#stopped) return undefined;
+    if (this.#server?.addresses[0]?.address !== address) await this.#close();
     const start = (port: number) => startDns({ ...this.#options, bind: [{ address, port }] });
     this.#server ??= await start(PREFERRED_PORT).catch((error: unknown) => {
       if (!isErrno(error, 'EADDRINUSE')) throw error;
       return start(0);
     });
-    return this.#server.addresses[0];
+    if (this.#stopped) await this.#close();
+    return this.#server?.addresses[0];
   }
 
   async stop(): Promise<void> {
+    this.#stopped = true;
+    await this.#close();
+  }
+
+  async #close(): Promise<void> {
     await this.#server?.stop();
     this.#server = undefined;
   }

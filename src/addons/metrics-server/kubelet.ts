@@ -1,39 +1,5 @@
-/** Asks kubelets what they have counted: https://kubernetes.io/docs/reference/instrumentation/node-metrics/ */
-import { Agent, request } from 'node:https';
-import type { KubeletAddress } from '../../component-base/node-connector.ts';
+/** Parses a kubelet's /metrics/resource: https://kubernetes.io/docs/reference/instrumentation/node-metrics/ */
 import type { Count, NodeCount } from './usage.ts';
-
-const PATH = '/metrics/resource';
-const ANSWER_MS = 5_000;
-/** A node with 500 pods says half a megabyte. */
-const MAX_BYTES = 32 * 1024 * 1024;
-
-/** Connections are used again while somebody keeps asking, and end soon after. */
-const agent = new Agent({ keepAlive: true, timeout: 30_000 });
-
-/** Rejects where the kubelet does not answer in time, or with something else. `now`: milliseconds since the epoch. */
-export async function askKubelet({ host, port, tls }: KubeletAddress, now: () => number): Promise<NodeCount> {
-  const signal = AbortSignal.timeout(ANSWER_MS);
-  const text = await new Promise<string>((resolve, reject) => {
-    const sent = request({ host, port, ...tls, path: PATH, agent, signal }, (answer) => {
-      const chunks: Buffer[] = [];
-      let size = 0;
-      answer.on('data', (chunk: Buffer) => {
-        size += chunk.length;
-        if (size > MAX_BYTES) answer.destroy(new Error('the answer is too long'));
-        else chunks.push(chunk);
-      });
-      answer.on('error', reject);
-      answer.on('end', () => {
-        const body = Buffer.concat(chunks).toString();
-        if (answer.statusCode === 200) resolve(body);
-        else reject(new Error(`the kubelet answered with ${answer.statusCode}: ${body.slice(0, 200)}`));
-      });
-    });
-    sent.on('error', reject).end();
-  });
-  return parseCounts(text, now());
-}
 
 type Field = 'cpuNanoseconds' | 'memoryBytes' | 'startedAt';
 

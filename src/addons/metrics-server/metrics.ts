@@ -1,31 +1,14 @@
+import type { ServerAddonContext } from '../../component-base/addon.ts';
+import type { Running } from '../../component-base/component.ts';
+import type { Metered } from '../../component-base/resource-usage.ts';
 import { apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { type Node, nodes, pods } from '../../api/core/v1.gen.ts';
-import { isAlreadyExists } from '../../api/errors.ts';
 import { nodes as nodeMetrics } from '../../api/metrics/v1beta1.gen.ts';
-import { clusterroles } from '../../api/rbac/v1.gen.ts';
 import { isSimulated, simulatedUsage } from '../../api/simulated-usage.ts';
-import { meteredResources } from '../../apiserver/resource-metrics.ts';
-import type { Resources } from '../../apiserver/resources/resource-table.ts';
-import type { Client } from '../../client/client.ts';
-import type { InformerFactory } from '../../client/informer.ts';
 import { indexByNode, podsOn } from '../../client/node-pods.ts';
-import type { NodeConnector } from '../../component-base/node-connector.ts';
 import type { NodeUsage, Usage } from '../../component-base/resource-usage.ts';
-import type { Clock } from '../../utils/clock.ts';
-import type { Logger } from '../../utils/log.ts';
-import { askKubelet } from './kubelet.ts';
+import { parseCounts } from './kubelet.ts';
 import { NodeMeter } from './node-meter.ts';
-
-export interface MetricsOptions {
-  readonly client: Client;
-  readonly informers: InformerFactory;
-  /** What the API server serves. */
-  readonly resources: Resources;
-  /** The way to kubelets; absent: all nodes are simulated. */
-  readonly kubelets?: NodeConnector;
-  readonly clock: Clock;
-  readonly log: Logger;
-}
 
 const { group, version } = nodeMetrics;
 const SIMULATED_WINDOW_MS = 1_000;
@@ -35,19 +18,19 @@ const SIMULATED_WINDOW_MS = 1_000;
  * that somebody else serves it: a metrics-server that is installed takes over, and this one comes back when it goes.
  * https://kubernetes.io/docs/tasks/debug/debug-cluster/resource-metrics-pipeline/
  */
-export function startMetrics(options: MetricsOptions): { stop(): void } {
-  const { client, resources, kubelets, clock, log } = options;
+export function startMetrics(options: ServerAddonContext): Running {
+  const { scrapeKubelet, clock, log } = options;
   const nodeInformer = options.informers.informer(nodes);
   const podInformer = indexByNode(options.informers.informer(pods));
   const serviceInformer = options.informers.informer(apiservices);
   const meters = new Map<string, NodeMeter>();
-  const tellsUsage = (node: Node): boolean =>
-    isSimulated(node) || (kubelets !== undefined && (node.status.daemonEndpoints?.kubeletEndpoint?.Port ?? 0) > 0);
+  const reportsUsage = (node: Node): boolean =>
+    isSimulated(node) || (scrapeKubelet !== undefined && (node.status.daemonEndpoints?.kubeletEndpoint?.Port ?? 0) > 0);
 
-  const meterOf = (name: string, kubelets: NodeConnector): NodeMeter => {
+  const meterOf = (name: string, scrape: NonNullable<typeof scrapeKubelet>): NodeMeter => {
     const meter =
       meters.get(name) ??
-      new NodeMeter(async () => askKubelet(await kubelets.kubeletFor(name), () => clock.now()), clock);
+      new NodeMeter(async () => parseCounts(await scrape(name, 'resource'), clock.now()), clock);
     meters.set(name, meter);
     return meter;
   };
@@ -65,55 +48,51 @@ export function startMetrics(options: MetricsOptions): { stop(): void } {
     return { node, pods: new Map(used) };
   };
 
-  const served = meteredResources({
+  const source: Metered = {
     nodes: nodeInformer,
     pods: podInformer,
     now: () => clock.now(),
     async usageOf(name) {
       const node = nodeInformer.store.get('', name);
-      if (!node || !tellsUsage(node)) return undefined;
-      if (isSimulated(node) || !kubelets) return simulated(name);
+      if (!node || !reportsUsage(node)) return undefined;
+      if (isSimulated(node) || !scrapeKubelet) return simulated(name);
       try {
-        return await meterOf(name, kubelets).usage();
+        return await meterOf(name, scrapeKubelet).usage();
       } catch (error) {
-        log.debug({ err: error, node: name }, 'a node does not say what it uses');
+        log.debug({ err: error, node: name }, 'failed to scrape the kubelet');
         return undefined;
       }
     },
-  });
+  };
 
-  let serving = false;
+  let stopServing: (() => void) | undefined;
   const decide = () => {
     const taken = serviceInformer.store.get('', `${version}.${group}`) !== undefined;
-    const serve = !taken && nodeInformer.store.list().some(tellsUsage);
-    if (serve === serving) return;
-    serving = serve;
-    for (const resource of served) {
-      if (serve) resources.add(resource);
-      else resources.remove(group, version, resource.data.resource);
-    }
-    if (serve) {
-      ensureReaders(client).catch((error: unknown) => log.warn({ err: error }, 'cannot say who may read metrics'));
+    if (!taken && nodeInformer.store.list().some(reportsUsage)) stopServing ??= options.serveResourceMetrics(source);
+    else {
+      stopServing?.();
+      stopServing = undefined;
     }
   };
-  /** Of thousands of nodes only the first one and the last one matter. */
-  const look = (node: Node) => {
-    if (!serving && tellsUsage(node)) decide();
+  /** Only the first and the last of thousands of nodes change the decision. */
+  const onNode = (node: Node) => {
+    if (!stopServing && reportsUsage(node)) decide();
   };
   const handlers = [
     serviceInformer.addHandler({ onAdd: decide, onDelete: decide }),
     nodeInformer.addHandler({
-      onAdd: look,
-      onUpdate: (_, node) => look(node),
+      onAdd: onNode,
+      onUpdate: (_, node) => onNode(node),
       onDelete(node) {
         meters.delete(node.metadata.name);
-        if (serving && tellsUsage(node)) decide();
+        if (stopServing && reportsUsage(node)) decide();
       },
     }),
   ];
   return {
     stop() {
       for (const remove of handlers) remove();
+      stopServing?.();
     },
   };
 }
@@ -124,16 +103,3 @@ const usageNow = (cores: number, memory: number, time: number): Usage => ({
   time,
   window: SIMULATED_WINDOW_MS,
 });
-
-/** Who may see what is in a namespace may see what it uses. */
-async function ensureReaders(client: Client): Promise<void> {
-  const to = (role: string) => [`rbac.authorization.k8s.io/aggregate-to-${role}`, 'true'];
-  try {
-    await client.resource(clusterroles).create('', {
-      metadata: { name: 'skiff:metrics-reader', labels: Object.fromEntries(['view', 'edit', 'admin'].map(to)) },
-      rules: [{ apiGroups: [group], resources: ['pods', 'nodes'], verbs: ['get', 'list'] }],
-    });
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-  }
-}

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import type { AgentOptions } from '../../cluster/agent/agent.ts';
+import type { AgentOptions } from '../../cluster/agent/options.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { registryOptions } from '../flags/registries.ts';
 import { listOption, logLevelOption } from '../flags/values.ts';

@@ -24,6 +24,8 @@ export interface HttpClientOptions {
   readonly config: ClientConfig;
   readonly userAgent: string;
   readonly clock: Clock;
+  /** User to act as; the credentials need the `impersonate` verb for it. */
+  readonly impersonate?: string;
   /** URLs of the cluster's other API servers, used when the current one is unreachable or not ready. */
   readonly fallbackServers?: () => readonly string[];
 }
@@ -41,7 +43,7 @@ const PATCH_TYPES = {
 /** A Client over HTTP/2. Connections are made when first needed and remade when they break. */
 export function createHttpClient(options: HttpClientOptions): Client {
   const pool = new ConnectionPool(options.config, options.clock, options.fallbackServers);
-  const transport = new Transport(pool, options.config, options.clock);
+  const transport = new Transport(pool, options.config, options.clock, options.impersonate);
   const clientFor = (userAgent: string): Client => ({
     resource: (type) => new HttpResourceClient(type, transport, userAgent),
     as: clientFor,

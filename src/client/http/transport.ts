@@ -29,11 +29,13 @@ export class Transport {
   readonly #pool: ConnectionPool;
   readonly #config: ClientConfig;
   readonly #clock: Clock;
+  readonly #impersonate: string | undefined;
 
-  constructor(pool: ConnectionPool, config: ClientConfig, clock: Clock) {
+  constructor(pool: ConnectionPool, config: ClientConfig, clock: Clock, impersonate?: string) {
     this.#pool = pool;
     this.#config = config;
     this.#clock = clock;
+    this.#impersonate = impersonate;
   }
 
   /** The parsed answer. Rejects with ApiError for an answer that is no success. */
@@ -95,6 +97,7 @@ export class Transport {
         accept: options.accept ?? 'application/json',
         'user-agent': options.userAgent,
         ...(token && { authorization: `Bearer ${token}` }),
+        ...(this.#impersonate && { 'impersonate-user': this.#impersonate }),
         ...(bytes && { 'content-type': options.contentType ?? 'application/json', 'content-length': bytes.length }),
       },
       bytes === undefined,

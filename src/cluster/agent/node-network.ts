@@ -1,5 +1,4 @@
-import { clusterDomain } from '../../addons/dns/endpoints-controller.ts';
-import { NodeDns } from '../../addons/dns/node-dns.ts';
+import type { NodeDnsServer } from '../../component-base/addon.ts';
 import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
@@ -20,7 +19,6 @@ import { deleteFlows } from '../../proxy/conntrack.ts';
 import { canRewritePackets } from '../../proxy/nft.ts';
 import { startProxy } from '../../proxy/proxy.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { addressInRange } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
 import { poll } from '../../utils/poll.ts';
 import type { HostAddress } from '../addressing/addresses.ts';
@@ -31,8 +29,8 @@ export interface NodeNetworkOptions {
   readonly address: HostAddress;
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
-  /** File with the upstream resolvers; default /etc/resolv.conf. */
-  readonly resolvConf?: string;
+  /** The first rules and the CNI configuration wait for this, so that they include the DNS server. */
+  readonly addonsReady: Promise<void>;
   /** With the node's identity, to read its pods. */
   readonly client: Client;
   /** With kube-proxy's identity. The caller starts and stops them. */
@@ -42,17 +40,20 @@ export interface NodeNetworkOptions {
 }
 
 export interface NodeNetwork {
+  /** The node's address at the start. */
+  readonly firstAddress: string;
   /** Reports each new node address once it can be bound; at once if it has changed since the start. */
   onAddressChange(listener: (address: string) => void): void;
   /** Reports the address of each pod whose veth has disappeared. */
   onPodLinkLost(listener: (address: string) => void): void;
+  readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
   /** Rules and routes stay, so that connections survive a restart of the agent. */
   stop(): Promise<void>;
 }
 
 const CNI_CONFIG_POLL_MS = 5000;
 
-/** Starts the node's routes, Service proxy, host ports, firewall rules, DNS and CNI configuration, and keeps them right. */
+/** Starts the node's routes, Service proxy, host ports, firewall rules and CNI configuration, and keeps them right. */
 export async function startNodeNetwork(options: NodeNetworkOptions): Promise<NodeNetwork> {
   const { paths, nodeName, address, informers, clock } = options;
   const log = options.log.child({ component: 'network' });
@@ -75,14 +76,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
 
   const view = watchClusterView(informers, nodeName, () => void routing.sync());
   const hostPorts = watchHostPorts({ ...common, client: options.client }, (ports) => proxy.setHostPorts(ports));
-  const dns = new NodeDns({
-    ...common,
-    clusterDomain,
-    resolvConf: options.resolvConf,
-    serviceIPs: [addressInRange(serviceCIDR, 10)],
-    ranges: [serviceCIDR, clusterCIDR],
-    log: options.log.child({ component: 'dns' }),
-  });
+  let dns: NodeDnsServer | undefined;
   let listed = false;
   let rulesApplied = false;
 
@@ -102,7 +96,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   });
   const podServices = new SyncLoop('the DNS server and CNI configuration', common, async () => {
     if (!listed || !podNetwork.gateway) return;
-    proxy.setNode({ dns: await dns.listenOn(podNetwork.gateway) });
+    proxy.setNode({ dns: await dns?.listenOn(podNetwork.gateway) });
     // Last, because it makes the node Ready.
     if (rulesApplied) await podNetwork.syncCniConfig();
   });
@@ -126,7 +120,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     nodeIPs: [nodeIP],
     serviceCIDRs: [serviceCIDR],
     canRewritePackets: rewrites,
-    inputsReady: Promise.all([view.synced, ...lists.map((informer) => informer.hasSynced)]).then(() => {
+    inputsReady: Promise.all([options.addonsReady, view.synced, ...lists.map((informer) => informer.hasSynced)]).then(() => {
       listed = true;
       return routing.sync();
     }),
@@ -151,15 +145,20 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   address.onChange(() => void routing.sync());
 
   return {
+    firstAddress: firstIP,
     onAddressChange(listener) {
       addressListeners.push(listener);
       if (nodeIP !== firstIP) listener(nodeIP);
     },
     onPodLinkLost: (listener) => linkListeners.push(listener),
+    async setDnsServer(server) {
+      dns = server;
+      await podServices.sync();
+    },
     async stop() {
       const parts = [address, view, hostPorts, cniConfig, monitor, repair, balancers, routing, podServices, portmap];
       await Promise.all(parts.map((part) => part.stop()));
-      await Promise.all([dns.stop(), proxy.stop()]);
+      await proxy.stop();
     },
   };
 }

@@ -1,3 +1,5 @@
+import { ComponentManager } from '../../component-base/component.ts';
+import { startComponents } from '../server/components.ts';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { readAdmissionFlags } from '../../apiserver/admission-plugins/flags.ts';
@@ -9,11 +11,9 @@ import { readAuthorizationFlags } from '../../apiserver/authorization/flags.ts';
 import { readLimitFlags } from '../../apiserver/http/limit-flags.ts';
 import { createHttpServer } from '../../apiserver/http/server.ts';
 import { readServingFlags, ServingFiles } from '../../apiserver/http/serving-flags.ts';
-import { InformerFactory } from '../../client/informer.ts';
-import { createEventRecorder } from '../../client/recorder.ts';
 import { warnOfUnheeded } from '../../component-base/features.ts';
 import type { ServerTls } from '../../component-base/http/tls-options.ts';
-import { controllers, startControllers } from '../../controllers/index.ts';
+import { controllers } from '../../controllers/index.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { realClock } from '../../utils/clock.ts';
 import { addressInRange } from '../../utils/ip.ts';
@@ -24,10 +24,9 @@ import type { KeyPair } from '../../utils/x509.ts';
 import { parsePortRange } from '../addressing/port-range.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
 import { createControlPlane } from '../server/control-plane.ts';
-import { extensionResources } from '../server/extension-resources.ts';
 import { ServerHealth } from '../server/health.ts';
 import { ensureKubernetesService } from '../server/kubernetes-service.ts';
-import { QueueMetrics, registerServerMetrics } from '../server/metrics.ts';
+import { registerServerMetrics } from '../server/metrics.ts';
 import { tokenIssuerHandlers } from '../server/token-issuer.ts';
 import type { ApiServerFlags } from './flags.ts';
 import { FlagError } from './values.ts';
@@ -48,7 +47,11 @@ const shutdownMs = 1_000;
  * An API server over a store in memory, for the tests of others: kube-apiserver's flags, and no more controllers than
  * those that finish what a client has begun.
  */
-export async function startTestApiServer(options: TestApiServerOptions): Promise<{ stop(): Promise<void> }> {
+export function startTestApiServer(options: TestApiServerOptions): Promise<{ stop(): Promise<void> }> {
+  return ComponentManager.run((manager) => start(options, manager));
+}
+
+async function start(options: TestApiServerOptions, manager: ComponentManager): Promise<ComponentManager> {
   const started = performance.now();
   const { flags, log } = options;
   const clock = realClock;
@@ -62,9 +65,10 @@ export async function startTestApiServer(options: TestApiServerOptions): Promise
   const firstServiceIp = firstAddress(flags.serviceClusterIpRange);
   const certificates = certificatesOf(flags, firstServiceIp, settings.serviceAccounts?.signingKey);
   const store = new MemoryStore({ clock, log: log.child({ component: 'store' }) });
+  manager.defer('store', () => store.close());
   const registry = new Registry();
   const { limits, seats } = readLimitFlags(flags.limits);
-  const trust = new ClientTrust(flags.trust, { clock, log });
+  const trust = manager.add('client-ca', new ClientTrust(flags.trust, { clock, log }));
   const plane = await createControlPlane({
     store,
     registry,
@@ -80,20 +84,22 @@ export async function startTestApiServer(options: TestApiServerOptions): Promise
     serviceClusterIpRange: flags.serviceClusterIpRange,
     serviceNodePorts: parsePortRange(flags.serviceNodePortRange),
   });
+  manager.defer('apiserver', () => plane.close());
   const auditor = createAuditor(flags.audit, {
     clock,
     log: log.child({ component: 'apiserver' }),
     registry,
     random: Math.random,
   });
-  const health = new ServerHealth();
-  const queueMetrics = new QueueMetrics(registry);
+  manager.defer('audit', () => auditor?.close());
+  const health = new ServerHealth(manager);
   const advertise = flags.advertiseAddress ?? (flags.bindAddress === '0.0.0.0' ? '127.0.0.1' : flags.bindAddress);
   const servingFiles = new ServingFiles(readServingFlags(flags.serving), {
     clock,
     log,
     onChange: () => http.reload(tlsOf()),
   });
+  manager.add('serving-files', servingFiles);
   const tlsOf = (): ServerTls => ({
     ...servingFiles.tls(certificates.serving, []),
     ca: trust.pem,
@@ -117,65 +123,44 @@ export async function startTestApiServer(options: TestApiServerOptions): Promise
   });
   registerServerMetrics(registry, { objects: plane.core.objects });
   await http.listen(flags.securePort, flags.bindAddress);
+  manager.defer('listener', () => http.close());
   await ensureKubernetesService(plane.client('kube-apiserver'), {
     clusterIP: firstServiceIp,
     servers: async () => [{ address: advertise, port: flags.securePort }],
   });
-  health.serviceMade = true;
-
-  const client = plane.client('kube-controller-manager');
-  const informers = new InformerFactory(client, { clock, log });
-  const recorder = createEventRecorder({ client, clock, log, component: 'kube-controller-manager' });
-  const running = startControllers(
-    {
-      client,
-      informers,
-      clock,
-      log: log.child({ component: 'controllers' }),
-      recorder,
-      queueMetrics,
-      metrics: registry,
+  health.serviceCreated = true;
+  await startComponents(manager, {
+    plane,
+    features: flags.features,
+    clock,
+    log,
+    registry,
+    controllers: {
+      only: known,
       legacyToken: (namespace, account, secret) => plane.tokens.issueLegacy(namespace, account, secret),
       rootCA: { current: () => certificates.serving.cert },
-      features: flags.features,
-      extensions: extensionResources(plane.aggregator),
-      namespaceGraceMs: 0,
       unseenOwnersStay: true,
       garbageGraceMs: 3000,
     },
-    known,
-  );
-  informers.start();
-  informers.waitForSync().then(
-    () => {
-      health.informersSynced = true;
-    },
-    () => {}, // stopped before
-  );
+  });
+  manager.add('compaction', startCompaction(store));
+  manager.defer('readiness', () => {
+    health.stopping = true;
+  });
+  log.info({ port: flags.securePort, ms: Math.round(performance.now() - started) }, 'ready');
+  return manager;
+}
+
+function startCompaction(store: MemoryStore): { stop(): void } {
   let before = 0;
   const compact = async () => {
     if (before > store.compactedRevision) await store.compact(before);
     before = await store.revision();
-    compaction = clock.after(compactionMs, compactSoon);
+    timer = realClock.after(compactionMs, compactSoon);
   };
-  const compactSoon = () => void compact().catch(() => {}); // closed meanwhile
-  let compaction = clock.after(compactionMs, compactSoon);
-  log.info({ port: flags.securePort, ms: Math.round(performance.now() - started) }, 'ready');
-  return {
-    async stop() {
-      health.stopping = true;
-      compaction.stop();
-      servingFiles.stop();
-      trust.stop();
-      await running.stop();
-      informers.stop();
-      await recorder.stop();
-      await http.close();
-      await auditor?.close();
-      await plane.close();
-      await store.close();
-    },
-  };
+  const compactSoon = () => void compact().catch(() => {}); // the store was closed
+  let timer = realClock.after(compactionMs, compactSoon);
+  return { stop: () => timer.stop() };
 }
 
 /** As kube-apiserver: files where flags name them, else what lies in --cert-dir, else made there. */

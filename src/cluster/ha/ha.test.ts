@@ -16,7 +16,8 @@ import { KnownServers } from '../join/known-servers.ts';
 import { createToken, deleteToken } from '../join/tokens.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
 import { finishAuthorityRotation, isAuthorityRotating, rotateAuthority } from '../pki/certs.ts';
-import { type RunningServer, type ServerOptions, startServer } from '../server/server.ts';
+import type { ServerOptions } from '../server/config.ts';
+import { type RunningServer, startServer } from '../server/server.ts';
 import { inheritFlags } from './join-server.ts';
 import { createServerToken } from './server-token.ts';
 

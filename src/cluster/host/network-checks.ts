@@ -1,4 +1,4 @@
-import { clusterDomain } from '../../addons/dns/endpoints-controller.ts';
+import { clusterDomain } from '../../component-base/cluster-domain.ts';
 import { kernelNames } from '../../dataplane/names.ts';
 import { run } from '../../dataplane/run.ts';
 import { diagnose, type NetworkFacts } from '../../network/diagnosis.ts';

@@ -84,6 +84,8 @@ export interface ControlPlane {
   readonly fairness: Fairness | undefined;
   /** A client in this process; `userAgent` names the component. */
   client(userAgent: string): Client;
+  /** A client with the RBAC permissions of `user`. Where RBAC is off, no role could grant any, so it is unrestricted. */
+  readonly clientAs: (user: string, userAgent: string) => Client;
   close(): Promise<void>;
 }
 
@@ -97,6 +99,8 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   const readable = encryption ? new EncryptedStore(options.store, encryption.byKey(resources), log) : options.store;
   const current = await withStoredDefaults(new KubeStorage(readable, resources), resources, modelHash(model));
   const store = registry ? new MeteredStore(current, resources, registry) : current;
+  const authorization = options.authorization ?? authorizationOfModes(options.authorizationMode ?? 'Node,RBAC');
+  const usesRbac = authorization.config.authorizers?.some(({ type }) => type === 'RBAC');
   const security = createSecurity({
     clock,
     log,
@@ -105,7 +109,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     serviceAccountKey: options.serviceAccountKey,
     authentication: options.authentication,
     trust: options.trust,
-    authorization: options.authorization ?? authorizationOfModes(options.authorizationMode ?? 'Node,RBAC'),
+    authorization,
     admission: options.admission,
     features,
   });
@@ -189,6 +193,8 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
       : security.authorizer,
     tokens: security.tokens,
     client,
+    clientAs: (name, userAgent) =>
+      usesRbac ? createInProcessClient(core, { user: { name, groups: ['system:authenticated'] }, userAgent }) : client(userAgent),
     async close() {
       keepsFlowControl();
       keepsTrust?.stop();

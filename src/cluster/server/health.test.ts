@@ -12,21 +12,22 @@ async function failing(health: ServerHealth, path: HealthPath, store = { get: as
 }
 
 test('a server is alive before it is ready, and while it stops', async () => {
-  const health = new ServerHealth();
+  let synced = false;
+  const health = new ServerHealth({ health: () => (synced ? undefined : Promise.reject(new Error('not synced'))) });
   expect(await failing(health, '/readyz')).toEqual(['informer-sync', 'poststarthook/bootstrap-controller']);
-  health.serviceMade = true;
+  health.serviceCreated = true;
   expect(await failing(health, '/livez')).toEqual([]);
   expect(await failing(health, '/readyz')).toEqual(['informer-sync']);
-  health.informersSynced = true;
+  synced = true;
   expect(await failing(health, '/readyz')).toEqual([]);
   health.stopping = true;
   expect(await failing(health, '/readyz')).toEqual(['shutdown']);
   expect(await failing(health, '/livez')).toEqual([]);
 });
 
-test('without its store a server is not well', async () => {
-  const health = new ServerHealth();
-  Object.assign(health, { serviceMade: true, informersSynced: true });
+test('a server without its store is unhealthy', async () => {
+  const health = new ServerHealth({ health() {} });
+  health.serviceCreated = true;
   const closed = { get: () => Promise.reject(new StoreUnavailableError('the store is closed')) };
   expect(await failing(health, '/livez', closed)).toEqual(['etcd']);
   expect(await failing(health, '/readyz', closed)).toEqual(['etcd', 'etcd-readiness']);

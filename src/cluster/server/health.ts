@@ -1,14 +1,20 @@
 import type { Encryption } from '../../apiserver/encryption/encryption.ts';
 import type { HealthCheck } from '../../apiserver/http/health.ts';
+import type { Running } from '../../component-base/component.ts';
+import { messageOf } from '../../utils/message-of.ts';
 import type { Store } from '../../store/store.ts';
 
-/** How far the server has come; kube-apiserver's names for it, as far as they are true of this server. */
+/** The checks of /livez and /readyz, under kube-apiserver's names. */
 export class ServerHealth {
   /** The kubernetes Service points to this server. */
-  serviceMade = false;
-  /** Every informer of controllers and scheduler has its first list. */
-  informersSynced = false;
+  serviceCreated = false;
   stopping = false;
+  readonly #components: Required<Pick<Running, 'health'>>;
+
+  /** The server is not ready while one of `components` is unhealthy. */
+  constructor(components: Required<Pick<Running, 'health'>>) {
+    this.#components = components;
+  }
 
   /**
    * In the order of kube-apiserver's report. What createControlPlane makes before there is a listener is finished by the
@@ -34,17 +40,28 @@ export class ServerHealth {
       { name: 'etcd-readiness', check: etcd, except: readyOnly },
       {
         name: 'informer-sync',
-        check: () => unless(this.informersSynced, 'informers not started yet'),
+        check: () => this.#componentProblem(),
         except: readyOnly,
       },
       ...before.map(done),
-      hook('bootstrap-controller', () => this.serviceMade),
+      hook('bootstrap-controller', () => this.serviceCreated),
       ...aggregation.map(done),
       { name: 'autoregister-completion', check: () => undefined },
       ...openApi.map(done),
       ...(encryption ? [{ name: 'kms-providers', check: () => encryption.check() }] : []),
       { name: 'shutdown', check: () => unless(!this.stopping, 'process is shutting down'), except: readyOnly },
     ];
+  }
+
+  async #componentProblem(): Promise<string | undefined> {
+    // Components start after the Service is created.
+    if (!this.serviceCreated) return 'informers not started yet';
+    try {
+      await this.#components.health();
+      return undefined;
+    } catch (error) {
+      return messageOf(error);
+    }
   }
 }
 

@@ -30,13 +30,13 @@ export function startKubernetesServiceController(
     readonly clock: Clock;
     readonly log: Logger;
   },
-): { look(): void; stop(): Promise<void> } {
+): { enqueue(): void; stop(): Promise<void> } {
   const { client, informers, clock, log } = options;
   const queue = new WorkQueue({ name: 'kubernetes-service', clock });
-  const look = ({ metadata }: KubeObject): void => {
+  const notify = ({ metadata }: KubeObject): void => {
     if (metadata.name === NAME && metadata.namespace === NAMESPACE) queue.add(NAME);
   };
-  const handler = { onAdd: look, onUpdate: (_: KubeObject, now: KubeObject) => look(now), onDelete: look };
+  const handler = { onAdd: notify, onUpdate: (_: KubeObject, now: KubeObject) => notify(now), onDelete: notify };
   const removers = [
     informers.informer(services).addHandler(handler),
     informers.informer(endpoints).addHandler(handler),
@@ -50,7 +50,7 @@ export function startKubernetesServiceController(
     reconcile: () => ensureKubernetesService(client, options),
   });
   return {
-    look: () => queue.add(NAME),
+    enqueue: () => queue.add(NAME),
     async stop() {
       for (const remove of removers) remove();
       await controller.stop();

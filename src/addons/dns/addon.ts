@@ -1,0 +1,28 @@
+import type { Addon } from '../../component-base/addon.ts';
+
+const watchServices = [
+  { apiGroups: [''], resources: ['services'], verbs: ['list', 'watch'] },
+  { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: ['list', 'watch'] },
+];
+
+export const dns: Addon = {
+  name: 'dns',
+  description: 'Cluster DNS, served on every node',
+  enabledByDefault: true,
+  controlPlane: {
+    permissions: {
+      cluster: [...watchServices, { apiGroups: [''], resources: ['nodes'], verbs: ['list', 'watch'] }],
+      kubeSystem: [
+        { apiGroups: [''], resources: ['services'], verbs: ['create'] },
+        { apiGroups: [''], resources: ['services'], resourceNames: ['kube-dns'], verbs: ['get', 'delete'] },
+        { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: ['create', 'patch', 'delete'] },
+      ],
+    },
+    startOnLeader: async (context) => (await import('./endpoints-controller.ts')).startDnsEndpointsController(context),
+    cleanUp: async ({ client }) => (await import('./dns-service.ts')).removeDnsService(client),
+  },
+  node: {
+    permissions: { cluster: watchServices },
+    start: async (context) => (await import('./node-dns.ts')).startNodeDns(context),
+  },
+};

@@ -1,0 +1,55 @@
+import { Argument, Command, Option } from 'commander';
+import type { Client } from '../../client/client.ts';
+import { addons } from '../../cluster/addons/catalog.ts';
+import type { AddonSetting } from '../../cluster/addons/state.ts';
+import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { realClock } from '../../utils/clock.ts';
+import { table } from '../table.ts';
+
+interface ClusterFlags {
+  readonly dataDir: string;
+  readonly kubeconfig?: string;
+}
+
+const TIMEOUT_MS = 40_000;
+
+export function addonCommand(): Command {
+  const addon = new Command('addon').description('List, enable and disable add-ons');
+  withClusterFlags(addon.command('list'))
+    .description('List add-ons and their state')
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .action(async (flags: ClusterFlags & { readonly output: string }) => {
+      const { listAddons } = await import('../../cluster/addons/commands.ts');
+      const rows = await onCluster(flags, (client) => listAddons(client, addons));
+      if (flags.output === 'json') return console.log(JSON.stringify(rows, undefined, 2));
+      const lines = rows.map(({ name, enabled, problem, description }) => [
+        name,
+        enabled ? 'enabled' : 'disabled',
+        problem ? `Problem: ${problem}` : description,
+      ]);
+      console.log(table([['NAME', 'STATE', 'DESCRIPTION'], ...lines]));
+    });
+  addSwitch(addon.command('enable').description('Enable an add-on'), 'enabled');
+  addSwitch(addon.command('disable').description('Disable an add-on; no user data is deleted'), 'disabled');
+  return addon;
+}
+
+function addSwitch(command: Command, setting: AddonSetting): void {
+  withClusterFlags(command)
+    .addArgument(new Argument('<name>', 'Name of the add-on').choices(addons.map(({ name }) => name)))
+    .action(async (name: string, flags: ClusterFlags) => {
+      const { setAddon } = await import('../../cluster/addons/commands.ts');
+      await onCluster(flags, (client) => setAddon(client, name, setting, realClock));
+      console.log(`Add-on ${name} is ${setting}.`);
+    });
+}
+
+const withClusterFlags = (command: Command): Command =>
+  command
+    .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
+    .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig");
+
+async function onCluster<T>({ dataDir, kubeconfig }: ClusterFlags, work: (client: Client) => Promise<T>): Promise<T> {
+  const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
+  return withAdminClient(kubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, TIMEOUT_MS);
+}

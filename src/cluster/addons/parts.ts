@@ -1,0 +1,26 @@
+import type { Addon, NodeServices, ServerServices } from '../../component-base/addon.ts';
+import { controlPlaneUser, nodeUser } from './rbac.ts';
+import type { AddonPart } from './runner.ts';
+
+export function controlPlaneParts(
+  addons: readonly Addon[],
+  where: 'startOnServer' | 'startOnLeader',
+  services: ServerServices,
+): AddonPart[] {
+  return addons.flatMap((addon): AddonPart[] => {
+    const { name, controlPlane } = addon;
+    const start = controlPlane?.[where];
+    if (!controlPlane || !start) return [];
+    const { permissions } = controlPlane;
+    return [{ name, user: controlPlaneUser(addon), permissions, start: (context) => start({ ...services, ...context }) }];
+  });
+}
+
+export function nodeParts(addons: readonly Addon[], services: NodeServices): AddonPart[] {
+  return addons.flatMap((addon): AddonPart[] => {
+    const { name, node } = addon;
+    if (!node) return [];
+    const { permissions } = node;
+    return [{ name, user: nodeUser(addon), permissions, start: (context) => node.start({ ...services, ...context }) }];
+  });
+}

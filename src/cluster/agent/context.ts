@@ -1,0 +1,52 @@
+import { hostname } from 'node:os';
+import type { Client } from '../../client/client.ts';
+import { createHttpClient } from '../../client/http/http-client.ts';
+import { InformerFactory } from '../../client/informer.ts';
+import type { ComponentManager } from '../../component-base/component.ts';
+import { type Clock, realClock } from '../../utils/clock.ts';
+import type { Logger } from '../../utils/log.ts';
+import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { hasJoined } from '../join/join.ts';
+import { KnownServers } from '../join/known-servers.ts';
+import { loadCredentials, type NodeCredentials } from './credentials.ts';
+import type { AgentOptions } from './options.ts';
+
+/** What all components of an agent share. */
+export interface AgentContext extends AgentOptions {
+  readonly paths: ClusterPaths;
+  readonly nodeName: string;
+  readonly address: HostAddress;
+  readonly credentials: NodeCredentials;
+  /** Acts as the node. */
+  readonly client: Client;
+  /** Acts as kube-proxy, as do `informers`. */
+  readonly proxyClient: Client;
+  readonly informers: InformerFactory;
+  /** Returns a new client with which the node impersonates `user`. */
+  readonly clientFor: (user: string, userAgent: string) => Client;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Joins the cluster if need be, and opens the agent's clients. The caller starts the informers. */
+export async function connectAgent(options: AgentOptions, log: Logger, manager: ComponentManager): Promise<AgentContext> {
+  const clock = realClock;
+  const paths = clusterPaths(options.dataDir);
+  const nodeName = options.nodeName ?? hostname().toLowerCase();
+  const serverIsLocal = !options.server && !options.kubeconfig && !hasJoined(paths);
+  const offline = serverIsLocal ? offlineAddress(options.clusterCidr) : undefined;
+  const address = followHostAddress({ fixed: options.nodeIp, offline, clock });
+  const credentials = await loadCredentials(options, { paths, nodeName, nodeIPs: [address.current], clock, log });
+  const servers = new KnownServers(paths.agentDir, log);
+  const connection = { clock, fallbackServers: servers.urls };
+  const client = createHttpClient({ config: credentials.node, userAgent: 'kubelet', ...connection });
+  const proxyClient = createHttpClient({ config: credentials.proxy, userAgent: 'kube-proxy', ...connection });
+  manager.defer('clients', async () => void (await Promise.all([client.close(), proxyClient.close()])));
+  manager.add('credentials', credentials).start(client);
+  const informers = manager.add('informers', new InformerFactory(proxyClient, { clock, log }));
+  servers.follow(informers);
+  const clientFor = (impersonate: string, userAgent: string) =>
+    createHttpClient({ config: credentials.node, impersonate, userAgent, ...connection });
+  return { ...options, paths, nodeName, address, credentials, client, proxyClient, informers, clientFor, clock, log };
+}

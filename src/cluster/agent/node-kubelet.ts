@@ -1,0 +1,102 @@
+import { join } from 'node:path';
+import { nodes, services } from '../../api/core/v1.gen.ts';
+import { clusterDomain } from '../../component-base/cluster-domain.ts';
+import type { ComponentManager } from '../../component-base/component.ts';
+import { startCsi } from '../../kubelet/csi/csi.ts';
+import { STANDARD_ROOT } from '../../kubelet/csi/paths.ts';
+import { createEnvResolver } from '../../kubelet/env/env.ts';
+import { startKubelet } from '../../kubelet/kubelet.ts';
+import { machineResources } from '../../kubelet/node/machine.ts';
+import { createStreamsServer } from '../../kubelet/server/server.ts';
+import { localPathStorage, startLocalPathAgent } from '../../kubelet/volumes/local-path.ts';
+import { systemMounter } from '../../kubelet/volumes/mounter.ts';
+import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
+import { addressInRange } from '../../utils/ip.ts';
+import { findCniBinDir } from '../host/preflight.ts';
+import type { AgentContext } from './context.ts';
+import type { NodeNetwork } from './node-network.ts';
+
+/** Starts the kubelet with its CSI and local-path volume plugins. */
+export async function startNodeKubelet(context: AgentContext, network: NodeNetwork, manager: ComponentManager): Promise<void> {
+  const { paths, nodeName, credentials, client, proxyClient, informers, clock, log } = context;
+  const nodeIP = network.firstAddress;
+  const nodeInformer = informers.informer(nodes);
+  const rootDir = join(paths.agentDir, 'kubelet');
+  const logDir = join(paths.agentDir, 'pod-logs');
+  const volumesLog = log.child({ component: 'volumes' });
+  const csi = await startCsi({
+    client,
+    nodes: nodeInformer,
+    nodeName,
+    rootDir,
+    mounter: systemMounter,
+    clock,
+    log: volumesLog,
+  });
+  manager.add('csi', csi);
+  const allocatable = machineResources(paths.dataDir);
+  const { serving } = credentials;
+  if (!serving) log.warn('this node has no serving certificate: logs, exec, attach and port-forward are unavailable');
+  const kubelet = await startKubelet({
+    client,
+    nodeName,
+    nodeIPs: [nodeIP],
+    runtime: context.containerRuntimeEndpoint
+      ? { socket: context.containerRuntimeEndpoint, cniConfDir: paths.cniConfDir, registries: context }
+      : {
+          dataDir: paths.containerd.dir,
+          runDir: paths.containerd.runDir,
+          cniBinDir: findCniBinDir() ?? '',
+          cniConfDir: paths.cniConfDir,
+          registries: context,
+        },
+    rootDir,
+    logDir,
+    nodeReader: proxyClient,
+    resolvConf: context.resolvConf,
+    allowedUnsafeSysctls: context.allowedUnsafeSysctls,
+    cgroupRoot: `/${paths.instance}`,
+    volumes: createVolumeManager({
+      client,
+      podsDir: join(rootDir, 'pods'),
+      allocatable,
+      clock,
+      log: volumesLog,
+      csi: csi.volumes,
+      places: { [STANDARD_ROOT]: rootDir, '/var/log/pods': logDir },
+    }),
+    resolveEnv: createEnvResolver({ client, services: informers.informer(services), allocatable }),
+    ...(serving && {
+      startServer: createStreamsServer({
+        client,
+        tls: serving.current(),
+        onTlsChange: serving.onChange,
+        address: nodeIP,
+        onAddressChange: network.onAddressChange,
+        clock,
+        log,
+      }),
+    }),
+    clusterDns: [addressInRange(context.serviceClusterIpRange, 10)],
+    clusterDomain,
+    clock,
+    log,
+  });
+  manager.add('kubelet', kubelet);
+
+  const localPath = startLocalPathAgent({
+    client,
+    nodes: nodeInformer,
+    isOwn: (name) => name === nodeName,
+    storage: localPathStorage(paths.localVolumes, systemMounter),
+    clock,
+    log: volumesLog,
+  });
+  manager.add('local-path', localPath);
+  network.onPodLinkLost(kubelet.podLinkLost);
+  network.onAddressChange((changed) => {
+    kubelet.setNodeIPs([changed]);
+    credentials.setNodeIPs?.([changed]);
+  });
+
+}

@@ -1,0 +1,21 @@
+import type { RegistryFlags } from '../../kubelet/containerd/registry-flags.ts';
+
+/** The flags of `skiff agent`. */
+export interface AgentOptions extends RegistryFlags {
+  readonly dataDir: string;
+  readonly server?: string;
+  /** A bootstrap token, with which this machine joins, or a bearer token of a node. */
+  readonly token?: string;
+  readonly certificateAuthority?: string;
+  /** "sha256:HEX": pins the cluster's CA while joining. */
+  readonly caCertHash?: string;
+  readonly kubeconfig?: string;
+  readonly nodeName?: string;
+  readonly nodeIp?: string;
+  readonly containerRuntimeEndpoint?: string;
+  readonly resolvConf?: string;
+  readonly allowedUnsafeSysctls?: readonly string[];
+  readonly clusterCidr: string;
+  readonly serviceClusterIpRange: string;
+}
+

@@ -1,0 +1,118 @@
+import type { Node } from '../../api/core/v1.gen.ts';
+import { createAuditor, openRefusalLog } from '../../apiserver/audit/flags.ts';
+import { createConnector } from '../../apiserver/http/connect/connector.ts';
+import { createHttpServer } from '../../apiserver/http/server.ts';
+import type { NodeConnector } from '../../component-base/node-connector.ts';
+import { isErrno } from '../../utils/errno.ts';
+import type { ServerConfig } from './config.ts';
+import { type ControlPlane, createControlPlane } from './control-plane.ts';
+import type { ServerHealth } from './health.ts';
+import type { ServerIdentity } from './identity.ts';
+import { kubeletConnector } from './kubelets.ts';
+import { registerServerMetrics } from './metrics.ts';
+import type { Runtime } from './runtime.ts';
+import type { Storage } from './storage.ts';
+import { tokenIssuerHandlers } from './token-issuer.ts';
+
+interface Inputs {
+  readonly config: ServerConfig;
+  readonly storage: Storage;
+  readonly identity: ServerIdentity;
+  readonly health: ServerHealth;
+}
+
+export interface ApiServer {
+  readonly plane: ControlPlane;
+  readonly kubelets: NodeConnector;
+  /** The port in use, which differs from --secure-port if that is 0. */
+  readonly port: number;
+}
+
+export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<ApiServer> {
+  const { config, storage, identity } = inputs;
+  const { keeper } = identity;
+  const plane = await startPlane(inputs, runtime);
+  const kubelets = kubeletConnector({
+    // Objects stored under nodes are Nodes.
+    node: (name) => plane.core.objects.get('', 'v1', 'nodes', '', name) as Node | undefined,
+    credentials: () => ({ certificateAuthority: keeper.current.caBundle, client: keeper.current.kubeletClient }),
+  });
+  const http = createListener(inputs, runtime, plane, kubelets);
+  registerServerMetrics(runtime.registry, { objects: plane.core.objects, storeBytes: storage.bytes });
+  await storage.markInitialized();
+  const { securePort, bindAddress } = config.flags;
+  const port = await http.listen(securePort, bindAddress).catch((error: unknown) => {
+    if (!isErrno(error, 'EADDRINUSE')) throw error;
+    throw new Error(
+      `port ${securePort} on ${bindAddress} is taken by another program: stop it, or choose another port with --secure-port`,
+    );
+  });
+  runtime.manager.defer('listener', () => http.close());
+  identity.onTlsChange(() => http.reload(identity.tls()));
+  return { plane, kubelets, port };
+}
+
+async function startPlane({ config, storage, identity }: Inputs, runtime: Runtime): Promise<ControlPlane> {
+  const { keeper, trust } = identity;
+  const { features, authentication, admission, authorization, seats } = config;
+  const plane = await createControlPlane({
+    store: storage.store,
+    shared: storage.shared,
+    encryption: storage.encryption,
+    registry: runtime.registry,
+    clock: runtime.clock,
+    log: runtime.log.child({ component: 'apiserver' }),
+    serviceAccountKey: keeper.current.serviceAccountKey,
+    trust,
+    frontProxyClient: {
+      get cert() {
+        return keeper.current.frontProxyClient.cert;
+      },
+      get key() {
+        return keeper.current.frontProxyClient.key;
+      },
+    },
+    features,
+    authentication,
+    admission,
+    authorization,
+    seats,
+    serviceClusterIpRange: config.flags.serviceClusterIpRange,
+    serviceNodePorts: config.nodePorts,
+  });
+  runtime.manager.defer('apiserver', () => plane.close());
+  return plane;
+}
+
+function createListener(inputs: Inputs, runtime: Runtime, plane: ControlPlane, kubelets: NodeConnector) {
+  const { config, storage, identity, health } = inputs;
+  const { manager, clock, registry } = runtime;
+  const { flags, paths, limits } = config;
+  const { core, authenticate, authorizer, aggregator, fairness } = plane;
+  const log = runtime.log.child({ component: 'apiserver' });
+  const recording = { clock, log, registry, random: Math.random };
+  const auditor = createAuditor(flags, recording);
+  manager.defer('audit', () => auditor?.close());
+  const refusals = openRefusalLog(paths.refusals, recording);
+  manager.defer('denial-log', () => refusals.close());
+  return createHttpServer({
+    core,
+    authenticate,
+    authorizer,
+    aggregator,
+    fairness,
+    tls: identity.tls(),
+    proxyHeaders: identity.trust.frontProxies?.reads,
+    log,
+    get advertise() {
+      return `${identity.advertise.current}:${flags.securePort}`;
+    },
+    limits,
+    connector: createConnector({ core, authorizer, nodes: kubelets }),
+    health: health.checks(storage.store, storage.encryption),
+    registry,
+    auditor,
+    refusals,
+    handlers: tokenIssuerHandlers(plane.tokens, () => identity.advertise.current, flags.securePort),
+  });
+}

@@ -1,0 +1,209 @@
+import { hostname } from 'node:os';
+import type { Service } from '../../api/core/v1.gen.ts';
+import { NodePortRepair } from '../../apiserver/registry/node-port-repair.ts';
+import { InformerFactory } from '../../client/informer.ts';
+import { type LeadershipOptions, runWhileLeading } from '../../client/leadership.ts';
+import { createEventRecorder, type EventRecorder } from '../../client/recorder.ts';
+import type { Addon } from '../../component-base/addon.ts';
+import type { Component, ComponentManager, Running } from '../../component-base/component.ts';
+import type { Features } from '../../component-base/features.ts';
+import type { NodeConnector } from '../../component-base/node-connector.ts';
+import { type ControllerContext, type ControllerDescriptor, startControllers } from '../../controllers/index.ts';
+import type { SchedulerConfigurationFile } from '../../scheduler/config/read.ts';
+import { startScheduler } from '../../scheduler/scheduler.ts';
+import type { Store } from '../../store/store.ts';
+import type { Clock } from '../../utils/clock.ts';
+import type { Logger } from '../../utils/log.ts';
+import type { Registry } from '../../utils/metrics.ts';
+import { startAddonController } from '../addons/controller.ts';
+import { followAddons } from '../addons/follower.ts';
+import { controlPlaneParts } from '../addons/parts.ts';
+import { addonHost } from './addon-host.ts';
+import type { ControlPlane } from './control-plane.ts';
+import { extensionResources } from './extension-resources.ts';
+import { keepIdentityLease } from './identity-lease.ts';
+import { type KubernetesServiceOptions, startKubernetesServiceController } from './kubernetes-service.ts';
+import { QueueMetrics } from './metrics.ts';
+
+/** Selects and configures what runs beside an API server. A component whose field is absent does not run. */
+export interface ComponentConfig {
+  readonly plane: ControlPlane;
+  readonly features: Features;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly random?: () => number;
+  readonly registry?: Registry;
+  /** Unique per start of a server. */
+  readonly instance?: string;
+  /** Other servers share the store, so singletons need leader election. */
+  readonly shared?: boolean;
+  readonly controllers: Omit<ControllerContext, 'client' | 'informers' | 'clock' | 'log' | 'recorder'> & {
+    /** Default: all. */
+    readonly only?: readonly ControllerDescriptor[];
+  };
+  readonly scheduler?: { readonly configuration: SchedulerConfigurationFile | undefined };
+  readonly addons?: {
+    readonly available: readonly Addon[];
+    readonly disabled: readonly string[];
+    readonly serviceClusterIpRange: string;
+    readonly kubelets?: NodeConnector;
+  };
+  readonly nodePortRepair?: { readonly store: Store; readonly nodePorts: readonly [first: number, last: number] };
+  readonly kubernetesService?: KubernetesServiceOptions & { onChange(listener: () => void): void };
+}
+
+interface Context extends ComponentConfig {
+  readonly informers: InformerFactory;
+  readonly recorder: EventRecorder;
+  /** Delays `synced`. */
+  waitFor(promise: Promise<void>): void;
+}
+
+/** The one list behind `skiff server`, envtest and `startCluster`, in start order. */
+const components: readonly Component<Context>[] = [
+  { name: 'node-port-repair', start: nodePortRepair },
+  { name: 'kube-controller-manager', start: controllerManager },
+  { name: 'kube-scheduler', start: scheduler },
+  { name: 'kubernetes-service', start: kubernetesService },
+  { name: 'identity-lease', start: identityLease },
+  { name: 'addons', start: addons },
+];
+
+/** Starts the components under `manager`. `synced` resolves when their informers have synced and add-ons run. */
+export async function startComponents(
+  manager: ComponentManager,
+  config: ComponentConfig,
+): Promise<{ readonly informers: InformerFactory; readonly synced: Promise<unknown> }> {
+  const { clock, log, random } = config;
+  const component = 'kube-controller-manager';
+  const client = config.plane.client(component);
+  const recorder = manager.add('event-recorder', createEventRecorder({ client, clock, log, component, random }));
+  const informers = new InformerFactory(client, { clock, log, random });
+  let hasSynced = false;
+  manager.add('informers', {
+    health() {
+      if (!hasSynced) throw new Error('informers not started yet');
+    },
+    stop: () => informers.stop(),
+  });
+  const pending: Promise<void>[] = [];
+  await manager.start(components, { ...config, informers, recorder, waitFor: (promise) => void pending.push(promise) });
+  informers.start();
+  const synced = Promise.all([informers.waitForSync(), ...pending]);
+  synced.then(
+    () => {
+      hasSynced = true;
+    },
+    () => {}, // stopped before the first sync
+  );
+  return { informers, synced };
+}
+
+/** Runs `start` in one server of the cluster at a time. */
+function singleton(context: Context, name: string, start: () => Running, lease?: Partial<LeadershipOptions>): Running {
+  if (!context.shared) return start();
+  const { plane, clock, instance } = context;
+  const identity = `${hostname()}_${instance}`;
+  const log = context.log.child({ component: name });
+  return runWhileLeading({ client: plane.client(name), name, identity, clock, log, ...lease }, () => {
+    const running = start();
+    return { stop: async () => running.stop() };
+  });
+}
+
+function controllerManager(context: Context): Running {
+  const { plane, informers, clock, recorder, registry, features } = context;
+  const name = 'kube-controller-manager';
+  const controllerContext: ControllerContext = {
+    client: plane.client(name),
+    informers,
+    clock,
+    log: context.log.child({ component: 'controllers' }),
+    recorder,
+    features,
+    queueMetrics: registry && new QueueMetrics(registry),
+    metrics: registry,
+    extensions: extensionResources(plane.aggregator),
+    // Other servers must have seen a namespace's deletion before it is emptied.
+    ...(!context.shared && { namespaceGraceMs: 0 }),
+    ...context.controllers,
+  };
+  return singleton(context, name, () => {
+    const running = [startControllers(controllerContext, context.controllers.only), addonController(context)];
+    return { stop: async () => void (await Promise.all(running.map((one) => one?.stop()))) };
+  });
+}
+
+async function scheduler(context: Context): Promise<Running | undefined> {
+  if (!context.scheduler) return undefined;
+  const { plane, informers, clock, recorder, random, registry, features } = context;
+  const { configuration } = context.scheduler;
+  const start = () =>
+    startScheduler({
+      client: plane.client('kube-scheduler'),
+      informers,
+      clock,
+      log: context.log.child({ component: 'scheduler' }),
+      recorder,
+      random,
+      configuration,
+      metrics: registry,
+      gates: features.gates,
+    });
+  // Report an invalid profile now, not when this server becomes the leader.
+  if (context.shared && configuration) await start().stop();
+  return singleton(context, 'kube-scheduler', start, configuration?.leaderElection);
+}
+
+function addonController(context: Context): Running | undefined {
+  if (!context.addons) return undefined;
+  const { available, disabled } = context.addons;
+  const host = addonHost(context, context.addons);
+  const controller = startAddonController({ ...host, addons: available, disabledByFlag: disabled });
+  // A standby server must not wait for work that only the leader does.
+  if (!context.shared) context.waitFor(controller.ready);
+  return controller;
+}
+
+function addons(context: Context): Running | undefined {
+  if (!context.addons) return undefined;
+  const host = addonHost(context, context.addons);
+  const allowed = context.addons.available.filter(({ name }) => !context.addons?.disabled.includes(name));
+  const parts = controlPlaneParts(allowed, 'startOnServer', host.services);
+  const follower = followAddons({ ...host, addons: allowed, parts });
+  context.waitFor(follower.ready);
+  return follower;
+}
+
+function nodePortRepair({ nodePortRepair: config, plane, recorder, clock, log, registry }: Context): Running | undefined {
+  if (!config) return undefined;
+  const resource = plane.core.resources.find('', 'v1', 'services');
+  if (!resource) throw new Error('services are not served');
+  const events = recorder.as('portallocator-repair-controller');
+  const repair = new NodePortRepair({
+    ...config,
+    clock,
+    log: log.child({ component: 'apiserver' }),
+    // Objects stored under services are Services.
+    services: async () => (await plane.core.objects.stored(resource)).map(({ object }) => object as Service),
+    warn: (service, reason, message) => events.event(service, 'Warning', reason, message),
+    metrics: registry,
+  });
+  repair.start();
+  return repair;
+}
+
+function kubernetesService({ kubernetesService: config, plane, informers, clock, log }: Context): Running | undefined {
+  if (!config) return undefined;
+  const client = plane.client('kube-apiserver');
+  const options = { ...config, client, informers, clock, log: log.child({ component: 'apiserver' }) };
+  const controller = startKubernetesServiceController(options);
+  config.onChange(controller.enqueue);
+  return controller;
+}
+
+function identityLease({ instance, plane, clock, log }: Context): Running | undefined {
+  if (instance === undefined) return undefined;
+  const client = plane.client('kube-apiserver');
+  return keepIdentityLease({ client, hostname: hostname(), instance, clock, log: log.child({ component: 'apiserver' }) });
+}

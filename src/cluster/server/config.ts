@@ -1,0 +1,105 @@
+import { type AdmissionFlags, readAdmissionFlags } from '../../apiserver/admission-plugins/flags.ts';
+import { defaultOnPlugins } from '../../apiserver/admission-plugins/names.ts';
+import type { AuditFlags } from '../../apiserver/audit/flags.ts';
+import type { ClientTrustFlags } from '../../apiserver/authentication/client-trust.ts';
+import { type AuthenticationFlags, readAuthenticationFlags } from '../../apiserver/authentication/flags.ts';
+import { type AuthorizationFlags, readAuthorizationFlags } from '../../apiserver/authorization/flags.ts';
+import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
+import { type LimitFlags, readLimitFlags } from '../../apiserver/http/limit-flags.ts';
+import { readServingFlags, type ServingFlags } from '../../apiserver/http/serving-flags.ts';
+import { type FeatureFlags, readFeatureFlags, warnOfUnheeded } from '../../component-base/features.ts';
+import { overlap } from '../../network/range-conflicts.ts';
+import {
+  readSchedulerConfiguration,
+  type SchedulerConfigurationFile,
+  warnOfIgnored,
+} from '../../scheduler/config/read.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Logger } from '../../utils/log.ts';
+import { checkRange, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
+import { parsePortRange } from '../addressing/port-range.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import type { Flag } from '../join/shared-flags.ts';
+import type { StoreFlags } from './open-store.ts';
+
+/** The flags of `skiff server`, named as in kube-apiserver. */
+export interface ServerOptions
+  extends AdmissionFlags,
+    AuditFlags,
+    AuthenticationFlags,
+    AuthorizationFlags,
+    ClientTrustFlags,
+    EncryptionFlags,
+    StoreFlags,
+    FeatureFlags,
+    LimitFlags,
+    ServingFlags {
+  readonly dataDir: string;
+  readonly bindAddress: string;
+  readonly securePort: number;
+  readonly advertiseAddress?: string;
+  readonly serviceClusterIpRange: string;
+  readonly serviceNodePortRange: string;
+  readonly clusterCidr: string;
+  /** Addresses for Services of type LoadBalancer. Default: the nodes' own addresses. */
+  readonly loadBalancerIpRange?: string;
+  /** File with a KubeSchedulerConfiguration. */
+  readonly schedulerConfig?: string;
+  readonly disableScheduler?: boolean;
+  /** Names of add-ons that stay off. */
+  readonly disable?: readonly string[];
+  /** Issue credentials for a node of this name on this machine. */
+  readonly nodeName?: string;
+  readonly tlsSan: readonly string[];
+  /** Maximum lifetime of certificates signed for CSRs, in milliseconds. Default: one year. */
+  readonly clusterSigningDuration?: number;
+  /** Flags that a server joining through this one inherits. */
+  readonly sharedFlags?: readonly Flag[];
+}
+
+export type ServerConfig = ReturnType<typeof readServerConfig>;
+
+/** Validates the flags and reads the files they name. Writes nothing; throws a ConfigurationError. */
+export function readServerConfig(flags: ServerOptions, log: Logger) {
+  const { serviceClusterIpRange, clusterCidr, loadBalancerIpRange } = flags;
+  checkRange(serviceClusterIpRange, 'service-cluster-ip-range');
+  checkRange(clusterCidr, 'cluster-cidr');
+  if (overlap(serviceClusterIpRange, clusterCidr)) {
+    throw new ConfigurationError('--service-cluster-ip-range and --cluster-cidr overlap: choose separate ranges');
+  }
+  return {
+    flags,
+    paths: clusterPaths(flags.dataDir),
+    loadBalancerAddresses:
+      loadBalancerIpRange === undefined
+        ? undefined
+        : readLoadBalancerAddresses(loadBalancerIpRange, [serviceClusterIpRange, clusterCidr]),
+    nodePorts: parsePortRange(flags.serviceNodePortRange),
+    authentication: readAuthenticationFlags(flags),
+    // Unlike in kube-apiserver, NodeRestriction is on by default.
+    admission: readAdmissionFlags(flags, new Set([...defaultOnPlugins, 'NodeRestriction' as const])),
+    authorization: readAuthorizationFlags(flags, 'Node,RBAC'),
+    serving: readServingFlags(flags),
+    scheduling: readSchedulerFlag(flags, log),
+    ...readLimitFlags(flags),
+    features: readFeatures(flags, log),
+  };
+}
+
+function readFeatures(flags: FeatureFlags, log: Logger): ReturnType<typeof readFeatureFlags> {
+  const features = readFeatureFlags(flags);
+  warnOfUnheeded(features.unheeded, log);
+  if (features.gates.has('GenericWorkload') && !features.serves('scheduling.k8s.io', 'v1alpha2', 'podgroups')) {
+    throw new ConfigurationError(
+      '--feature-gates=GenericWorkload=true needs --runtime-config=scheduling.k8s.io/v1alpha2=true: without it PodGroups cannot be created',
+    );
+  }
+  return features;
+}
+
+function readSchedulerFlag({ schedulerConfig }: ServerOptions, log: Logger): SchedulerConfigurationFile | undefined {
+  if (schedulerConfig === undefined) return undefined;
+  const configuration = readSchedulerConfiguration(schedulerConfig, '--scheduler-config');
+  warnOfIgnored([...configuration.ignored, ...(configuration.kubeconfig ? ['clientConnection.kubeconfig'] : [])], log);
+  return configuration;
+}

@@ -1,0 +1,75 @@
+import { isIP } from 'node:net';
+import { hostname } from 'node:os';
+import { ClientTrust } from '../../apiserver/authentication/client-trust.ts';
+import { ServingFiles } from '../../apiserver/http/serving-flags.ts';
+import type { ServerTls } from '../../component-base/http/tls-options.ts';
+import { addressInRange } from '../../utils/ip.ts';
+import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
+import { CertificateKeeper } from '../pki/certificate-keeper.ts';
+import { apiServerNames } from '../pki/certificates.ts';
+import type { ServerConfig } from './config.ts';
+import type { Runtime } from './runtime.ts';
+
+/** The server's address and certificates, which may change while it runs. */
+export interface ServerIdentity {
+  readonly advertise: HostAddress;
+  readonly keeper: CertificateKeeper;
+  readonly trust: ClientTrust;
+  /** The DNS names and addresses in its serving certificate. */
+  names(): ReturnType<typeof apiServerNames>;
+  tls(): ServerTls;
+  onTlsChange(listener: () => void): void;
+  /** PEM certificates that clients need to verify this server. */
+  rootCA(): string;
+}
+
+export function startIdentity({ flags, paths, serving }: ServerConfig, runtime: Runtime): ServerIdentity {
+  const { manager, clock, log } = runtime;
+  // Only an agent on this host creates the offline address.
+  const offline = flags.nodeName && offlineAddress(flags.clusterCidr);
+  const advertise = manager.add('address', followHostAddress({ fixed: flags.advertiseAddress, offline, clock }));
+  const wantedNames = () => ({
+    hostnames: [hostname(), ...flags.tlsSan.filter((san) => !isIP(san))],
+    ips: [addressInRange(flags.serviceClusterIpRange, 1), advertise.current, ...flags.tlsSan.filter((san) => isIP(san))],
+    ...(flags.nodeName && { node: { name: flags.nodeName, ips: [advertise.current] } }),
+  });
+  const keeper = manager.add(
+    'certificates',
+    new CertificateKeeper({
+      dir: paths.certificates,
+      names: wantedNames(),
+      clock,
+      log: log.child({ component: 'certificates' }),
+    }),
+  );
+  const listeners: (() => void)[] = [];
+  const onChange = () => {
+    for (const listener of listeners) listener();
+  };
+  const files = manager.add('serving-files', new ServingFiles(serving, { clock, log, onChange }));
+  const ownCAs = () => ({ clients: keeper.current.caBundle, frontProxies: keeper.current.frontProxyCa.cert });
+  const trust = manager.add(
+    'client-ca',
+    new ClientTrust(flags, { own: ownCAs(), clock, log: log.child({ component: 'apiserver' }) }),
+  );
+  trust.onChange(onChange);
+  keeper.onChange(() => {
+    trust.setOwn(ownCAs());
+    onChange();
+  });
+  advertise.onChange((address) => {
+    log.info({ address }, 'the advertised address changed');
+    keeper.setNames(wantedNames());
+  });
+  const names = () => apiServerNames(wantedNames());
+  const tls = (): ServerTls => ({ ...files.tls(keeper.current.serving, names().dns), ca: trust.pem });
+  return {
+    advertise,
+    keeper,
+    trust,
+    names,
+    tls,
+    onTlsChange: (listener) => void listeners.push(listener),
+    rootCA: () => `${keeper.current.caBundle}${flags.tlsCertFile ? tls().cert : ''}`,
+  };
+}

@@ -1,0 +1,33 @@
+import type { Logger } from '../../utils/log.ts';
+import { refreshClusterInfo } from '../join/cluster-info.ts';
+import { writeOwnKubeconfigs } from '../pki/own-kubeconfigs.ts';
+import { serverUrl } from '../pki/server-url.ts';
+import type { ApiServer } from './api-server.ts';
+import type { ServerConfig } from './config.ts';
+import type { ServerIdentity } from './identity.ts';
+
+/** Keeps the data directory's kubeconfigs and the cluster-info ConfigMap in step with the server's address and CA. */
+export function publishAccess(
+  { flags, paths }: ServerConfig,
+  { keeper, advertise, rootCA }: ServerIdentity,
+  { plane, port }: ApiServer,
+  log: Logger,
+): void {
+  const writeKubeconfigs = () =>
+    writeOwnKubeconfigs(paths, keeper.current, {
+      port,
+      nodeName: flags.nodeName,
+      bindAddress: flags.bindAddress,
+      // Under its address the server may present a certificate from another CA.
+      ...(flags.tlsCertFile && { serverName: 'kubernetes' }),
+    });
+  const updateClusterInfo = () =>
+    void refreshClusterInfo(plane.client('kube-apiserver'), serverUrl({ address: advertise.current, port }), rootCA()).catch(
+      (error: unknown) => log.error({ err: error }, 'failed to update the cluster-info ConfigMap'),
+    );
+  writeKubeconfigs();
+  updateClusterInfo();
+  keeper.onChange(writeKubeconfigs);
+  keeper.onChange(updateClusterInfo);
+  advertise.onChange(updateClusterInfo);
+}

@@ -1,0 +1,95 @@
+import type { PolicyRule } from '../api/rbac/v1.gen.ts';
+import type { Client } from '../client/client.ts';
+import type { InformerFactory } from '../client/informer.ts';
+import type { Clock } from '../utils/clock.ts';
+import type { Logger } from '../utils/log.ts';
+import type { Registry } from '../utils/metrics.ts';
+import type { Running } from './component.ts';
+import type { Metered } from './resource-usage.ts';
+
+/**
+ * Describes an add-on. Every process loads this, so the functions import their implementation dynamically.
+ *
+ * @example
+ * export const hello: Addon = {
+ *   name: 'hello',
+ *   description: 'Greet new namespaces',
+ *   enabledByDefault: false,
+ *   controlPlane: {
+ *     permissions: { cluster: [{ apiGroups: [''], resources: ['namespaces'], verbs: ['list', 'watch'] }] },
+ *     startOnLeader: async (context) => (await import('./controller.ts')).startController(context),
+ *   },
+ * };
+ */
+export interface Addon {
+  readonly name: string;
+  /** One line for `skiff addon list`. */
+  readonly description: string;
+  readonly enabledByDefault: boolean;
+  /** Acts as the user `system:skiff:addon:NAME`. */
+  readonly controlPlane?: {
+    readonly permissions: AddonPermissions;
+    /** Runs in every server. */
+    startOnServer?(context: ServerAddonContext): Promise<Running>;
+    /** Runs once per cluster, beside the controllers. */
+    startOnLeader?(context: ServerAddonContext): Promise<Running>;
+    /** Deletes the objects that the add-on created for itself, never user data. Must be idempotent. */
+    cleanUp?(context: AddonContext): Promise<void>;
+  };
+  /** Acts as the user `system:skiff:addon:NAME:node`, which every node may impersonate. */
+  readonly node?: {
+    readonly permissions: AddonPermissions;
+    start(context: NodeAddonContext): Promise<NodeAddon>;
+  };
+}
+
+export interface AddonPermissions {
+  readonly cluster?: readonly PolicyRule[];
+  /** Granted in kube-system only. */
+  readonly kubeSystem?: readonly PolicyRule[];
+}
+
+export interface AddonContext {
+  readonly client: Client;
+  /** Started already. Some informers are shared with the process, so remove event handlers in `stop`. */
+  readonly informers: InformerFactory;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** What a server offers besides the API. */
+export interface ServerServices {
+  /** The value of --service-cluster-ip-range. */
+  readonly serviceClusterIpRange: string;
+  /** Returns the text of a kubelet's metrics endpoint. Absent where all nodes are simulated. */
+  readonly scrapeKubelet?: (node: string, endpoint: 'resource') => Promise<string>;
+  /** Serves metrics.k8s.io from `source` until the returned function is called. */
+  readonly serveResourceMetrics: (source: Metered) => () => void;
+  readonly metrics?: Registry;
+}
+
+export interface ServerAddonContext extends AddonContext, ServerServices {}
+
+/** What an agent offers besides the API. */
+export interface NodeServices {
+  readonly nodeName: string;
+  /** The values of --cluster-cidr and --service-cluster-ip-range. */
+  readonly clusterCidr: string;
+  readonly serviceClusterIpRange: string;
+  /** File with the upstream resolvers; default /etc/resolv.conf. */
+  readonly resolvConf?: string;
+  /** Routes the node's cluster DNS traffic to `server`, or stops doing so. */
+  readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
+}
+
+export interface NodeDnsServer {
+  /** Called with the pod gateway's address, and again when that changes. Returns where the server listens. */
+  listenOn(address: string): Promise<{ readonly address: string; readonly port: number } | undefined>;
+}
+
+export interface NodeAddonContext extends AddonContext, NodeServices {}
+
+export interface NodeAddon extends Running {
+  /** Called after `stop` when the add-on is disabled. A stopping agent leaves the data plane in place. */
+  cleanUp?(): Promise<void>;
+}

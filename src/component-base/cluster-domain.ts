@@ -1,0 +1,1 @@
+export const clusterDomain = 'cluster.local';
