@@ -1,5 +1,6 @@
 import { Command, CommanderError, Help } from 'commander';
 import { messageOf } from '../utils/message-of.ts';
+import { addonCommand } from './commands/addon.ts';
 import { agentCommand } from './commands/agent.ts';
 import { backupCommand, restoreCommand } from './commands/backup.ts';
 import { certsCommand } from './commands/certs.ts';
@@ -48,6 +49,7 @@ First steps:
     schedulerCommand(),
     simulateCommand(),
     imageCommand(),
+    addonCommand(),
     kubeconfigCommand(),
     certsCommand(),
     tokenCommand(),

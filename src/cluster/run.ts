@@ -1,3 +1,4 @@
+import type { Running } from '../component-base/component.ts';
 import { realClock } from '../utils/clock.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import { keepMemoryOutOfCoreDumps } from '../utils/core-dumps.ts';
@@ -6,7 +7,6 @@ import { startMemoryReclaimer } from '../utils/memory-reclaimer.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { processMemory } from '../utils/process-memory.ts';
 import type { AgentOptions } from './agent/options.ts';
-import type { Running } from '../component-base/component.ts';
 import { startInDataDir } from './host/component-setup.ts';
 import type { StandaloneSchedulerOptions } from './scheduler/scheduler.ts';
 import type { ServerOptions } from './server/config.ts';

@@ -1,10 +1,8 @@
-import { metricsServer } from '../addons/metrics-server/addon.ts';
-import { ComponentManager } from '../component-base/component.ts';
-import { startComponents } from '../cluster/server/components.ts';
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { metricsServer } from '../addons/metrics-server/addon.ts';
 import { type Node, namespaces, nodes as nodeType, serviceaccounts } from '../api/core/v1.gen.ts';
 import { isNotFound } from '../api/errors.ts';
 import type { FeatureGate } from '../api/feature-gates.ts';
@@ -12,7 +10,9 @@ import { createHttpServer } from '../apiserver/http/server.ts';
 import type { Client } from '../client/client.ts';
 import { ensureCertificates } from '../cluster/pki/certificates.ts';
 import { buildKubeconfig } from '../cluster/pki/kubeconfig.ts';
+import { startComponents } from '../cluster/server/components.ts';
 import { type ControlPlane, createControlPlane } from '../cluster/server/control-plane.ts';
+import { ComponentManager } from '../component-base/component.ts';
 import { featuresOf } from '../component-base/features.ts';
 import { createPodSets } from '../kubelet/simulated/pod-sets.ts';
 import { readSimulation } from '../kubelet/simulated/read-simulation.ts';
@@ -113,7 +113,9 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
     log,
     random,
     controllers: { rootCA: { current: () => https?.certificateAuthority ?? '' } },
-    scheduler: { configuration: schedulerConfig ? readSchedulerConfiguration(schedulerConfig, 'schedulerConfig') : undefined },
+    scheduler: {
+      configuration: schedulerConfig ? readSchedulerConfiguration(schedulerConfig, 'schedulerConfig') : undefined,
+    },
     addons: { available: [metricsServer], disabled: [], serviceClusterIpRange: SERVICE_RANGE },
   });
   const nodes = await startSimulatedNodes({

@@ -1,10 +1,10 @@
-import type { ServerAddonContext } from '../../component-base/addon.ts';
-import type { Running } from '../../component-base/component.ts';
 import { type Node, nodes, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import { isSimulated } from '../../api/simulated-usage.ts';
 import { runController } from '../../client/controller.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
+import type { ServerAddonContext } from '../../component-base/addon.ts';
+import type { Running } from '../../component-base/component.ts';
 import { addressInRange } from '../../utils/ip.ts';
 import { ensureDnsService, isDnsService, nodeOfDnsSlice, removeDnsEndpoint } from './dns-service.ts';
 

@@ -1,7 +1,7 @@
 import type { NodeAddon, NodeAddonContext } from '../../component-base/addon.ts';
 import { clusterDomain } from '../../component-base/cluster-domain.ts';
-import { addressInRange } from '../../utils/ip.ts';
 import { isErrno } from '../../utils/errno.ts';
+import { addressInRange } from '../../utils/ip.ts';
 import { type DnsOptions, type DnsServer, startDns } from './dns.ts';
 
 /**

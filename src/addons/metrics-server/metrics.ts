@@ -1,12 +1,11 @@
-import type { ServerAddonContext } from '../../component-base/addon.ts';
-import type { Running } from '../../component-base/component.ts';
-import type { Metered } from '../../component-base/resource-usage.ts';
 import { apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { type Node, nodes, pods } from '../../api/core/v1.gen.ts';
 import { nodes as nodeMetrics } from '../../api/metrics/v1beta1.gen.ts';
 import { isSimulated, simulatedUsage } from '../../api/simulated-usage.ts';
 import { indexByNode, podsOn } from '../../client/node-pods.ts';
-import type { NodeUsage, Usage } from '../../component-base/resource-usage.ts';
+import type { ServerAddonContext } from '../../component-base/addon.ts';
+import type { Running } from '../../component-base/component.ts';
+import type { Metered, NodeUsage, Usage } from '../../component-base/resource-usage.ts';
 import { parseCounts } from './kubelet.ts';
 import { NodeMeter } from './node-meter.ts';
 
@@ -29,8 +28,7 @@ export function startMetrics(options: ServerAddonContext): Running {
 
   const meterOf = (name: string, scrape: NonNullable<typeof scrapeKubelet>): NodeMeter => {
     const meter =
-      meters.get(name) ??
-      new NodeMeter(async () => parseCounts(await scrape(name, 'resource'), clock.now()), clock);
+      meters.get(name) ?? new NodeMeter(async () => parseCounts(await scrape(name, 'resource'), clock.now()), clock);
     meters.set(name, meter);
     return meter;
   };

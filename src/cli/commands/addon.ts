@@ -4,7 +4,7 @@ import { addons } from '../../cluster/addons/catalog.ts';
 import type { AddonSetting } from '../../cluster/addons/state.ts';
 import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { realClock } from '../../utils/clock.ts';
-import { table } from '../table.ts';
+import { table } from '../output/table.ts';
 
 interface ClusterFlags {
   readonly dataDir: string;

@@ -13,7 +13,7 @@ import { addJoinFlags } from '../flags/join.ts';
 import { addLimitFlags } from '../flags/limits.ts';
 import { addServingFlags } from '../flags/serving.ts';
 import { parseMilliseconds, parsePort } from '../flags/usage-error.ts';
-import { booleanOption, logLevelOption } from '../flags/values.ts';
+import { booleanOption, listOption, logLevelOption } from '../flags/values.ts';
 
 export const loadBalancerOption = [
   '--load-balancer-ip-range <ranges>',
@@ -39,6 +39,7 @@ export function serverCommand(): Command {
     .option(...loadBalancerOption)
     .option(...schedulerConfigOption)
     .addOption(booleanOption('disable-scheduler', 'Do not run the scheduler, for use with "skiff scheduler"'))
+    .addOption(listOption('--disable <names>', 'Comma-separated add-ons to keep disabled (repeatable)'))
     .option('--node-name <name>', 'Issue credentials for a node with this name on this machine')
     .option('--tls-san <name>', 'Additional name or IP address for the serving certificate (repeatable)', collect, [])
     .addOption(logLevelOption());

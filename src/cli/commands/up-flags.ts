@@ -14,6 +14,7 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
   server: [
     'load-balancer-ip-range',
     'scheduler-config',
+    'disable',
     'tls-san',
     'backup-interval',
     'backup-retention',

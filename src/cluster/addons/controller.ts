@@ -8,7 +8,14 @@ import { messageOf } from '../../utils/message-of.ts';
 import { controlPlaneParts } from './parts.ts';
 import { AddonRbac, controlPlaneUser } from './rbac.ts';
 import { type AddonHost, AddonRunner, openContext, throwFailures } from './runner.ts';
-import { ADDON_NAMESPACE, ADDON_SETTINGS, ADDON_STATUS, decideAddons, decodeStatuses, encodeStatuses } from './state.ts';
+import {
+  ADDON_NAMESPACE,
+  ADDON_SETTINGS,
+  ADDON_STATUS,
+  decideAddons,
+  decodeStatuses,
+  encodeStatuses,
+} from './state.ts';
 import { type AddonLoop, startAddonLoop } from './sync-loop.ts';
 
 export interface AddonControllerOptions extends AddonHost {
@@ -27,7 +34,9 @@ export function startAddonController(options: AddonControllerOptions): AddonLoop
   const api = client.resource(configmaps);
 
   async function reconcile(): Promise<void> {
-    const [settings, status] = await Promise.all([ADDON_SETTINGS, ADDON_STATUS].map((name) => findConfigMap(client, name)));
+    const [settings, status] = await Promise.all(
+      [ADDON_SETTINGS, ADDON_STATUS].map((name) => findConfigMap(client, name)),
+    );
     const previous = decodeStatuses(status?.data);
     const next = decideAddons({ addons, settings: settings?.data ?? {}, disabledByFlag, previous });
     const isEnabled = (name: string) => next.get(name)?.enabled ?? false;

@@ -12,7 +12,9 @@ export function controlPlaneParts(
     const start = controlPlane?.[where];
     if (!controlPlane || !start) return [];
     const { permissions } = controlPlane;
-    return [{ name, user: controlPlaneUser(addon), permissions, start: (context) => start({ ...services, ...context }) }];
+    return [
+      { name, user: controlPlaneUser(addon), permissions, start: (context) => start({ ...services, ...context }) },
+    ];
   });
 }
 

@@ -38,7 +38,9 @@ function grantsOf(addons: readonly Addon[]): Grant[] {
     subject: { kind: 'Group', apiGroup: RBAC, name: 'system:nodes' },
     // A rule without resourceNames would match every user.
     cluster: resourceNames[0] ? [{ verbs: ['impersonate'], apiGroups: [''], resources: ['users'], resourceNames }] : [],
-    kubeSystem: [{ verbs: ['list', 'watch'], apiGroups: [''], resources: ['configmaps'], resourceNames: [ADDON_STATUS] }],
+    kubeSystem: [
+      { verbs: ['list', 'watch'], apiGroups: [''], resources: ['configmaps'], resourceNames: [ADDON_STATUS] },
+    ],
   };
   const ofAddons = addons.flatMap((addon) => [
     ...(addon.controlPlane ? [ofUser(controlPlaneUser(addon), addon.controlPlane.permissions)] : []),
@@ -83,7 +85,10 @@ export class AddonRbac {
       new Map(inScope(scope).map((grant) => [grant.name, { rules: grant[scope] }]));
     const binding = (scope: keyof AddonPermissions, kind: string) =>
       new Map(
-        inScope(scope).map(({ name, subject }) => [name, { subjects: [subject], roleRef: { apiGroup: RBAC, kind, name } }]),
+        inScope(scope).map(({ name, subject }) => [
+          name,
+          { subjects: [subject], roleRef: { apiGroup: RBAC, kind, name } },
+        ]),
       );
     await Promise.all([
       this.#syncType(clusterroles, '', role('cluster')),

@@ -22,7 +22,13 @@ export function startAddonLoop(
   const queue = new WorkQueue({ name, clock });
   const { promise: ready, resolve } = Promise.withResolvers<void>();
   const removers = loop.subscribe(() => queue.add(name));
-  const controller = runController({ name, queue, workers: 1, log, reconcile: () => loop.reconcile().finally(resolve) });
+  const controller = runController({
+    name,
+    queue,
+    workers: 1,
+    log,
+    reconcile: () => loop.reconcile().finally(resolve),
+  });
   return {
     ready,
     async stop() {

@@ -30,7 +30,11 @@ export interface AgentContext extends AgentOptions {
 }
 
 /** Joins the cluster if need be, and opens the agent's clients. The caller starts the informers. */
-export async function connectAgent(options: AgentOptions, log: Logger, manager: ComponentManager): Promise<AgentContext> {
+export async function connectAgent(
+  options: AgentOptions,
+  log: Logger,
+  manager: ComponentManager,
+): Promise<AgentContext> {
   const clock = realClock;
   const paths = clusterPaths(options.dataDir);
   const nodeName = options.nodeName ?? hostname().toLowerCase();

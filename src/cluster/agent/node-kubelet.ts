@@ -17,7 +17,11 @@ import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
 
 /** Starts the kubelet with its CSI and local-path volume plugins. */
-export async function startNodeKubelet(context: AgentContext, network: NodeNetwork, manager: ComponentManager): Promise<void> {
+export async function startNodeKubelet(
+  context: AgentContext,
+  network: NodeNetwork,
+  manager: ComponentManager,
+): Promise<void> {
   const { paths, nodeName, credentials, client, proxyClient, informers, clock, log } = context;
   const nodeIP = network.firstAddress;
   const nodeInformer = informers.informer(nodes);
@@ -98,5 +102,4 @@ export async function startNodeKubelet(context: AgentContext, network: NodeNetwo
     kubelet.setNodeIPs([changed]);
     credentials.setNodeIPs?.([changed]);
   });
-
 }

@@ -1,8 +1,8 @@
-import type { NodeDnsServer } from '../../component-base/addon.ts';
 import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
+import type { NodeDnsServer } from '../../component-base/addon.ts';
 import { CLUSTER_TRAFFIC_MARK, kernelNames } from '../../dataplane/names.ts';
 import { run } from '../../dataplane/run.ts';
 import { startBalancerAddresses } from '../../network/balancer-addresses.ts';
@@ -120,10 +120,12 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     nodeIPs: [nodeIP],
     serviceCIDRs: [serviceCIDR],
     canRewritePackets: rewrites,
-    inputsReady: Promise.all([options.addonsReady, view.synced, ...lists.map((informer) => informer.hasSynced)]).then(() => {
-      listed = true;
-      return routing.sync();
-    }),
+    inputsReady: Promise.all([options.addonsReady, view.synced, ...lists.map((informer) => informer.hasSynced)]).then(
+      () => {
+        listed = true;
+        return routing.sync();
+      },
+    ),
     log: options.log.child({ component: 'kube-proxy' }),
   });
   const repair = startRuleRepair({ table: names.table, proxy, clock, log });

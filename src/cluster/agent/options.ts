@@ -18,4 +18,3 @@ export interface AgentOptions extends RegistryFlags {
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
 }
-

@@ -25,7 +25,9 @@ export function addonHost(
     serveResourceMetrics(source) {
       const served = meteredResources(source);
       for (const resource of served) resources.add(resource);
-      ensureReaderRole(client).catch((error: unknown) => log.warn({ err: error }, 'failed to create the metrics reader role'));
+      ensureReaderRole(client).catch((error: unknown) =>
+        log.warn({ err: error }, 'failed to create the metrics reader role'),
+      );
       return () => {
         for (const { group, version, data } of served) resources.remove(group, version, data.resource);
       };

@@ -175,7 +175,14 @@ function addons(context: Context): Running | undefined {
   return follower;
 }
 
-function nodePortRepair({ nodePortRepair: config, plane, recorder, clock, log, registry }: Context): Running | undefined {
+function nodePortRepair({
+  nodePortRepair: config,
+  plane,
+  recorder,
+  clock,
+  log,
+  registry,
+}: Context): Running | undefined {
   if (!config) return undefined;
   const resource = plane.core.resources.find('', 'v1', 'services');
   if (!resource) throw new Error('services are not served');
@@ -205,5 +212,11 @@ function kubernetesService({ kubernetesService: config, plane, informers, clock,
 function identityLease({ instance, plane, clock, log }: Context): Running | undefined {
   if (instance === undefined) return undefined;
   const client = plane.client('kube-apiserver');
-  return keepIdentityLease({ client, hostname: hostname(), instance, clock, log: log.child({ component: 'apiserver' }) });
+  return keepIdentityLease({
+    client,
+    hostname: hostname(),
+    instance,
+    clock,
+    log: log.child({ component: 'apiserver' }),
+  });
 }

@@ -16,6 +16,8 @@ import {
 } from '../../scheduler/config/read.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
+import { addons } from '../addons/catalog.ts';
+import { unknownAddon } from '../addons/state.ts';
 import { checkRange, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
 import { parsePortRange } from '../addressing/port-range.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
@@ -67,6 +69,8 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
   if (overlap(serviceClusterIpRange, clusterCidr)) {
     throw new ConfigurationError('--service-cluster-ip-range and --cluster-cidr overlap: choose separate ranges');
   }
+  const unknown = flags.disable?.find((name) => !addons.some((addon) => addon.name === name));
+  if (unknown !== undefined) throw new ConfigurationError(`--disable: ${unknownAddon(unknown, addons)}`);
   return {
     flags,
     paths: clusterPaths(flags.dataDir),

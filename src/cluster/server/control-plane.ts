@@ -194,7 +194,9 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     tokens: security.tokens,
     client,
     clientAs: (name, userAgent) =>
-      usesRbac ? createInProcessClient(core, { user: { name, groups: ['system:authenticated'] }, userAgent }) : client(userAgent),
+      usesRbac
+        ? createInProcessClient(core, { user: { name, groups: ['system:authenticated'] }, userAgent })
+        : client(userAgent),
     async close() {
       keepsFlowControl();
       keepsTrust?.stop();

@@ -30,7 +30,11 @@ export function startIdentity({ flags, paths, serving }: ServerConfig, runtime: 
   const advertise = manager.add('address', followHostAddress({ fixed: flags.advertiseAddress, offline, clock }));
   const wantedNames = () => ({
     hostnames: [hostname(), ...flags.tlsSan.filter((san) => !isIP(san))],
-    ips: [addressInRange(flags.serviceClusterIpRange, 1), advertise.current, ...flags.tlsSan.filter((san) => isIP(san))],
+    ips: [
+      addressInRange(flags.serviceClusterIpRange, 1),
+      advertise.current,
+      ...flags.tlsSan.filter((san) => isIP(san)),
+    ],
     ...(flags.nodeName && { node: { name: flags.nodeName, ips: [advertise.current] } }),
   });
   const keeper = manager.add(

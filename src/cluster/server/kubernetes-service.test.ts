@@ -60,11 +60,11 @@ test('Services should find a service from listing all namespaces', async () => {
 
 test('servers that come and go are among the endpoints while they are there', async () => {
   servers = ['192.0.2.1', '192.0.2.2'];
-  controller.look();
+  controller.enqueue();
   await settled();
   expect(await read()).toEqual([well[0], ['192.0.2.1:6443', '192.0.2.2:6443'], servers]);
   servers = ['192.0.2.1'];
-  controller.look();
+  controller.enqueue();
   await settled();
   expect(await read()).toEqual(well);
 });

@@ -22,9 +22,11 @@ export function publishAccess(
       ...(flags.tlsCertFile && { serverName: 'kubernetes' }),
     });
   const updateClusterInfo = () =>
-    void refreshClusterInfo(plane.client('kube-apiserver'), serverUrl({ address: advertise.current, port }), rootCA()).catch(
-      (error: unknown) => log.error({ err: error }, 'failed to update the cluster-info ConfigMap'),
-    );
+    void refreshClusterInfo(
+      plane.client('kube-apiserver'),
+      serverUrl({ address: advertise.current, port }),
+      rootCA(),
+    ).catch((error: unknown) => log.error({ err: error }, 'failed to update the cluster-info ConfigMap'));
   writeKubeconfigs();
   updateClusterInfo();
   keeper.onChange(writeKubeconfigs);

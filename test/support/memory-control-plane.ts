@@ -1,0 +1,30 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { type ComponentConfig, startComponents } from '../../src/cluster/server/components.ts';
+import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
+import { ComponentManager } from '../../src/component-base/component.ts';
+import { defaultFeatures } from '../../src/component-base/features.ts';
+import { MemoryStore } from '../../src/store/memory.ts';
+import { realClock as clock } from '../../src/utils/clock.ts';
+import { silent as log } from '../../src/utils/log.ts';
+
+/** An in-process API server with RBAC and the given add-ons, without controllers or nodes. */
+export function memoryControlPlane(addons: NonNullable<ComponentConfig['addons']>) {
+  return ComponentManager.run(async (manager) => {
+    const store = new MemoryStore({ clock, log });
+    manager.defer('store', () => store.close());
+    const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const plane = await createControlPlane({
+      store,
+      clock,
+      log,
+      serviceAccountKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+      serviceClusterIpRange: addons.serviceClusterIpRange,
+      serviceNodePorts: [30000, 32767],
+    });
+    manager.defer('apiserver', () => plane.close());
+    const config = { plane, features: defaultFeatures, clock, log, controllers: { only: [] }, addons };
+    const { informers, synced } = await startComponents(manager, config);
+    await synced;
+    return { client: plane.client('test'), informers, stop: () => manager.stop() };
+  });
+}
