@@ -17,7 +17,7 @@ test('all of a kind are turned on at once, but for those that are named', () => 
 
 test('what is as it is asked for is no matter; what Skiff does not heed is told', () => {
   const pairs = ['SidecarContainers=true', 'WatchList=true', 'SELinuxMount=false', 'EnvFiles=false', 'MemoryQoS=true'];
-  expect(readFeatureGates(pairs).unheeded).toEqual(['EnvFiles=false', 'MemoryQoS=true']);
+  expect(readFeatureGates(pairs).unsupported).toEqual(['EnvFiles=false', 'MemoryQoS=true']);
 });
 
 test.each([

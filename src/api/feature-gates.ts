@@ -6,15 +6,15 @@ import { parseBool } from '../schema/go-type-names.ts';
 import { quote } from '../schema/quote.ts';
 
 /** Those that make a difference in Skiff. */
-const heeded = ['GenericWorkload', 'GangScheduling', 'MaxUnavailableStatefulSet', 'StorageVersionMigrator'] as const;
+const supported = ['GenericWorkload', 'GangScheduling', 'MaxUnavailableStatefulSet', 'StorageVersionMigrator'] as const;
 
-export type FeatureGate = (typeof heeded)[number];
+export type FeatureGate = (typeof supported)[number];
 
 /** The gates that are on. */
 export type FeatureGates = ReadonlySet<FeatureGate>;
 
 export const noGates: FeatureGates = new Set();
-export const allGates: FeatureGates = new Set(heeded);
+export const allGates: FeatureGates = new Set(supported);
 
 /** Features that are nothing without another one. */
 const dependencies: Partial<Record<FeatureGate, FeatureGate>> = { GangScheduling: 'GenericWorkload' };
@@ -91,7 +91,7 @@ const known = new Set([...isOff, ...betaOn, ...general]);
 export interface FeatureGateSettings {
   readonly gates: FeatureGates;
   /** Gates that were to be other than they are by default, and that make no difference here: worth a warning. */
-  readonly unheeded: readonly string[];
+  readonly unsupported: readonly string[];
 }
 
 /**
@@ -118,14 +118,14 @@ export function readFeatureGates(pairs: readonly string[]): FeatureGateSettings 
   takeAll('AllAlpha', alpha);
   takeAll('AllBeta', [...betaOff, ...betaOn]);
   const gates = new Set<FeatureGate>();
-  const unheeded: string[] = [];
+  const unsupported: string[] = [];
   for (const [name, on] of asked) {
     if (!known.has(name)) throw new Error(`unrecognized feature gate: ${name}`);
     if (isLocked.has(name) && !on)
       throw new Error(`cannot set feature gate ${name} to false, feature is locked to true`);
-    const gate = heeded.find((one) => one === name);
+    const gate = supported.find((one) => one === name);
     if (gate && on) gates.add(gate);
-    if (!gate && on === isOff.has(name)) unheeded.push(`${name}=${on}`);
+    if (!gate && on === isOff.has(name)) unsupported.push(`${name}=${on}`);
   }
   for (const gate of gates) {
     const needed = dependencies[gate];
@@ -133,7 +133,7 @@ export function readFeatureGates(pairs: readonly string[]): FeatureGateSettings 
       throw new Error(`${gate} is enabled, but depends on features that are disabled: [${needed}]`);
     }
   }
-  return { gates, unheeded };
+  return { gates, unsupported };
 }
 
 function words(text: string): readonly string[] {

@@ -4,7 +4,7 @@ import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 import type { Mutable } from './resource.ts';
 
 /** Who owns which fields, and since when: an entry of managedFields. */
-export interface Owner {
+export interface ManagerEntry {
   readonly manager: string;
   readonly operation: 'Apply' | 'Update';
   readonly apiVersion: string;
@@ -14,22 +14,22 @@ export interface Owner {
 }
 
 /** Owners by what makes them one: an applier keeps its identity over versions. */
-export type Owners = Map<string, Owner>;
+export type Managers = Map<string, ManagerEntry>;
 
 /** Ordered as Kubernetes' identifiers are, which are JSON. */
-export const identity = (owner: Pick<Owner, 'manager' | 'operation' | 'apiVersion' | 'subresource'>): string =>
+export const managerKey = (owner: Pick<ManagerEntry, 'manager' | 'operation' | 'apiVersion' | 'subresource'>): string =>
   `${JSON.stringify(owner.manager)}\0${owner.operation}\0${owner.operation === 'Apply' ? '' : owner.apiVersion}\0${owner.subresource}`;
 
 /** Undefined where an entry cannot be read. */
-export function readOwners(entries: readonly ManagedFieldsEntry[] | undefined): Owners | undefined {
-  const owners: Owners = new Map();
+export function readManagers(entries: readonly ManagedFieldsEntry[] | undefined): Managers | undefined {
+  const managers: Managers = new Map();
   for (const entry of entries ?? []) {
     const { operation, apiVersion = '', fieldsType } = entry;
     const set = FieldSet.fromFieldsV1(entry.fieldsV1 ?? {});
     if ((operation !== 'Apply' && operation !== 'Update') || !apiVersion || fieldsType !== 'FieldsV1' || !set) {
       return undefined;
     }
-    const owner: Owner = {
+    const owner: ManagerEntry = {
       manager: entry.manager ?? '',
       operation,
       apiVersion,
@@ -37,14 +37,14 @@ export function readOwners(entries: readonly ManagedFieldsEntry[] | undefined): 
       time: entry.time,
       set: entry.fieldsV1 ? set : FieldSet.none,
     };
-    owners.set(identity(owner), owner);
+    managers.set(managerKey(owner), owner);
   }
-  return owners;
+  return managers;
 }
 
-export function writeOwners(owners: Owners): ManagedFieldsEntry[] | undefined {
-  if (owners.size === 0) return undefined;
-  const sorted = [...owners.values()].sort(
+export function writeManagers(managers: Managers): ManagedFieldsEntry[] | undefined {
+  if (managers.size === 0) return undefined;
+  const sorted = [...managers.values()].sort(
     (a, b) =>
       order(a.operation, b.operation) ||
       seconds(a) - seconds(b) ||
@@ -55,7 +55,7 @@ export function writeOwners(owners: Owners): ManagedFieldsEntry[] | undefined {
   return sorted.map(entryOf);
 }
 
-function entryOf({ manager, operation, apiVersion, time, set, subresource }: Owner): ManagedFieldsEntry {
+function entryOf({ manager, operation, apiVersion, time, set, subresource }: ManagerEntry): ManagedFieldsEntry {
   const entry: Mutable<ManagedFieldsEntry> = manager ? { manager, operation, apiVersion } : { operation, apiVersion };
   if (time) entry.time = time;
   entry.fieldsType = 'FieldsV1';
@@ -65,31 +65,31 @@ function entryOf({ manager, operation, apiVersion, time, set, subresource }: Own
 }
 
 export const order = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
-const seconds = (owner: Owner): number => (owner.time ? timeToMs(owner.time) / 1000 : 0);
+const seconds = (owner: ManagerEntry): number => (owner.time ? timeToMs(owner.time) / 1000 : 0);
 
 /** Not more owners by update than these; the oldest become one. */
 const MAX_UPDATERS = 10;
 
-export function capUpdaters(owners: Owners): void {
-  if (owners.size <= MAX_UPDATERS) return;
-  const updaters = [...owners].filter(([, owner]) => owner.operation === 'Update');
+export function capUpdateManagers(managers: Managers): void {
+  if (managers.size <= MAX_UPDATERS) return;
+  const updaters = [...managers].filter(([, owner]) => owner.operation === 'Update');
   if (updaters.length <= MAX_UPDATERS) return;
   updaters.sort(([a, x], [b, y]) => seconds(x) - seconds(y) || order(a, b));
   let count = updaters.length;
   const first = new Map<string, string>();
   for (const [id, owner] of updaters) {
     if (count <= MAX_UPDATERS) break;
-    const bucket: Owner = { ...owner, manager: 'ancient-changes', subresource: '' };
-    const bucketId = identity(bucket);
+    const bucket: ManagerEntry = { ...owner, manager: 'ancient-changes', subresource: '' };
+    const bucketId = managerKey(bucket);
     const earlier = first.get(owner.apiVersion);
     if (earlier === undefined) {
       first.set(owner.apiVersion, id);
       continue;
     }
-    const old = owners.get(bucketId) ?? owners.get(earlier);
-    if (!owners.has(bucketId)) owners.delete(earlier);
-    owners.delete(id);
-    owners.set(bucketId, { ...bucket, set: owner.set.union(old?.set ?? FieldSet.none) });
+    const old = managers.get(bucketId) ?? managers.get(earlier);
+    if (!managers.has(bucketId)) managers.delete(earlier);
+    managers.delete(id);
+    managers.set(bucketId, { ...bucket, set: owner.set.union(old?.set ?? FieldSet.none) });
     count--;
   }
 }

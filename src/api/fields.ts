@@ -41,7 +41,7 @@ export class FieldSelector {
   }
 }
 
-export const everyField = new FieldSelector([]);
+export const selectAllFields = new FieldSelector([]);
 
 const escapeValue = (value: string) => value.replace(/[\\,=]/g, '\\$&');
 
@@ -56,7 +56,7 @@ export function parseFieldSelector(text: string): FieldSelector {
   });
   // A term that names nothing and wants nothing is no requirement.
   const requirements = read.filter(({ field, value }) => field !== '' || value !== '');
-  return requirements.length ? new FieldSelector(requirements) : everyField;
+  return requirements.length ? new FieldSelector(requirements) : selectAllFields;
 }
 
 function unescapeValue(value: string): string {

@@ -14,8 +14,8 @@ import type { ObjectSchema } from '../schema/model.ts';
 import { quote } from '../schema/quote.ts';
 import { KeylessElement, type Shape, shapeOf } from '../schema/shape.ts';
 import { formatTime } from '../schema/time.ts';
-import { fieldSetOf, mergeValues, reconciled, removeFields, withNamedFields } from '../schema/typed-value.ts';
-import { capUpdaters, identity, type Owner, type Owners, order, readOwners, writeOwners } from './field-managers.ts';
+import { fieldSetOf, mergeValues, reconcileWithSchema, removeFields, withNamedFields } from '../schema/typed-value.ts';
+import { capUpdateManagers, managerKey, type ManagerEntry, type Managers, order, readManagers, writeManagers } from './field-managers.ts';
 import { lastAppliedFields, MIGRATING_MANAGER, withLastApplied } from './managed-fields-last-applied.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 
@@ -145,20 +145,20 @@ export function keepReset(object: { readonly metadata: { managedFields?: unknown
 }
 
 /** What of other owners' fields a change touches; their sets without it. */
-function release(owners: Owners, self: string, by: FieldManager, comparisonIn: (apiVersion: string) => Comparison) {
-  const conflicts: { owner: Owner; set: FieldSet }[] = [];
-  const left: Owners = new Map();
-  for (const [id, owner] of owners) {
+function release(managers: Managers, self: string, by: FieldManager, comparisonIn: (apiVersion: string) => Comparison) {
+  const conflicts: { entry: ManagerEntry; set: FieldSet }[] = [];
+  const left: Managers = new Map();
+  for (const [id, entry] of managers) {
     if (id === self) {
-      left.set(id, owner);
+      left.set(id, entry);
       continue;
     }
-    if (owner.apiVersion !== by.apiVersion && by.knows?.(owner.apiVersion) === false) continue;
-    const comparison = comparisonIn(owner.apiVersion);
-    const touched = owner.set.intersection(comparison.changed);
-    if (!touched.empty) conflicts.push({ owner, set: touched });
-    const set = owner.set.difference(touched).difference(comparison.removed);
-    if (!set.empty) left.set(id, set === owner.set ? owner : { ...owner, set });
+    if (entry.apiVersion !== by.apiVersion && by.knows?.(entry.apiVersion) === false) continue;
+    const comparison = comparisonIn(entry.apiVersion);
+    const touched = entry.set.intersection(comparison.changed);
+    if (!touched.empty) conflicts.push({ entry, set: touched });
+    const set = entry.set.difference(touched).difference(comparison.removed);
+    if (!set.empty) left.set(id, set === entry.set ? entry : { ...entry, set });
   }
   return { conflicts, left };
 }
@@ -214,17 +214,17 @@ export function trackUpdate(
   const before = asJson(live ?? emptyObject(schema));
   const after = asJson(next);
   const given = entriesOf(after);
-  let owners: Owners | undefined;
+  let managers: Managers | undefined;
   if (by.subresource === '') {
-    if (isReset(given)) owners = new Map();
-    else if (given?.length) owners = readOwners(given);
+    if (isReset(given)) managers = new Map();
+    else if (given?.length) managers = readManagers(given);
   }
-  owners ??= readOwners(entriesOf(before)) ?? new Map();
+  managers ??= readManagers(entriesOf(before)) ?? new Map();
   // Objects that were never tracked stay untracked until somebody applies.
-  if (owners.size === 0 && live) return undefined;
+  if (managers.size === 0 && live) return undefined;
   try {
     const compared = given === entriesOf(before) ? asJson : withoutManagedFields;
-    return writeOwners(update(shapeOf(schema), compared(before), compared(after), owners, by));
+    return writeManagers(update(shapeOf(schema), compared(before), compared(after), managers, by));
   } catch (error) {
     // The write is as good as any; who owns what cannot be said any more.
     if (error instanceof KeylessElement) return undefined;
@@ -236,25 +236,25 @@ export function trackUpdate(
 const reconciledSets = new WeakMap<FieldSet, { readonly shape: Shape; readonly set: FieldSet }>();
 
 /** Brings owners in line with a schema that was changed since they wrote. */
-function reconcileOwners(shape: Shape, owners: Owners, apiVersion: string): void {
-  for (const [id, owner] of owners) {
-    if (owner.apiVersion !== apiVersion) continue;
-    let known = reconciledSets.get(owner.set);
+function reconcileManagers(shape: Shape, managers: Managers, apiVersion: string): void {
+  for (const [id, entry] of managers) {
+    if (entry.apiVersion !== apiVersion) continue;
+    let known = reconciledSets.get(entry.set);
     if (known?.shape !== shape) {
-      known = { shape, set: reconciled(shape, owner.set) };
-      reconciledSets.set(owner.set, known);
+      known = { shape, set: reconcileWithSchema(shape, entry.set) };
+      reconciledSets.set(entry.set, known);
     }
-    if (known.set !== owner.set) owners.set(id, { ...owner, set: known.set });
+    if (known.set !== entry.set) managers.set(id, { ...entry, set: known.set });
   }
 }
 
-function update(shape: Shape, before: JsonObject, after: JsonObject, owners: Owners, by: FieldManager): Owners {
-  reconcileOwners(shape, owners, by.apiVersion);
+function update(shape: Shape, before: JsonObject, after: JsonObject, managers: Managers, by: FieldManager): Managers {
+  reconcileManagers(shape, managers, by.apiVersion);
   const comparison = ignoring(compareValues(shape, before, after), by.ignore);
-  const { left } = release(owners, '', by, comparisons(comparison, before, after, by));
+  const { left } = release(managers, '', by, comparisons(comparison, before, after, by));
   const set = stripped(comparison.changed);
   if (!set.empty) {
-    const owner: Owner = {
+    const entry: ManagerEntry = {
       manager: by.manager || 'unknown',
       operation: 'Update',
       apiVersion: by.apiVersion,
@@ -262,10 +262,10 @@ function update(shape: Shape, before: JsonObject, after: JsonObject, owners: Own
       time: formatTime(by.now),
       set,
     };
-    const id = identity(owner);
-    left.set(id, { ...owner, set: set.union(left.get(id)?.set ?? FieldSet.none) });
+    const id = managerKey(entry);
+    left.set(id, { ...entry, set: set.union(left.get(id)?.set ?? FieldSet.none) });
   }
-  capUpdaters(left);
+  capUpdateManagers(left);
   return left;
 }
 
@@ -293,15 +293,15 @@ export function applyConfiguration(
   }
   const stored = asJson(live ?? emptyObject(schema));
   const before = withoutManagedFields(stored);
-  let owners = readOwners(entriesOf(stored)) ?? new Map<string, Owner>();
-  if (owners.size === 0 && live) {
+  let managers = readManagers(entriesOf(stored)) ?? new Map<string, ManagerEntry>();
+  if (managers.size === 0 && live) {
     const first: FieldManager = { ...by, manager: 'before-first-apply' };
-    owners = update(shape, emptyObject(schema), before, owners, first);
-  } else reconcileOwners(shape, owners, by.apiVersion);
+    managers = update(shape, emptyObject(schema), before, managers, first);
+  } else reconcileManagers(shape, managers, by.apiVersion);
 
   const migrates = by.manager === MIGRATING_MANAGER;
   const applied = fieldSetOf(shape, config);
-  const self: Owner = {
+  const self: ManagerEntry = {
     manager: by.manager,
     operation: 'Apply',
     apiVersion: by.apiVersion,
@@ -309,20 +309,20 @@ export function applyConfiguration(
     time: formatTime(by.now),
     set: by.ignore ? applied.excluding(by.ignore) : applied,
   };
-  const id = identity(self);
-  const last = owners.get(id);
-  owners.set(id, self);
+  const id = managerKey(self);
+  const last = managers.get(id);
+  managers.set(id, self);
 
-  const merged = prune(shape, mergeValues(shape, before, config), owners, last?.set);
+  const merged = prune(shape, mergeValues(shape, before, config), managers, last?.set);
   const whole = compareValues(shape, before, merged);
   const comparison = ignoring(whole, by.ignore);
-  const { conflicts, left } = release(owners, id, by, comparisons(comparison, before, merged, by));
+  const { conflicts, left } = release(managers, id, by, comparisons(comparison, before, merged, by));
   if (conflicts.length > 0 && !by.force) {
     const allowed = migrates ? lastAppliedFields(schema, by.apiVersion, before) : FieldSet.none;
     const named = conflicts
-      .map(({ owner, set }) => ({
-        id: identity(owner),
-        manager: describe(owner),
+      .map(({ entry, set }) => ({
+        id: managerKey(entry),
+        manager: describe(entry),
         paths: [...set.difference(allowed).paths()],
       }))
       .filter(({ paths }) => paths.length > 0);
@@ -335,13 +335,13 @@ export function applyConfiguration(
   // An apply that changes nothing leaves the time as it was; who joins with one has none.
   else left.set(id, { ...self, set, time: unchanged ? last?.time : self.time });
   const object = isJsonObject(merged) ? merged : {};
-  return { object: migrates ? withLastApplied(object, asJson(config)) : object, managedFields: writeOwners(left) };
+  return { object: migrates ? withLastApplied(object, asJson(config)) : object, managedFields: writeManagers(left) };
 }
 
-function prune(shape: Shape, merged: unknown, owners: Owners, last: FieldSet | undefined): unknown {
+function prune(shape: Shape, merged: unknown, managers: Managers, last: FieldSet | undefined): unknown {
   if (!last || last.empty) return merged;
   let owned = FieldSet.none;
-  for (const owner of owners.values()) owned = owned.union(owner.set);
+  for (const entry of managers.values()) owned = owned.union(entry.set);
   // What was applied before is owned still: nothing goes.
   if (last.difference(owned).empty) return merged;
   const full = (set: FieldSet) => withNamedFields(shape, set);
@@ -354,9 +354,9 @@ function prune(shape: Shape, merged: unknown, owners: Owners, last: FieldSet | u
 }
 
 /** How conflicts name an owner. */
-function describe(owner: Owner): string {
-  const name = quote(owner.manager) + (owner.subresource ? ` with subresource ${quote(owner.subresource)}` : '');
-  return owner.operation === 'Update' ? `${name} using ${owner.apiVersion}` : name;
+function describe(entry: ManagerEntry): string {
+  const name = quote(entry.manager) + (entry.subresource ? ` with subresource ${quote(entry.subresource)}` : '');
+  return entry.operation === 'Update' ? `${name} using ${entry.apiVersion}` : name;
 }
 
 /** "namespace/name; group/version, Kind=Kind". */

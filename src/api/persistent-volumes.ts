@@ -41,7 +41,7 @@ export function claimNamesOf(pod: Pod): string[] {
 }
 
 /** Why a claim that an ephemeral volume needs cannot be used for it; undefined where it was made for this pod. */
-export function notMadeFor(pod: Pod, claim: PersistentVolumeClaim): string | undefined {
+export function ephemeralClaimProblem(pod: Pod, claim: PersistentVolumeClaim): string | undefined {
   if (claim.metadata.ownerReferences?.some(({ controller, uid }) => controller && uid === pod.metadata.uid))
     return undefined;
   const { namespace = '', name } = claim.metadata;
@@ -91,7 +91,7 @@ export const storageOf = (amounts: { readonly [resource: string]: string } | und
   amounts?.storage ?? '0';
 
 /** Why a volume will not do for a claim, whoever has it; undefined where it will. */
-export function unsuitable(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
+export function volumeMismatch(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
   const { spec, metadata } = volume;
   if (metadata.deletionTimestamp) return `the volume is marked for deletion "${metadata.name}"`;
   if (compareQuantities(storageOf(spec.capacity), storageOf(claim.spec.resources.requests)) < 0)
@@ -132,7 +132,7 @@ export function findVolume(
       return node && !isReachableFrom(volume, node) ? undefined : volume;
     }
     // Others are about to change, and writing them would fail.
-    if (reservedOnly || status.phase !== 'Available' || unsuitable(volume, claim)) continue;
+    if (reservedOnly || status.phase !== 'Available' || volumeMismatch(volume, claim)) continue;
     if (selector && !selector.matches(metadata.labels)) continue;
     if (node && !isReachableFrom(volume, node)) continue;
     if (!best || isBetter(volume, best, node !== undefined)) best = volume;

@@ -29,7 +29,7 @@ export function resourceClaimNamesOf(pod: Pod): string[] {
 }
 
 /** Whether a claim was made for a pod: what a pod's template asks for is nobody else's. */
-export const isMadeFor = ({ metadata }: ResourceClaim, pod: Pod): boolean =>
+export const isClaimForPod = ({ metadata }: ResourceClaim, pod: Pod): boolean =>
   metadata.ownerReferences?.some(({ controller, uid }) => controller && uid === pod.metadata.uid) ?? false;
 
 /** Whether the scheduler made it for a pod that asks for devices as extended resources. */

@@ -1,5 +1,5 @@
 import { FieldSet, nameStep } from '../schema/field-set.ts';
-import { type Owner, type Owners, readOwners, writeOwners } from './field-managers.ts';
+import { type ManagerEntry, type Managers, readManagers, writeManagers } from './field-managers.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 
 const SCALE_VERSION = 'autoscaling/v1';
@@ -13,29 +13,29 @@ const owns = (set: FieldSet, path: readonly string[]): boolean =>
 const replicas = ['spec', 'replicas'];
 
 /** The owners of an object's Scale: of its `spec.replicas` those of the object's field at `path`. */
-export function scaleOwners(
+export function scaleManagedFields(
   entries: readonly ManagedFieldsEntry[] | undefined,
   apiVersion: string,
   path: readonly string[],
 ): readonly ManagedFieldsEntry[] | undefined {
-  const owners: Owners = new Map();
-  for (const [id, owner] of readOwners(entries) ?? []) {
+  const owners: Managers = new Map();
+  for (const [id, owner] of readManagers(entries) ?? []) {
     if (owner.apiVersion !== apiVersion || !owns(owner.set, path)) continue;
     owners.set(id, { ...owner, apiVersion: SCALE_VERSION, set: fieldAt(replicas) });
   }
-  return writeOwners(owners);
+  return writeManagers(owners);
 }
 
 /** The other way: the owners of an object after its Scale was applied and has got the owners `scale`. */
-export function parentOwners(
+export function parentManagedFields(
   entries: readonly ManagedFieldsEntry[] | undefined,
   apiVersion: string,
   path: readonly string[],
   scale: readonly ManagedFieldsEntry[] | undefined,
 ): readonly ManagedFieldsEntry[] | undefined {
-  const before = readOwners(entries) ?? new Map<string, Owner>();
-  const ofScale = readOwners(scale) ?? new Map<string, Owner>();
-  const owners: Owners = new Map();
+  const before = readManagers(entries) ?? new Map<string, ManagerEntry>();
+  const ofScale = readManagers(scale) ?? new Map<string, ManagerEntry>();
+  const owners: Managers = new Map();
   const field = fieldAt(path);
   for (const [id, owner] of before) {
     if (owner.apiVersion !== apiVersion) continue;
@@ -46,5 +46,5 @@ export function parentOwners(
   for (const [id, owner] of ofScale) {
     if (owns(owner.set, replicas)) owners.set(id, { ...owner, apiVersion, time: before.get(id)?.time, set: field });
   }
-  return writeOwners(owners);
+  return writeManagers(owners);
 }

@@ -13,7 +13,7 @@ const words: Readonly<Record<number, string>> = {
 };
 
 /** What client-go says of an answer that is no success and no Status. `text`: what the answer said. */
-export function statusWords(status: number, text: string): string {
+export function genericStatusMessage(status: number, text: string): string {
   if (status === 403 || status === 415) return text;
   if (status === 406) {
     const silent = text === '' || text === 'unknown';

@@ -21,23 +21,23 @@ function beginning(bytes: Buffer): string {
 }
 
 /** What complaints about a text's type begin with. */
-export const MISTYPED = "couldn't get version/kind; json parse error: ";
+export const KIND_PARSE_ERROR = "couldn't get version/kind; json parse error: ";
 const META = 'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }';
 
 /** Why JSON.parse refused a text. */
-export function parseComplaint(error: unknown, bytes: Buffer): string {
+export function parseErrorMessage(error: unknown, bytes: Buffer): string {
   const why = error instanceof DepthError ? error.message : (jsonSyntaxError(bytes) ?? 'unexpected end of JSON input');
-  return MISTYPED + why;
+  return KIND_PARSE_ERROR + why;
 }
 
 /** Why a JSON value has no kind to read; undefined where it may have one. */
-export function metaComplaint(value: unknown): string | undefined {
+export function typeMetaError(value: unknown): string | undefined {
   if (value === null) return undefined;
-  if (!isJsonObject(value)) return `${MISTYPED}json: cannot unmarshal ${kindOf(value)} into Go value of type ${META}`;
+  if (!isJsonObject(value)) return `${KIND_PARSE_ERROR}json: cannot unmarshal ${kindOf(value)} into Go value of type ${META}`;
   for (const field of ['apiVersion', 'kind'] as const) {
     const found = value[field];
     if (found === undefined || found === null || typeof found === 'string') continue;
-    return `${MISTYPED}json: cannot unmarshal ${kindOf(found)} into Go struct field .${field} of type string`;
+    return `${KIND_PARSE_ERROR}json: cannot unmarshal ${kindOf(found)} into Go struct field .${field} of type string`;
   }
   const { apiVersion } = value;
   if (typeof apiVersion !== 'string' || apiVersion.split('/').length <= 2) return undefined;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { complaints, coreFixture } from '../../test/support/core-fixture.ts';
+import { problems, coreFixture } from '../../test/support/core-fixture.ts';
 import type { JsonObject } from '../schema/json.ts';
 import { strategies } from './strategies/index.ts';
 
@@ -102,7 +102,7 @@ test.each<[string, Body, readonly string[]]>([
 ])('what is wrong with new %s', async (resource, body, expected) => {
   await using f = coreFixture({ strategies });
   const { create } = api(f, resource);
-  expect(await complaints(create(body))).toEqual(expected);
+  expect(await problems(create(body))).toEqual(expected);
 });
 
 test.each<[string, Body, Body, readonly string[]]>([
@@ -135,14 +135,14 @@ test.each<[string, Body, Body, readonly string[]]>([
   await using f = coreFixture({ strategies });
   const { create, replace } = api(f, resource);
   await create(before);
-  expect(await complaints(replace(after))).toEqual(expected);
+  expect(await problems(replace(after))).toEqual(expected);
 });
 
 test('an empty list is shown as such where a claim may not change', async () => {
   await using f = coreFixture({ strategies });
   const { create, merge } = api(f, 'persistentvolumeclaims');
   await create({ spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1' } } } });
-  const [, why] = await complaints(merge({ spec: { accessModes: [] } }));
+  const [, why] = await problems(merge({ spec: { accessModes: [] } }));
   expect(why).toContain('\n- "AccessModes": [\n-  "ReadWriteOnce"\n- ],\n+ "AccessModes": [],\n');
 });
 
@@ -150,10 +150,10 @@ test('a namespace is finalized by name', async () => {
   await using f = coreFixture({ strategies });
   const { create, replace } = api(f, 'namespaces');
   await create({});
-  expect(await complaints(replace({ spec: { finalizers: ['foregroundDeletion', 'x'] } }, 'finalize'))).toEqual([
+  expect(await problems(replace({ spec: { finalizers: ['foregroundDeletion', 'x'] } }, 'finalize'))).toEqual([
     `spec.finalizers[1]: Invalid value: "x": ${NOT_OWN}`,
   ]);
-  expect(await complaints(replace({ spec: { finalizers: ['a.b/c'] } }, 'finalize'))).toEqual([]);
+  expect(await problems(replace({ spec: { finalizers: ['a.b/c'] } }, 'finalize'))).toEqual([]);
 });
 
 test('a new node has no configuration of the removed kind, nor does its status get any', async () => {

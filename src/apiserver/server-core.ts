@@ -5,9 +5,9 @@ import { model as builtinModel } from '../api/model.ts';
 import { groupResourceName, type KubeObject, type Mutable } from '../api/resource.ts';
 import type { Model } from '../schema/resolve.ts';
 import type { Clock } from '../utils/clock.ts';
-import { Pace, turns } from '../utils/turns.ts';
+import { Pacer, turns } from '../utils/turns.ts';
 import { AdmissionChain } from './admission/chain.ts';
-import { refusal, refusalText } from './authorization/forbidden.ts';
+import { authorizationError, denialReason } from './authorization/forbidden.ts';
 import { WatchCaches } from './cache/caches.ts';
 import type { Entry } from './cache/entry.ts';
 import { inStoredFields } from './cache/field-labels.ts';
@@ -15,7 +15,7 @@ import { CachedObjects } from './cache/object-reader.ts';
 import { Reader } from './cache/reader.ts';
 import { validateListOptions } from './cache/resource-version.ts';
 import { splitSelection } from './cache/selection.ts';
-import { identity, type Versions, versionsOf, viewed } from './conversion/versions.ts';
+import { identity, type Versions, versionsOf, toServedVersion } from './conversion/versions.ts';
 import { builtinHooks, type CoreOptions } from './core-options.ts';
 import { listCustom } from './custom/converted-list.ts';
 import { ConvertedSink } from './custom/converted-watch.ts';
@@ -56,12 +56,12 @@ import { createAgain, createAnew } from './registry/repeated-creates.ts';
 import { checkScales, scaleOf } from './registry/scale.ts';
 import { scalePathsOf, updateScale } from './registry/scale-update.ts';
 import {
-  answer,
+  unstoredResponse,
   attributesOf,
   checkIdentity,
   expectedKind,
   isBindings,
-  mustServe,
+  requireVerb,
   type Selectors,
 } from './registry/targets.ts';
 import { prepareVirtual } from './registry/virtual.ts';
@@ -120,7 +120,7 @@ export class Core implements ApiCore {
       hooks: { ...builtinHooks(options, this.#caches, random), ...options.hooks },
       objects: this.objects,
       refusal: (context, target, asked) =>
-        refusalText(options.authorizer, { ...attributesOf(context, target, asked.verb, none), ...asked }),
+        denialReason(options.authorizer, { ...attributesOf(context, target, asked.verb, none), ...asked }),
       gates: options.gates ?? noGates,
       namespaceLabels: (name) => this.objects.get('', 'v1', 'namespaces', '', name)?.metadata.labels ?? {},
     });
@@ -133,33 +133,33 @@ export class Core implements ApiCore {
 
   async get(context: RequestContext, target: Target, options: { resourceVersion?: string }): Promise<Stored> {
     await this.#authorize(context, target, 'get');
-    mustServe(target, 'get');
+    requireVerb(target, 'get');
     const virtual = this.#virtualOf(target);
     if (virtual) {
       if (!virtual.get) throw errors.methodNotAllowed();
-      return answer(await virtual.get(context, target));
+      return unstoredResponse(await virtual.get(context, target));
     }
     const versions = this.#versions(target.resource);
     const entry = await this.#reader.get(versions.storage, target.namespace, target.name, options.resourceVersion);
     if (!entry) throw errors.notFound(groupResourceOf(target.resource), target.name);
     if (target.subresource === 'scale') {
-      const { object } = await viewed(versions, entry);
+      const { object } = await toServedVersion(versions, entry);
       const paths = scalePathsOf(target);
       if (target.resource.custom) checkScales(object, paths);
-      return answer(scaleOf(object, paths), entry);
+      return unstoredResponse(scaleOf(object, paths), entry);
     }
-    return viewed(versions, entry);
+    return toServedVersion(versions, entry);
   }
 
   async list(context: RequestContext, target: Target, options: ListParameters): Promise<StoredList> {
     await this.#authorize(context, target, 'list', options);
-    mustServe(target, 'list');
+    requireVerb(target, 'list');
     validateListOptions(options, false);
     const virtual = this.#virtualOf(target);
     if (virtual) {
       if (!virtual.list) throw errors.methodNotAllowed();
       const items = await virtual.list(context, target, options);
-      return { resource: target.resource, items: items.map((item) => answer(item)), resourceVersion: '' };
+      return { resource: target.resource, items: items.map((item) => unstoredResponse(item)), resourceVersion: '' };
     }
     return this.#list(target, options);
   }
@@ -181,7 +181,7 @@ export class Core implements ApiCore {
     sink: CoreWatchSink,
   ): Promise<CoreWatch> {
     await this.#authorize(context, target, 'watch', options);
-    mustServe(target, 'watch');
+    requireVerb(target, 'watch');
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     validateListOptions(options, !options.byPath);
     const { resource, namespace, name } = target;
@@ -209,7 +209,7 @@ export class Core implements ApiCore {
   async create(context: RequestContext, target: Target, body: Body, options: WriteParameters): Promise<Stored> {
     await this.#authorize(context, target, 'create');
     validateWriteOptions('CreateOptions', options);
-    mustServe(target, 'create');
+    requireVerb(target, 'create');
     const virtual = this.#virtualOf(target);
     if (virtual) {
       if (!virtual.create) throw errors.methodNotAllowed();
@@ -230,7 +230,7 @@ export class Core implements ApiCore {
         await admission.mutate(request);
         await admission.validate(request);
       }
-      return answer(await virtual.create(context, target, object));
+      return unstoredResponse(await virtual.create(context, target, object));
     }
     if (target.subresource !== '' || isBindings(target)) return this.#createSubresource(context, target, body, options);
     const versions = this.#versions(target.resource);
@@ -240,7 +240,7 @@ export class Core implements ApiCore {
     const again = repeated && createAgain(this.#registry, write, repeated);
     if (again) {
       context.observer?.decoded(repeated.object);
-      return viewed(versions, await again);
+      return toServedVersion(versions, await again);
     }
     const began = performance.now();
     const object = this.#decode(context, expected, body, options, repeated);
@@ -249,7 +249,7 @@ export class Core implements ApiCore {
     const stored = repeated
       ? createAnew(this.#registry, write, written, repeated)
       : this.#registry.create(write, written);
-    return viewed(versions, await stored);
+    return toServedVersion(versions, await stored);
   }
 
   /** POST to a pod: binding and eviction. The legacy collection of bindings names its pod in the body. */
@@ -281,10 +281,10 @@ export class Core implements ApiCore {
       await admission.mutate(request);
       await admission.validate(request);
     }
-    if (subresource === 'eviction') return answer(await evictPod(this.#registry, this.resources, write, object));
+    if (subresource === 'eviction') return unstoredResponse(await evictPod(this.#registry, this.resources, write, object));
     // Decoded over the model's Binding.
     if (subresource === 'binding' || isBindings(target)) {
-      return answer(await bindPod(this.#registry, write, object as unknown as Binding));
+      return unstoredResponse(await bindPod(this.#registry, write, object as unknown as Binding));
     }
     throw errors.methodNotAllowed();
   }
@@ -297,7 +297,7 @@ export class Core implements ApiCore {
   ): Promise<{ stored: Stored; created: boolean }> {
     await this.#authorize(context, target, 'update');
     validateWriteOptions('UpdateOptions', options);
-    mustServe(target, 'update');
+    requireVerb(target, 'update');
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     const expected = expectedKind(this.#model, target);
     const began = performance.now();
@@ -317,7 +317,7 @@ export class Core implements ApiCore {
       fresh = undefined;
       return this.#forWriting(write, versions, object);
     });
-    return { stored: await viewed(versions, stored), created };
+    return { stored: await toServedVersion(versions, stored), created };
   }
 
   async patch(
@@ -329,16 +329,16 @@ export class Core implements ApiCore {
     await this.#authorize(context, target, 'patch');
     validatePatchOptions(options, patch.type);
     context.observer?.patched(patch.value);
-    mustServe(target, 'patch');
+    requireVerb(target, 'patch');
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     const write = { ...this.#write(context, target, options, patch.type === 'apply'), patches: true as const };
     const change = patcher(context, target, patch, options, { model: this.#model, clock: this.#clock });
     const versions = this.#versions(target.resource);
     if (target.subresource === 'scale') return updateScale(this.#registry, versions, write, change);
     const make = async (old: Entry | undefined) =>
-      this.#forWriting(write, versions, await change(old && (await viewed(versions, old)).object));
+      this.#forWriting(write, versions, await change(old && (await toServedVersion(versions, old)).object));
     const { stored, created } = await this.#registry.update(write, make, patch.type === 'apply');
-    return { stored: await viewed(versions, stored), created };
+    return { stored: await toServedVersion(versions, stored), created };
   }
 
   /** Custom resources are written in the version of the request. */
@@ -349,7 +349,7 @@ export class Core implements ApiCore {
   async delete(context: RequestContext, target: Target, options: DeleteParameters): Promise<DeleteResult> {
     await this.#authorize(context, target, 'delete');
     validateDeleteOptions(options);
-    mustServe(target, 'delete');
+    requireVerb(target, 'delete');
     if (target.subresource !== '' || this.#virtualOf(target)) throw errors.methodNotAllowed();
     warnOfOrphans(context, target, options);
     return this.#delete(context, target, options);
@@ -365,7 +365,7 @@ export class Core implements ApiCore {
     const result = await deleteObject(this.#registry, write, options);
     const versions = this.#versions(target.resource);
     if (versions.storage === target.resource && !versions.prepare) return result;
-    return { ...result, stored: await viewed(versions, result.stored) };
+    return { ...result, stored: await toServedVersion(versions, result.stored) };
   }
 
   async deleteCollection(
@@ -375,7 +375,7 @@ export class Core implements ApiCore {
     parameters: ListParameters,
   ): Promise<StoredList> {
     await this.#authorize(context, target, 'deletecollection', parameters);
-    mustServe(target, 'deletecollection');
+    requireVerb(target, 'deletecollection');
     validateListOptions(parameters, false);
     validateDeleteOptions(options);
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
@@ -383,7 +383,7 @@ export class Core implements ApiCore {
     const list = await this.#list(target, parameters);
     const queue = list.items.values();
     let failure: unknown;
-    const pace = new Pace();
+    const pace = new Pacer();
     const work = async (): Promise<void> => {
       for (const item of queue) {
         if (pace.over) await pace.rest();
@@ -430,7 +430,7 @@ export class Core implements ApiCore {
     const decision = this.#authorizer.authorize(attributes);
     const enforce = (made: Awaited<typeof decision>): void => {
       context.observer?.decided(made);
-      if (!made.allowed) throw refusal(attributes, made);
+      if (!made.allowed) throw authorizationError(attributes, made);
     };
     return decision instanceof Promise ? decision.then(enforce) : enforce(decision);
   }

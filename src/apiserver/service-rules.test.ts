@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { complaints, coreFixture } from '../../test/support/core-fixture.ts';
+import { problems, coreFixture } from '../../test/support/core-fixture.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/resource.ts';
 import { strategies } from './strategies/index.ts';
@@ -59,7 +59,7 @@ test.each<[string, Spec, readonly string[]]>([
   ],
 ])('a new Service: %s', async (_, spec, expected) => {
   await using f = coreFixture({ strategies });
-  expect(await complaints(f.client.resource(services).create('one', draft(spec)))).toEqual(expected);
+  expect(await problems(f.client.resource(services).create('one', draft(spec)))).toEqual(expected);
 });
 
 const FIXED = 'may not change once set';
@@ -106,7 +106,7 @@ test.each<[string, Spec, Spec, readonly string[]]>([
   await using f = coreFixture({ strategies });
   const all = f.client.resource(services);
   await all.create('one', draft(before));
-  expect(await complaints(all.patch('one', 'a', { type: 'merge', body: { spec: change } }))).toEqual(expected);
+  expect(await problems(all.patch('one', 'a', { type: 'merge', body: { spec: change } }))).toEqual(expected);
 });
 
 test('a second address comes and goes with the policy', async () => {
@@ -117,7 +117,7 @@ test('a second address comes and goes with the policy', async () => {
   const dual = await patch({ ipFamilyPolicy: 'RequireDualStack' });
   expect(dual.spec).toMatchObject({ clusterIP: spec.clusterIP, ipFamilies: ['IPv4', 'IPv6'] });
   expect(dual.spec.clusterIPs).toHaveLength(2);
-  expect(await complaints(patch({ clusterIPs: [spec.clusterIP] }))).toEqual([
+  expect(await problems(patch({ clusterIPs: [spec.clusterIP] }))).toEqual([
     'spec.ipFamilyPolicy: Invalid value: "RequireDualStack": must be \'SingleStack\' to release the secondary cluster IP',
   ]);
   const single = await patch({ ipFamilyPolicy: 'SingleStack' });
@@ -149,5 +149,5 @@ test('what only the former type had goes, and others may have it', async () => {
   const given = [nodePort, made.spec.healthCheckNodePort];
   const ports = given.map((nodePort, i) => ({ name: `p${i}`, port: i + 1, nodePort }));
   const other = { ...draft({ type: 'NodePort', ports }), metadata: { name: 'b' } };
-  expect(await complaints(all.create('one', other))).toEqual([]);
+  expect(await problems(all.create('one', other))).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /** Estimates of calls of the libraries: Kubernetes' own, and cel-go's of lists and sets. */
-import { add, type CostNode, type Estimate, fixed, MOST, multiply, scale, union } from './estimate.ts';
+import { add, type CostNode, type Estimate, fixed, MAX_ESTIMATE, multiply, scale, union } from './estimate.ts';
 
 const TRAVERSAL = 0.1;
 const REGEX = 0.25;
@@ -69,7 +69,7 @@ const split: Rule = ({ target, args, size }) => {
   const text = size(target);
   const limit = args[1]?.expr;
   const max = limit?.kind === 'literal' && typeof limit.value === 'number' ? limit.value : text.max;
-  return { cost: scale(text, 2 * TRAVERSAL), size: { min: 0, max: max < 0 ? MOST : max } };
+  return { cost: scale(text, 2 * TRAVERSAL), size: { min: 0, max: max < 0 ? MAX_ESTIMATE : max } };
 };
 
 const join: Rule = ({ target, args: [separator], size }) => {
@@ -156,7 +156,7 @@ function written(node: CostNode | undefined, otherwise: number): number {
 }
 
 /** Of unsigned numbers: less than nothing is the most there is. */
-const difference = (a: number, b: number): number => (a < b ? MOST : a - b);
+const difference = (a: number, b: number): number => (a < b ? MAX_ESTIMATE : a - b);
 
 const sets =
   (factor: number): Rule =>
@@ -176,10 +176,10 @@ const byOverload = new Map<string, Rule>([
     ({ target, args, size }) =>
       target && allocating(1, fixed(difference(written(args[1], size(target).max), written(args[0], 0)))),
   ],
-  ['lists_range', ({ args }) => allocating(1, fixed(written(args[0], MOST)))],
+  ['lists_range', ({ args }) => allocating(1, fixed(written(args[0], MAX_ESTIMATE)))],
   ['list_reverse', ({ target, size }) => target && allocating(1, size(target))],
   ['list_flatten', ({ target, size }) => target && allocating(1, size(target))],
-  ['list_flatten_int', ({ target, args, size }) => target && allocating(written(args[0], MOST), size(target))],
+  ['list_flatten_int', ({ target, args, size }) => target && allocating(written(args[0], MAX_ESTIMATE), size(target))],
   ['list_distinct', ({ target, size }) => target && allocating(2, multiply(size(target), size(target)))],
 ]);
 

@@ -12,7 +12,7 @@ import {
   type EntrySize,
   type Estimate,
   fixed,
-  MOST,
+  MAX_ESTIMATE,
   multiply,
   scale,
   UNKNOWN,
@@ -325,7 +325,7 @@ const comparing = new Set([
 ]);
 
 /** What a union of nothing starts from. */
-const emptyUnion = (of: readonly unknown[]): Estimate => ({ min: of.length === 0 ? 0 : MOST, max: 0 });
+const emptyUnion = (of: readonly unknown[]): Estimate => ({ min: of.length === 0 ? 0 : MAX_ESTIMATE, max: 0 });
 
 function unionEntries(a: EntrySize | undefined, b: EntrySize | undefined): EntrySize | undefined {
   return a && b && { container: a.container, key: union(a.key, b.key), value: union(a.value, b.value) };

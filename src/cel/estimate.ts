@@ -24,19 +24,19 @@ export interface EntrySize {
 }
 
 /** More cannot be counted; it also stands for what nobody knows. */
-export const MOST = 2 ** 64;
-export const UNKNOWN: Estimate = { min: 0, max: MOST };
+export const MAX_ESTIMATE = 2 ** 64;
+export const UNKNOWN: Estimate = { min: 0, max: MAX_ESTIMATE };
 export const fixed = (value: number): Estimate => ({ min: value, max: value });
 export const add = (a: Estimate, b: Estimate): Estimate => ({
-  min: Math.min(MOST, a.min + b.min),
-  max: Math.min(MOST, a.max + b.max),
+  min: Math.min(MAX_ESTIMATE, a.min + b.min),
+  max: Math.min(MAX_ESTIMATE, a.max + b.max),
 });
 export const union = (a: Estimate, b: Estimate): Estimate => ({
   min: Math.min(a.min, b.min),
   max: Math.max(a.max, b.max),
 });
 
-const product = (a: number, b: number): number => Math.min(MOST, a * b);
+const product = (a: number, b: number): number => Math.min(MAX_ESTIMATE, a * b);
 
 export const multiply = (a: Estimate, b: Estimate): Estimate => ({
   min: product(a.min, b.min),

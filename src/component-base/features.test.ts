@@ -23,9 +23,9 @@ test('the more exact word counts', () => {
 });
 
 test('stable versions are always there, and who wants them gone is told', () => {
-  const { serves, unheeded } = readFeatureFlags({ runtimeConfig: ['apps/v1=false', 'batch/v1beta1=true'] });
+  const { serves, unsupported } = readFeatureFlags({ runtimeConfig: ['apps/v1=false', 'batch/v1beta1=true'] });
   expect(serves('apps', 'v1', 'deployments')).toBe(true);
-  expect(unheeded).toEqual(['apps/v1=false', 'batch/v1beta1=true']);
+  expect(unsupported).toEqual(['apps/v1=false', 'batch/v1beta1=true']);
 });
 
 test.each([

@@ -54,9 +54,9 @@ const classes: readonly (readonly [name: string, versions: RegExp])[] = [
  * Reads the flags as kube-apiserver v1.36 does; throws a ConfigurationError, in its words, for what it would not start
  * with. `unheeded`: what it would heed and Skiff does not, or not in full, for a warning.
  */
-export function readFeatureFlags(flags: FeatureFlags): Features & { readonly unheeded: readonly string[] } {
+export function readFeatureFlags(flags: FeatureFlags): Features & { readonly unsupported: readonly string[] } {
   try {
-    const { gates, unheeded } = readFeatureGates(flags.featureGates ?? []);
+    const { gates, unsupported } = readFeatureGates(flags.featureGates ?? []);
     const versions = readRuntimeConfig(flags.runtimeConfig ?? []);
     return {
       gates,
@@ -64,15 +64,15 @@ export function readFeatureFlags(flags: FeatureFlags): Features & { readonly unh
         const gate = gated[apiVersionOf({ group, version })];
         return isStable(version) || ((!gate || gates.has(gate)) && versions.wants(group, version, resource));
       },
-      unheeded: [...unheeded, ...versions.unheeded],
+      unsupported: [...unsupported, ...versions.unsupported],
     };
   } catch (error) {
     throw new ConfigurationError(messageOf(error));
   }
 }
 
-export function warnOfUnheeded(unheeded: readonly string[], log: Logger): void {
-  if (unheeded.length > 0) log.warn(`Skiff does not heed, or not in full: ${unheeded.join(', ')}`);
+export function warnOfUnsupportedGates(unsupported: readonly string[], log: Logger): void {
+  if (unsupported.length > 0) log.warn(`Skiff does not heed, or not in full: ${unsupported.join(', ')}`);
 }
 
 function readRuntimeConfig(pairs: readonly string[]) {
@@ -87,26 +87,26 @@ function readRuntimeConfig(pairs: readonly string[]) {
   if (asked.size === 1 && asked.get('api/all') === false) {
     throw new Error('invalid runtime-config with only api/all=false');
   }
-  const unheeded: string[] = [];
+  const unsupported: string[] = [];
   const unknown: string[] = [];
   for (const [key, on] of asked) {
     const [group = '', version = '', ...more] = key.split('/');
     if (classes.some(([name]) => name === key)) {
       // Stable versions stay; of the others Skiff has few.
-      if (on !== (key === 'api/ga')) unheeded.push(`${key}=${on}`);
+      if (on !== (key === 'api/ga')) unsupported.push(`${key}=${on}`);
       continue;
     }
     if (version === '' || more.length > 1) throw new Error(`runtime-config invalid key ${key}`);
     const name = apiVersionOf({ group, version });
     if (!groupVersions.some((gv) => gv.group === group && !gv.addOn)) unknown.push(`${group}/${version}`);
     else if (groupVersions.some((gv) => gv.group === group && gv.version === version)) {
-      if (!on && isStable(version)) unheeded.push(`${key}=false`);
+      if (!on && isStable(version)) unsupported.push(`${key}=false`);
     } else if (!isUnservedVersion(name)) throw new Error(`group version ${name} that has not been registered`);
-    else if (on) unheeded.push(`${key}=true`);
+    else if (on) unsupported.push(`${key}=true`);
   }
   if (unknown.length > 0) throw new Error(`unknown api groups ${unknown.sort().join(',')}`);
   return {
-    unheeded,
+    unsupported,
     wants(group: string, version: string, resource: string): boolean {
       const own = asked.get(`${group}/${version}/${resource}`) ?? asked.get(`${group}/${version}`);
       if (own !== undefined) return own;

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { FakeCluster, makeService } from '../../test/support/proxy-fixtures.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
-import { HOLDER } from '../api/load-balancer.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import type { Run } from '../dataplane/run.ts';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
@@ -29,7 +29,7 @@ const put = (name: string, holder: string, ip: string) => {
   const base = makeService(name, { type: 'LoadBalancer' });
   const service: Service = {
     ...base,
-    metadata: { ...base.metadata, annotations: { [HOLDER]: holder } },
+    metadata: { ...base.metadata, annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: holder } },
     status: { loadBalancer: { ingress: [{ ip }] } },
   };
   cluster.put(services, service);

@@ -1,5 +1,5 @@
 import { type Service, services } from '../api/core/v1.gen.ts';
-import { HOLDER } from '../api/load-balancer.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
 import { type KernelNames, kernelNames } from '../dataplane/names.ts';
 import { CommandError, type Run, run } from '../dataplane/run.ts';
@@ -31,7 +31,7 @@ export function startBalancerAddresses(options: BalancerAddressesOptions): { res
   const { nodeName, log, run: execute = run } = options;
   const { device } = options.names ?? kernelNames();
   const known: Informer<Service> = options.informers.informer(services).addIndex(INDEX, ({ metadata }) => {
-    const holder = metadata.annotations?.[HOLDER];
+    const holder = metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION];
     return holder ? [holder] : [];
   });
 
@@ -61,7 +61,7 @@ export function startBalancerAddresses(options: BalancerAddressesOptions): { res
   };
 
   const loop = new SyncLoop('load balancer addresses', options, sync);
-  const concerns = ({ metadata }: Service) => metadata.annotations?.[HOLDER] === nodeName;
+  const concerns = ({ metadata }: Service) => metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] === nodeName;
   const changed = (service: Service) => {
     if (concerns(service)) void loop.sync();
   };

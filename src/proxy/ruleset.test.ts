@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type EndpointDraft, makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
 import type { Service, ServiceSpec } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import { HOLDER } from '../api/load-balancer.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import { elementKey, type Fragment } from './fragment.ts';
 import { baseFragment, type NodeInfo, serviceFragment } from './ruleset.ts';
 import { servicePorts } from './service-ports.ts';
@@ -222,7 +222,7 @@ describe('from outside', () => {
     const status = { loadBalancer: { ingress: [{ ip: '198.51.100.8' }] } };
     const { metadata } = makeService('web', {});
     const held = (holder: string) =>
-      make({ type: 'LoadBalancer' }, [here], { status, metadata: { ...metadata, annotations: { [HOLDER]: holder } } });
+      make({ type: 'LoadBalancer' }, [here], { status, metadata: { ...metadata, annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: holder } } });
     expect(held('here').elements.has(elementKey('held-ips', '198.51.100.8'))).toBe(true);
     // The nodes' own addresses have more to do.
     expect(held('').elements.has(elementKey('held-ips', '198.51.100.8'))).toBe(false);

@@ -1,6 +1,6 @@
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import { HOLDER } from '../api/load-balancer.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import { familyOf, type IPFamily } from '../utils/ip.ts';
 
 /** One address behind a service port. */
@@ -77,7 +77,7 @@ export function servicePorts(
     loadBalancerIPs: isBalancer
       ? ofFamily(ingress.map((entry) => (entry.ipMode === 'Proxy' ? undefined : entry.ip)))
       : [],
-    held: isBalancer && Boolean(metadata.annotations?.[HOLDER]),
+    held: isBalancer && Boolean(metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION]),
     sourceRanges: isBalancer
       ? (spec.loadBalancerSourceRanges ?? [])
           .map((range) => range.trim())

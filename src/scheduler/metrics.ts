@@ -1,4 +1,4 @@
-import { getOrMake } from '../utils/get-or-make.ts';
+import { getOrCreate } from '../utils/get-or-create.ts';
 import { exponential, type Histogram, labelText, type Registry, Values } from '../utils/metrics.ts';
 import type { QueuedPodInfo } from './framework/types.ts';
 
@@ -18,7 +18,7 @@ const MOST_ATTEMPTS = 15;
 /** Writing labels out costs more than choosing a node. For arguments that have few values. */
 function memoized<K, V>(make: (key: K) => V): (key: K) => V {
   const made = new Map<K, V>();
-  return (key) => getOrMake(made, key, make);
+  return (key) => getOrCreate(made, key, make);
 }
 
 /** What the scheduler does, under kube-scheduler's names. Milliseconds come in, seconds go out. */

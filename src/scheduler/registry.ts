@@ -1,4 +1,4 @@
-import type { Found } from '../api/validation/values.ts';
+import type { FieldErrorList } from '../api/validation/values.ts';
 import type { Path } from '../schema/field-error.ts';
 import {
   type ArgsReader,
@@ -38,7 +38,7 @@ import { volumeZone } from './plugins/volume-zone.ts';
 export type PluginFactory = (handle: Handle) => AnyPlugin;
 
 /** Reads a plugin's arguments, as `ArgsReader` does; undefined for the defaults. */
-export type ConfigurePlugin = (args: unknown, path: Path, found: Found) => PluginFactory;
+export type ConfigurePlugin = (args: unknown, path: Path, found: FieldErrorList) => PluginFactory;
 
 const plain =
   (make: PluginFactory): ConfigurePlugin =>

@@ -82,8 +82,8 @@ export function humanDuration(ms: number): string {
     const rest = days % 365;
     return rest === 0 ? `${years}y` : `${years}y${rest}d`;
   }
-  return `${Math.min(years, LONGEST_YEARS)}y`;
+  return `${Math.min(years, MAX_YEARS)}y`;
 }
 
 /** Go's durations end there. */
-const LONGEST_YEARS = 292;
+const MAX_YEARS = 292;

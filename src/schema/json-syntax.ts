@@ -10,7 +10,7 @@ export function jsonSyntaxError(text: Uint8Array | string): string | undefined {
     new Scanner(bytes).document();
     return undefined;
   } catch (error) {
-    if (error instanceof Complaint) return error.message;
+    if (error instanceof JsonSyntaxError) return error.message;
     throw error;
   }
 }
@@ -18,7 +18,7 @@ export function jsonSyntaxError(text: Uint8Array | string): string | undefined {
 /** Go's bound on nesting. */
 const MAX_DEPTH = 10_000;
 
-class Complaint extends Error {}
+class JsonSyntaxError extends Error {}
 
 const code = (character: string): number => character.charCodeAt(0);
 const [QUOTE, BACKSLASH, COMMA, COLON] = [code('"'), code('\\'), code(','), code(':')];
@@ -48,7 +48,7 @@ class Scanner {
         if (c === OPEN_OBJECT || c === OPEN_LIST) {
           this.#at++;
           closing.push(c === OPEN_OBJECT ? CLOSE_OBJECT : CLOSE_LIST);
-          if (closing.length > MAX_DEPTH) throw new Complaint('exceeded max depth');
+          if (closing.length > MAX_DEPTH) throw new JsonSyntaxError('exceeded max depth');
           this.#space();
           if (this.#peek() === closing.at(-1)) {
             this.#at++;
@@ -84,14 +84,14 @@ class Scanner {
 
   #peek(): number {
     const c = this.#bytes[this.#at];
-    if (c === undefined) throw new Complaint('unexpected end of JSON input');
+    if (c === undefined) throw new JsonSyntaxError('unexpected end of JSON input');
     return c;
   }
 
-  #invalid(where: string): Complaint {
+  #invalid(where: string): JsonSyntaxError {
     const c = this.#peek();
     const shown = c === code("'") ? "\\'" : c === QUOTE ? '"' : quote(String.fromCharCode(c)).slice(1, -1);
-    return new Complaint(`invalid character '${shown}' ${where}`);
+    return new JsonSyntaxError(`invalid character '${shown}' ${where}`);
   }
 
   #key(): void {

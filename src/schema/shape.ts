@@ -1,5 +1,5 @@
 /** A type as server-side apply sees it, and the steps that lead to the parts of its values. */
-import { getOrMake } from '../utils/get-or-make.ts';
+import { getOrCreate } from '../utils/get-or-create.ts';
 import { nameStep, stepHash, valueStep } from './field-set.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from './model.ts';
@@ -44,10 +44,10 @@ const shapes = new WeakMap<Field | ObjectSchema, Shape>();
 
 /** The shape of an object of its own. */
 export const shapeOf = (schema: ObjectSchema): Shape =>
-  getOrMake(shapes, schema, (): Shape => ({ kind: 'struct', schema, members: new Map() }));
+  getOrCreate(shapes, schema, (): Shape => ({ kind: 'struct', schema, members: new Map() }));
 
 const fieldShape = (field: Field): Shape =>
-  getOrMake(shapes, field, () => (field.atomic ? leaf : nodeShape(field.schema, field)));
+  getOrCreate(shapes, field, () => (field.atomic ? leaf : nodeShape(field.schema, field)));
 
 function nodeShape(node: Schema, field?: Field): Shape {
   switch (node.node) {

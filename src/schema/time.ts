@@ -124,7 +124,7 @@ const usual = /^[12][0-9]{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1[0-9]|2[0-8])T(?:[01][
 
 /** Of what was read lately: objects that are compared by age mostly come from the same few seconds. */
 const read = new Map<string, number>();
-const MOST_READ = 256;
+const MAX_READ = 256;
 
 /** Milliseconds since the epoch of a Time or MicroTime. Throws TimeError. */
 export function timeToMs(text: string): number {
@@ -132,7 +132,7 @@ export function timeToMs(text: string): number {
   if (known !== undefined) return known;
   if (text.length === 20 && usual.test(text)) {
     const ms = Date.parse(text);
-    if (read.size >= MOST_READ) read.clear();
+    if (read.size >= MAX_READ) read.clear();
     read.set(text, ms);
     return ms;
   }

@@ -175,9 +175,9 @@ export function withNamedFields(shape: Shape, set: FieldSet): FieldSet {
  * A set that may be older than the schema: who owned parts of what now is owned as a whole owns the whole. The set itself
  * where that is nowhere so.
  */
-export function reconciled(shape: Shape, set: FieldSet): FieldSet {
+export function reconcileWithSchema(shape: Shape, set: FieldSet): FieldSet {
   if (set.steps.length === 0 || shape.kind === 'deduced') return set;
   if (shape.kind === 'leaf') return FieldSet.leaf;
-  const sets = set.steps.map((step, i) => reconciled(shapeAt(shape, step), set.sets[i] ?? none));
+  const sets = set.steps.map((step, i) => reconcileWithSchema(shapeAt(shape, step), set.sets[i] ?? none));
   return sets.every((child, i) => child === set.sets[i]) ? set : FieldSet.of(set.member, set.steps, sets);
 }

@@ -1,4 +1,4 @@
-import { Pace } from '../utils/turns.ts';
+import { Pacer } from '../utils/turns.ts';
 import type {
   Change,
   KeyValue,
@@ -26,7 +26,7 @@ export abstract class MappedStore extends StoreView {
     const result = await this.store.range(start, end, options);
     if (options.keysOnly || options.countOnly) return result;
     const items: KeyValue[] = [];
-    const pace = new Pace();
+    const pace = new Pacer();
     for (const item of result.items) {
       items.push(this.map(item));
       if (pace.over) await pace.rest();

@@ -37,7 +37,7 @@ abstract class BaseClock implements Clock {
 }
 
 /** setTimeout fires at once for longer delays than this. */
-const LONGEST_TIMEOUT = 2 ** 31 - 1;
+const MAX_TIMEOUT = 2 ** 31 - 1;
 
 class RealClock extends BaseClock {
   now(): number {
@@ -48,8 +48,8 @@ class RealClock extends BaseClock {
     let handle: NodeJS.Timeout;
     const arm = (left: number) => {
       handle = setTimeout(
-        () => (left > LONGEST_TIMEOUT ? arm(left - LONGEST_TIMEOUT) : run()),
-        Math.min(Math.max(left, 0), LONGEST_TIMEOUT),
+        () => (left > MAX_TIMEOUT ? arm(left - MAX_TIMEOUT) : run()),
+        Math.min(Math.max(left, 0), MAX_TIMEOUT),
       );
       handle.unref();
     };

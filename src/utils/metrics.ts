@@ -5,7 +5,7 @@ export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 export type Labels = Readonly<Record<string, string | number>>;
 
 /** Distinct sets of labels that a family keeps; what comes after them is not counted. */
-const MOST_SERIES = 10_000;
+const MAX_SERIES = 10_000;
 
 export interface Family {
   render(lines: string[]): void;
@@ -57,7 +57,7 @@ export class Values implements Family {
     const found = this.#values.get(labels);
     if (found) return found;
     const cell = { value: 0 };
-    if (this.#values.size < MOST_SERIES) this.#values.set(labels, cell);
+    if (this.#values.size < MAX_SERIES) this.#values.set(labels, cell);
     return cell;
   }
 
@@ -137,7 +137,7 @@ export class Histogram implements Family {
     const found = this.#values.get(labels);
     if (found) return found;
     const made = new Distribution(this.#bounds);
-    if (this.#values.size < MOST_SERIES) this.#values.set(labels, made);
+    if (this.#values.size < MAX_SERIES) this.#values.set(labels, made);
     return made;
   }
 

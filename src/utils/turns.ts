@@ -40,7 +40,7 @@ class Turns {
 export const turns = new Turns();
 
 /** One piece of work's share of turns: it asks `over` between its parts, and rests where it is. */
-export class Pace {
+export class Pacer {
   #until = performance.now() + SHARE_MS;
 
   /** Until when it may work, on performance.now()'s clock. */

@@ -4,7 +4,7 @@ import {
   createCertificate,
   createCertificateRequest,
   generateKey,
-  loadAuthority,
+  loadCa,
   parseCertificateRequest,
   privateKeyPem,
 } from './x509.ts';
@@ -29,7 +29,7 @@ function authority() {
 describe('certificates', () => {
   test('an authority signs what OpenSSL reads and verifies', () => {
     const pair = authority();
-    const ca = loadAuthority(pair);
+    const ca = loadCa(pair);
     const owner = generateKey();
     const text = createCertificate({
       subject: { commonName: 'jane', organizations: ['devs', 'ops'] },

@@ -239,7 +239,7 @@ export function createCertificate(options: CertificateOptions): string {
 }
 
 /** A certificate authority, ready to sign. */
-export interface Authority {
+export interface CertificateAuthority {
   readonly subject: Buffer;
   readonly keyId: Buffer;
   readonly key: KeyObject;
@@ -248,7 +248,7 @@ export interface Authority {
 }
 
 /** Reads an authority from PEM texts. Throws where they are malformed. */
-export function loadAuthority(pair: KeyPair): Authority {
+export function loadCa(pair: KeyPair): CertificateAuthority {
   const bytes = unpem(pair.cert, 'CERTIFICATE');
   const certificate = bytes && der.children(der.decode(bytes))[0];
   const parts = certificate && der.children(certificate);

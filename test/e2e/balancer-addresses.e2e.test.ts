@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Service, services } from '../../src/api/core/v1.gen.ts';
 import { endpointslices } from '../../src/api/discovery/v1.gen.ts';
-import { HOLDER } from '../../src/api/load-balancer.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../../src/api/load-balancer.ts';
 import type { Run } from '../../src/dataplane/run.ts';
 import { startBalancerAddresses } from '../../src/network/balancer-addresses.ts';
 import { startProxy } from '../../src/proxy/proxy.ts';
@@ -57,7 +57,7 @@ describe.skipIf(reason !== undefined)('the address of a load balancer', () => {
     (await run(node)('ip', ['addr', 'show', 'dev', 'skiff0'])).includes(` ${vip}/32`);
   const balance = (holder: string, spec: Partial<Service['spec']> = {}) => {
     const base = makeService('web', { clusterIP: '10.96.0.10', type: 'LoadBalancer', ...spec });
-    const metadata = { ...base.metadata, annotations: { [HOLDER]: holder } };
+    const metadata = { ...base.metadata, annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: holder } };
     const status = { loadBalancer: { ingress: [{ ip: vip, ipMode: 'VIP' }] } };
     const balanced: Service = { ...base, metadata, status };
     cluster.put(services, balanced);

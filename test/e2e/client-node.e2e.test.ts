@@ -26,16 +26,16 @@ describe.skipIf(reason !== undefined)('@kubernetes/client-node', () => {
     await cluster.up();
     const child = cluster.namespace.spawn(process.execPath, [program, cluster.dataDir], cluster.env);
     if (!child.stdout) throw new Error('the program has no output');
-    let complaints = '';
+    let problems = '';
     child.stderr?.on('data', (chunk: Buffer) => {
-      complaints += chunk.toString();
+      problems += chunk.toString();
     });
     createInterface(child.stdout).on('line', (line) => {
       const outcome = JSON.parse(line) as Outcome;
       outcomes.get(outcome.name)?.resolve(outcome);
     });
     child.on('close', (code) => {
-      const error = `the program ended with ${code}: ${complaints}`;
+      const error = `the program ended with ${code}: ${problems}`;
       for (const [name, { resolve }] of outcomes) resolve({ name, ok: false, error });
     });
   });

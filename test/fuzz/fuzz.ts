@@ -102,7 +102,7 @@ export async function fuzz({ seed, requests, say = () => undefined }: FuzzOption
     }
 
     if (!server.running) {
-      find(`the server ended: ${server.complaints.slice(-5).join('\n')}`);
+      find(`the server ended: ${server.problems.slice(-5).join('\n')}`);
       return { findings, statuses, slowestMs, megabytes: 0 };
     }
     await readEverything(transport, find);
@@ -111,7 +111,7 @@ export async function fuzz({ seed, requests, say = () => undefined }: FuzzOption
     if (code !== 0) find(`the server did not stop by itself: ${code}`);
     await server.start();
     await readEverything(transport, find);
-    for (const line of server.complaints) {
+    for (const line of server.problems) {
       findings.push(`in the log: ${line}`);
       say(`\nin the log: ${line}`);
     }

@@ -22,7 +22,7 @@ export class ServerProcess {
   readonly port: number;
   readonly token = 'fuzz';
   /** Lines of its log that tell of errors nobody foresaw, one for each place in the sources; the first hundred. */
-  readonly complaints: string[] = [];
+  readonly problems: string[] = [];
   readonly #places = new Set<string>();
   readonly #home: string;
   #child: ChildProcess | undefined;
@@ -60,9 +60,9 @@ export class ServerProcess {
         if (!/"level":[56]0/.test(line) && !/^\s+at |Error/.test(line)) continue;
         // The same place in the sources is told once.
         const place = /"stack":"[^"]*?(\([^"]*?\))/.exec(line)?.[1] ?? line;
-        if (this.#places.has(place) || this.complaints.length >= 100) continue;
+        if (this.#places.has(place) || this.problems.length >= 100) continue;
         this.#places.add(place);
-        this.complaints.push(line.slice(0, 2000));
+        this.problems.push(line.slice(0, 2000));
       }
     };
     child.stdout.on('data', read);

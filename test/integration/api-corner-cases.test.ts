@@ -40,7 +40,7 @@ describe('numbers with a fraction or exponent', () => {
   });
 });
 
-describe('complaints about metadata', () => {
+describe('problems about metadata', () => {
   const metadata = { name: 's', labels: { 'a b': 'c' } };
   const fields = ({ body }: Reply): string[] => body.details.causes.map(({ field }: { field: string }) => field);
 

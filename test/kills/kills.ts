@@ -85,7 +85,7 @@ export async function kills({
       say(`killed ${killed + 1} times, ${broken.size} rules broken`);
     }
     await converged(client, size, round, say);
-    for (const line of server.complaints) broken.add(`in the log: ${line}`);
+    for (const line of server.problems) broken.add(`in the log: ${line}`);
   } finally {
     over.abort();
     await looking;

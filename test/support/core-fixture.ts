@@ -77,7 +77,7 @@ export function coreFixture(options: Partial<CoreOptions> & { readonly strategie
 }
 
 /** What is wrong with a write, in the order in which clients are told: "spec.ports: Required value". */
-export async function complaints(write: Promise<unknown>): Promise<readonly string[]> {
+export async function problems(write: Promise<unknown>): Promise<readonly string[]> {
   try {
     await write;
   } catch (error) {

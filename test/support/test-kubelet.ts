@@ -18,7 +18,7 @@ import {
   createCertificate,
   generateKey,
   type KeyPair,
-  loadAuthority,
+  loadCa,
   privateKeyPem,
   type Subject,
 } from '../../src/utils/x509.ts';
@@ -215,7 +215,7 @@ function newAuthority() {
     isCa: true,
     usages: ['digital signature', 'cert sign'],
   });
-  const authority = loadAuthority({ cert, key: privateKeyPem(privateKey) });
+  const authority = loadCa({ cert, key: privateKeyPem(privateKey) });
   return {
     cert,
     issue(subject: Subject, usage: 'server auth' | 'client auth'): KeyPair {

@@ -1,5 +1,5 @@
 import type { CertificateOptions, KeyPair } from '../../src/utils/x509.ts';
-import { createCertificate, generateKey, loadAuthority, privateKeyPem } from '../../src/utils/x509.ts';
+import { createCertificate, generateKey, loadCa, privateKeyPem } from '../../src/utils/x509.ts';
 
 const DAY = 86_400_000;
 
@@ -20,7 +20,7 @@ export function testAuthority(commonName: string, by?: TestAuthority): TestAutho
   const pair = by
     ? by.issue({ commonName, isCa: true })
     : certified(commonName, { isCa: true, usages: ['cert sign', 'digital signature'] });
-  const issuer = loadAuthority(pair);
+  const issuer = loadCa(pair);
   return {
     ...pair,
     issue: ({ commonName: name, organizations, ...options }) =>

@@ -24,7 +24,7 @@ export function withCondition(conditions: Conditions | undefined, condition: Con
   return at < 0 ? [...all, set] : all.with(at, set);
 }
 
-export function isSaid(conditions: Conditions | undefined, condition: Condition): boolean {
+export function hasCondition(conditions: Conditions | undefined, condition: Condition): boolean {
   const old = (conditions ?? []).find(({ type }) => type === condition.type);
   return old?.status === condition.status && old.reason === condition.reason && old.message === condition.message;
 }

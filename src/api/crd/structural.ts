@@ -34,7 +34,7 @@ export interface JsonSchema
 }
 
 /** The model describes schemas by their Go types; in JSON, `items` and its like are schemas themselves. */
-export const asWritten = (schema: JSONSchemaProps): JsonSchema => schema as unknown as JsonSchema;
+export const toJsonSchema = (schema: JSONSchemaProps): JsonSchema => schema as unknown as JsonSchema;
 
 /** A node on the spine of a schema: one value of an object. */
 export interface Structural {
@@ -58,10 +58,10 @@ export interface Structural {
   readonly mapType: string;
   readonly rules: readonly ValidationRule[];
   /** Whether this node or one below it has what a walk looks for; without it the walk need not go there. */
-  readonly below: Below;
+  readonly below: SubtreeFeatures;
 }
 
-export interface Below {
+export interface SubtreeFeatures {
   readonly defaults: boolean;
   readonly embedded: boolean;
   /** Lists that are sets or maps. */

@@ -64,7 +64,7 @@ export function usageOf(resource: GroupResource, object: KubeObject): ResourceLi
 }
 
 /** Whether a quota's resource name is about objects of the resource. */
-export function isAbout(name: string, resource: GroupResource): boolean {
+export function quotaNameMatches(name: string, resource: GroupResource): boolean {
   if (name === countName(resource)) return true;
   if (resource.group === 'resource.k8s.io' && resource.resource === 'resourceclaims') return name.endsWith(deviceClass);
   if (resource.group !== '') return false;

@@ -1,7 +1,7 @@
 import { asJson, fieldErrors, type Path } from '../../schema/field-error.ts';
 import type { LabelSelector } from '../meta/v1.gen.ts';
 import { labelValueProblems } from '../names.ts';
-import { addAll, checkQualifiedName, type Found, validateLabels } from './values.ts';
+import { addAll, checkQualifiedName, type FieldErrorList, validateLabels } from './values.ts';
 
 export interface Expression {
   readonly key: string;
@@ -10,7 +10,7 @@ export interface Expression {
 }
 
 /** https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#resources-that-support-set-based-requirements */
-export function checkLabelSelector(selector: LabelSelector | undefined, path: Path, found: Found): void {
+export function checkLabelSelector(selector: LabelSelector | undefined, path: Path, found: FieldErrorList): void {
   if (!selector) return;
   if (selector.matchLabels) validateLabels(selector.matchLabels, path.child('matchLabels'), found);
   for (const [i, expression] of (selector.matchExpressions ?? []).entries()) {
@@ -18,7 +18,7 @@ export function checkLabelSelector(selector: LabelSelector | undefined, path: Pa
   }
 }
 
-function checkExpression({ key, operator, values = [] }: Expression, path: Path, found: Found): void {
+function checkExpression({ key, operator, values = [] }: Expression, path: Path, found: FieldErrorList): void {
   switch (operator) {
     case 'In':
     case 'NotIn':

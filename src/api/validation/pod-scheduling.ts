@@ -10,16 +10,16 @@ import type {
 } from '../core/v1.gen.ts';
 import { dns1123SubdomainProblems, labelValueProblems } from '../names.ts';
 import { checkLabelSelector, type Expression } from './label-selector.ts';
-import { addAll, checkLabel1123, checkQualifiedName, type Found } from './values.ts';
+import { addAll, checkLabel1123, checkQualifiedName, type FieldErrorList } from './values.ts';
 
 const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 
-export function checkTaintEffect(effect: string, path: Path, found: Found): void {
+export function checkTaintEffect(effect: string, path: Path, found: FieldErrorList): void {
   if (!effects.includes(effect)) found.push(fieldErrors.notSupported(path, effect, effects));
 }
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/ */
-export function checkTolerations(tolerations: readonly Toleration[] | undefined, path: Path, found: Found): void {
+export function checkTolerations(tolerations: readonly Toleration[] | undefined, path: Path, found: FieldErrorList): void {
   tolerations?.forEach(({ key, operator = '', value = '', effect, tolerationSeconds }, i) => {
     const at = path.index(i);
     if (key) checkQualifiedName(key, at.child('key'), found);
@@ -57,7 +57,7 @@ export function checkTolerations(tolerations: readonly Toleration[] | undefined,
 }
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/#affinity-and-anti-affinity */
-export function checkAffinity(affinity: Affinity | undefined, path: Path, found: Found): void {
+export function checkAffinity(affinity: Affinity | undefined, path: Path, found: FieldErrorList): void {
   if (!affinity) return;
   const node = affinity.nodeAffinity;
   if (node) {
@@ -76,13 +76,13 @@ export function checkAffinity(affinity: Affinity | undefined, path: Path, found:
   checkPodAffinity(affinity.podAntiAffinity, path.child('podAntiAffinity'), found);
 }
 
-function checkWeight(weight: number, path: Path, found: Found): void {
+function checkWeight(weight: number, path: Path, found: FieldErrorList): void {
   if (!(weight >= 1 && weight <= 100)) {
     found.push(fieldErrors.invalid(path.child('weight'), weight, 'must be in the range 1-100'));
   }
 }
 
-export function checkNodeSelector(selector: NodeSelector, path: Path, found: Found): void {
+export function checkNodeSelector(selector: NodeSelector, path: Path, found: FieldErrorList): void {
   const at = path.child('nodeSelectorTerms');
   if (!selector.nodeSelectorTerms?.length) {
     found.push(fieldErrors.required(at, 'must have at least one node selector term'));
@@ -92,7 +92,7 @@ export function checkNodeSelector(selector: NodeSelector, path: Path, found: Fou
 }
 
 /** `strict`: values must be values of labels; a preference that can never hold does no harm. */
-function checkNodeTerm(term: NodeSelectorTerm, path: Path, found: Found, strict: boolean): void {
+function checkNodeTerm(term: NodeSelectorTerm, path: Path, found: FieldErrorList, strict: boolean): void {
   for (const [i, expression] of (term.matchExpressions ?? []).entries()) {
     checkNodeExpression(expression, path.child('matchExpressions').index(i), found, strict);
   }
@@ -117,7 +117,7 @@ function checkNodeTerm(term: NodeSelectorTerm, path: Path, found: Found, strict:
 function checkNodeExpression(
   { key, operator, values = [] }: Expression,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
   strict: boolean,
 ): void {
   const at = path.child('values');
@@ -148,7 +148,7 @@ function checkNodeExpression(
   for (const [i, value] of values.entries()) addAll(found, at.index(i), value, labelValueProblems(value));
 }
 
-function checkPodAffinity(affinity: PodAntiAffinity | undefined, path: Path, found: Found): void {
+function checkPodAffinity(affinity: PodAntiAffinity | undefined, path: Path, found: FieldErrorList): void {
   for (const [i, term] of (affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).entries()) {
     checkPodTerm(term, path.child('requiredDuringSchedulingIgnoredDuringExecution').index(i), found);
   }
@@ -159,7 +159,7 @@ function checkPodAffinity(affinity: PodAntiAffinity | undefined, path: Path, fou
   }
 }
 
-function checkPodTerm(term: PodAffinityTerm, path: Path, found: Found): void {
+function checkPodTerm(term: PodAffinityTerm, path: Path, found: FieldErrorList): void {
   checkLabelSelector(term.labelSelector, path.child('labelSelector'), found);
   checkLabelSelector(term.namespaceSelector, path.child('namespaceSelector'), found);
   for (const name of term.namespaces ?? []) checkLabel1123(name, path.child('namespace'), found);
@@ -172,7 +172,7 @@ function checkPodTerm(term: PodAffinityTerm, path: Path, found: Found): void {
 function checkMatchKeys(
   { matchLabelKeys, mismatchLabelKeys, labelSelector }: Partial<PodAffinityTerm>,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (!matchLabelKeys?.length && !mismatchLabelKeys?.length) return;
   for (const [keys = [], field] of [
@@ -204,7 +204,7 @@ function checkMatchKeys(
 export function checkTopologySpread(
   constraints: readonly TopologySpreadConstraint[] | undefined,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   for (const [i, constraint] of (constraints ?? []).entries()) {
     const at = path.index(i);

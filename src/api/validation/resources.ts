@@ -2,7 +2,7 @@ import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
 import type { ResourceRequirements } from '../core/v1.gen.ts';
 import { qualifiedNameProblems } from '../names.ts';
-import { checkLabel1123, checkNonNegativeQuantity, checkQualifiedName, type Found } from './values.ts';
+import { checkLabel1123, checkNonNegativeQuantity, checkQualifiedName, type FieldErrorList } from './values.ts';
 
 const containerResources = ['cpu', 'memory', 'ephemeral-storage'];
 const integerResources = [
@@ -37,7 +37,7 @@ export function isExtended(name: string): boolean {
 }
 
 /** Any resource, of containers or quotas. */
-export function checkResourceName(name: string, path: Path, found: Found): boolean {
+export function checkResourceName(name: string, path: Path, found: FieldErrorList): boolean {
   const before = found.length;
   checkQualifiedName(name, path, found);
   if (found.length > before) return false;
@@ -47,7 +47,7 @@ export function checkResourceName(name: string, path: Path, found: Found): boole
   return found.length === before;
 }
 
-export function checkContainerResourceName(name: string, path: Path, found: Found): void {
+export function checkContainerResourceName(name: string, path: Path, found: FieldErrorList): void {
   checkResourceName(name, path, found);
   if (!name.includes('/')) {
     if (!containerResources.includes(name) && !isHugePages(name)) {
@@ -58,7 +58,7 @@ export function checkContainerResourceName(name: string, path: Path, found: Foun
   }
 }
 
-function checkPodResourceName(name: string, path: Path, found: Found): void {
+function checkPodResourceName(name: string, path: Path, found: FieldErrorList): void {
   if (!checkResourceName(name, path, found)) return;
   if (name !== 'cpu' && name !== 'memory' && !isHugePages(name)) {
     found.push(fieldErrors.notSupported(path, name, ['cpu', 'hugepages-', 'memory']));
@@ -68,7 +68,7 @@ function checkPodResourceName(name: string, path: Path, found: Found): void {
 export const isStandardQuota = (name: string): boolean =>
   quotaResources.has(name) || /^(requests\.)?hugepages-/.test(name);
 
-export function checkQuotaResourceName(name: string, path: Path, found: Found): void {
+export function checkQuotaResourceName(name: string, path: Path, found: FieldErrorList): void {
   const before = found.length;
   checkQualifiedName(name, path, found);
   if (name.includes('/')) return;
@@ -80,7 +80,7 @@ export function checkQuotaResourceName(name: string, path: Path, found: Found): 
   }
 }
 
-export function checkQuantity(name: string, amount: string, path: Path, found: Found): void {
+export function checkQuantity(name: string, amount: string, path: Path, found: FieldErrorList): void {
   checkNonNegativeQuantity(amount, path, found);
   if ((integerResources.includes(name) || isExtended(name)) && quantityMilliValue(amount) % 1000n !== 0n) {
     found.push(fieldErrors.invalid(path, amount, 'must be an integer'));
@@ -106,7 +106,7 @@ export function checkResources(
   resources: ResourceRequirements | undefined,
   claims: ReadonlySet<string> | undefined,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
   kind: Kind = 'container',
 ): void {
   if (!resources) return;
@@ -140,7 +140,7 @@ export function checkResources(
 const limitOf = ({ limits = {} }: Pick<ResourceRequirements, 'limits'>, name: string): string | undefined =>
   Object.hasOwn(limits, name) ? limits[name] : undefined;
 
-function checkAgainstLimit(name: string, amount: string, limit: string | undefined, path: Path, found: Found): void {
+function checkAgainstLimit(name: string, amount: string, limit: string | undefined, path: Path, found: FieldErrorList): void {
   const at = path.child('requests');
   if (limit === undefined) {
     if (mayOvercommit(name)) return;
@@ -159,7 +159,7 @@ function checkClaims(
   claims: NonNullable<ResourceRequirements['claims']>,
   known: ReadonlySet<string>,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const seen = new Set<string>();
   for (const [i, { name, request }] of claims.entries()) {
@@ -188,6 +188,6 @@ function checkClaims(
 }
 
 /** spec.overhead, and a runtime class's: complaints are told as of limits. */
-export function checkOverhead(overhead: Readonly<Record<string, string>>, path: Path, found: Found): void {
+export function checkOverhead(overhead: Readonly<Record<string, string>>, path: Path, found: FieldErrorList): void {
   checkResources({ limits: overhead }, undefined, path, found);
 }

@@ -10,7 +10,7 @@ import { dns1123LabelProblems, dns1123SubdomainProblems, labelValueProblems, qua
  * Rules for single values, in Kubernetes' words (k8s.io/apimachinery/pkg/util/validation and .../api/validation).
  * Those named ...Problems answer with what is wrong; those named check... add a complaint to `found`.
  */
-export type Found = FieldError[];
+export type FieldErrorList = FieldError[];
 
 export const IMMUTABLE = 'field is immutable';
 const MAX_INT32 = 2 ** 31 - 1;
@@ -22,33 +22,33 @@ function regexProblem(what: string, pattern: string, ...examples: readonly strin
   return `${what} (e.g. ${list}regex used for validation is '${pattern}')`;
 }
 
-export function addAll(found: Found, path: Path, value: unknown, problems: readonly string[]): void {
+export function addAll(found: FieldErrorList, path: Path, value: unknown, problems: readonly string[]): void {
   if (problems.length === 0) return;
   for (const problem of problems) found.push(fieldErrors.invalid(path, value, problem));
 }
 
-export const checkLabel1123 = (value: string, path: Path, found: Found): void => addAll(found, path, value, dns1123LabelProblems(value));
-export const checkSubdomain = (value: string, path: Path, found: Found): void => addAll(found, path, value, dns1123SubdomainProblems(value));
+export const checkLabel1123 = (value: string, path: Path, found: FieldErrorList): void => addAll(found, path, value, dns1123LabelProblems(value));
+export const checkSubdomain = (value: string, path: Path, found: FieldErrorList): void => addAll(found, path, value, dns1123SubdomainProblems(value));
 /** Keys of labels, and whatever else has the form of one. */
-export const checkQualifiedName = (value: string, path: Path, found: Found): void => addAll(found, path, value, qualifiedNameProblems(value));
+export const checkQualifiedName = (value: string, path: Path, found: FieldErrorList): void => addAll(found, path, value, qualifiedNameProblems(value));
 
-export function checkNonNegative(value: number | undefined, path: Path, name: string, found: Found): void {
+export function checkNonNegative(value: number | undefined, path: Path, name: string, found: FieldErrorList): void {
   if (value !== undefined && value < 0) {
     found.push(fieldErrors.invalid(path.child(name), value, 'must be greater than or equal to 0'));
   }
 }
 
-export function checkEnum(value: string | undefined, allowed: readonly string[], path: Path, found: Found): void {
+export function checkEnum(value: string | undefined, allowed: readonly string[], path: Path, found: FieldErrorList): void {
   if (value === undefined || value === '') found.push(fieldErrors.required(path));
   else if (!allowed.includes(value)) found.push(fieldErrors.notSupported(path, value, allowed));
 }
 
 /** A value that may be absent, but not be something else. */
-export function checkOptionalEnum(value: string | undefined, allowed: readonly string[], path: Path, found: Found): void {
+export function checkOptionalEnum(value: string | undefined, allowed: readonly string[], path: Path, found: FieldErrorList): void {
   if (value !== undefined && !allowed.includes(value)) found.push(fieldErrors.notSupported(path, value, allowed));
 }
 
-export function checkImmutable(value: unknown, old: unknown, path: Path, found: Found, shown = value): void {
+export function checkImmutable(value: unknown, old: unknown, path: Path, found: FieldErrorList, shown = value): void {
   if (!deepEqual(value, old)) found.push(fieldErrors.invalid(path, shown ?? null, IMMUTABLE));
 }
 
@@ -68,7 +68,7 @@ export function portNameProblems(name: string): readonly string[] {
   return found;
 }
 
-export function checkPortNumberOrName(port: IntOrString, path: Path, found: Found): void {
+export function checkPortNumberOrName(port: IntOrString, path: Path, found: FieldErrorList): void {
   addAll(found, path, port, typeof port === 'number' ? portProblems(port) : portNameProblems(port));
 }
 
@@ -76,12 +76,12 @@ export const idProblems = (id: number): readonly string[] => (id >= 0 && id <= M
 
 const percentProblems = (text: string): readonly string[] => (/^[0-9]+%$/.test(text) ? [] : [regexProblem("a valid percent string must be a numeric string followed by an ending '%'", '[0-9]+%', '1%', '93%')]);
 
-export function checkPositiveIntOrPercent(value: IntOrString, path: Path, found: Found): void {
+export function checkPositiveIntOrPercent(value: IntOrString, path: Path, found: FieldErrorList): void {
   if (typeof value === 'string') addAll(found, path, value, percentProblems(value));
   else if (value < 0) found.push(fieldErrors.invalid(path, value, 'must be greater than or equal to 0'));
 }
 
-export function checkNotMoreThan100Percent(value: IntOrString, path: Path, found: Found): void {
+export function checkNotMoreThan100Percent(value: IntOrString, path: Path, found: FieldErrorList): void {
   if (typeof value !== 'string' || percentProblems(value).length > 0) return;
   if (Number.parseInt(value, 10) > 100) {
     found.push(fieldErrors.invalid(path, value, 'must not be greater than 100%'));
@@ -120,42 +120,42 @@ export function addressProblem(value: string): string | undefined {
   return isIP(value) === isIP(plain) ? undefined : 'must not be an IPv4-mapped IPv6 address';
 }
 
-export function checkIp(value: string, path: Path, found: Found): void {
+export function checkIp(value: string, path: Path, found: FieldErrorList): void {
   const problem = addressProblem(value);
   if (problem !== undefined) found.push(fieldErrors.invalid(path, value, problem));
 }
 
-export function checkNonNegativeQuantity(value: string, path: Path, found: Found): void {
+export function checkNonNegativeQuantity(value: string, path: Path, found: FieldErrorList): void {
   if (compareQuantities(value, '0') < 0) {
     found.push(fieldErrors.invalid(path, value, 'must be greater than or equal to 0'));
   }
 }
 
-export function checkNoBacksteps(value: string, path: Path, found: Found): void {
+export function checkNoBacksteps(value: string, path: Path, found: FieldErrorList): void {
   if (value.includes('..') && value.split('/').includes('..')) found.push(fieldErrors.invalid(path, value, "must not contain '..'"));
 }
 
 /** A path below some directory, never out of it. */
-export function checkDescendingPath(value: string, path: Path, found: Found): void {
+export function checkDescendingPath(value: string, path: Path, found: FieldErrorList): void {
   if (value.startsWith('/')) found.push(fieldErrors.invalid(path, value, 'must be a relative path'));
   checkNoBacksteps(value, path, found);
 }
 
 /** The same for files in volumes, whose names beginning with two dots are Kubernetes' own. */
-export function checkNonReservedPath(value: string, path: Path, found: Found): void {
+export function checkNonReservedPath(value: string, path: Path, found: FieldErrorList): void {
   checkDescendingPath(value, path, found);
   if (value.startsWith('..') && !value.startsWith('../')) {
     found.push(fieldErrors.invalid(path, value, "must not start with '..'"));
   }
 }
 
-export const required = (value: string | undefined, path: Path, name: string, found: Found): boolean => {
+export const required = (value: string | undefined, path: Path, name: string, found: FieldErrorList): boolean => {
   if (value) return true;
   found.push(fieldErrors.required(path.child(name)));
   return false;
 };
 
-export const checkWildcardSubdomain = (value: string, path: Path, found: Found): void => {
+export const checkWildcardSubdomain = (value: string, path: Path, found: FieldErrorList): void => {
   const pattern = '\\*\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*';
   if (new RegExp(`^${pattern}$`).test(value)) return;
   const what = "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character";

@@ -1,7 +1,7 @@
 import type { Container, EphemeralContainer, Pod } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { mutableOf, objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import { mutableOf, objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const lists = ['initContainers', 'containers', 'ephemeralContainers'] as const;
@@ -52,7 +52,7 @@ export function alwaysPullImages(): AdmissionPlugin {
         if (image) check(Path.of('spec', 'volumes').index(i).child('image', 'pullPolicy'), image.pullPolicy);
       });
       if (found.length === 0) return;
-      const texts = found.map((one) => refusal(request, aggregate([one])).message);
+      const texts = found.map((one) => admissionForbidden(request, aggregate([one])).message);
       // Kubernetes loses the status of several errors on their way, and of one as well.
       throw errors.unknown(texts.length === 1 ? (texts[0] ?? '') : `[${texts.join(', ')}]`);
     },

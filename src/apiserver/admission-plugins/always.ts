@@ -1,4 +1,4 @@
-import { refusal } from '../admission/readers.ts';
+import { admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /** Lets everything through: of use in lists of plugins alone. */
@@ -7,7 +7,7 @@ export const alwaysAdmit = (): AdmissionPlugin => ({ name: 'AlwaysAdmit', handle
 /** Refuses whatever would change something, for tests. */
 export function alwaysDeny(): AdmissionPlugin {
   const deny = (request: AdmissionRequest) => {
-    throw refusal(request, 'admission control is denying all modifications');
+    throw admissionForbidden(request, 'admission control is denying all modifications');
   };
   return { name: 'AlwaysDeny', handles: () => true, admit: deny, validate: deny };
 }

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { objectOf, refusal } from '../admission/readers.ts';
+import { objectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const hostname = 'kubernetes.io/hostname';
@@ -18,7 +18,7 @@ export function limitPodHardAntiAffinityTopology(): AdmissionPlugin {
       const terms = affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
       const wrong = terms?.find(({ topologyKey }) => topologyKey !== hostname);
       if (wrong)
-        throw refusal(
+        throw admissionForbidden(
           request,
           `affinity.PodAntiAffinity.RequiredDuringScheduling has TopologyKey ${wrong.topologyKey} but only key ${hostname} is allowed`,
         );

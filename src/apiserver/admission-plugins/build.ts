@@ -42,7 +42,7 @@ import { type ServiceAccountPluginOptions, serviceAccount } from './service-acco
 import { defaultStorageClass, persistentVolumeClaimResize, storageObjectInUseProtection } from './storage.ts';
 import { taintNodesByCondition } from './taint-nodes-by-condition.ts';
 
-export interface PluginParts {
+export interface PluginDependencies {
   readonly readers: AdmissionReaders;
   readonly settings: AdmissionSettings;
   readonly authorizer: Authorizer;
@@ -66,7 +66,7 @@ const REVIEW_MS = 30_000;
  * The plugins of the settings in Kubernetes' order. JobValidation has a name and nothing to do: it is about Jobs that are
  * given PodGroups, which v1.36 does only where its feature gate WorkloadWithJob is on.
  */
-export function buildPlugins(parts: PluginParts): readonly AdmissionPlugin[] {
+export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugin[] {
   const { readers, settings, authorizer, clock, random, others } = parts;
   const makers: Readonly<Partial<Record<PluginName, () => AdmissionPlugin>>> = {
     AlwaysAdmit: alwaysAdmit,

@@ -4,7 +4,7 @@ import { groups } from '../../component-base/authentication/users.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509.ts';
-import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 
@@ -50,7 +50,7 @@ function signerCheck(
       if (!concerns(request)) return;
       const { signerName } = oldObjectOf<CertificateSigningRequest>(request).spec;
       if (!(await maySign(request, authorizer, verb, signerName)))
-        throw refusal(request, `user not permitted to ${verb} requests with signerName ${quote(signerName)}`);
+        throw admissionForbidden(request, `user not permitted to ${verb} requests with signerName ${quote(signerName)}`);
     },
   };
 }
@@ -96,7 +96,7 @@ export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugi
       const { signerName = '' } =
         (request.object as { readonly spec?: { readonly signerName?: string } } | undefined)?.spec ?? {};
       if (signerName !== '' && !(await maySign(request, authorizer, 'attest', signerName)))
-        throw refusal(request, `user not permitted to attest for signerName ${quote(signerName)}`);
+        throw admissionForbidden(request, `user not permitted to attest for signerName ${quote(signerName)}`);
     },
   };
 }
@@ -117,10 +117,10 @@ export function certificateSubjectRestriction(): AdmissionPlugin {
       try {
         organizations = parseCertificateRequest(Buffer.from(encoded, 'base64').toString()).subject.organizations;
       } catch (error) {
-        throw refusal(request, `failed to parse CSR: ${messageOf(error)}`);
+        throw admissionForbidden(request, `failed to parse CSR: ${messageOf(error)}`);
       }
       if (organizations.includes(groups.masters))
-        throw refusal(request, `use of ${signerName} signer with ${groups.masters} group is not allowed`);
+        throw admissionForbidden(request, `use of ${signerName} signer with ${groups.masters} group is not allowed`);
     },
   };
 }

@@ -1,5 +1,5 @@
 import type { Service } from '../../api/core/v1.gen.ts';
-import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
@@ -19,7 +19,7 @@ export function denyServiceExternalIPs(): AdmissionPlugin {
       if (wanted.length === 0) return;
       const had = new Set(request.oldObject ? oldObjectOf<Service>(request).spec?.externalIPs : []);
       if (!wanted.every((ip) => had.has(ip)))
-        throw refusal(request, 'Use of external IPs is denied by admission control');
+        throw admissionForbidden(request, 'Use of external IPs is denied by admission control');
     },
   };
 }

@@ -6,14 +6,14 @@ import type { Clock } from '../../utils/clock.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
-import { mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import { mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const name = 'ImagePolicyWebhook';
 const auditPrefix = 'imagepolicywebhook.image-policy.k8s.io/';
 const failedOpen = 'alpha.image-policy.k8s.io/failed-open';
 /** Answers that are remembered. */
-const MOST_ANSWERS = 1024;
+const MAX_RESPONSES = 1024;
 
 export interface ImagePolicySettings {
   readonly kubeconfig: WebhookKubeconfig;
@@ -94,7 +94,7 @@ export interface ImagePolicyOptions {
  */
 export function imagePolicyWebhook({ settings, clock, ask }: ImagePolicyOptions): AdmissionPlugin {
   /** By what was asked, in order of their last use. */
-  const answers = new LruMap<string, { readonly answer: Answer; readonly until: number }>(MOST_ANSWERS);
+  const answers = new LruMap<string, { readonly answer: Answer; readonly until: number }>(MAX_RESPONSES);
 
   const answered = async (spec: object): Promise<Answer> => {
     const key = JSON.stringify(spec);
@@ -126,7 +126,7 @@ export function imagePolicyWebhook({ settings, clock, ask }: ImagePolicyOptions)
       for (const [key, value] of Object.entries(answer.auditAnnotations))
         request.context.audit?.add(auditPrefix + key, value);
       if (answer.allowed) return;
-      throw refusal(
+      throw admissionForbidden(
         request,
         answer.reason
           ? `image policy webhook backend denied one or more images: ${answer.reason}`
@@ -139,7 +139,7 @@ export function imagePolicyWebhook({ settings, clock, ask }: ImagePolicyOptions)
     // Kubernetes wraps a refusal in a refusal here.
     if (!settings.defaultAllow) {
       const why = messageOf(error);
-      throw refusal(request, refusal(request, why).message);
+      throw admissionForbidden(request, admissionForbidden(request, why).message);
     }
     request.context.audit?.add(`${auditPrefix}failed-open`, 'true');
     // The object that is stored is the one that validation sees; nobody else has it yet.

@@ -1,6 +1,6 @@
 import { errors, isAlreadyExists } from '../../api/errors.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { type AdmissionReaders, refusal } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /** Namespaces are of no namespace, whatever their path says. */
@@ -23,7 +23,7 @@ export function namespaceAutoProvision(
       if (request.dryRun || !isNamespaced(request) || readers.namespace(namespace)) return;
       return make(namespace).catch((error: unknown) => {
         if (isAlreadyExists(error)) return;
-        throw refusal(request, messageOf(error));
+        throw admissionForbidden(request, messageOf(error));
       });
     },
   };

@@ -1,6 +1,6 @@
 import type { Namespace } from '../../api/core/v1.gen.ts';
 import { ApiError, errors } from '../../api/errors.ts';
-import { type AdmissionReaders, refusal, resourceOf } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, resourceOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /** Namespaces that a cluster cannot be without. */
@@ -25,7 +25,7 @@ export function namespaceLifecycle(readers: Pick<AdmissionReaders, 'namespace' |
       const { operation, target } = request;
       const isNamespace = target.resource.group === '' && resourceOf(request) === 'namespaces';
       if (operation === 'DELETE') {
-        if (immortal.has(target.name)) throw refusal(request, 'this namespace may not be deleted');
+        if (immortal.has(target.name)) throw admissionForbidden(request, 'this namespace may not be deleted');
         return;
       }
       if (isNamespace || target.namespace === '') return;
@@ -40,7 +40,7 @@ function check(request: AdmissionRequest, namespace: Namespace | undefined): voi
   const name = request.target.namespace;
   if (!namespace) throw errors.notFound({ group: '', resource: 'namespaces' }, name);
   if (namespace.status.phase !== 'Terminating') return;
-  const { status } = refusal(
+  const { status } = admissionForbidden(
     request,
     `unable to create new content in namespace ${name} because it is being terminated`,
   );

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
-import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /** The features that updates of pods may need of their node, and which do. */
@@ -36,10 +36,10 @@ export function nodeDeclaredFeatureValidator(readers: { node(name: string): Node
       const needed = features.filter(({ needs }) => needs(pod, old)).map(({ name }) => name);
       if (needed.length === 0) return;
       const node = readers.node(nodeName);
-      if (!node) throw refusal(request, `node ${quote(nodeName)} not found`);
+      if (!node) throw admissionForbidden(request, `node ${quote(nodeName)} not found`);
       const missing = needed.filter((name) => !node.status?.declaredFeatures?.includes(name)).sort();
       if (missing.length > 0)
-        throw refusal(
+        throw admissionForbidden(
           request,
           `pod update requires features ${missing.join(', ')} which are not available on node ${quote(nodeName)}`,
         );

@@ -2,7 +2,7 @@ import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { quote } from '../../schema/quote.ts';
-import { refusal } from '../admission/readers.ts';
+import { admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionRequest } from '../interfaces/admission.ts';
 import type { NodeRestrictionOptions } from './node-restriction-options.ts';
 
@@ -19,24 +19,24 @@ export async function checkNodeToken(
   // Null where the request has none.
   const audiences = spec.audiences ?? [];
   if (ref?.kind !== 'Pod' || ref.apiVersion !== 'v1' || !ref.name)
-    throw refusal(request, 'node requested token not bound to a pod');
-  if (!ref.uid) throw refusal(request, 'node requested token with a pod binding without a uid');
+    throw admissionForbidden(request, 'node requested token not bound to a pod');
+  if (!ref.uid) throw admissionForbidden(request, 'node requested token with a pod binding without a uid');
   const pod = options.readers.pod(namespace, ref.name);
   if (!pod) throw errors.notFound({ group: '', resource: 'pod' }, ref.name);
   if (pod.metadata.uid !== ref.uid)
-    throw refusal(
+    throw admissionForbidden(
       request,
       `the UID in the bound object reference (${ref.uid}) does not match the UID in record. The object might have been deleted and then recreated`,
     );
   if (pod.spec.nodeName !== node)
-    throw refusal(request, 'node requested token bound to a pod scheduled on a different node');
-  if (audiences.length > 1) throw refusal(request, 'node may only request 0 or 1 audiences');
+    throw admissionForbidden(request, 'node requested token bound to a pod scheduled on a different node');
+  if (audiences.length > 1) throw admissionForbidden(request, 'node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;
   const { found, problems } = mentions(pod, audience, options.readers);
   if (found) return;
   if (problems.length > 0) {
     const why = problems.length === 1 ? problems[0] : `[${problems.join(', ')}]`;
-    throw refusal(request, `error validating audience ${quote(audience)}: ${why}`);
+    throw admissionForbidden(request, `error validating audience ${quote(audience)}: ${why}`);
   }
   const { user } = request.context;
   const { allowed } = await options.authorizer.authorize({
@@ -51,7 +51,7 @@ export async function checkNodeToken(
     path: '',
   });
   if (!allowed)
-    throw refusal(
+    throw admissionForbidden(
       request,
       `audience ${quote(audience)} not found in pod spec volume, ${user.name} is not authorized to request tokens for this audience`,
     );

@@ -8,7 +8,7 @@ import { groups } from '../../component-base/authentication/users.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509.ts';
-import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
 import { nodeNameOf } from '../authorization/node.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { checkMirrorPod } from './node-restriction-mirror-pods.ts';
@@ -62,7 +62,7 @@ export function nodeRestriction(options: NodeRestrictionOptions): AdmissionPlugi
       if (node === undefined) {
         // Who is in the group under another name is no node, as far as this goes.
         if (user.name !== 'system:node:') return;
-        throw refusal(request, `could not determine node from user ${quote(user.name)}`);
+        throw admissionForbidden(request, `could not determine node from user ${quote(user.name)}`);
       }
       const { group, data } = request.target.resource;
       return checks[`${group} ${data.resource}`]?.(request, node, options);
@@ -82,19 +82,19 @@ function checkPod(request: AdmissionRequest, node: string, { readers }: NodeRest
   if (subresource === '') {
     if (operation === 'CREATE') checkMirrorPod(request, node, readers);
     else if (operation !== 'DELETE')
-      throw refusal(
+      throw admissionForbidden(
         request,
         `unexpected operation ${quote(operation)}, node ${quote(node)} can only create and delete mirror pods`,
       );
     else if ((request.oldObject ? oldObjectOf<Pod>(request) : existing(target.name)).spec.nodeName !== node)
-      throw refusal(request, `node ${quote(node)} can only delete pods with spec.nodeName set to itself`);
+      throw admissionForbidden(request, `node ${quote(node)} can only delete pods with spec.nodeName set to itself`);
   } else if (subresource === 'status') {
     checkPodStatus(request, node);
   } else if (subresource === 'eviction') {
     if (existing(target.name || objectOf(request).metadata.name).spec.nodeName !== node)
-      throw refusal(request, `node ${node} can only evict pods with spec.nodeName set to itself`);
+      throw admissionForbidden(request, `node ${node} can only evict pods with spec.nodeName set to itself`);
   } else {
-    throw refusal(
+    throw admissionForbidden(
       request,
       `unexpected pod subresource ${quote(subresource)}, only 'status' and 'eviction' are allowed`,
     );
@@ -102,46 +102,46 @@ function checkPod(request: AdmissionRequest, node: string, { readers }: NodeRest
 }
 
 function checkPodStatus(request: AdmissionRequest, node: string): void {
-  if (request.operation !== 'UPDATE') throw refusal(request, `unexpected operation ${quote(request.operation)}`);
+  if (request.operation !== 'UPDATE') throw admissionForbidden(request, `unexpected operation ${quote(request.operation)}`);
   const [pod, old] = [objectOf<Pod>(request), oldObjectOf<Pod>(request)];
   if (old.spec.nodeName !== node)
-    throw refusal(request, `node ${quote(node)} can only update pod status for pods with spec.nodeName set to itself`);
+    throw admissionForbidden(request, `node ${quote(node)} can only update pod status for pods with spec.nodeName set to itself`);
   if (!isDeepStrictEqual({ ...pod.metadata.labels }, { ...old.metadata.labels }))
-    throw refusal(request, `node ${quote(node)} cannot update labels through pod status`);
+    throw admissionForbidden(request, `node ${quote(node)} cannot update labels through pod status`);
   const claims = ({ status }: Pod) =>
     (status?.resourceClaimStatuses ?? []).map(({ name, resourceClaimName }) => [name, resourceClaimName]);
   if (!isDeepStrictEqual(claims(pod), claims(old)))
-    throw refusal(request, `node ${quote(node)} cannot update resource claim statues`);
+    throw admissionForbidden(request, `node ${quote(node)} cannot update resource claim statues`);
   const extended = ({ status }: Pod) => JSON.stringify(status?.extendedResourceClaimStatus);
   if (extended(pod) !== extended(old))
-    throw refusal(request, `node ${quote(node)} cannot update extended resource claim status`);
+    throw admissionForbidden(request, `node ${quote(node)} cannot update extended resource claim status`);
 }
 
 function checkNode(request: AdmissionRequest, node: string): void {
   const { operation, target } = request;
   const object = request.object ? objectOf<Node>(request) : undefined;
   const name = target.name || object?.metadata.name || '';
-  if (name !== node) throw refusal(request, `node ${quote(node)} is not allowed to modify node ${quote(name)}`);
+  if (name !== node) throw admissionForbidden(request, `node ${quote(node)} is not allowed to modify node ${quote(name)}`);
   if (!object) return;
   const old = request.oldObject ? oldObjectOf<Node>(request) : undefined;
   const source = object.spec?.configSource;
   if (operation === 'CREATE') {
-    if (source) throw refusal(request, `node ${quote(node)} is not allowed to create pods with a non-nil configSource`);
+    if (source) throw admissionForbidden(request, `node ${quote(node)} is not allowed to create pods with a non-nil configSource`);
     const forbidden = changedLabels(object, undefined);
     if (forbidden.length)
-      throw refusal(request, `node ${quote(node)} is not allowed to set the following labels: ${forbidden.join(', ')}`);
+      throw admissionForbidden(request, `node ${quote(node)} is not allowed to set the following labels: ${forbidden.join(', ')}`);
   }
   if (operation !== 'UPDATE' || !old) return;
   if (source && !isDeepStrictEqual(source, old.spec?.configSource))
-    throw refusal(request, `node ${quote(node)} is not allowed to update configSource to a new non-nil configSource`);
+    throw admissionForbidden(request, `node ${quote(node)} is not allowed to update configSource to a new non-nil configSource`);
   const taints = ({ spec }: Node) =>
     (spec?.taints ?? []).map(({ key, value = '', effect, timeAdded }) => [key, value, effect, timeAdded]);
   if (!isDeepStrictEqual(taints(object), taints(old)))
-    throw refusal(request, `node ${quote(node)} is not allowed to modify taints`);
+    throw admissionForbidden(request, `node ${quote(node)} is not allowed to modify taints`);
   if (!isDeepStrictEqual(object.metadata.ownerReferences ?? [], old.metadata.ownerReferences ?? []))
-    throw refusal(request, `node ${quote(node)} is not allowed to modify ownerReferences`);
+    throw admissionForbidden(request, `node ${quote(node)} is not allowed to modify ownerReferences`);
   const forbidden = changedLabels(object, old);
-  if (forbidden.length) throw refusal(request, `is not allowed to modify labels: ${forbidden.join(', ')}`);
+  if (forbidden.length) throw admissionForbidden(request, `is not allowed to modify labels: ${forbidden.join(', ')}`);
 }
 
 /** Labels that differ and are not for kubelets to set. */
@@ -164,15 +164,15 @@ function isForbiddenLabel(key: string): boolean {
 }
 
 function checkClaim(request: AdmissionRequest, node: string): void {
-  if (request.target.subresource !== 'status') throw refusal(request, 'may only update PVC status');
-  if (request.operation !== 'UPDATE') throw refusal(request, `unexpected operation ${quote(request.operation)}`);
+  if (request.target.subresource !== 'status') throw admissionForbidden(request, 'may only update PVC status');
+  if (request.operation !== 'UPDATE') throw admissionForbidden(request, `unexpected operation ${quote(request.operation)}`);
   const fixed = ({ metadata, ...rest }: KubeObject & { readonly status?: object }) => {
     const { resourceVersion: _, managedFields: __, ...others } = metadata;
     const status = Object.entries(rest.status ?? {}).filter(([field]) => !kubeletFields.has(field));
     return { ...rest, metadata: others, status: Object.fromEntries(status) };
   };
   if (!isDeepStrictEqual(fixed(objectOf(request)), fixed(oldObjectOf(request))))
-    throw refusal(
+    throw admissionForbidden(
       request,
       `node ${quote(node)} is not allowed to update fields other than status.quantity and status.conditions`,
     );
@@ -192,14 +192,14 @@ const nameOf = ({ operation, target, object, name }: AdmissionRequest): string =
 
 function checkLease(request: AdmissionRequest, node: string): void {
   if (request.target.namespace !== 'kube-node-lease')
-    throw refusal(request, `can only access leases in the "kube-node-lease" system namespace`);
+    throw admissionForbidden(request, `can only access leases in the "kube-node-lease" system namespace`);
   if (nameOf(request) !== node)
-    throw refusal(request, 'can only access node lease with the same name as the requesting node');
+    throw admissionForbidden(request, 'can only access node lease with the same name as the requesting node');
 }
 
 function checkCsiNode(request: AdmissionRequest, node: string): void {
   if (nameOf(request) !== node)
-    throw refusal(request, 'can only access CSINode with the same name as the requesting node');
+    throw admissionForbidden(request, 'can only access CSINode with the same name as the requesting node');
 }
 
 function checkSlice(request: AdmissionRequest, node: string): void {
@@ -207,7 +207,7 @@ function checkSlice(request: AdmissionRequest, node: string): void {
   if (operation !== 'CREATE' && operation !== 'DELETE') return;
   const { spec } = operation === 'CREATE' ? objectOf<ResourceSlice>(request) : oldObjectOf<ResourceSlice>(request);
   if (spec.nodeName !== node)
-    throw refusal(
+    throw admissionForbidden(
       request,
       `can only ${operation.toLowerCase()} ResourceSlice with the same NodeName as the requesting node`,
     );
@@ -226,8 +226,8 @@ function checkCertificateRequest(request: AdmissionRequest, node: string): void 
   try {
     commonName = parseCertificateRequest(Buffer.from(encoded, 'base64').toString()).subject.commonName;
   } catch (error) {
-    throw refusal(request, `unable to parse csr: ${messageOf(error)}`);
+    throw admissionForbidden(request, `unable to parse csr: ${messageOf(error)}`);
   }
   if (commonName !== `system:node:${node}`)
-    throw refusal(request, `can only create a node CSR with CN=system:node:${node}`);
+    throw admissionForbidden(request, `can only create a node CSR with CN=system:node:${node}`);
 }

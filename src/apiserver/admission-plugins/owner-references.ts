@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
 import { parseApiVersion } from '../../api/resource.ts';
 import { quote } from '../../schema/quote.ts';
-import { refusal } from '../admission/readers.ts';
+import { admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
@@ -77,7 +77,7 @@ export function ownerReferencesPermissionEnforcement(
         name,
       });
       if (!may.allowed)
-        throw refusal(request, `cannot set an ownerRef on a resource you can't delete: ${because(may.reason)}`);
+        throw admissionForbidden(request, `cannot set an ownerRef on a resource you can't delete: ${because(may.reason)}`);
     }
     const blocking = newlyBlocking(now, before);
     if (blocking.length === 0) return;
@@ -87,7 +87,7 @@ export function ownerReferencesPermissionEnforcement(
       const table = resources();
       const owners = table && kindsOf(table, ref);
       if (!owners)
-        throw refusal(
+        throw admissionForbidden(
           request,
           `cannot set blockOwnerDeletion in this case because cannot find RESTMapping for APIVersion ${ref.apiVersion} Kind ${ref.kind}: no matches for kind ${quote(ref.kind)} in version ${quote(ref.apiVersion)}`,
         );
@@ -101,7 +101,7 @@ export function ownerReferencesPermissionEnforcement(
           name: ref.name,
         });
         if (!may.allowed)
-          throw refusal(
+          throw admissionForbidden(
             request,
             `cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on: ${because(may.reason)}`,
           );

@@ -1,6 +1,6 @@
 import type { PodGroup } from '../../api/scheduling/v1alpha2.gen.ts';
 import { quote } from '../../schema/quote.ts';
-import { type AdmissionReaders, mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const FINALIZER = 'scheduling.k8s.io/podgroup-protection';
@@ -32,7 +32,7 @@ export function podGroupWorkloadExists(readers: Pick<AdmissionReaders, 'workload
       const { namespace = '' } = metadata;
       const workload =
         readers.workload(namespace, workloadName) ?? (await readers.fresh?.workload(namespace, workloadName));
-      const refuse = (why: string) => refusal(request, `PodGroup rejected: ${why}`);
+      const refuse = (why: string) => admissionForbidden(request, `PodGroup rejected: ${why}`);
       if (!workload) throw refuse(`Workload ${quote(workloadName)} not found`);
       if (workload.metadata.deletionTimestamp) throw refuse(`Workload ${quote(workloadName)} is being deleted`);
       if (workload.spec.podGroupTemplates.some(({ name }) => name === podGroupTemplateName)) return;

@@ -4,7 +4,7 @@ import { labelValueProblems, qualifiedNameProblems } from '../../api/names.ts';
 import { ConfigError } from '../../component-base/config-file/read.ts';
 import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
 import { isJsonObject } from '../../schema/json.ts';
-import { type AdmissionReaders, mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const annotation = 'scheduler.alpha.kubernetes.io/node-selector';
@@ -65,14 +65,14 @@ export function podNodeSelector(
     const own = objectOf<Pod>(request).spec.nodeSelector ?? {};
     for (const [key, value] of wanted) {
       if (Object.hasOwn(own, key) && own[key] !== value)
-        throw refusal(request, 'pod node label selector conflicts with its namespace node label selector');
+        throw admissionForbidden(request, 'pod node label selector conflicts with its namespace node label selector');
     }
   };
   const checkAllowed = (request: AdmissionRequest): void => {
     const allowed = labelsOf(configured(selectors, request.target.namespace));
     const own = Object.entries(objectOf<Pod>(request).spec.nodeSelector ?? {});
     if (allowed.size > 0 && !own.every(([key, value]) => allowed.get(key) === value))
-      throw refusal(request, 'pod node label selector labels conflict with its namespace whitelist');
+      throw admissionForbidden(request, 'pod node label selector labels conflict with its namespace whitelist');
   };
   const withNamespace = (request: AdmissionRequest, then: (namespace: Namespace) => void) => {
     const { namespace: name } = request.target;

@@ -3,7 +3,7 @@ import { ApiError } from '../../api/errors.ts';
 import { podTotals, quantityOf, type ResourceList } from '../../api/pod-resources.ts';
 import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
-import { objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /**
@@ -20,7 +20,7 @@ export function podResizeValidator(readers: { node(name: string): Node | undefin
       const { nodeName } = pod.spec;
       if (!nodeName || pod.metadata.generation === oldObjectOf<Pod>(request).metadata.generation) return;
       const node = readers.node(nodeName);
-      if (!node) throw refusal(request, `node ${quote(nodeName)} not found`);
+      if (!node) throw admissionForbidden(request, `node ${quote(nodeName)} not found`);
       const os = node.metadata.labels?.['kubernetes.io/os'];
       if (os !== undefined && os !== 'linux')
         throw because(
@@ -48,7 +48,7 @@ function missing(requests: ResourceList, allocatable: ResourceList): string[] {
 }
 
 function because(request: AdmissionRequest, reason: string, why: string): ApiError {
-  const { status } = refusal(request, why);
+  const { status } = admissionForbidden(request, why);
   return new ApiError({
     ...status,
     details: { ...status.details, causes: [...(status.details?.causes ?? []), { reason }] },

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { PriorityClass } from '../../api/scheduling/v1.gen.ts';
-import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf, refusal } from '../admission/readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
@@ -36,7 +36,7 @@ export function priority(readers: Pick<AdmissionReaders, 'priorityClass' | 'prio
       let chosen: { readonly value: number; readonly preemptionPolicy?: PriorityClass['preemptionPolicy'] };
       if (spec.priorityClassName) {
         const named = readers.priorityClass(spec.priorityClassName);
-        if (!named) throw refusal(request, `no PriorityClass with name ${spec.priorityClassName} was found`);
+        if (!named) throw admissionForbidden(request, `no PriorityClass with name ${spec.priorityClassName} was found`);
         chosen = named;
       } else {
         const fallback = defaultClass();
@@ -44,14 +44,14 @@ export function priority(readers: Pick<AdmissionReaders, 'priorityClass' | 'prio
         chosen = fallback ?? { value: 0 };
       }
       if (spec.priority !== undefined && spec.priority !== chosen.value)
-        throw refusal(
+        throw admissionForbidden(
           request,
           `the integer value of priority (${spec.priority}) must not be provided in pod spec; priority admission controller computed ${chosen.value} from the given PriorityClass name`,
         );
       spec.priority = chosen.value;
       const policy = chosen.preemptionPolicy ?? 'PreemptLowerPriority';
       if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== policy)
-        throw refusal(
+        throw admissionForbidden(
           request,
           `the string value of PreemptionPolicy (${spec.preemptionPolicy}) must not be provided in pod spec; priority admission controller computed ${policy} from the given PriorityClass name`,
         );
@@ -64,7 +64,7 @@ export function priority(readers: Pick<AdmissionReaders, 'priorityClass' | 'prio
       if (!wanted.globalDefault) return;
       const other = defaultClass();
       if (other && (request.operation === 'CREATE' || other.metadata.name !== wanted.metadata.name))
-        throw refusal(
+        throw admissionForbidden(
           request,
           `PriorityClass ${other.metadata.name} is already marked as default. Only one default can exist`,
         );

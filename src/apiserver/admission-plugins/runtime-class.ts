@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
-import { type AdmissionReaders, mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { mergeTolerations } from './tolerations.ts';
 
@@ -14,7 +14,7 @@ export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): A
     const name = objectOf<Pod>(request).spec.runtimeClassName;
     if (name === undefined) return undefined;
     const found = readers.runtimeClass(name);
-    if (!found) throw refusal(request, `pod rejected: RuntimeClass "${name}" not found`);
+    if (!found) throw admissionForbidden(request, `pod rejected: RuntimeClass "${name}" not found`);
     return found;
   };
   return {
@@ -30,14 +30,14 @@ export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): A
       const fixed = found.overhead?.podFixed;
       if (fixed) {
         if (spec.overhead && !sameQuantities(spec.overhead, fixed))
-          throw refusal(request, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
+          throw admissionForbidden(request, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
         spec.overhead = { ...fixed };
       }
       const { nodeSelector, tolerations } = found.scheduling ?? {};
       for (const [label, value] of Object.entries(nodeSelector ?? {})) {
         const own = spec.nodeSelector?.[label];
         if (own !== undefined && own !== value)
-          throw refusal(
+          throw admissionForbidden(
             request,
             `conflict: runtimeClass.scheduling.nodeSelector[${label}] = ${value}; pod.spec.nodeSelector[${label}] = ${own}`,
           );
@@ -52,9 +52,9 @@ export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): A
       const { overhead } = objectOf<Pod>(request).spec;
       if (!overhead || Object.keys(overhead).length === 0) return;
       if (!found?.overhead?.podFixed)
-        throw refusal(request, 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead');
+        throw admissionForbidden(request, 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead');
       if (!sameQuantities(overhead, found.overhead.podFixed))
-        throw refusal(request, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
+        throw admissionForbidden(request, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
     },
   };
 }

@@ -2,7 +2,7 @@ import type { Container, Pod, ProjectedVolumeSource, ServiceAccount, VolumeProje
 import { errors } from '../../api/errors.ts';
 import type { Mutable } from '../../api/resource.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
-import { type AdmissionReaders, isTrue, mutableOf, objectOf, refusal } from '../admission/readers.ts';
+import { type AdmissionReaders, isTrue, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { ENFORCE_MOUNTABLE_SECRETS } from '../strategies/core/config.ts';
 
@@ -61,7 +61,7 @@ export function serviceAccount(
       }
       const { serviceAccountName: name } = pod.spec;
       if (!name)
-        throw refusal(
+        throw admissionForbidden(
           request,
           `no service account specified for pod ${request.target.namespace}/${pod.metadata.name ?? ''}`,
         );
@@ -79,7 +79,7 @@ export function serviceAccount(
       request.operation === 'UPDATE'
         ? limitEnvironment('ephemeral container', pod.spec.ephemeralContainers ?? [], account)
         : limitSecrets(account, pod);
-    if (why) throw refusal(request, why);
+    if (why) throw admissionForbidden(request, why);
   }
 
   function use(request: AdmissionRequest, account: ServiceAccount | undefined): void {
@@ -95,7 +95,7 @@ export function serviceAccount(
 
   function lookupError(request: AdmissionRequest, name: string) {
     const missing = errors.notFound({ group: '', resource: 'serviceaccount' }, name).message;
-    return refusal(request, `error looking up service account ${request.target.namespace}/${name}: ${missing}`);
+    return admissionForbidden(request, `error looking up service account ${request.target.namespace}/${name}: ${missing}`);
   }
 }
 
@@ -104,7 +104,7 @@ const isMirror = ({ metadata }: Pick<Pod, 'metadata'>): boolean =>
 
 function checkMirror(request: AdmissionRequest): void {
   const why = mirrorPodProblem(objectOf<Pod>(request));
-  if (why) throw refusal(request, why);
+  if (why) throw admissionForbidden(request, why);
 }
 
 function mirrorPodProblem({ spec }: Pod): string | undefined {

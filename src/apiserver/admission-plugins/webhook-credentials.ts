@@ -23,8 +23,8 @@ export function readWebhookCredentials(
   const { kubeConfigFile: file } = configurations.of(plugin, kind) ?? {};
   if (!file) return undefined;
   if (!isAbsolute(file)) {
-    const complaint = fieldErrors.invalid(Path.of('kubeConfigFile'), file, 'must be an absolute file path');
-    throw configurations.refuse(plugin, aggregate([complaint]));
+    const problem = fieldErrors.invalid(Path.of('kubeConfigFile'), file, 'must be an absolute file path');
+    throw configurations.refuse(plugin, aggregate([problem]));
   }
   const { users, current } = readKubeconfigUsers(file, `--admission-control-config-file: ${plugin}`);
   return (host) => {

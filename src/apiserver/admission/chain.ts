@@ -3,7 +3,7 @@ import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest, Reinvocation } from '../interfaces/admission.ts';
 import type { ServedResource, Target } from '../interfaces/core.ts';
-import { refusedBy } from '../interfaces/denial.ts';
+import { deniedBy } from '../interfaces/denial.ts';
 import type { AdmissionMetrics, AdmissionType, PluginTimes } from '../metrics/admission.ts';
 
 interface Wanted {
@@ -68,7 +68,7 @@ export class AdmissionChain {
       watch?.finish(false);
     } catch (error) {
       watch?.finish(true);
-      noteRefusal(error, plugin);
+      recordDenial(error, plugin);
       throw error;
     }
   }
@@ -94,7 +94,7 @@ export class AdmissionChain {
       watch?.finish(false);
     } catch (error) {
       watch?.finish(true);
-      noteRefusal(error, plugin);
+      recordDenial(error, plugin);
       throw error;
     }
   }
@@ -157,8 +157,8 @@ export class AdmissionChain {
   }
 }
 
-function noteRefusal(error: unknown, plugin: AdmissionPlugin | undefined): void {
-  if (plugin && error instanceof ApiError) refusedBy(error, { by: 'admission plugin', plugin: plugin.name });
+function recordDenial(error: unknown, plugin: AdmissionPlugin | undefined): void {
+  if (plugin && error instanceof ApiError) deniedBy(error, { by: 'admission plugin', plugin: plugin.name });
 }
 
 /** Times plugins one after the other: where one starts, the one before has ended. */

@@ -48,7 +48,7 @@ export interface AdmissionReaders {
 }
 
 /** The 403 with which a plugin refuses a request. */
-export function refusal(request: AdmissionRequest, why: string) {
+export function admissionForbidden(request: AdmissionRequest, why: string) {
   const { target, object } = request;
   const { group, data } = target.resource;
   const metadata = object?.metadata;

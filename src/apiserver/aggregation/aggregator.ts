@@ -16,7 +16,7 @@ import type { SwaggerPart } from '../openapi/merge.ts';
 import { feedObjects } from '../resources/object-feed.ts';
 import { type Availability, checkDiscovery, serviceProblem } from './availability.ts';
 import { proxyRequest } from './proxy.ts';
-import { type Answer, askJson, type DiscoveredResource, fetchResources } from './remote-discovery.ts';
+import { type JsonResponse, requestJson, type DiscoveredResource, fetchResources } from './remote-discovery.ts';
 import { RemoteOpenApi } from './remote-openapi.ts';
 import { RemoteError, RemoteServer } from './remote-server.ts';
 
@@ -149,12 +149,12 @@ export class Aggregator {
   }
 
   /** Asks another server for a path below its group-version. Rejects with a RemoteError where it cannot be asked. */
-  async ask(user: UserInfo, method: string, path: string): Promise<Answer> {
+  async ask(user: UserInfo, method: string, path: string): Promise<JsonResponse> {
     const remote = this.#remoteOf(path.split('?', 1)[0] ?? '');
     if (!remote || !isAvailable(this.#all.get(remote.server.service.metadata.name))) {
       throw new RemoteError('service unavailable');
     }
-    return askJson(remote.server, user, method, path);
+    return requestJson(remote.server, user, method, path);
   }
 
   close(): void {

@@ -4,7 +4,7 @@ import { testAuthority } from '../../../test/support/x509-testing.ts';
 import { configmaps, namespaces } from '../../api/core/v1.gen.ts';
 import { silent } from '../../utils/log.ts';
 import { ClientTrust } from '../authentication/client-trust.ts';
-import { keepAuthenticationConfig } from './authentication-config.ts';
+import { syncAuthenticationConfig } from './authentication-config.ts';
 
 let fixture: CoreFixture;
 beforeEach(async () => {
@@ -22,7 +22,7 @@ test('extension API servers are told whom to trust, whatever becomes of the conf
   const { client, clock } = fixture;
   const maps = client.resource(configmaps);
   const trust = new ClientTrust({}, { own: { clients: old, frontProxies: proxies }, clock, log: silent });
-  const kept = keepAuthenticationConfig(client, trust, { clock, log: silent });
+  const kept = syncAuthenticationConfig(client, trust, { clock, log: silent });
   await kept.ready;
   const live = () => maps.get('kube-system', 'extension-apiserver-authentication');
   const authority = async () => (await live().catch(() => undefined))?.data?.['client-ca-file'];
@@ -48,7 +48,7 @@ test('servers that share a store tell of each other, and take back what was thei
   ];
   const start = async (clients: string, frontProxies: string) => {
     const trust = new ClientTrust({}, { own: { clients, frontProxies }, clock, log: silent });
-    const kept = keepAuthenticationConfig(client, trust, { clock, log: silent, shared: true });
+    const kept = syncAuthenticationConfig(client, trust, { clock, log: silent, shared: true });
     await kept.ready;
     return { trust, kept };
   };

@@ -17,7 +17,7 @@ const SLACK_MS = 300_000;
 
 type Data = Readonly<Record<string, string>>;
 
-export interface KeepOptions {
+export interface AuthenticationConfigOptions {
   readonly clock: Clock;
   readonly log: Logger;
   /** Other API servers over the same store tell of theirs, which stay beside this one's until they end. */
@@ -29,10 +29,10 @@ export interface KeepOptions {
  * authorities change, and when somebody else has changed it, within a minute. `ready` rejects where the first write fails.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/
  */
-export function keepAuthenticationConfig(
+export function syncAuthenticationConfig(
   client: BootstrapClient,
   trust: ClientTrust,
-  { clock, log, shared = false }: KeepOptions,
+  { clock, log, shared = false }: AuthenticationConfigOptions,
 ): { readonly ready: Promise<void>; stop(): void } {
   let timer: Timer | undefined;
   let stopped = false;
@@ -40,7 +40,7 @@ export function keepAuthenticationConfig(
   const told = new Set<string>();
   const wanted = (live: Data): Data => {
     const own = trust.published;
-    for (const [key, pem] of Object.entries(own)) for (const one of authoritiesIn(pem)) told.add(key + one);
+    for (const [key, pem] of Object.entries(own)) for (const one of readCaFile(pem)) told.add(key + one);
     return shared ? combined(live, own, told, clock.now()) : own;
   };
   const again = () =>
@@ -82,8 +82,8 @@ function combined(live: Data, own: Data, told: ReadonlySet<string>, now: number)
   for (const key of new Set([...Object.keys(live), ...Object.keys(own)])) {
     const [theirs = '', ours = ''] = [live[key], own[key]];
     if (key.endsWith('-ca-file')) {
-      const others = authoritiesIn(theirs).filter((one) => !told.has(key + one));
-      data[key] = [...new Set([...others, ...authoritiesIn(ours)])].filter((one) => !hasEnded(one, now)).join('');
+      const others = readCaFile(theirs).filter((one) => !told.has(key + one));
+      data[key] = [...new Set([...others, ...readCaFile(ours)])].filter((one) => !hasEnded(one, now)).join('');
     } else data[key] = JSON.stringify([...new Set([...listIn(theirs), ...listIn(ours)])]);
   }
   return data;
@@ -92,7 +92,7 @@ function combined(live: Data, own: Data, told: ReadonlySet<string>, now: number)
 const hasEnded = (pem: string, now: number): boolean => new X509Certificate(pem).validToDate.getTime() < now - SLACK_MS;
 
 /** None in what is no such text: somebody else has written it. */
-function authoritiesIn(pem: string): string[] {
+function readCaFile(pem: string): string[] {
   try {
     return certificatesOf(pem).map(String);
   } catch {

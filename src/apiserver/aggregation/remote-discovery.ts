@@ -59,14 +59,14 @@ export async function fetchJson(server: RemoteServer, path: string, accept: stri
   }
 }
 
-export interface Answer {
+export interface JsonResponse {
   readonly status: number;
   /** The text where it is not JSON. */
   readonly value: unknown;
 }
 
 /** What a server answers to a user, whatever its status. Rejects with a RemoteError. */
-export async function askJson(server: RemoteServer, user: UserInfo, method: string, path: string): Promise<Answer> {
+export async function requestJson(server: RemoteServer, user: UserInfo, method: string, path: string): Promise<JsonResponse> {
   const signal = AbortSignal.timeout(ASK_MS);
   const answer = await server.ask({ method, path, headers: { accept: 'application/json' }, user, signal });
   let text: string;

@@ -11,10 +11,10 @@ import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { forbidden } from '../authorization/forbidden.ts';
 import { admin, TestServer, testCertificate } from '../http/test-server.ts';
-import { refusedBy } from '../interfaces/denial.ts';
+import { deniedBy } from '../interfaces/denial.ts';
 import type { Auditor } from './auditor.ts';
-import type { RefusalLog } from './denial-log.ts';
-import { type AuditFlags, createAuditor, openRefusalLog } from './flags.ts';
+import type { DenialLog } from './denial-log.ts';
+import { type AuditFlags, createAuditor, openDenialLog } from './flags.ts';
 
 interface Event {
   readonly auditID: string;
@@ -34,7 +34,7 @@ const jane: UserInfo = { name: 'jane', groups: ['devs'] };
 let dir: string;
 let server: TestServer | undefined;
 let auditor: Auditor | undefined;
-let refusals: RefusalLog;
+let refusals: DenialLog;
 let clock: FakeClock;
 
 beforeEach(() => {
@@ -54,15 +54,15 @@ const path = (name: string) => join(dir, name);
 
 async function start(rules: readonly string[], flags: AuditFlags = { auditLogPath: path('audit.log') }) {
   writeFileSync(path('policy.yaml'), ['apiVersion: audit.k8s.io/v1', 'kind: Policy', 'rules:', ...rules].join('\n'));
-  const surroundings = { clock: realClock, log: silent, registry: new Registry(), random: () => 0 };
-  auditor = createAuditor({ auditPolicyFile: path('policy.yaml'), ...flags }, surroundings);
-  refusals = openRefusalLog(path('refused.log'), { ...surroundings, clock });
+  const environment = { clock: realClock, log: silent, registry: new Registry(), random: () => 0 };
+  auditor = createAuditor({ auditPolicyFile: path('policy.yaml'), ...flags }, environment);
+  refusals = openDenialLog(path('refused.log'), { ...environment, clock });
   server = await TestServer.start({
     auditor,
     refusals,
     authenticate: ({ headers }) => {
       if (headers.authorization === 'Bearer wrong')
-        throw refusedBy(errors.unauthorized(), { by: 'authenticator', why: 'nobody knows it' });
+        throw deniedBy(errors.unauthorized(), { by: 'authenticator', why: 'nobody knows it' });
       return headers.authorization === undefined ? admin : jane;
     },
     authorizer: {
@@ -233,7 +233,7 @@ describe('the log of refused requests', () => {
   });
 
   it('keeps a hundred a second', () => {
-    refusals = openRefusalLog(path('refused.log'), {
+    refusals = openDenialLog(path('refused.log'), {
       clock,
       log: silent,
       registry: new Registry(),
@@ -244,7 +244,7 @@ describe('the log of refused requests', () => {
     const exchange = { url: '/x', headers: {}, connection: { remoteAddress: '127.0.0.1' }, auditID: 'x' };
     const request = {
       // Of an exchange nothing else is looked at.
-      exchange: exchange as unknown as Parameters<RefusalLog['note']>[0]['exchange'],
+      exchange: exchange as unknown as Parameters<DenialLog['note']>[0]['exchange'],
       info: { ...attributes, path: '/x', isResource: false, named: false, rest: '', watchPath: false },
       requestor: jane,
       user: jane,

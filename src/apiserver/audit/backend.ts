@@ -54,10 +54,10 @@ const levelLabels: Readonly<Record<string, string>> = Object.fromEntries(
 );
 
 /** Lines of events that a log entry about lost ones shows at most. */
-const MOST_LINES = 5;
+const MAX_LINES = 5;
 
 /** Counts and logs events that were lost: as lines, which show nothing of objects. */
-export class Losses {
+export class DroppedEvents {
   readonly #metrics: AuditMetrics;
   readonly #log: Logger;
 
@@ -68,7 +68,7 @@ export class Losses {
 
   lost(plugin: string, why: string, events: readonly AuditEvent[]): void {
     this.#metrics.failed(plugin, events.length);
-    const impacted = events.slice(0, MOST_LINES).map(eventLine);
+    const impacted = events.slice(0, MAX_LINES).map(eventLine);
     this.#log.error({ impacted }, `Error in audit plugin '${plugin}' affecting ${events.length} audit events: ${why}`);
   }
 }

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FakeClock, settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
-import { AuditMetrics, type Backend, Losses } from './backend.ts';
+import { AuditMetrics, type Backend, DroppedEvents } from './backend.ts';
 import { BatchingBackend } from './batching.ts';
 import { type AuditEvent, eventJson, eventLine } from './event.ts';
 import { RotatingFile } from './rotating-file.ts';
@@ -53,11 +53,11 @@ class Kept implements Backend {
 }
 
 let registry: Registry;
-let losses: Losses;
+let losses: DroppedEvents;
 let clock: FakeClock;
 beforeEach(() => {
   registry = new Registry();
-  losses = new Losses(new AuditMetrics(registry), silent);
+  losses = new DroppedEvents(new AuditMetrics(registry), silent);
   clock = new FakeClock();
 });
 const lost = (plugin: string): number => {

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../utils/clock.ts';
-import type { Backend, Losses } from './backend.ts';
+import type { Backend, DroppedEvents } from './backend.ts';
 import type { AuditEvent } from './event.ts';
 
 export interface BatchOptions {
@@ -13,16 +13,16 @@ export interface BatchOptions {
 }
 
 /** Bytes of events that wait or are being sent, whatever their number. */
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 /** Batches that a slow backend has at a time; more wait in the buffer. */
-const MOST_UNDER_WAY = 8;
+const MAX_IN_FLIGHT = 8;
 
 /** Gathers events and hands them on in batches, beside the requests; what does not fit into the buffer is lost. */
 export class BatchingBackend implements Backend {
   readonly #inner: Backend;
   readonly #options: BatchOptions;
   readonly #clock: Clock;
-  readonly #losses: Losses;
+  readonly #losses: DroppedEvents;
   #waiting: AuditEvent[] = [];
   #bytes = 0;
   #underWay = 0;
@@ -34,7 +34,7 @@ export class BatchingBackend implements Backend {
   #closed = false;
   #idle: (() => void) | undefined;
 
-  constructor(inner: Backend, options: BatchOptions, clock: Clock, losses: Losses) {
+  constructor(inner: Backend, options: BatchOptions, clock: Clock, losses: DroppedEvents) {
     this.#inner = inner;
     this.#options = options;
     this.#clock = clock;
@@ -46,7 +46,7 @@ export class BatchingBackend implements Backend {
   process(events: readonly AuditEvent[]): boolean {
     for (const [i, event] of events.entries()) {
       const bytes = weightOf(event);
-      if (this.#closed || this.#waiting.length >= this.#options.bufferSize || this.#bytes + bytes > MOST_BYTES) {
+      if (this.#closed || this.#waiting.length >= this.#options.bufferSize || this.#bytes + bytes > MAX_BYTES) {
         const why = this.#closed ? 'audit backend shut down' : 'audit buffer queue blocked';
         this.#losses.lost('buffered', why, events.slice(i));
         return true;
@@ -80,7 +80,7 @@ export class BatchingBackend implements Backend {
   #send(): void {
     const { maxBatchSize } = this.#options;
     do {
-      if (this.#waiting.length === 0 || this.#underWay >= MOST_UNDER_WAY) return;
+      if (this.#waiting.length === 0 || this.#underWay >= MAX_IN_FLIGHT) return;
       if (!this.#closed) {
         const wait = this.#tokenIn();
         if (wait > 0) {

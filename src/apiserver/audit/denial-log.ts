@@ -4,14 +4,14 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Exchange } from '../http/transport/exchange.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
-import { type Refusal, refusalOf } from '../interfaces/denial.ts';
+import { type Denial, denialOf } from '../interfaces/denial.ts';
 import { auditIdOf } from './audit-id.ts';
 import { type AuditEvent, eventJson, responseStatus } from './event.ts';
 import type { LineSink } from './log-backend.ts';
 import { sourceIPs } from './source-ips.ts';
 
 /** Annotations of refused requests that Kubernetes' events do not have. */
-export const refusalAnnotations = {
+export const denialAnnotations = {
   /** "authenticator", "authorizer", "admission plugin", "limit". */
   by: 'refusal.skiff.dev/by',
   /** Its name. */
@@ -28,10 +28,10 @@ export const refusalAnnotations = {
 } as const;
 
 /** Requests a second that are remembered; who is refused more often is known by then. */
-const MOST_A_SECOND = 100;
+const MAX_PER_SECOND = 100;
 
 /** What is known of a request when it is refused. */
-export interface RefusedRequest {
+export interface DeniedRequest {
   readonly exchange: Exchange;
   readonly info: RequestInfo;
   /** Who asks, where that is known. */
@@ -45,7 +45,7 @@ export interface RefusedRequest {
  * Remembers requests that were refused, as audit events with the reasons that clients are not told: what
  * `skiff explain denied` reads. Costs nothing where nothing is refused.
  */
-export class RefusalLog {
+export class DenialLog {
   readonly #lines: LineSink;
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -59,16 +59,16 @@ export class RefusalLog {
   }
 
   /** Notes a request if `error` is a refusal; what is wrong with a request by itself is none. */
-  note(request: RefusedRequest, error: ApiError): void {
-    const refusal = refusalOf(error);
-    if (!isRefusal(error, refusal)) return;
+  note(request: DeniedRequest, error: ApiError): void {
+    const refusal = denialOf(error);
+    if (!isDenial(error, refusal)) return;
     const now = this.#clock.now();
     const second = Math.floor(now / 1000);
     if (second !== this.#second) {
       this.#second = second;
       this.#inSecond = 0;
     }
-    if (++this.#inSecond > MOST_A_SECOND) return;
+    if (++this.#inSecond > MAX_PER_SECOND) return;
     try {
       this.#lines.write(Buffer.from(`${eventJson(eventOf(request, error, refusal, now))}\n`));
     } catch (failure) {
@@ -82,16 +82,16 @@ export class RefusalLog {
 }
 
 /** Whether a client was told no, and not merely that it is mistaken. */
-export function isRefusal(error: ApiError, refusal: Refusal | undefined): boolean {
+export function isDenial(error: ApiError, refusal: Denial | undefined): boolean {
   const { code } = error;
   if (code === 401 || code === 403 || code === 429) return true;
   return refusal?.by === 'admission plugin' && code !== 404 && code < 500;
 }
 
 function eventOf(
-  { exchange, info, requestor, user, noted }: RefusedRequest,
+  { exchange, info, requestor, user, noted }: DeniedRequest,
   error: ApiError,
-  refusal: Refusal | undefined,
+  refusal: Denial | undefined,
   now: number,
 ): AuditEvent {
   const { resource, namespace, name, group: apiGroup, version: apiVersion, subresource } = info;
@@ -119,11 +119,11 @@ function eventOf(
 
 function impersonation({ headers }: Exchange): Record<string, string> {
   const wanted = headers['impersonate-user'];
-  return wanted ? { [refusalAnnotations.impersonates]: String(wanted) } : {};
+  return wanted ? { [denialAnnotations.impersonates]: String(wanted) } : {};
 }
 
-function told(error: ApiError, refusal: Refusal | undefined): Record<string, string> {
-  const { by, plugin, why, asked, flowSchema, priorityLevel } = refusalAnnotations;
+function told(error: ApiError, refusal: Denial | undefined): Record<string, string> {
+  const { by, plugin, why, asked, flowSchema, priorityLevel } = denialAnnotations;
   switch (refusal?.by) {
     case 'authenticator':
       return { [by]: refusal.by, [why]: refusal.why };

@@ -5,9 +5,9 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { Auditor, type AuditSink } from './auditor.ts';
-import { AuditMetrics, type Backend, Losses } from './backend.ts';
+import { AuditMetrics, type Backend, DroppedEvents } from './backend.ts';
 import { BatchingBackend } from './batching.ts';
-import { RefusalLog } from './denial-log.ts';
+import { DenialLog } from './denial-log.ts';
 import { LogBackend, type LogFormat, standardOutput } from './log-backend.ts';
 import { PolicyRules, readPolicy } from './policy.ts';
 import { RotatingFile } from './rotating-file.ts';
@@ -51,7 +51,7 @@ export interface AuditFlags {
   readonly auditWebhookTruncateMaxBatchSize?: number;
 }
 
-export interface AuditSurroundings {
+export interface AuditDependencies {
   readonly clock: Clock;
   readonly log: Logger;
   readonly registry: Registry;
@@ -159,7 +159,7 @@ function logProblems(flags: AuditFlags): string[] {
  * What records requests as the flags say; undefined where nothing is to be recorded. Throws a ConfigurationError, in
  * words that name the flag, for what makes no sense.
  */
-export function createAuditor(flags: AuditFlags, surroundings: AuditSurroundings): Auditor | undefined {
+export function createAuditor(flags: AuditFlags, environment: AuditDependencies): Auditor | undefined {
   const { auditLogPath, auditWebhookConfigFile, auditPolicyFile } = flags;
   const found = [
     ...(auditLogPath ? logProblems(flags) : []),
@@ -167,7 +167,7 @@ export function createAuditor(flags: AuditFlags, surroundings: AuditSurroundings
   ];
   if (found.length > 0) throw new ConfigurationError(found.length === 1 ? (found[0] ?? '') : `[${found.join(', ')}]`);
   const policy = auditPolicyFile ? readPolicy(auditPolicyFile) : undefined;
-  const { clock, log, registry } = surroundings;
+  const { clock, log, registry } = environment;
   if (!policy || !(auditLogPath || auditWebhookConfigFile)) {
     if (policy) log.warn('--audit-policy-file has no effect without --audit-log-path or --audit-webhook-config-file');
     else if (auditLogPath || auditWebhookConfigFile)
@@ -175,16 +175,16 @@ export function createAuditor(flags: AuditFlags, surroundings: AuditSurroundings
     return undefined;
   }
   const metrics = new AuditMetrics(registry);
-  const losses = new Losses(metrics, log);
+  const losses = new DroppedEvents(metrics, log);
   const sinks: AuditSink[] = [];
   if (auditLogPath) {
     const shared = logFlags(flags);
     const options = { format: formatOf(flags), together: shared.mode === 'blocking' };
-    const backend = new LogBackend(lines(auditLogPath, flags, surroundings), options, losses);
+    const backend = new LogBackend(lines(auditLogPath, flags, environment), options, losses);
     sinks.push(sinkOf(backend, shared, clock, losses));
   }
   if (auditWebhookConfigFile) {
-    const backend = webhook(auditWebhookConfigFile, flags.auditWebhookInitialBackoff ?? 10_000, surroundings, losses);
+    const backend = webhook(auditWebhookConfigFile, flags.auditWebhookInitialBackoff ?? 10_000, environment, losses);
     sinks.push(sinkOf(backend, webhookFlags(flags), clock, losses));
   }
   return new Auditor({ rules: new PolicyRules(policy), sinks, metrics, clock });
@@ -192,7 +192,7 @@ export function createAuditor(flags: AuditFlags, surroundings: AuditSurroundings
 
 const formatOf = ({ auditLogFormat }: AuditFlags): LogFormat => (auditLogFormat === 'legacy' ? 'legacy' : 'json');
 
-function lines(path: string, flags: AuditFlags, { clock, log }: AuditSurroundings) {
+function lines(path: string, flags: AuditFlags, { clock, log }: AuditDependencies) {
   if (path === '-') return standardOutput;
   try {
     return new RotatingFile({
@@ -210,7 +210,7 @@ function lines(path: string, flags: AuditFlags, { clock, log }: AuditSurrounding
   }
 }
 
-function webhook(file: string, retryMs: number, { clock, random }: AuditSurroundings, losses: Losses): Backend {
+function webhook(file: string, retryMs: number, { clock, random }: AuditDependencies, losses: DroppedEvents): Backend {
   const flag = '--audit-webhook-config-file';
   const config = readWebhookKubeconfig(file, flag);
   const remote = new RemoteWebhook(config, { clock, random, timeoutMs: POST_MS, retryMs });
@@ -222,7 +222,7 @@ function webhook(file: string, retryMs: number, { clock, random }: AuditSurround
 }
 
 /** As kube-apiserver nests them: events are cut to size before they wait. */
-function sinkOf(backend: Backend, shared: Shared, clock: Clock, losses: Losses): AuditSink {
+function sinkOf(backend: Backend, shared: Shared, clock: Clock, losses: DroppedEvents): AuditSink {
   // `problems` has looked at it.
   const mode = shared.mode as Mode;
   const { bufferSize, maxBatchSize, maxBatchWait, throttle, qps, burst, maxEventSize, truncateBatchSize } = shared;
@@ -235,10 +235,10 @@ function sinkOf(backend: Backend, shared: Shared, clock: Clock, losses: Losses):
   return { backend: made, strict: mode === 'blocking-strict' };
 }
 
-const REFUSALS_BYTES = 8 * 1024 * 1024;
+const DENIAL_LOG_BYTES = 8 * 1024 * 1024;
 
 /** The log of refused requests: some ten thousand of them, and as many again in the file before. */
-export function openRefusalLog(path: string, { clock, log }: AuditSurroundings): RefusalLog {
-  const file = { path, maxBytes: REFUSALS_BYTES, maxBackups: 1, maxAgeDays: 30, compress: false, clock, log };
-  return new RefusalLog(new RotatingFile(file), clock, log);
+export function openDenialLog(path: string, { clock, log }: AuditDependencies): DenialLog {
+  const file = { path, maxBytes: DENIAL_LOG_BYTES, maxBackups: 1, maxAgeDays: 30, compress: false, clock, log };
+  return new DenialLog(new RotatingFile(file), clock, log);
 }

@@ -1,5 +1,5 @@
 import { writeSync } from 'node:fs';
-import type { Backend, Losses } from './backend.ts';
+import type { Backend, DroppedEvents } from './backend.ts';
 import { type AuditEvent, eventJson, eventLine } from './event.ts';
 import type { RotatingFile } from './rotating-file.ts';
 
@@ -27,7 +27,7 @@ export const standardOutput: LineSink = {
 };
 
 /** Text that may wait for the end of a turn. Characters. */
-const MOST_TOGETHER = 256 * 1024;
+const MAX_BUFFERED = 256 * 1024;
 
 /**
  * Writes events to a file, a line each. A line is with the system when `process` returns; with `together`, at the end of
@@ -36,12 +36,12 @@ const MOST_TOGETHER = 256 * 1024;
 export class LogBackend implements Backend {
   readonly #out: LineSink | RotatingFile;
   readonly #line: (event: AuditEvent) => string;
-  readonly #losses: Losses;
+  readonly #losses: DroppedEvents;
   readonly #together: boolean;
   #text = '';
   #events: AuditEvent[] = [];
 
-  constructor(out: LineSink, options: { readonly format: LogFormat; readonly together: boolean }, losses: Losses) {
+  constructor(out: LineSink, options: { readonly format: LogFormat; readonly together: boolean }, losses: DroppedEvents) {
     this.#out = out;
     this.#line = options.format === 'json' ? eventJson : eventLine;
     this.#together = options.together;
@@ -54,7 +54,7 @@ export class LogBackend implements Backend {
       this.#text += `${this.#line(event)}\n`;
       this.#events.push(event);
     }
-    return this.#together && this.#text.length < MOST_TOGETHER ? true : this.#write();
+    return this.#together && this.#text.length < MAX_BUFFERED ? true : this.#write();
   }
 
   #write(): boolean {

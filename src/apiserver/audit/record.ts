@@ -18,7 +18,7 @@ import type { RequestPolicy, Stage } from './policy.ts';
 import { sourceIPs } from './source-ips.ts';
 
 /** Takes events; resolves with false where one could not be stored. Answers in the same turn where it can. */
-export type TakeEvent = (event: AuditEvent) => boolean | Promise<boolean>;
+export type EventSink = (event: AuditEvent) => boolean | Promise<boolean>;
 
 /** Requests that took longer say where the time went. Milliseconds. */
 const SLOW = 500;
@@ -34,7 +34,7 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
   impersonatedUser: UserInfo | undefined;
   /** The API asked for is deprecated. */
   deprecated = false;
-  readonly #take: TakeEvent;
+  readonly #take: EventSink;
   readonly #policy: RequestPolicy;
   readonly #clock: Clock;
   readonly #info: RequestInfo;
@@ -61,7 +61,7 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
       readonly auditID: string;
       readonly long: boolean;
       readonly policy: RequestPolicy;
-      readonly take: TakeEvent;
+      readonly take: EventSink;
       readonly clock: Clock;
       /** When the request came: milliseconds since the epoch. */
       readonly received: number;

@@ -1,4 +1,4 @@
-import type { Backend, Losses } from './backend.ts';
+import type { Backend, DroppedEvents } from './backend.ts';
 import { type AuditEvent, eventJson } from './event.ts';
 
 export interface TruncateOptions {
@@ -11,9 +11,9 @@ export interface TruncateOptions {
 export class TruncatingBackend implements Backend {
   readonly #inner: Backend;
   readonly #options: TruncateOptions;
-  readonly #losses: Losses;
+  readonly #losses: DroppedEvents;
 
-  constructor(inner: Backend, options: TruncateOptions, losses: Losses) {
+  constructor(inner: Backend, options: TruncateOptions, losses: DroppedEvents) {
     this.#inner = inner;
     this.#options = options;
     this.#losses = losses;

@@ -1,4 +1,4 @@
-import type { Backend, Losses } from './backend.ts';
+import type { Backend, DroppedEvents } from './backend.ts';
 import { type AuditEvent, eventJson } from './event.ts';
 
 /** Posts a text, which is JSON; rejects where it was not taken. */
@@ -7,10 +7,10 @@ export type Post = (body: string) => Promise<void>;
 /** Sends events to a webhook, as an EventList each time. https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/#webhook-backend */
 export class WebhookBackend implements Backend {
   readonly #post: Post;
-  readonly #losses: Losses;
+  readonly #losses: DroppedEvents;
   readonly #end: () => void;
 
-  constructor(post: Post, end: () => void, losses: Losses) {
+  constructor(post: Post, end: () => void, losses: DroppedEvents) {
     this.#post = post;
     this.#end = end;
     this.#losses = losses;

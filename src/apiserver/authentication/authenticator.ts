@@ -3,7 +3,7 @@ import type { ClientCertificates } from '../../component-base/authentication/cli
 import type { Credentials, Headers } from '../../component-base/authentication/credentials.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { anonymousUser, asAuthenticated } from '../../component-base/authentication/users.ts';
-import { refusedBy } from '../interfaces/denial.ts';
+import { deniedBy } from '../interfaces/denial.ts';
 import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfaces/token-authenticator.ts';
 
 export interface AuthenticatorOptions {
@@ -72,7 +72,7 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticate
 const UNKNOWN_TOKEN = 'no authenticator knows the bearer token';
 
 /** `why` is for the log of refused requests: clients are told nothing. */
-const unauthorized = (why: string): ApiError => refusedBy(errors.unauthorized(), { by: 'authenticator', why });
+const unauthorized = (why: string): ApiError => deniedBy(errors.unauthorized(), { by: 'authenticator', why });
 
 const list = (value: string | readonly string[] | undefined): readonly string[] =>
   value === undefined ? [] : typeof value === 'string' ? [value] : value;

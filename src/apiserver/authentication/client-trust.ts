@@ -1,4 +1,4 @@
-import { Authorities } from '../../component-base/authentication/ca-bundle.ts';
+import { CaBundle } from '../../component-base/authentication/ca-bundle.ts';
 import {
   FrontProxies,
   type RequestHeaders,
@@ -22,7 +22,7 @@ export interface ClientTrustFlags {
 }
 
 /** PEM: authorities of the cluster's own, which are trusted whatever the flags say. */
-export interface OwnAuthorities {
+export interface ClusterCas {
   readonly clients: string;
   /** Signs nothing but the certificate by which extension API servers know this server. */
   readonly frontProxies: string;
@@ -30,12 +30,12 @@ export interface OwnAuthorities {
 
 export interface ClientTrustOptions {
   /** Absent: only what the flags name is trusted. */
-  readonly own?: OwnAuthorities;
+  readonly own?: ClusterCas;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Common names of the front proxies of `OwnAuthorities`. */
+/** Common names of the front proxies of `ClusterCas`. */
 const ownNames = ['front-proxy-client'];
 
 /**
@@ -43,21 +43,21 @@ const ownNames = ['front-proxy-client'];
  * connections that stand are judged by what is in force.
  */
 export class ClientTrust {
-  readonly clients: Authorities | undefined;
+  readonly clients: CaBundle | undefined;
   readonly frontProxies: FrontProxies | undefined;
-  readonly #proxyAuthorities: Authorities | undefined;
+  readonly #proxyCas: CaBundle | undefined;
   readonly #allowedNames: readonly string[];
   readonly #headers: RequestHeaders;
-  readonly #files: Readonly<Record<keyof OwnAuthorities, AuthorityFile | undefined>>;
+  readonly #files: Readonly<Record<keyof ClusterCas, CaFile | undefined>>;
   readonly #listeners: (() => void)[] = [];
-  #own: OwnAuthorities | undefined;
+  #own: ClusterCas | undefined;
 
   /** Throws a ConfigurationError for what kube-apiserver refuses, and for files without certificates. */
   constructor(flags: ClientTrustFlags, { own, clock, log }: ClientTrustOptions) {
     this.#own = own;
     this.#headers = readHeaders(flags, own !== undefined, log);
     const file = (path: string | undefined, flag: string) =>
-      path === undefined ? undefined : new AuthorityFile(path, flag, { clock, log, onChange: () => this.#refresh() });
+      path === undefined ? undefined : new CaFile(path, flag, { clock, log, onChange: () => this.#refresh() });
     this.#files = {
       clients: file(flags.clientCaFile, '--client-ca-file'),
       frontProxies: file(flags.requestheaderClientCaFile, '--requestheader-client-ca-file'),
@@ -66,11 +66,11 @@ export class ClientTrust {
     const given = flags.requestheaderAllowedNames ?? [];
     this.#allowedNames = hasOthers && given.length === 0 ? [] : [...new Set([...(own ? ownNames : []), ...given])];
     const [clients, proxies] = [this.#pem('clients'), this.#pem('frontProxies')];
-    this.clients = clients === '' ? undefined : new Authorities(clients);
+    this.clients = clients === '' ? undefined : new CaBundle(clients);
     if (proxies === '') return;
-    this.#proxyAuthorities = new Authorities(proxies);
+    this.#proxyCas = new CaBundle(proxies);
     this.frontProxies = new FrontProxies({
-      authorities: this.#proxyAuthorities,
+      authorities: this.#proxyCas,
       hasOthers,
       allowedNames: this.#allowedNames,
       headers: this.#headers,
@@ -79,7 +79,7 @@ export class ClientTrust {
 
   /** PEM: all of them, for TLS to ask clients for; undefined where no certificate would make anybody anything. */
   get pem(): string | undefined {
-    return `${this.clients?.pem ?? ''}${this.#proxyAuthorities?.pem ?? ''}` || undefined;
+    return `${this.clients?.pem ?? ''}${this.#proxyCas?.pem ?? ''}` || undefined;
   }
 
   /**
@@ -90,9 +90,9 @@ export class ClientTrust {
     const { username, uid, group, extraPrefix } = this.#headers;
     return {
       ...(this.clients && { 'client-ca-file': this.clients.pem }),
-      ...(this.#proxyAuthorities && {
+      ...(this.#proxyCas && {
         'requestheader-allowed-names': JSON.stringify(this.#allowedNames),
-        'requestheader-client-ca-file': this.#proxyAuthorities.pem,
+        'requestheader-client-ca-file': this.#proxyCas.pem,
         'requestheader-extra-headers-prefix': JSON.stringify(extraPrefix),
         'requestheader-group-headers': JSON.stringify(group),
         ...(uid.length > 0 && { 'requestheader-uid-headers': JSON.stringify(uid) }),
@@ -102,7 +102,7 @@ export class ClientTrust {
   }
 
   /** The cluster's own authorities are others now. */
-  setOwn(own: OwnAuthorities): void {
+  setOwn(own: ClusterCas): void {
     this.#own = own;
     this.#refresh();
   }
@@ -115,20 +115,20 @@ export class ClientTrust {
     for (const file of Object.values(this.#files)) file?.stop();
   }
 
-  #pem(whose: keyof OwnAuthorities): string {
+  #pem(whose: keyof ClusterCas): string {
     return `${this.#own?.[whose] ?? ''}\n${this.#files[whose]?.pem ?? ''}`.trim();
   }
 
   #refresh(): void {
     const before = this.pem;
     this.clients?.replace(this.#pem('clients'));
-    this.#proxyAuthorities?.replace(this.#pem('frontProxies'));
+    this.#proxyCas?.replace(this.#pem('frontProxies'));
     if (this.pem !== before) for (const listener of this.#listeners) listener();
   }
 }
 
 /** A file of certificates. What replaces it and holds none changes nothing. */
-class AuthorityFile {
+class CaFile {
   readonly #watched: WatchedFile;
   #pem: string;
 
@@ -163,7 +163,7 @@ class AuthorityFile {
 
 function certificatesIn(text: string): string {
   if (text === '') throw new Error('missing content for CA bundle');
-  return new Authorities(text).pem;
+  return new CaBundle(text).pem;
 }
 
 const flagOf = {

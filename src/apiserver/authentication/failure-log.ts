@@ -2,10 +2,10 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 
 /** Refusals that are logged in a second; the rest is somebody's flood. */
-const MOST = 10;
+const MAX_PER_SECOND = 10;
 
 /** Logs why credentials were refused, which their owner is not told. */
-export function logRefusals(log: Logger, clock: Pick<Clock, 'now'>): (why: string) => void {
+export function logAuthenticationFailures(log: Logger, clock: Pick<Clock, 'now'>): (why: string) => void {
   let second = 0;
   let count = 0;
   return (why) => {
@@ -14,6 +14,6 @@ export function logRefusals(log: Logger, clock: Pick<Clock, 'now'>): (why: strin
       second = now;
       count = 0;
     }
-    if (++count <= MOST) log.warn({ error: why }, 'Unable to authenticate the request');
+    if (++count <= MAX_PER_SECOND) log.warn({ error: why }, 'Unable to authenticate the request');
   };
 }

@@ -14,7 +14,7 @@ import type { Authorizer, AuthorizerAttributes } from '../interfaces/authorizer.
 import { checkDomainPrefixedPath } from '../validation/domain-path.ts';
 
 /** Whom the headers ask for, as they do. */
-export interface WantedUser {
+export interface ImpersonatedUser {
   readonly name: string;
   readonly uid: string;
   readonly groups: readonly string[];
@@ -25,10 +25,10 @@ export interface WantedUser {
 export interface ImpersonationMode {
   /** Follows "impersonate:" in the verb that is asked for; "legacy" has the verb impersonate alone. */
   readonly name: 'associated-node' | 'arbitrary-node' | 'serviceaccount' | 'user-info' | 'legacy';
-  applies(wanted: WantedUser, requestor: UserInfo): boolean;
+  applies(wanted: ImpersonatedUser, requestor: UserInfo): boolean;
 }
 
-const onlyNamed = ({ uid, groups: member, extra }: WantedUser): boolean =>
+const onlyNamed = ({ uid, groups: member, extra }: ImpersonatedUser): boolean =>
   uid === '' && member.length === 0 && Object.keys(extra).length === 0;
 
 const nodePrefix = 'system:node:';
@@ -70,7 +70,7 @@ export type Observe = (allowed: boolean, seconds: number) => void;
  */
 export async function impersonateBy(
   mode: ImpersonationMode,
-  wanted: WantedUser,
+  wanted: ImpersonatedUser,
   attributes: AuthorizerAttributes,
   authorizer: Authorizer,
   observe: Observe | undefined,
@@ -119,7 +119,7 @@ class Asking {
     this.#check = check;
   }
 
-  async authorize(wanted: WantedUser): Promise<UserInfo> {
+  async authorize(wanted: ImpersonatedUser): Promise<UserInfo> {
     const { name, uid, extra } = wanted;
     const own = await this.#authorizeName(wanted);
     if (uid !== '') await this.#check(this.#about('uids', uid));
@@ -152,7 +152,7 @@ class Asking {
   }
 
   /** Answers with the groups that the name brings along. */
-  async #authorizeName({ name, groups: asked }: WantedUser): Promise<readonly string[] | undefined> {
+  async #authorizeName({ name, groups: asked }: ImpersonatedUser): Promise<readonly string[] | undefined> {
     const account = splitServiceAccountUsername(name);
     if (account) {
       await this.#check({ ...this.#about('serviceaccounts', account.name), namespace: account.namespace });
@@ -180,7 +180,7 @@ class Asking {
     for (const group of asked) await this.#check(this.#about('groups', group));
   }
 
-  async #authorizeExtra(extra: WantedUser['extra']): Promise<void> {
+  async #authorizeExtra(extra: ImpersonatedUser['extra']): Promise<void> {
     const entries = Object.entries(extra);
     if (entries.length === 0) return;
     if (this.#constrained) {

@@ -9,7 +9,7 @@ import {
   impersonateBy,
   impersonationModes,
   type Observe,
-  type WantedUser,
+  type ImpersonatedUser,
 } from './impersonation-modes.ts';
 
 const userHeader = 'impersonate-user';
@@ -34,7 +34,7 @@ export interface Impersonated {
 }
 
 /** Those of whom it is remembered which mode let them act as somebody else. */
-const MOST_REMEMBERED = 10_000;
+const MAX_CACHED = 10_000;
 
 /**
  * Lets requests act as somebody else, where Impersonate headers ask for it and the authorizer agrees. Header values
@@ -83,7 +83,7 @@ export class Impersonation {
   }
 
   #remember(name: string, mode: ImpersonationMode): void {
-    if (this.#last.size >= MOST_REMEMBERED) {
+    if (this.#last.size >= MAX_CACHED) {
       for (const oldest of this.#last.keys()) {
         this.#last.delete(oldest);
         break;
@@ -94,7 +94,7 @@ export class Impersonation {
 }
 
 /** Undefined: the headers ask for nothing. */
-function wantedUser(headers: Headers): WantedUser | undefined {
+function wantedUser(headers: Headers): ImpersonatedUser | undefined {
   const name = list(headers[userHeader])[0] ?? '';
   const groups = list(headers[groupHeader]);
   const uid = list(headers[uidHeader])[0] ?? '';

@@ -16,8 +16,8 @@ interface Entry {
 }
 
 /** As many as kube-apiserver keeps. */
-const MOST = 4_096;
-const MOST_WAITING = 4_096;
+const MAX_ENTRIES = 4_096;
+const MAX_WAITING = 4_096;
 
 /**
  * Remembers what another authenticator answered, but not its errors, and asks it about a token once at a time. Tokens
@@ -70,12 +70,12 @@ export class TokenCache implements TokenAuthenticator {
         throw error;
       }
     })();
-    if (this.#underWay.size < MOST_WAITING) this.#underWay.set(key, asked);
+    if (this.#underWay.size < MAX_WAITING) this.#underWay.set(key, asked);
     return asked;
   }
 
   #keep(key: string, entry: Entry): void {
-    if (this.#entries.size >= MOST) {
+    if (this.#entries.size >= MAX_ENTRIES) {
       for (const oldest of this.#entries.keys()) {
         this.#entries.delete(oldest);
         break;

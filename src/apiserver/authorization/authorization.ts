@@ -8,7 +8,7 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { AbacAuthorizer } from './abac.ts';
-import { AuthorizerChain, type Link } from './chain.ts';
+import { AuthorizerChain, type NamedAuthorizer } from './chain.ts';
 import {
   type AuthorizationConfiguration,
   type AuthorizerConfiguration,
@@ -31,7 +31,7 @@ export interface AuthorizationSettings {
   readonly abac?: AbacAuthorizer;
 }
 
-export interface AuthorizationParts {
+export interface AuthorizationDependencies {
   readonly node: NodeAuthorizer;
   readonly rbac: RbacAuthorizer;
   readonly clock: Clock;
@@ -45,20 +45,20 @@ export interface AuthorizationParts {
  * The authorizers of a configuration in their order. Throws an Error where one cannot be made: a kubeconfig that cannot
  * be read, a type whose part of the server does not run.
  */
-export function createAuthorization(settings: AuthorizationSettings, parts: AuthorizationParts): Authorization {
+export function createAuthorization(settings: AuthorizationSettings, parts: AuthorizationDependencies): Authorization {
   return new Authorization(settings, parts);
 }
 
 export class Authorization {
   readonly chain: AuthorizerChain;
   readonly #settings: AuthorizationSettings;
-  readonly #parts: AuthorizationParts;
+  readonly #parts: AuthorizationDependencies;
   readonly #metrics: AuthorizationMetrics | undefined;
   /** Which parts run: authorizers of these types cannot come and go. */
   readonly #types: ReadonlySet<string>;
   #watched: WatchedFile | undefined;
 
-  constructor(settings: AuthorizationSettings, parts: AuthorizationParts) {
+  constructor(settings: AuthorizationSettings, parts: AuthorizationDependencies) {
     this.#settings = settings;
     this.#parts = parts;
     this.#metrics = parts.registry && new AuthorizationMetrics(parts.registry);
@@ -87,11 +87,11 @@ export class Authorization {
     this.chain.close();
   }
 
-  #links({ authorizers = [] }: AuthorizationConfiguration): readonly Link[] {
+  #links({ authorizers = [] }: AuthorizationConfiguration): readonly NamedAuthorizer[] {
     return authorizers.map((one) => ({ type: one.type, name: one.name, authorizer: this.#make(one) }));
   }
 
-  #make({ type, name, webhook }: AuthorizerConfiguration): Link['authorizer'] {
+  #make({ type, name, webhook }: AuthorizerConfiguration): NamedAuthorizer['authorizer'] {
     const { abac } = this.#settings;
     const { node, rbac } = this.#parts;
     const late = () =>

@@ -6,7 +6,7 @@ import type { AuthorizationMetrics } from './metrics.ts';
 import { aggregated, type ResolvedRules, type RuleResolver } from './rule-resolver.ts';
 
 /** One of the authorizers that are asked one after the other. */
-export interface Link {
+export interface NamedAuthorizer {
   readonly type: string;
   readonly name: string;
   readonly authorizer: Authorizer & RuleResolver & { close?(): void };
@@ -24,16 +24,16 @@ const mastersDecision: AuthorizerDecision = { allowed: true, reason: '' };
  */
 export class AuthorizerChain implements Authorizer, RuleResolver {
   readonly #metrics: AuthorizationMetrics | undefined;
-  #links: readonly Link[];
+  #links: readonly NamedAuthorizer[];
   #counts: readonly (Decisions | undefined)[];
 
-  constructor(links: readonly Link[], metrics?: AuthorizationMetrics) {
+  constructor(links: readonly NamedAuthorizer[], metrics?: AuthorizationMetrics) {
     this.#metrics = metrics;
     this.#links = links;
     this.#counts = this.#countsOf(links);
   }
 
-  replace(links: readonly Link[]): void {
+  replace(links: readonly NamedAuthorizer[]): void {
     const old = this.#links;
     this.#links = links;
     this.#counts = this.#countsOf(links);
@@ -46,7 +46,7 @@ export class AuthorizerChain implements Authorizer, RuleResolver {
     for (const { authorizer } of this.#links) authorizer.close?.();
   }
 
-  #countsOf(links: readonly Link[]): readonly (Decisions | undefined)[] {
+  #countsOf(links: readonly NamedAuthorizer[]): readonly (Decisions | undefined)[] {
     return links.map(({ type, name }) => this.#metrics?.decisionsOf(type, name));
   }
 
@@ -68,7 +68,7 @@ export class AuthorizerChain implements Authorizer, RuleResolver {
   }
 
   async #wait(
-    links: readonly Link[],
+    links: readonly NamedAuthorizer[],
     counts: readonly (Decisions | undefined)[],
     attributes: AuthorizerAttributes,
     first: Promise<AuthorizerDecision>,

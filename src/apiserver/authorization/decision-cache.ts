@@ -2,12 +2,12 @@ import type { Clock } from '../../utils/clock.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 
 /** As many answers as Kubernetes keeps of one webhook. */
-const MOST = 8192;
+const MAX_ENTRIES = 8192;
 
 /** The latest answers by question, each for a time. */
 export class DecisionCache {
   readonly #clock: Clock;
-  readonly #entries = new LruMap<string, { readonly status: WebhookStatus; readonly expires: number }>(MOST);
+  readonly #entries = new LruMap<string, { readonly status: WebhookStatus; readonly expires: number }>(MAX_ENTRIES);
 
   constructor(clock: Clock) {
     this.#clock = clock;

@@ -1,7 +1,7 @@
 import { type ApiError, errors } from '../../api/errors.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
-import { refusedBy } from '../interfaces/denial.ts';
+import { deniedBy } from '../interfaces/denial.ts';
 
 /** Names come from the request; browsers must not take them for markup. */
 const sanitize = (text: string): string =>
@@ -25,7 +25,7 @@ export function forbidden(attributes: AuthorizerAttributes, reason: string): Api
     attributes.name,
     reason ? `${message}: ${reason}` : message,
   );
-  return refusedBy(error, { by: 'authorizer', attributes, reason });
+  return deniedBy(error, { by: 'authorizer', attributes, reason });
 }
 
 /** Nobody could say whether a request is allowed: its client gets a 500 in plain text, as from kube-apiserver. */
@@ -39,12 +39,12 @@ export class AuthorizationError extends Error {
 }
 
 /** What to throw where a decision does not allow. */
-export function refusal(attributes: AuthorizerAttributes, { reason, error }: AuthorizerDecision): Error {
+export function authorizationError(attributes: AuthorizerAttributes, { reason, error }: AuthorizerDecision): Error {
   return error === undefined ? forbidden(attributes, reason) : new AuthorizationError(error);
 }
 
 /** Why somebody may not do what a request does besides, as an answer to a request for just that would tell. */
-export async function refusalText(
+export async function denialReason(
   authorizer: Authorizer,
   attributes: AuthorizerAttributes,
 ): Promise<string | undefined> {

@@ -83,7 +83,7 @@ export function compileMatchConditions(
  * Whether all conditions hold: false where one does not, whatever the others; an error where one fails and none is
  * false.
  */
-export function conditionsHold(
+export function conditionsMatch(
   conditions: readonly Condition[],
   spec: SubjectAccessReviewSpec,
 ): boolean | { readonly error: string } {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
-import { AuthorizerChain, type Link } from './chain.ts';
+import { AuthorizerChain, type NamedAuthorizer } from './chain.ts';
 import { parseModes } from './modes.ts';
 
 const ask = (...groups: string[]): AuthorizerAttributes => ({
@@ -14,7 +14,7 @@ const ask = (...groups: string[]): AuthorizerAttributes => ({
   name: '',
   path: '',
 });
-const link = (answer: AuthorizerDecision | Promise<AuthorizerDecision>): Link => ({
+const link = (answer: AuthorizerDecision | Promise<AuthorizerDecision>): NamedAuthorizer => ({
   type: 'Webhook',
   name: 'w',
   authorizer: { authorize: () => answer, rulesFor: () => ({ rules: [], incomplete: false }) },
@@ -23,7 +23,7 @@ const no = (reason: string, error?: string) => link({ allowed: false, reason, ..
 const later = (allowed: boolean, reason: string) => link(Promise.resolve({ allowed, reason }));
 const yes = link({ allowed: true, reason: 'yes' });
 const never = link({ allowed: false, denied: true, reason: 'never' });
-const asked = (links: readonly Link[], ...groups: string[]) => new AuthorizerChain(links).authorize(ask(...groups));
+const asked = (links: readonly NamedAuthorizer[], ...groups: string[]) => new AuthorizerChain(links).authorize(ask(...groups));
 
 test('one after the other, at once where none must wait', async () => {
   expect(asked([no('a'), yes])).toEqual({ allowed: true, reason: 'yes' });

@@ -1,6 +1,6 @@
 import type { PersistentVolume, Pod } from '../../api/core/v1.gen.ts';
 import { visitReferences } from '../../api/pod-references.ts';
-import { getOrMake } from '../../utils/get-or-make.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 
 /** What pods name ("secrets/ns/name") is found out when their node asks, which a simulated one never does. */
 interface PlacedPod {
@@ -50,7 +50,7 @@ export class NodeGraph {
     this.#remove(id);
     const placed = { pod, node, uses: undefined };
     this.#pods.set(id, placed);
-    const onNode = getOrMake(this.#nodes, node, (): NodePods => ({ pods: new Set(), uses: undefined }));
+    const onNode = getOrCreate(this.#nodes, node, (): NodePods => ({ pods: new Set(), uses: undefined }));
     onNode.pods.add(placed);
     onNode.uses = undefined;
   }

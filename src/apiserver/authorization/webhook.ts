@@ -7,7 +7,7 @@ import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { DecisionCache, type WebhookStatus } from './decision-cache.ts';
-import { type Condition, conditionsHold } from './match-conditions.ts';
+import { type Condition, conditionsMatch } from './match-conditions.ts';
 import type { AuthorizationMetrics } from './metrics.ts';
 import type { ResolvedRules, RuleResolver } from './rule-resolver.ts';
 import { fieldRequirements, labelRequirements } from './selectors.ts';
@@ -49,7 +49,7 @@ export class WebhookAuthorizer implements Authorizer, RuleResolver {
     const { conditions, name, metrics } = this.#options;
     if (conditions.length > 0) {
       const began = performance.now();
-      const hold = conditionsHold(conditions, spec);
+      const hold = conditionsMatch(conditions, spec);
       metrics?.conditions(name, (performance.now() - began) / 1000, hold);
       if (hold === false) return skipped;
       if (hold !== true) return this.#failed(hold.error);

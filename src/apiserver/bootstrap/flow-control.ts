@@ -26,7 +26,7 @@ export async function ensureFlowControl(client: BootstrapClient): Promise<void> 
 }
 
 /** Does it again every minute; the function it returns ends that. */
-export function keepFlowControl(client: BootstrapClient, clock: Clock, log: Logger): () => void {
+export function syncFlowControl(client: BootstrapClient, clock: Clock, log: Logger): () => void {
   let timer: Timer | undefined;
   let stopped = false;
   const later = () => {

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../api/resource.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
-import type { Dependencies, NotingReader } from '../interfaces/dependencies.ts';
+import type { Dependencies, TrackingReader } from '../interfaces/dependencies.ts';
 import type { Resources } from '../resources/resource-table.ts';
 import type { WatchCaches } from './caches.ts';
 import type { WatchCache } from './watch-cache.ts';
@@ -19,7 +19,7 @@ export interface ObjectReader {
   stored(resource: ServedResource): readonly Stored[] | Promise<readonly Stored[]>;
 }
 
-export class CachedObjects implements ObjectReader, NotingReader {
+export class CachedObjects implements ObjectReader, TrackingReader {
   readonly resources: Resources;
   readonly #caches: WatchCaches;
   dependencies: Dependencies | undefined;

@@ -28,10 +28,10 @@ const BOOKMARK_MS = 60_000;
 /** How long before its end a watch gets its last one, so that the next can go on from near there. */
 const LAST_BOOKMARK_MS = 2_000;
 /** A watch without timeoutSeconds lasts this long, and up to twice as long, so that not all end together. */
-const SHORTEST_WATCH_MS = 30 * 60_000;
+const MIN_WATCH_MS = 30 * 60_000;
 
-/** Objects that a selector judges before others have their turn on the event loop. */
-const JUDGED_IN_A_TURN = 100;
+/** Objects matched against a selector before yielding to the event loop. */
+const OBJECTS_PER_TURN = 100;
 
 /** What a reader sees of an entry where that is not the entry itself: another version of the kind. */
 export type View = (entry: Entry) => Stored;
@@ -283,7 +283,7 @@ export class Reader {
     reached: () => number,
   ): void {
     const seconds = parameters.timeoutSeconds ?? 0;
-    const ms = seconds > 0 ? seconds * 1000 : SHORTEST_WATCH_MS * (1 + this.#random());
+    const ms = seconds > 0 ? seconds * 1000 : MIN_WATCH_MS * (1 + this.#random());
     const timer = this.#clock.after(ms, () => watcher.end());
     cleanups.push(() => timer.stop());
     if (!parameters.allowWatchBookmarks || ms < LAST_BOOKMARK_MS) return;
@@ -346,7 +346,7 @@ async function fromCache(
   const entries: Entry[] = [];
   for (const [i, entry] of range.entries()) {
     // Judging an object may take parsing it; what is judged here stays as it was when the list was asked for.
-    if (i % JUDGED_IN_A_TURN === JUDGED_IN_A_TURN - 1) await turns.take();
+    if (i % OBJECTS_PER_TURN === PODS_PER_TURN - 1) await turns.take();
     if (!selection.matches(entry)) continue;
     entries.push(entry);
     if (limit > 0 && entries.length === limit && i + 1 < range.length) {

@@ -17,20 +17,20 @@ export function parseResourceVersion(text: string | undefined): { revision: numb
   return { revision: Number(text) };
 }
 
-const complaint = (text: string | undefined, why: string): string =>
+const problem = (text: string | undefined, why: string): string =>
   `resourceVersion: Invalid value: ${quote(text ?? '')}: ${why}`;
 
 /** For lists; throws BadRequest. */
 export function listRevision(text: string | undefined): number | undefined {
   const parsed = parseResourceVersion(text);
-  if (parsed && 'why' in parsed) throw errors.badRequest(`invalid resource version: ${complaint(text, parsed.why)}`);
+  if (parsed && 'why' in parsed) throw errors.badRequest(`invalid resource version: ${problem(text, parsed.why)}`);
   return parsed?.revision;
 }
 
 /** For get and watch, which leave it at an error without a reason. */
 export function readRevision(text: string | undefined): number | undefined {
   const parsed = parseResourceVersion(text);
-  if (parsed && 'why' in parsed) throw errors.unknown(complaint(text, parsed.why));
+  if (parsed && 'why' in parsed) throw errors.unknown(problem(text, parsed.why));
   return parsed?.revision;
 }
 
@@ -40,13 +40,13 @@ const INITIAL = Path.of('sendInitialEvents');
 
 /** Refuses combinations of options that have no meaning; selectors that cannot be read are told before them. */
 export function validateListOptions(options: WatchParameters, watch: boolean): void {
-  const found = watch ? watchComplaints(options) : listComplaints(options);
+  const found = watch ? watchProblems(options) : listProblems(options);
   if (found.length === 0) return;
   readSelectors(options);
   throw errors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', found);
 }
 
-function listComplaints(options: WatchParameters): FieldError[] {
+function listProblems(options: WatchParameters): FieldError[] {
   const found: FieldError[] = [];
   const match = options.resourceVersionMatch;
   if (match) {
@@ -68,7 +68,7 @@ function listComplaints(options: WatchParameters): FieldError[] {
   return found;
 }
 
-function watchComplaints(asked: WatchParameters): FieldError[] {
+function watchProblems(asked: WatchParameters): FieldError[] {
   const found: FieldError[] = [];
   const options = { ...asked, ...initialByDefault(asked) };
   const match = options.resourceVersionMatch;

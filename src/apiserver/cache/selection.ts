@@ -1,5 +1,5 @@
 import { errors } from '../../api/errors.ts';
-import { everyField, FieldSelector, parseFieldSelector } from '../../api/fields.ts';
+import { selectAllFields, FieldSelector, parseFieldSelector } from '../../api/fields.ts';
 import { parseLabelSelector, SelectorError, selectEverything } from '../../api/labels.ts';
 import { groupResourceName, type KubeObject } from '../../api/resource.ts';
 import { quote } from '../../schema/quote.ts';
@@ -66,7 +66,7 @@ export function compileSelection(
 /** Throws BadRequest where one of them is no selector; whether there are such fields is not asked. */
 export const readSelectors = ({ labelSelector = '', fieldSelector = '' }: ListParameters) => ({
   labels: read(labelSelector, selectEverything, parseLabelSelector),
-  fields: read(fieldSelector, everyField, parseFieldSelector),
+  fields: read(fieldSelector, selectAllFields, parseFieldSelector),
 });
 
 function read<T>(text: string, none: T, parse: (text: string) => T): T {

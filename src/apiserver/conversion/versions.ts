@@ -17,7 +17,7 @@ const identities = new WeakMap<ServedResource, Versions>();
 const converted = new WeakMap<ServedResource, Versions>();
 
 /** A stored entry as the version shows it, whatever that takes. */
-export const viewed = (versions: Versions, stored: Entry | Stored): Stored | Promise<Stored> =>
+export const toServedVersion = (versions: Versions, stored: Entry | Stored): Stored | Promise<Stored> =>
   versions.prepare ? versions.prepare([stored]).then(() => versions.view(stored)) : versions.view(stored);
 
 const origins = new WeakMap<Stored, Stored>();

@@ -10,7 +10,7 @@ import { FakeClock, settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import type { ListParameters, Target } from '../interfaces/core.ts';
 import { strategies } from '../strategies/index.ts';
-import { Definitions } from './crd-controller.ts';
+import { CrdController } from './crd-controller.ts';
 import { webhookConversion } from './webhook-conversion.ts';
 
 const GROUP = 'stable.example.com';
@@ -39,7 +39,7 @@ let convert: Convert;
 /** What is said instead of a conversion. */
 let instead: ((request: Conversion) => TestAnswer) | undefined;
 let fixture: CoreFixture;
-let definitions: Definitions;
+let definitions: CrdController;
 let client: WebhookClient;
 
 beforeEach(async () => {
@@ -55,7 +55,7 @@ beforeEach(async () => {
     throw new Error('there are no services here');
   }, new FakeClock());
   fixture = coreFixture({ strategies, convert: webhookConversion(client) });
-  definitions = new Definitions({ core: fixture.core, clock: fixture.clock, log: silent });
+  definitions = new CrdController({ core: fixture.core, clock: fixture.clock, log: silent });
   await definitions.ready;
   await define();
 });

@@ -7,12 +7,12 @@ import { silent } from '../../utils/log.ts';
 import { turns } from '../../utils/turns.ts';
 import type { Target } from '../interfaces/core.ts';
 import { strategies } from '../strategies/index.ts';
-import { Definitions } from './crd-controller.ts';
+import { CrdController } from './crd-controller.ts';
 import type { ConvertObjects } from './versions.ts';
 
 const GROUP = 'example.com';
 let fixture: CoreFixture;
-let definitions: Definitions;
+let definitions: CrdController;
 let conversions = 0;
 const convert: ConvertObjects = async (_served, objects, apiVersion) => {
   conversions++;
@@ -22,7 +22,7 @@ const convert: ConvertObjects = async (_served, objects, apiVersion) => {
 beforeEach(async () => {
   conversions = 0;
   fixture = coreFixture({ strategies, convert });
-  definitions = new Definitions({ core: fixture.core, clock: fixture.clock, log: silent });
+  definitions = new CrdController({ core: fixture.core, clock: fixture.clock, log: silent });
   await definitions.ready;
 });
 

@@ -3,7 +3,7 @@ import {
   type CustomResourceDefinitionNames,
   customresourcedefinitions,
 } from '../../api/apiextensions/v1.gen.ts';
-import { CLEANUP_FINALIZER, type Condition, conditionOf, isSaid, withCondition } from '../../api/crd/conditions.ts';
+import { CLEANUP_FINALIZER, type Condition, conditionOf, hasCondition, withCondition } from '../../api/crd/conditions.ts';
 import { isConflict, isNotFound } from '../../api/errors.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -13,7 +13,7 @@ import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ApiCore, RequestContext, ServedResource, Target } from '../interfaces/core.ts';
 import type { Resources } from '../resources/resource-table.ts';
 import { approvalOf } from '../validation/crd-approval.ts';
-import { DefinitionFeed } from './crd-feed.ts';
+import { CrdFeed } from './crd-feed.ts';
 import { removeInstances } from './instances.ts';
 import { isTrue, resourcesOf } from './kind.ts';
 import { acceptNames } from './names.ts';
@@ -48,12 +48,12 @@ const RETRY_MS = 100;
  * server without controllers serves custom resources too.
  * https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/
  */
-export class Definitions {
+export class CrdController {
   readonly #core: CrdHost;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #definition: ServedResource;
-  readonly #feed: DefinitionFeed;
+  readonly #feed: CrdFeed;
   readonly #known = new Map<string, Known>();
   readonly #byGroup = new Map<string, Set<string>>();
   /** Names of definitions that want work, in order. */
@@ -71,7 +71,7 @@ export class Definitions {
     const definition = core.resources.find(group, version, resource);
     if (!definition) throw new Error('the server has no customresourcedefinitions');
     this.#definition = definition;
-    this.#feed = new DefinitionFeed(core, definition, clock, {
+    this.#feed = new CrdFeed(core, definition, clock, {
       set: (object, revision) => this.#set(object, revision),
       delete: (name) => this.#delete(name),
     });
@@ -214,7 +214,7 @@ export class Definitions {
     const now = this.#clock.now();
     let { status } = definition;
     const say = (condition: Condition) => {
-      if (isSaid(status.conditions, condition)) return;
+      if (hasCondition(status.conditions, condition)) return;
       status = { ...status, conditions: withCondition(status.conditions, condition, now) };
     };
     if (!deepEqual(spec.names, status.acceptedNames)) {
@@ -301,7 +301,7 @@ export class Definitions {
       });
     };
     const begun = terminating('True', 'InstanceDeletionInProgress', 'CustomResource deletion is in progress');
-    const current = isSaid(definition.status.conditions, begun) ? definition : await said(definition, begun);
+    const current = hasCondition(definition.status.conditions, begun) ? definition : await said(definition, begun);
     const known = this.#known.get(definition.metadata.name);
     let done = terminating('False', 'NeverEstablished', 'resource was never established');
     if (isTrue(definition, 'Established')) {

@@ -3,7 +3,7 @@ import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { ApiCore, CoreWatch, RequestContext, ServedResource } from '../interfaces/core.ts';
 
-export interface DefinitionSink {
+export interface CrdSink {
   /** For every definition there is, and every change, in the turn of its write. */
   set(definition: CustomResourceDefinition, revision: number): void;
   delete(name: string): void;
@@ -14,19 +14,19 @@ const INITIAL_END = 'k8s.io/initial-events-end';
 const RETRY_MS = 100;
 
 /** Follows the definitions, and keeps nothing of them but their names. */
-export class DefinitionFeed {
+export class CrdFeed {
   readonly ready: Promise<void>;
   readonly #core: ApiCore;
   readonly #resource: ServedResource;
   readonly #clock: Clock;
-  readonly #sink: DefinitionSink;
+  readonly #sink: CrdSink;
   readonly #synced: () => void;
   #known = new Set<string>();
   #watch: CoreWatch | undefined;
   #timer: Timer | undefined;
   #stopped = false;
 
-  constructor(core: ApiCore, resource: ServedResource, clock: Clock, sink: DefinitionSink) {
+  constructor(core: ApiCore, resource: ServedResource, clock: Clock, sink: CrdSink) {
     this.#core = core;
     this.#resource = resource;
     this.#clock = clock;

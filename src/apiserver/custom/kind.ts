@@ -8,7 +8,7 @@ import type { CustomKind, ServedResource } from '../interfaces/core.ts';
 import { ageColumn, columnsOf } from './columns.ts';
 import { deprecationWarning } from './deprecation.ts';
 import { customStrategy, type SelectFields } from './strategy.ts';
-import { VersionShape } from './version-shape.ts';
+import { CrdVersionSchema } from './version-schema.ts';
 
 export const isTrue = ({ status }: CustomResourceDefinition, type: string): boolean =>
   (status.conditions ?? []).some((condition) => condition.type === type && condition.status === 'True');
@@ -46,7 +46,7 @@ export function resourcesOf(
   for (const version of spec.versions) {
     const { name } = version;
     const schemaOf = () => current()?.spec.versions.find((one) => one.name === name)?.schema?.openAPIV3Schema;
-    const shape = new VersionShape(
+    const shape = new CrdVersionSchema(
       { group, version: name, kind: names.kind },
       schemaOf,
       spec.preserveUnknownFields === true,

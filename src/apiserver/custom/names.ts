@@ -25,14 +25,14 @@ export function acceptNames(
   const asked = definition.spec.names;
   const had = definition.status.acceptedNames;
   let conflict: Condition | undefined;
-  const complain = (reason: string, taken: readonly string[]): void => {
+  const report = (reason: string, taken: readonly string[]): void => {
     const messages = taken.map((name) => `${quote(name)} is already in use`);
     const message = messages.length === 1 ? (messages[0] ?? '') : `[${messages.join(', ')}]`;
     conflict = { type: 'NamesAccepted', status: 'False', reason, message };
   };
   const choose = (wanted = '', mine = '', taken: ReadonlySet<string>, reason: string): string => {
     if (wanted === mine || !taken.has(wanted)) return wanted;
-    complain(reason, [wanted]);
+    report(reason, [wanted]);
     return mine;
   };
   const plural = choose(asked.plural, had.plural, resources, 'PluralConflict');
@@ -40,7 +40,7 @@ export function acceptNames(
   let { shortNames } = had;
   if (!deepEqual(asked.shortNames, had.shortNames)) {
     const taken = (asked.shortNames ?? []).filter((name) => !had.shortNames?.includes(name) && resources.has(name));
-    if (taken.length > 0) complain('ShortNamesConflict', [...new Set(taken)]);
+    if (taken.length > 0) report('ShortNamesConflict', [...new Set(taken)]);
     else shortNames = asked.shortNames;
   }
   const kind = choose(asked.kind, had.kind, kinds, 'KindConflict');

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { objectTable } from '../http/encoding/table.ts';
 import { builtInResources } from '../http/fake-core.ts';
 import { builtinScale, scaleOf } from '../registry/scale.ts';
-import { tabled } from './scale-table.ts';
+import { tableResource } from './scale-table.ts';
 
 it('the Scale of a Deployment is shown as numbers of replicas', () => {
   const resource = builtInResources().find('apps', 'v1', 'deployments');
@@ -25,7 +25,7 @@ it('the Scale of a Deployment is shown as numbers of replicas', () => {
   const stored = { key: 'ns/web', revision: 7, object, json: Buffer.from(JSON.stringify(object)) };
   const target = { resource, subresource: 'scale', namespace: 'ns', name: 'web' };
   const options = { include: 'None', version: 'v1', now: Date.UTC(2026, 0, 1, 0, 1) } as const;
-  const table = JSON.parse(objectTable(tabled(target), stored, options).toString());
+  const table = JSON.parse(objectTable(tableResource(target), stored, options).toString());
   expect(table.columnDefinitions.map(({ name }: { name: string }) => name)).toEqual([
     'Name',
     'Desired',

@@ -31,7 +31,7 @@ const builtInStrategy = define<KubeObject & Scale>({
 });
 
 /** What the rows of a table are of: a Scale is shown as what it is, not as what it scales. */
-export function tabled({ resource, subresource }: Target): ServedResource {
+export function tableResource({ resource, subresource }: Target): ServedResource {
   if (subresource !== 'scale') return resource;
   const { group, version, data, schema, prefix } = resource;
   const [columns, strategy] = resource.custom

@@ -9,15 +9,15 @@ import type { CustomKind, ScalePaths } from '../interfaces/core.ts';
 import type { Strategy } from '../interfaces/strategy.ts';
 import type { Columns } from './columns.ts';
 import { nestedInteger, nestedString } from './nested-field.ts';
-import type { Found } from './schema/compile.ts';
-import { fieldsOf, type VersionShape } from './version-shape.ts';
+import type { PendingFieldErrors } from './schema/compile.ts';
+import { fieldsOf, type CrdVersionSchema } from './version-schema.ts';
 
 export type SelectFields = (object: KubeObject) => Readonly<Record<string, string>>;
 
 /** What all custom resources do, as far as their definition says so. */
 export function customStrategy(
   { scale }: CustomKind,
-  shape: VersionShape,
+  shape: CrdVersionSchema,
   subresources: CustomResourceSubresources | undefined,
   columns: Columns,
   select: SelectFields | undefined,
@@ -69,7 +69,7 @@ export function customStrategy(
   };
 }
 
-const and = (found: Found, more: readonly FieldError[]): Found => {
+const and = (found: PendingFieldErrors, more: readonly FieldError[]): PendingFieldErrors => {
   if (found instanceof Promise) return found.then((late) => [...late, ...more]);
   return more.length === 0 ? found : [...found, ...more];
 };

@@ -4,7 +4,7 @@
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
-import type { Opened } from './provider.ts';
+import type { Decrypted } from './provider.ts';
 
 /** A cipher with its key. `context` is authenticated with the value and not stored. */
 export interface Cipher {
@@ -124,6 +124,6 @@ export function named(name: string, cipher: Cipher) {
   return {
     prefix: `${name}:`,
     encrypt: (value: Buffer, key: string): Buffer => cipher.encrypt(value, key),
-    decrypt: (data: Buffer, key: string): Opened => ({ value: cipher.decrypt(data, key), stale: false }),
+    decrypt: (data: Buffer, key: string): Decrypted => ({ value: cipher.decrypt(data, key), stale: false }),
   };
 }

@@ -13,7 +13,7 @@ import { StoreView } from '../../store/store-view.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { turns } from '../../utils/turns.ts';
-import type { Opened, Provider } from './provider.ts';
+import type { Decrypted, Provider } from './provider.ts';
 
 /** What a writer gave to this store along with its value; the value itself need not be decrypted for it. */
 class Known {
@@ -148,7 +148,7 @@ export class EncryptedStore extends StoreView {
     const { key, decoded, value } = found;
     if (decoded instanceof Known && decoded.store === this)
       return { ...found, value: decoded.value, decoded: decoded.decoded };
-    const shown = (opened: Opened): KeyValue => (opened.value === value ? found : { ...found, value: opened.value });
+    const shown = (opened: Decrypted): KeyValue => (opened.value === value ? found : { ...found, value: opened.value });
     const problem = (error: unknown): never => {
       const why = messageOf(error);
       this.#log.error({ key, error: why }, 'failed to decrypt data');

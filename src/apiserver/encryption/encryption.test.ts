@@ -12,7 +12,7 @@ import { strategies } from '../strategies/index.ts';
 import { aesGcm, named } from './ciphers.ts';
 import { EncryptedStore } from './encrypted-store.ts';
 import { Encryption } from './encryption.ts';
-import { inOrder, type Provider } from './provider.ts';
+import { providerChain, type Provider } from './provider.ts';
 
 const resources = buildResourceTable(model, strategies);
 let dir: string;
@@ -34,7 +34,7 @@ async function load(content: string, clock = new FakeClock(), reload = false): P
   return Encryption.load({ path, reload, clock, log: silent });
 }
 
-const sealing: Provider = inOrder('', [{ ...named('k', aesGcm(Buffer.alloc(32, 1))), prefix: 'k8s:enc:t:' }], '');
+const sealing: Provider = providerChain('', [{ ...named('k', aesGcm(Buffer.alloc(32, 1))), prefix: 'k8s:enc:t:' }], '');
 storeConformance('EncryptedStore', async () => {
   const clock = new FakeClock();
   return { store: new EncryptedStore(new MemoryStore({ clock }), () => sealing, silent), clock };

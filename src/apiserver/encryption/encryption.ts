@@ -20,7 +20,7 @@ import {
   parseGroupResource,
 } from './config.ts';
 import { KmsProvider } from './kms.ts';
-import { identity, inOrder, type Provider } from './provider.ts';
+import { identity, providerChain, type Provider } from './provider.ts';
 
 const FLAG = '--encryption-provider-config';
 
@@ -155,7 +155,7 @@ function rulesOf(configuration: EncryptionConfiguration, options: EncryptionOpti
       lists.set(key, [...(lists.get(key) ?? []), ...made]);
     }
   }
-  const providers = [...lists].map(([key, list]) => [key, inOrder('', list, 'no matching prefix found')] as const);
+  const providers = [...lists].map(([key, list]) => [key, providerChain('', list, 'no matching prefix found')] as const);
   return { configuration, providers: new Map(providers), plugins };
 }
 
@@ -174,7 +174,7 @@ function providerOf(provider: ProviderConfiguration, options: EncryptionOptions,
 
 function keyed(prefix: string, { keys = [] }: KeysConfiguration, cipher: (key: Buffer) => Cipher, what: string) {
   const made = keys.map(({ name = '', secret = '' }) => named(name, cipher(decodeKey(secret) ?? Buffer.alloc(0))));
-  return inOrder(prefix, made, `no matching key was found for the provided ${what} transformer`);
+  return providerChain(prefix, made, `no matching key was found for the provided ${what} transformer`);
 }
 
 function kmsProvider(kms: KmsConfiguration, { clock, log, registry }: EncryptionOptions): KmsProvider {

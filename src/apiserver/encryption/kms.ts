@@ -11,7 +11,7 @@ import {
   KmsClient,
   type Wrapped,
 } from './kms-client.ts';
-import type { Opened, Provider } from './provider.ts';
+import type { Decrypted, Provider } from './provider.ts';
 
 /** kube-apiserver's: how often a plugin is asked how it is while it is well, and while it is not. Milliseconds. */
 const WELL_INTERVAL = 60_000;
@@ -110,11 +110,11 @@ export class KmsProvider implements Provider {
     return encodeEncryptedObject(enveloped(seed.wrapped, seed.cipher.encrypt(value, key)));
   }
 
-  decrypt(data: Buffer, key: string): Opened | Promise<Opened> {
+  decrypt(data: Buffer, key: string): Decrypted | Promise<Decrypted> {
     const object = decodeEncryptedObject(data);
     checkObject(object);
     const cipher = this.#cipherOf(object);
-    const open = (found: Cipher): Opened => {
+    const open = (found: Cipher): Decrypted => {
       this.#metrics.used('from_storage', object.keyId, this.#options.clock.now());
       const value = found.decrypt(object.encryptedData, key);
       const stale = object.keyId !== this.#seed?.wrapped.keyId || object.encryptedDekSourceType !== SEED;

@@ -1,5 +1,5 @@
 /** A value as it was before it was encrypted. */
-export interface Opened {
+export interface Decrypted {
   readonly value: Buffer;
   /** It would be written otherwise today: with another key, by another provider, or encrypted at all. */
   readonly stale: boolean;
@@ -15,7 +15,7 @@ export interface Provider {
   /** Throws where it cannot encrypt at present. */
   encrypt(value: Buffer, key: string): Buffer;
   /** Throws, or rejects, for what is none of its values. In the same turn wherever nobody else must be asked. */
-  decrypt(data: Buffer, key: string): Opened | Promise<Opened>;
+  decrypt(data: Buffer, key: string): Decrypted | Promise<Decrypted>;
 }
 
 /** What encrypted values begin with, whoever wrote them. */
@@ -39,10 +39,10 @@ export const identity: Provider = {
  * Providers, or keys of one, in order: the first encrypts, any may decrypt, and what another than the first has written
  * is stale. `nobody` is the error for values that none of them knows.
  */
-export function inOrder(prefix: string, providers: readonly Provider[], nobody: string): Provider {
+export function providerChain(prefix: string, providers: readonly Provider[], nobody: string): Provider {
   const [first] = providers;
   if (!first) throw new Error('there is no provider');
-  const open = (data: Buffer, key: string, from: number, errors: readonly string[]): Opened | Promise<Opened> => {
+  const open = (data: Buffer, key: string, from: number, errors: readonly string[]): Decrypted | Promise<Decrypted> => {
     let problems = errors;
     for (let i = from; i < providers.length; i++) {
       const provider = providers[i];
@@ -50,7 +50,7 @@ export function inOrder(prefix: string, providers: readonly Provider[], nobody: 
       // What is not encrypted is not worth a word where another provider may know the value.
       const failed = (error: unknown): readonly string[] =>
         provider.prefix === '' ? problems : [...problems, error instanceof Error ? error.message : String(error)];
-      const found = (opened: Opened): Opened => (i === 0 ? opened : { value: opened.value, stale: true });
+      const found = (opened: Decrypted): Decrypted => (i === 0 ? opened : { value: opened.value, stale: true });
       try {
         const opened = provider.decrypt(data.subarray(provider.prefix.length), key);
         if (!(opened instanceof Promise)) return found(opened);

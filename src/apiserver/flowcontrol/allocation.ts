@@ -1,12 +1,12 @@
 /** What one priority level may get: at least `lower`, at most `upper`, in proportion to `target` between them. */
-export interface Claim {
+export interface SeatClaim {
   readonly lower: number;
   readonly target: number;
   readonly upper: number;
 }
 
 /** Targets below this are taken for this: a level that wants nothing may still have what is left over. */
-const LEAST_TARGET = 0.001;
+const MIN_TARGET = 0.001;
 
 /**
  * Divides `total` among claims: everyone gets the same multiple of their target, cut off at their bounds. Undefined
@@ -14,9 +14,9 @@ const LEAST_TARGET = 0.001;
  */
 export function allocate(
   total: number,
-  claims: readonly Claim[],
+  claims: readonly SeatClaim[],
 ): { readonly shares: readonly number[]; readonly multiple: number } | undefined {
-  const all = claims.map(({ lower, upper, target }) => ({ lower, upper, target: Math.max(target, LEAST_TARGET) }));
+  const all = claims.map(({ lower, upper, target }) => ({ lower, upper, target: Math.max(target, MIN_TARGET) }));
   if (all.some(({ lower, upper, target }) => lower < 0 || lower > upper || target < lower)) return undefined;
   const at = (multiple: number) =>
     all.map(({ lower, upper, target }) => Math.max(lower, Math.min(upper, multiple * target)));

@@ -71,10 +71,10 @@ const details = words('UserName Verb APIPath Namespace Name APIVersion Resource 
 
 const requestRows = (levels: readonly PriorityLevel[], includeDetails: boolean): readonly Row[] => {
   const row = (level: PriorityLevel, queue: number, place: number, ticket: Ticket): Row => {
-    const { lane, distinguisher, arrivedAt, startedAt, info, user } = ticket;
+    const { binding, distinguisher, arrivedAt, startedAt, info, user } = ticket;
     const { initialSeats, finalSeats, lingersMs } = ticket;
     const times = [arrivedAt, startedAt].map(instant);
-    const common = [level.name, lane.schema, queue, place, distinguisher, times[0] ?? '', initialSeats, finalSeats];
+    const common = [level.name, binding.schema, queue, place, distinguisher, times[0] ?? '', initialSeats, finalSeats];
     const all = [...common, lingersMs === 0 ? '0s' : `${lingersMs}ms`, times[1] ?? ''];
     if (!includeDetails) return all;
     const version = info.group === '' ? info.version : `${info.group}/${info.version}`;

@@ -1,5 +1,5 @@
 /** Seconds. */
-const MOST_RETRY_AFTER = 32;
+const MAX_RETRY_AFTER = 32;
 
 /**
  * How long those who are turned away are told to wait: a second at first, twice as long when many keep coming all the
@@ -19,7 +19,7 @@ export class DroppedRequests {
       this.#count++;
       return;
     }
-    const past = Math.min(2 * this.retryAfter, MOST_RETRY_AFTER);
+    const past = Math.min(2 * this.retryAfter, MAX_RETRY_AFTER);
     this.#history.push({ second: this.#second, count: this.#count });
     this.#history = this.#history.filter((entry) => this.#second - entry.second <= past);
     this.#second = second;
@@ -33,7 +33,7 @@ export class DroppedRequests {
       if (second - entry.second <= this.retryAfter && entry.second < second) dropped += entry.count;
     }
     if (second - this.#raisedAt >= this.retryAfter && dropped >= 3 * this.retryAfter) {
-      this.retryAfter = Math.min(this.retryAfter * 2, MOST_RETRY_AFTER);
+      this.retryAfter = Math.min(this.retryAfter * 2, MAX_RETRY_AFTER);
       this.#raisedAt = second;
     } else if (dropped < this.retryAfter && this.retryAfter > 1) {
       this.retryAfter--;

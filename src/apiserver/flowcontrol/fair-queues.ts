@@ -1,6 +1,6 @@
 import { LruMap } from '../../utils/lru-map.ts';
 import { dealHand, flowHash } from './shuffle-sharding.ts';
-import { GUESSED_SECONDS, type Queue, type Ticket } from './ticket.ts';
+import { ESTIMATED_SECONDS, type Queue, type Ticket } from './ticket.ts';
 
 const MAX_CACHED_HANDS = 4096;
 
@@ -31,13 +31,13 @@ export class FairQueues {
   }
 
   /** The shortest queue in the flow's hand, and of those the least used; undefined if the level has no queues. */
-  queueFor({ lane, distinguisher }: Ticket): Queue | undefined {
+  queueFor({ binding, distinguisher }: Ticket): Queue | undefined {
     const queues = this.#queues;
     if (queues.length <= 1) return queues[0];
-    const flow = `${lane.schema}\0${distinguisher}`;
+    const flow = `${binding.schema}\0${distinguisher}`;
     let hand = this.#hands.get(flow);
     if (!hand) {
-      const indexes = dealHand(flowHash(lane.schema, distinguisher), queues.length, this.#handSize);
+      const indexes = dealHand(flowHash(binding.schema, distinguisher), queues.length, this.#handSize);
       hand = indexes.flatMap((index) => queues[index] ?? []);
       this.#hands.set(flow, hand);
     }
@@ -79,6 +79,6 @@ export class FairQueues {
   chargeOverrun({ queue, initialSeats, startedAt }: Ticket, now: number): void {
     if (!queue || this.#backlog.size === 0) return;
     const seconds = (now - Math.max(startedAt, this.#contendedSince)) / 1000;
-    queue.usage += initialSeats * Math.max(0, seconds - GUESSED_SECONDS);
+    queue.usage += initialSeats * Math.max(0, seconds - ESTIMATED_SECONDS);
   }
 }

@@ -80,8 +80,8 @@ test.each([
   ['GET', '/api/v1/pods', account, 'service-accounts', 'workload-low'],
   ['GET', '/api/v1/pods', { name: 'nobody', groups: [] }, 'catch-all', 'catch-all'],
 ] as const)('%s %s as %o goes by %s to %s', (method, url, user, schema, level) => {
-  const { lane } = enter(method, url, user);
-  expect([lane.schema, lane.level]).toEqual([schema, level]);
+  const { binding } = enter(method, url, user);
+  expect([binding.schema, binding.level]).toEqual([schema, level]);
 });
 
 test('seats are shared out as v1.36 does with 400 and 200 requests in flight', () => {
@@ -144,13 +144,13 @@ test('wide lists and writes with many watchers take several seats', () => {
 test('what must be there is in force without objects; what is broken or dangling is not', () => {
   fairness.configure([], []);
   expect(fairness.levels.map(({ name }) => name).sort()).toEqual(['catch-all', 'exempt']);
-  expect(enter('GET', '/api/v1/pods', account).lane.level).toBe('catch-all');
+  expect(enter('GET', '/api/v1/pods', account).binding.level).toBe('catch-all');
   const { levels, schemas } = defaults();
   fairness.configure(
     levels.filter(({ metadata }) => metadata.name !== 'workload-low'),
     schemas,
   );
-  expect(enter('GET', '/api/v1/pods', account).lane.schema).toBe('global-default');
+  expect(enter('GET', '/api/v1/pods', account).binding.schema).toBe('global-default');
 });
 
 test('requests that wait keep a level that is taken away until they are done', () => {

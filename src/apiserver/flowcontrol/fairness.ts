@@ -6,19 +6,19 @@ import type { Exchange } from '../http/transport/exchange.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
 import { mandatoryLevels, mandatorySchemas } from '../validation/flowcontrol-mandatory.ts';
 import { adjust } from './borrowing.ts';
-import type { Lane } from './flow-binding.ts';
+import type { FlowBinding } from './flow-binding.ts';
 import { PriorityLevel } from './level.ts';
 import { matchingOrder, type RulesOfUser, SchemaMatcher } from './matching.ts';
 import { FairnessMetrics } from './metrics.ts';
 import { Ticket, type WorkEstimate } from './ticket.ts';
-import { Slices } from './time-slicer.ts';
+import { TimeSlicer } from './time-slicer.ts';
 import { WatchCount } from './watch-count.ts';
 import { isList, isWrite, listEstimate, type ObjectStatistics, plainEstimate, writeEstimate } from './work-estimate.ts';
 
 /** Seats are lent and given back this often. */
 const ADJUST_MS = 10_000;
 /** Nobody waits longer, whatever their time. */
-const MOST_WAIT_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
 export interface FairnessOptions {
   readonly clock: Clock;
@@ -35,8 +35,8 @@ interface ActiveSchema {
   readonly matcher: SchemaMatcher;
   readonly level: PriorityLevel;
   readonly distinguisher: string | undefined;
-  readonly headers: Lane['headers'];
-  lane: Lane | undefined;
+  readonly headers: FlowBinding['headers'];
+  binding: FlowBinding | undefined;
 }
 
 interface Candidate {
@@ -50,7 +50,7 @@ interface Candidate {
  * https://kubernetes.io/docs/concepts/cluster-administration/flow-control/
  */
 export class Fairness {
-  readonly slices: Slices;
+  readonly slices: TimeSlicer;
   readonly #options: FairnessOptions;
   readonly #metrics: FairnessMetrics;
   readonly #watches = new WatchCount();
@@ -63,7 +63,7 @@ export class Fairness {
   constructor(options: FairnessOptions) {
     this.#options = options;
     this.#metrics = new FairnessMetrics(options.registry);
-    this.slices = new Slices();
+    this.slices = new TimeSlicer();
     this.configure([], []);
     this.#adjustLater();
   }
@@ -124,7 +124,7 @@ export class Fairness {
         'x-kubernetes-pf-flowschema-uid': metadata.uid ?? '',
         'x-kubernetes-pf-prioritylevel-uid': level.uid,
       },
-      lane: undefined,
+      binding: undefined,
     };
   }
 
@@ -132,30 +132,30 @@ export class Fairness {
   enter(info: RequestInfo, user: UserInfo, query: URLSearchParams | undefined): Ticket<PriorityLevel> {
     const schema = this.#schemaOf(info, user);
     const { level } = schema;
-    schema.lane ??= this.#metrics.lane(schema.name, level.name, schema.headers);
-    const estimate = this.#estimate(info, query, level, schema.lane);
-    const ticket = new Ticket(schema.lane, level, info, user, distinguish(schema, info, user), estimate);
-    schema.lane.estimatedSeats.observe(ticket.seats);
+    schema.binding ??= this.#metrics.binding(schema.name, level.name, schema.headers);
+    const estimate = this.#estimate(info, query, level, schema.binding);
+    const ticket = new Ticket(schema.binding, level, info, user, distinguish(schema, info, user), estimate);
+    schema.binding.estimatedSeats.observe(ticket.seats);
     level.requests.start(ticket);
     if (ticket.state === 'rejected') level.dropped.record(ticket.arrivedAt);
-    else if (ticket.state === 'executing' && !level.exempt) schema.lane.waited.observe(0);
+    else if (ticket.state === 'executing' && !level.exempt) schema.binding.waited.observe(0);
     return ticket;
   }
 
   /** Resolves when a request that waits may execute or is turned away: after a quarter of its time, at the latest. */
   wait(ticket: Ticket<PriorityLevel>, exchange: Exchange, timeoutMs: number): Promise<void> {
     const { clock } = this.#options;
-    const { level, lane } = ticket;
+    const { level, binding } = ticket;
     return new Promise((resolve) => {
-      const timer = clock.after(Math.min(timeoutMs / 4, MOST_WAIT_MS), () => level.requests.cancel(ticket));
+      const timer = clock.after(Math.min(timeoutMs / 4, MAX_WAIT_MS), () => level.requests.cancel(ticket));
       ticket.onDecision = () => {
         timer.stop();
         const waited = (clock.now() - ticket.arrivedAt) / 1000;
         if (ticket.state === 'rejected') {
-          lane.refused.observe(waited);
+          binding.refused.observe(waited);
           level.dropped.record(clock.now());
         } else {
-          lane.waited.observe(waited);
+          binding.waited.observe(waited);
         }
         resolve();
       };
@@ -166,9 +166,9 @@ export class Fairness {
   /** A request is done, or a watch has begun. Once is enough, more does no harm. */
   leave(ticket: Ticket<PriorityLevel>): void {
     if (ticket.state !== 'executing') return;
-    const { level, lane, info } = ticket;
+    const { level, binding, info } = ticket;
     const seconds = (this.#options.clock.now() - ticket.startedAt) / 1000;
-    (info.verb === 'watch' ? lane.watched : lane.executed).observe(seconds);
+    (info.verb === 'watch' ? binding.watched : binding.executed).observe(seconds);
     this.slices.done(level);
     level.requests.finish(ticket);
     if (level.quiescing && level.requests.idle && this.#levels.delete(level.name)) level.requests.close();
@@ -198,10 +198,10 @@ export class Fairness {
     return rest;
   }
 
-  #estimate(info: RequestInfo, query: URLSearchParams | undefined, level: PriorityLevel, lane: Lane): WorkEstimate {
+  #estimate(info: RequestInfo, query: URLSearchParams | undefined, level: PriorityLevel, binding: FlowBinding): WorkEstimate {
     if (isWrite(info)) {
       const watches = this.#watches.concernedBy(info);
-      lane.watchers.observe(watches);
+      binding.watchers.observe(watches);
       return writeEstimate(watches, level.mostSeats);
     }
     if (isList(info, query)) return listEstimate(info, query, this.#options.statistics?.(info), level.mostSeats);

@@ -2,7 +2,7 @@ import type { Cell, Distribution } from '../../utils/metrics.ts';
 import type { ResponseHeaders } from '../http/transport/exchange.ts';
 
 /** The way from one flow schema to its priority level: names, what is counted, and the headers that answers carry. */
-export interface Lane {
+export interface FlowBinding {
   readonly schema: string;
   readonly level: string;
   readonly headers: ResponseHeaders;

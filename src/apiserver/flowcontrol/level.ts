@@ -6,7 +6,7 @@ import { DemandStatistics } from './seat-demand.ts';
 import { canDeal } from './shuffle-sharding.ts';
 
 /** Of the nominal seats one request may have so many, at most. */
-const MOST_OF_LEVEL = 0.15;
+const MAX_LEVEL_FRACTION = 0.15;
 
 const EXEMPT = 'exempt';
 const noQueues: QueueSettings = { queues: 0, handSize: 0, lengthLimit: 0 };
@@ -82,7 +82,7 @@ export class PriorityLevel {
     const { queues, handSize } = this.#settings;
     this.mostSeats =
       queues > 0
-        ? Math.max(1, Math.min(Math.ceil(this.nominal * MOST_OF_LEVEL), Math.floor(this.nominal / handSize)))
+        ? Math.max(1, Math.min(Math.ceil(this.nominal * MAX_LEVEL_FRACTION), Math.floor(this.nominal / handSize)))
         : 0;
     if (this.#fresh) this.current = this.nominal - Math.trunc(lendable / 2);
     this.#fresh = false;

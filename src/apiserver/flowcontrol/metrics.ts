@@ -1,6 +1,6 @@
 import { type Cell, type Distribution, labelText, Registry } from '../../utils/metrics.ts';
 import type { ResponseHeaders } from '../http/transport/exchange.ts';
-import type { Lane } from './flow-binding.ts';
+import type { FlowBinding } from './flow-binding.ts';
 
 const PREFIX = 'apiserver_flowcontrol_';
 const queueLengths = [0, 10, 25, 50, 100, 250, 500, 1000];
@@ -17,7 +17,7 @@ export class FairnessMetrics {
   }
 
   /** What is counted of the way from a flow schema to its priority level. */
-  lane(schema: string, level: string, headers: ResponseHeaders): Lane {
+  binding(schema: string, level: string, headers: ResponseHeaders): FlowBinding {
     return new CountedLane(this.#registry, schema, level, headers);
   }
 
@@ -72,7 +72,7 @@ export class FairnessMetrics {
   }
 }
 
-class CountedLane implements Lane {
+class CountedLane implements FlowBinding {
   readonly schema: string;
   readonly level: string;
   readonly headers: ResponseHeaders;

@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
-import { RightOfWay } from './precedence.ts';
+import { Precedence } from './precedence.ts';
 
 test('one has it at a time, until it is done', () => {
   const onEnd = vi.fn();
-  const way = new RightOfWay<string>(new FakeClock(), onEnd);
+  const way = new Precedence<string>(new FakeClock(), onEnd);
   expect([way.take('a'), way.take('b')]).toEqual([true, false]);
   way.release('b');
   expect(way.isHeld).toBe(true);
@@ -15,7 +15,7 @@ test('one has it at a time, until it is done', () => {
 
 test('requests that never end hold others up for a third of the time', async () => {
   const clock = new FakeClock();
-  const way = new RightOfWay<number>(clock, () => {});
+  const way = new Precedence<number>(clock, () => {});
   let held = 0;
   for (let ms = 0; ms < 900; ms++) {
     way.take(ms);

@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 
 const info = parseRequestInfo('GET', '/api/v1/pods', undefined) as RequestInfo;
-const lane = () => new FairnessMetrics().lane('schema', 'level', {});
+const binding = () => new FairnessMetrics().binding('schema', 'level', {});
 
 /** A level with so many seats; queues of two requests, and hands of one queue where there are several. */
 function levelOf(seats: number, queues: number): PriorityLevel {
@@ -33,7 +33,7 @@ function levelOf(seats: number, queues: number): PriorityLevel {
 
 function start(flow: string, initialSeats = 1, finalSeats = 0, lingersMs = 0): Ticket {
   const user = { name: flow, groups: [] };
-  const ticket = new Ticket(lane(), level, info, user, flow, { initialSeats, finalSeats, lingersMs });
+  const ticket = new Ticket(binding(), level, info, user, flow, { initialSeats, finalSeats, lingersMs });
   level.requests.start(ticket);
   return ticket;
 }

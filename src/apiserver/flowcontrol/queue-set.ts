@@ -59,13 +59,13 @@ export class QueueSet {
     ticket.arrivedAt = now;
     ticket.queue = queue;
     if (this.#exempt || (this.waiting === 0 && this.#hasSeatsFor(ticket))) {
-      if (queue) ticket.lane.queueLength.observe(1);
+      if (queue) ticket.binding.queueLength.observe(1);
       this.#execute(ticket, now);
     } else if (queue && queue.waiting.size < this.#lengthLimit) {
       ticket.state = 'waiting';
       this.#order.add(queue, ticket);
       this.#countWaiting(ticket, 1);
-      ticket.lane.queueLength.observe(queue.waiting.size);
+      ticket.binding.queueLength.observe(queue.waiting.size);
     } else this.#reject(ticket, queue ? 'queue-full' : 'concurrency-limit');
     this.#fillSeats(now);
   }
@@ -75,7 +75,7 @@ export class QueueSet {
     if (!this.executing.delete(ticket)) return;
     const now = this.#clock.now();
     ticket.state = 'over';
-    ticket.lane.executing.value--;
+    ticket.binding.executing.value--;
     this.#order.chargeOverrun(ticket, now);
     if (ticket.lingersMs > 0) {
       const timer = this.#clock.after(ticket.lingersMs, () => {
@@ -109,7 +109,7 @@ export class QueueSet {
     while (this.waiting > 0) {
       const ticket = this.#order.peek();
       if (!ticket || !this.#hasSeatsFor(ticket)) {
-        if (this.seatsInUse < this.#limit) ticket?.lane.notAccommodated();
+        if (this.seatsInUse < this.#limit) ticket?.binding.notAccommodated();
         break;
       }
       this.#order.remove(ticket);
@@ -131,8 +131,8 @@ export class QueueSet {
     if (ticket.queue) ticket.narrow(this.#limit);
     ticket.state = 'executing';
     ticket.startedAt = now;
-    ticket.lane.executing.value++;
-    ticket.lane.dispatched.value++;
+    ticket.binding.executing.value++;
+    ticket.binding.dispatched.value++;
     this.totals.dispatched++;
     this.executing.add(ticket);
     this.#countSeats(ticket, 1);
@@ -140,19 +140,19 @@ export class QueueSet {
 
   #reject(ticket: Ticket, reason: string): void {
     ticket.state = 'rejected';
-    ticket.lane.rejected(reason);
+    ticket.binding.rejected(reason);
     this.totals.rejected++;
   }
 
-  #countSeats({ lane, seats }: Ticket, sign: 1 | -1): void {
+  #countSeats({ binding, seats }: Ticket, sign: 1 | -1): void {
     this.seatsInUse += sign * seats;
-    lane.executingSeats.value += sign * seats;
+    binding.executingSeats.value += sign * seats;
   }
 
-  #countWaiting({ lane, seats }: Ticket, sign: 1 | -1): void {
+  #countWaiting({ binding, seats }: Ticket, sign: 1 | -1): void {
     this.waiting += sign;
     this.#seatsWaiting += sign * seats;
-    lane.waiting.value += sign;
-    lane.waitingSeats.value += sign * seats;
+    binding.waiting.value += sign;
+    binding.waitingSeats.value += sign * seats;
   }
 }

@@ -1,6 +1,6 @@
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
-import type { Lane } from './flow-binding.ts';
+import type { FlowBinding } from './flow-binding.ts';
 
 /** How many seats a request takes while it executes, and afterwards while its watchers are served (milliseconds). */
 export interface WorkEstimate {
@@ -10,11 +10,11 @@ export interface WorkEstimate {
 }
 
 /** The assumed duration of a request until it has finished. */
-export const GUESSED_SECONDS = 0.003;
+export const ESTIMATED_SECONDS = 0.003;
 
 /** A request on its way through its priority level. */
 export class Ticket<Level = unknown> {
-  readonly lane: Lane;
+  readonly binding: FlowBinding;
   readonly level: Level;
   readonly info: RequestInfo;
   readonly user: UserInfo;
@@ -36,14 +36,14 @@ export class Ticket<Level = unknown> {
   onDecision: (() => void) | undefined;
 
   constructor(
-    lane: Lane,
+    binding: FlowBinding,
     level: Level,
     info: RequestInfo,
     user: UserInfo,
     distinguisher: string,
     estimate: WorkEstimate,
   ) {
-    this.lane = lane;
+    this.binding = binding;
     this.level = level;
     this.info = info;
     this.user = user;
@@ -52,7 +52,7 @@ export class Ticket<Level = unknown> {
     this.finalSeats = estimate.finalSeats;
     this.lingersMs = estimate.lingersMs;
     this.seats = Math.max(estimate.initialSeats, estimate.finalSeats);
-    this.work = estimate.initialSeats * GUESSED_SECONDS + (estimate.finalSeats * estimate.lingersMs) / 1000;
+    this.work = estimate.initialSeats * ESTIMATED_SECONDS + (estimate.finalSeats * estimate.lingersMs) / 1000;
   }
 
   /** Makes what is left at the end no wider than the level, and as much longer. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
 import { PriorityLevel } from './level.ts';
-import { Slices } from './time-slicer.ts';
+import { TimeSlicer } from './time-slicer.ts';
 
 function level(name: string, seats: number): PriorityLevel {
   const made = new PriorityLevel(name, new FakeClock());
@@ -15,7 +15,7 @@ function work(ms: number): void {
 }
 
 test('a flood of one level lets others through, and every level gets its part', async () => {
-  const slices = new Slices();
+  const slices = new TimeSlicer();
   const [many, few] = [level('many', 100), level('few', 100)];
   expect(slices.free).toBe(true);
   work(1);
@@ -41,7 +41,7 @@ test('a flood of one level lets others through, and every level gets its part', 
 });
 
 test('by seats: who has three times as many begins three times as often', async () => {
-  const slices = new Slices();
+  const slices = new TimeSlicer();
   expect(slices.free).toBe(true);
   work(1);
   const [wide, narrow] = [level('wide', 30), level('narrow', 10)];
@@ -58,7 +58,7 @@ test('by seats: who has three times as many begins three times as often', async 
 });
 
 test('a flood waits while the only request of another level is served', async () => {
-  const slices = new Slices(new FakeClock());
+  const slices = new TimeSlicer(new FakeClock());
   const [many, few] = [level('many', 100), level('few', 100)];
   expect(slices.free).toBe(true);
   const flood = Array.from({ length: 20 }, () => slices.turn(many));

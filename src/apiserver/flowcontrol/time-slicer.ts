@@ -1,6 +1,6 @@
 import { type Clock, realClock } from '../../utils/clock.ts';
 import type { PriorityLevel } from './level.ts';
-import { RightOfWay } from './precedence.ts';
+import { Precedence } from './precedence.ts';
 
 /** So long requests may be begun in a turn of the event loop before it looks at the network again (milliseconds). */
 const SLICE_MS = 0.25;
@@ -13,7 +13,7 @@ const FLOOD = 16;
  * of them is begun, of the level first that had the least of the processor for its seats. So a request of a level that
  * asks for little is at most a slice or two behind a flood of another's, and an idle server begins everything at once.
  */
-export class Slices {
+export class TimeSlicer {
   readonly #waiting = new Map<PriorityLevel, (() => void)[]>();
   #count = 0;
   /** When the present turn's slice is over; 0 before its first request. */
@@ -21,13 +21,13 @@ export class Slices {
   #pass = 0;
   #running: PriorityLevel | undefined;
   #ranSince = 0;
-  readonly #rightOfWay: RightOfWay<PriorityLevel>;
+  readonly #precedence: Precedence<PriorityLevel>;
   /** No further slice is due until the right of way is given back. */
   #isPaused = false;
 
   /** Slices are of the processor's time, whatever clock the cluster has. */
   constructor(clock: Clock = realClock) {
-    this.#rightOfWay = new RightOfWay(clock, () => {
+    this.#precedence = new Precedence(clock, () => {
       if (this.#isPaused) setImmediate(this.#turned);
       this.#isPaused = false;
     });
@@ -49,7 +49,7 @@ export class Slices {
 
   /** Resolves when a request of the level may begin. `isAlone`: the level has no other under way. */
   turn(level: PriorityLevel, isAlone = false): Promise<void> {
-    if (isAlone && this.#count >= FLOOD && this.#rightOfWay.take(level)) return Promise.resolve();
+    if (isAlone && this.#count >= FLOOD && this.#precedence.take(level)) return Promise.resolve();
     return new Promise((resolve) => {
       const others = this.#waiting.get(level);
       if (others) {
@@ -65,13 +65,13 @@ export class Slices {
 
   /** A request of the level has its answer. */
   done(level: PriorityLevel): void {
-    this.#rightOfWay.release(level);
+    this.#precedence.release(level);
   }
 
   readonly #turned = (): void => {
     this.#until = 0;
     if (this.#count === 0) return;
-    this.#isPaused = this.#rightOfWay.isHeld;
+    this.#isPaused = this.#precedence.isHeld;
     if (this.#isPaused) return;
     this.#ranSince = performance.now();
     this.#until = this.#ranSince + SLICE_MS;

@@ -4,9 +4,9 @@ import type { WorkEstimate } from './ticket.ts';
 /** A list occupies a seat for so many bytes that are in memory at once. */
 const BYTES_PER_SEAT = 100_000;
 /** A list out of the cache is sent piece by piece, however long it is. */
-const MOST_BYTES_AT_ONCE = 1_000_000;
-const MOST_LIST_SEATS = 100;
-const MOST_WRITE_SEATS = 10;
+const MAX_BYTES_AT_ONCE = 1_000_000;
+const MAX_LIST_SEATS = 100;
+const MAX_WRITE_SEATS = 10;
 const WATCHES_PER_SEAT = 10;
 /** What an event costs those seats (milliseconds). */
 const EVENT_MS = 5;
@@ -50,8 +50,8 @@ export function listEstimate(
   const past = verb === 'list' && (query?.get('resourceVersionMatch') === 'Exact' || Boolean(query?.get('continue')));
   const selects = Boolean(query?.get('fieldSelector') || query?.get('labelSelector'));
   const objects = name !== '' ? 1 : past && selects ? Math.max(limited, count / 2) : limited;
-  const bytes = past ? objects * averageBytes : Math.min(objects * averageBytes, MOST_BYTES_AT_ONCE);
-  const most = mostSeats === 0 ? MOST_LIST_SEATS : Math.min(mostSeats, MOST_LIST_SEATS);
+  const bytes = past ? objects * averageBytes : Math.min(objects * averageBytes, MAX_BYTES_AT_ONCE);
+  const most = mostSeats === 0 ? MAX_LIST_SEATS : Math.min(mostSeats, MAX_LIST_SEATS);
   const seats = Math.max(1, Math.min(most, Math.ceil(bytes / BYTES_PER_SEAT)));
   return seats === 1 ? oneSeat : { initialSeats: seats, finalSeats: 0, lingersMs: 0 };
 }
@@ -60,7 +60,7 @@ export function listEstimate(
 export function writeEstimate(watches: number, mostSeats: number): WorkEstimate {
   if (watches < WATCHES_PER_SEAT) return oneSeat;
   const wanted = Math.ceil(watches / WATCHES_PER_SEAT);
-  const most = mostSeats === 0 ? MOST_WRITE_SEATS : Math.min(mostSeats, MOST_WRITE_SEATS);
+  const most = mostSeats === 0 ? MAX_WRITE_SEATS : Math.min(mostSeats, MAX_WRITE_SEATS);
   const finalSeats = Math.min(wanted, most);
   // The same work, narrower and longer: a wide request keeps others waiting until all its seats are free.
   return { initialSeats: 1, finalSeats, lingersMs: (wanted * EVENT_MS) / finalSeats };

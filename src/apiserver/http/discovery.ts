@@ -7,7 +7,7 @@ import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { discoveredVerbs } from '../custom/kind.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 import { NEWLINE } from './encoding/encode.ts';
-import { checkRouteAccepts, negotiate, prettier, wantsPretty } from './encoding/negotiate.ts';
+import { checkRouteAccepts, negotiate, withPretty, wantsPretty } from './encoding/negotiate.ts';
 import type { PathHandler, PathRouter } from './request/path-router.ts';
 import type { Request } from './request/request.ts';
 import { acceptsGzip, commonHeaders, respondGzip, respondJson } from './request/response.ts';
@@ -63,7 +63,7 @@ export class Discovery {
     checkRouteAccepts(request.exchange.headers.accept, false);
     const rep = negotiate(request.exchange.headers.accept, unchanged);
     const pretty = wantsPretty(request.query, request.userAgent);
-    if (rep.mediaType !== PROTOBUF) return respondJson(request.exchange, 200, document, pretty ? prettier(rep) : rep);
+    if (rep.mediaType !== PROTOBUF) return respondJson(request.exchange, 200, document, pretty ? withPretty(rep) : rep);
     const bytes = inProtobuf('meta/v1', JSON.parse(document.toString()));
     request.exchange.respond(200, commonHeaders(request.exchange, PROTOBUF), [bytes]);
   };

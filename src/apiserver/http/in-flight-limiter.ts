@@ -14,7 +14,7 @@ interface Flight {
  * --max-mutating-requests-inflight) and how long each may take (--request-timeout). One timer watches over all that
  * have the usual time.
  */
-export class Flights {
+export class InFlightLimiter {
   readonly #limits: Limits;
   readonly #clock: Clock;
   readonly #late: (exchange: Exchange) => void;

@@ -13,7 +13,7 @@ const bodyBounds = Array.from({ length: 31 }, (_, i) => 50_000 + 100_000 * i);
 const readOnly: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'options', 'head']);
 
 /** Distinct label sets kept; names in them come from the server's own tables, but verbs and codes multiply. */
-const MOST_SERIES = 10_000;
+const MAX_SERIES = 10_000;
 
 /** All that is counted of requests that have the same labels but for their codes. */
 class Series {
@@ -161,7 +161,7 @@ export class RequestMetrics implements Family {
     const found = this.#series.get(key);
     if (found) return found;
     const series = new Series(labels);
-    if (this.#series.size < MOST_SERIES) this.#series.set(key, series);
+    if (this.#series.size < MAX_SERIES) this.#series.set(key, series);
     return series;
   }
 

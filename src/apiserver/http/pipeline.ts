@@ -7,7 +7,7 @@ import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
 import type { Auditor } from '../audit/auditor.ts';
-import type { RefusalLog } from '../audit/denial-log.ts';
+import type { DenialLog } from '../audit/denial-log.ts';
 import type { AuditedExchange } from '../audit/exchange.ts';
 import type { Authenticate } from '../authentication/authenticator.ts';
 import { type Impersonation, wantsImpersonation } from '../authentication/impersonation.ts';
@@ -16,9 +16,9 @@ import type { Fairness } from '../flowcontrol/fairness.ts';
 import type { PriorityLevel } from '../flowcontrol/level.ts';
 import type { Ticket } from '../flowcontrol/ticket.ts';
 import type { ServedResource } from '../interfaces/core.ts';
-import { refusedBy } from '../interfaces/denial.ts';
+import { deniedBy } from '../interfaces/denial.ts';
 import type { Discovery } from './discovery.ts';
-import { Flights } from './in-flight-limiter.ts';
+import { InFlightLimiter } from './in-flight-limiter.ts';
 import type { RequestMetrics } from './metrics.ts';
 import { authorize } from './request/authorize.ts';
 import type { PathRouter } from './request/path-router.ts';
@@ -44,7 +44,7 @@ export interface PipelineOptions extends ResourceServices {
   readonly connector: Connector | undefined;
   readonly aggregator: Aggregator | undefined;
   readonly auditor: Auditor | undefined;
-  readonly refusals: RefusalLog | undefined;
+  readonly refusals: DenialLog | undefined;
   /** Who is served first; without it only the number of requests under way is bounded. */
   readonly fairness: Fairness | undefined;
   readonly log: Logger;
@@ -57,21 +57,21 @@ export interface PipelineOptions extends ResourceServices {
  */
 export function createPipeline(options: PipelineOptions): {
   readonly handle: (exchange: Exchange) => void;
-  readonly flights: Flights;
+  readonly inFlightLimiter: InFlightLimiter;
 } {
-  const flights = new Flights(options.limits, options.clock, (exchange) => {
+  const inFlightLimiter = new InFlightLimiter(options.limits, options.clock, (exchange) => {
     options.metrics.terminated(504);
     respondLate(exchange);
   });
   return {
-    flights,
+    inFlightLimiter,
     handle: (exchange) => {
-      void serve(options, flights, exchange);
+      void serve(options, inFlightLimiter, exchange);
     },
   };
 }
 
-async function serve(options: PipelineOptions, flights: Flights, asked: Exchange): Promise<void> {
+async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter, asked: Exchange): Promise<void> {
   const { auditor } = options;
   const received = auditor ? options.clock.now() : 0;
   let exchange = asked;
@@ -106,7 +106,7 @@ async function serve(options: PipelineOptions, flights: Flights, asked: Exchange
     known = info;
     const long = isLongRunning(info);
     const timeout = long ? undefined : timeoutOf(query);
-    if (!long) landed = flights.begin(exchange, timeout);
+    if (!long) landed = inFlightLimiter.begin(exchange, timeout);
 
     const { connection, headers } = exchange;
     const found = options.authenticate({
@@ -118,7 +118,7 @@ async function serve(options: PipelineOptions, flights: Flights, asked: Exchange
     });
     requestor = found instanceof Promise ? await found : found;
     if (requestor?.groups.includes(groups.unauthenticated)) exchange.connection.retire?.();
-    if (!requestor) throw refusedBy(errors.unauthorized(), { by: 'authenticator', why: NO_CREDENTIALS });
+    if (!requestor) throw deniedBy(errors.unauthorized(), { by: 'authenticator', why: NO_CREDENTIALS });
     if (auditor) {
       audited = auditor.begin(exchange, info, requestor, received);
       if (audited) {
@@ -135,16 +135,16 @@ async function serve(options: PipelineOptions, flights: Flights, asked: Exchange
     if (audited && user !== requestor) audited.record.impersonatedUser = user;
 
     if (!fairness) {
-      if (!long) leave = flights.admit(info.verb);
+      if (!long) leave = inFlightLimiter.admit(info.verb);
       if (!long && !leave && !user.groups?.includes(PRIVILEGED)) {
         options.metrics.terminated(429);
-        options.refusals?.note({ exchange, info, requestor, user, noted: {} }, refusedBy(busy(), { by: 'limit' }));
+        options.refusals?.note({ exchange, info, requestor, user, noted: {} }, deniedBy(busy(), { by: 'limit' }));
         respondText(exchange, 429, TOO_MANY, { 'retry-after': '1' });
         return;
       }
     } else if (!long || info.verb === 'watch') {
       ticket = fairness.enter(info, user, query);
-      asked.addHeaders(ticket.lane.headers);
+      asked.addHeaders(ticket.binding.headers);
       if (ticket.state === 'waiting') await fairness.wait(ticket, asked, timeout ?? options.limits.requestTimeoutMs);
       const { level } = ticket;
       if (!level.exempt && !fairness.slices.free) {
@@ -153,8 +153,8 @@ async function serve(options: PipelineOptions, flights: Flights, asked: Exchange
       if (asked.closed) return;
       if (ticket.state !== 'executing') {
         options.metrics.terminated(429);
-        const refusal = { by: 'limit', flowSchema: ticket.lane.schema, priorityLevel: ticket.level.name } as const;
-        options.refusals?.note({ exchange, info, requestor, user, noted: {} }, refusedBy(busy(), refusal));
+        const refusal = { by: 'limit', flowSchema: ticket.binding.schema, priorityLevel: ticket.level.name } as const;
+        options.refusals?.note({ exchange, info, requestor, user, noted: {} }, deniedBy(busy(), refusal));
         respondText(exchange, 429, TOO_MANY, { 'retry-after': String(ticket.level.dropped.retryAfter) });
         return;
       }

@@ -3,7 +3,7 @@ import type { Status } from '../../api/meta/v1.gen.ts';
 import type { Limits } from '../../component-base/http/limits.ts';
 import { quote } from '../../schema/quote.ts';
 import { checkSelection } from '../cache/field-labels.ts';
-import { tabled } from '../custom/scale-table.ts';
+import { tableResource } from '../custom/scale-table.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type {
   DeleteParameters,
@@ -26,18 +26,18 @@ import {
   readReplacement,
 } from './encoding/bodies.ts';
 import { isCustom, listBody, partialMetadata } from './encoding/encode.ts';
-import { listDocument, pieces } from './encoding/list-chunks.ts';
+import { listDocument, listChunks } from './encoding/list-chunks.ts';
 import {
   checkRouteAccepts,
   checkTransform,
   negotiate,
   plainJson,
-  prettier,
+  withPretty,
   type Representation,
   untransformed,
   wantsPretty,
 } from './encoding/negotiate.ts';
-import { encodeObject, encodeStatus, listPieces } from './encoding/protobuf.ts';
+import { encodeObject, encodeStatus, protobufListChunks } from './encoding/protobuf.ts';
 import { includeObject, objectTable, tableDocument } from './encoding/table.ts';
 import { deleteOptionsOfQuery, getOptions, listOptions, patchOptions, watchOptions, writeOptions } from './options.ts';
 import { authorize } from './request/authorize.ts';
@@ -50,9 +50,9 @@ import {
   respondJson,
   warningHeader,
 } from './request/response.ts';
-import { pour } from './request/stream-response.ts';
+import { streamResponse } from './request/stream-response.ts';
 import type { Route } from './route.ts';
-import { joined } from './transport/chunks.ts';
+import { joinChunks } from './transport/chunks.ts';
 import { nameInSelector, type RequestInfo } from './transport/request-info.ts';
 import { serveWatch, type WatchServices } from './watch.ts';
 
@@ -184,11 +184,11 @@ function representation(request: Request, resource: ServedResource, stream = fal
     protobuf: !custom,
     stream,
   });
-  return wantsPretty(request.query, request.userAgent) ? prettier(rep) : rep;
+  return wantsPretty(request.query, request.userAgent) ? withPretty(rep) : rep;
 }
 
 /** Runs what may refuse a read before the core has seen it, and lets authorization have the first word when it does. */
-async function refusable<T>(services: ResourceServices, request: Request, prepare: () => T): Promise<T> {
+async function afterAuthorization<T>(services: ResourceServices, request: Request, prepare: () => T): Promise<T> {
   try {
     return prepare();
   } catch (error) {
@@ -201,7 +201,7 @@ async function get(services: ResourceServices, request: Request, at: Target): Pr
   let rep = plainJson;
   let resourceVersion: string | undefined;
   if (request.exchange.headers.accept !== 'application/json' || request.query) {
-    [rep, resourceVersion] = await refusable(
+    [rep, resourceVersion] = await afterAuthorization(
       services,
       request,
       () => [representation(request, at.resource), getOptions(request.query).resourceVersion] as const,
@@ -212,7 +212,7 @@ async function get(services: ResourceServices, request: Request, at: Target): Pr
 }
 
 async function list(services: ResourceServices, request: Request, at: Target): Promise<void> {
-  const [rep, options] = await refusable(
+  const [rep, options] = await afterAuthorization(
     services,
     request,
     () => [representation(request, at.resource), listOptions(request.query)] as const,
@@ -223,7 +223,7 @@ async function list(services: ResourceServices, request: Request, at: Target): P
 
 async function watch(services: ResourceServices, request: Request, at: Target): Promise<void> {
   const { query, info } = request;
-  const [rep, options] = await refusable(services, request, () => {
+  const [rep, options] = await afterAuthorization(services, request, () => {
     const rep = representation(request, at.resource, true);
     const options = watchOptions(query);
     if (at.name !== '' && options.fieldSelector && nameInSelector(options.fieldSelector) !== at.name) {
@@ -340,7 +340,7 @@ function respondStored(
       break;
     case 'Table': {
       const options = { include: includeObject(request.query), version: rep.metaVersion, now: services.clock.now() };
-      return respondJson(exchange, status, objectTable(tabled(at), stored, options), rep, warnings);
+      return respondJson(exchange, status, objectTable(tableResource(at), stored, options), rep, warnings);
     }
     default:
       if (rep.mediaType !== 'application/vnd.kubernetes.protobuf')
@@ -366,7 +366,7 @@ function shownAs(
   if (as === '') return stored.json;
   if (as !== 'Table') return metadataOf(at, stored, rep);
   const options = { include: includeObject(request.query), version: metaVersion, now: services.clock.now() };
-  return objectTable(tabled(at), stored, options);
+  return objectTable(tableResource(at), stored, options);
 }
 
 async function respondList(
@@ -384,16 +384,16 @@ async function respondList(
   };
   const plain = { ...rep, mediaType: 'application/json', pretty: false } as const;
   request.observer?.answers(() =>
-    Buffer.concat([...pieces(options ? tableDocument(found, options) : listDocument(found, plain), plain)]),
+    Buffer.concat([...listChunks(options ? tableDocument(found, options) : listDocument(found, plain), plain)]),
   );
   const headers = commonHeaders(exchange, rep.mediaType);
   if (warnings.length > 0) headers.warning = warningHeader(warnings);
-  if (options) return pour(exchange, 200, headers, pieces(tableDocument(found, options), rep));
+  if (options) return streamResponse(exchange, 200, headers, listChunks(tableDocument(found, options), rep));
   if (rep.mediaType === 'application/vnd.kubernetes.protobuf')
-    return pour(exchange, 200, headers, await listPieces(found, rep));
-  if (rep !== plainJson) return pour(exchange, 200, headers, pieces(listDocument(found, rep), rep));
+    return streamResponse(exchange, 200, headers, await protobufListChunks(found, rep));
+  if (rep !== plainJson) return streamResponse(exchange, 200, headers, listChunks(listDocument(found, rep), rep));
   const body = listBody(found);
-  if (acceptsGzip(exchange)) return pour(exchange, 200, headers, joined(body));
+  if (acceptsGzip(exchange)) return streamResponse(exchange, 200, headers, joinChunks(body));
   exchange.respond(200, headers, body);
 }
 

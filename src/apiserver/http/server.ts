@@ -9,7 +9,7 @@ import type { Logger } from '../../utils/log.ts';
 import { type Family, Registry } from '../../utils/metrics.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
 import type { Auditor } from '../audit/auditor.ts';
-import type { RefusalLog } from '../audit/denial-log.ts';
+import type { DenialLog } from '../audit/denial-log.ts';
 import type { Authenticate } from '../authentication/authenticator.ts';
 import { Impersonation } from '../authentication/impersonation.ts';
 import { installFairnessDebug } from '../flowcontrol/debug.ts';
@@ -17,7 +17,7 @@ import type { Fairness } from '../flowcontrol/fairness.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { ApiCore } from '../interfaces/core.ts';
 import { Discovery } from './discovery.ts';
-import { checkRouteAccepts, plainJson, prettier } from './encoding/negotiate.ts';
+import { checkRouteAccepts, plainJson, withPretty } from './encoding/negotiate.ts';
 import { type HealthCheck, HealthMetrics, installHealth } from './health.ts';
 import { Http2Connection } from './http2/connection.ts';
 import { RequestMetrics } from './metrics.ts';
@@ -25,7 +25,7 @@ import { installOpenApi } from './openapi.ts';
 import { type Connector, createPipeline } from './pipeline.ts';
 import { type PathHandler, PathRouter } from './request/path-router.ts';
 import { respondJson } from './request/response.ts';
-import { Door } from './shutdown-gate.ts';
+import { ShutdownGate } from './shutdown-gate.ts';
 import { createHttp1Server } from './transport/http1.ts';
 import { version } from './version.ts';
 import { WatchFrames } from './watch.ts';
@@ -50,7 +50,7 @@ export interface HttpServerOptions {
   /** Records requests; closed by who made it. */
   readonly auditor?: Auditor;
   /** Remembers requests that were refused. */
-  readonly refusals?: RefusalLog;
+  readonly refusals?: DenialLog;
   /** Who is served first; closed by who made it. Without it only the number of requests under way is bounded. */
   readonly fairness?: Fairness;
   /** In which headers front proxies name users, beside X-Remote-... */
@@ -94,7 +94,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   const versionJson = Buffer.from(JSON.stringify(version));
   paths.add('/version', ({ exchange }) => {
     checkRouteAccepts(exchange.headers.accept, false, ['application/json']);
-    return respondJson(exchange, 200, versionJson, prettier(plainJson));
+    return respondJson(exchange, 200, versionJson, withPretty(plainJson));
   });
   registry.add(metrics);
   const showMetrics =
@@ -115,7 +115,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   paths.add('/', index, false);
   paths.add('/index.html', index, false);
 
-  const { handle, flights } = createPipeline({
+  const { handle, inFlightLimiter } = createPipeline({
     core,
     authorizer: options.authorizer,
     authenticate: options.authenticate,
@@ -135,9 +135,9 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     log,
   });
 
-  const door = new Door(limits, handle);
+  const shutdownGate = new ShutdownGate(limits, handle);
   const connections = new ConnectionCount(limits);
-  const http1 = createHttp1Server(limits, door.enter);
+  const http1 = createHttp1Server(limits, shutdownGate.enter);
   const sockets = new Set<TLSSocket>();
   const sessions = new Set<Http2Connection>();
   let choose = contextChooser(options.tls);
@@ -158,7 +158,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
       const connection = new Connection(socket, options.proxyHeaders);
       if (socket.alpnProtocol === 'h2') {
-        const session = new Http2Connection(connection, limits, door.enter);
+        const session = new Http2Connection(connection, limits, shutdownGate.enter);
         sessions.add(session);
         socket.once('close', () => sessions.delete(session));
       } else {
@@ -194,8 +194,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       tls.setSecureContext(secureOptions(next));
     },
     async close() {
-      door.closing = true;
-      if (limits.shutdownSendsRetryAfter) await flights.drained(limits.requestTimeoutMs);
+      shutdownGate.closing = true;
+      if (limits.shutdownSendsRetryAfter) await inFlightLimiter.drained(limits.requestTimeoutMs);
       const closed = new Promise<void>((resolve) => tls.close(() => resolve()));
       for (const session of sessions) session.shutdown();
       const watches = [...endless];
@@ -210,18 +210,18 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       };
       // Requests that were accepted have what is left of their time; what is no request has ended by itself or never will.
       let rest: NodeJS.Timeout | undefined;
-      const patience = setTimeout(async () => {
-        destroy(new Set([...flights.underWay()].map(({ connection }) => connection.socket)));
-        await flights.drained(limits.requestTimeoutMs);
+      const resetLimiter = setTimeout(async () => {
+        destroy(new Set([...inFlightLimiter.underWay()].map(({ connection }) => connection.socket)));
+        await inFlightLimiter.drained(limits.requestTimeoutMs);
         // The last answers are on their way.
         rest = setTimeout(() => destroy(), limits.shutdownMs);
       }, limits.shutdownMs + limits.watchEndMs);
       const kill = setTimeout(() => destroy(), limits.requestTimeoutMs + limits.watchEndMs + 2 * limits.shutdownMs);
       await closed;
-      clearTimeout(patience);
+      clearTimeout(resetLimiter);
       clearTimeout(rest);
       clearTimeout(kill);
-      flights.close();
+      inFlightLimiter.close();
     },
   };
 }

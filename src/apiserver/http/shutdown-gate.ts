@@ -6,7 +6,7 @@ import type { Exchange } from './transport/exchange.ts';
 const always = ['/readyz', '/livez', '/healthz', '/metrics'];
 
 /** What a request meets first: whether the server takes it at all, and whether its connection is to go on. */
-export class Door {
+export class ShutdownGate {
   readonly #limits: Limits;
   readonly #handle: (exchange: Exchange) => void;
   /** In [0, 1). */

@@ -8,7 +8,7 @@ import type { Authorizer } from '../interfaces/authorizer.ts';
 import { FakeCore } from './fake-core.ts';
 import { createHttpServer, type HttpServer, type HttpServerOptions } from './server.ts';
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
@@ -75,7 +75,7 @@ export class TestServer {
     await this.server.close();
   }
 
-  http1(method: string, path: string, headers: Record<string, string> = {}, body?: string | Buffer): Promise<Answer> {
+  http1(method: string, path: string, headers: Record<string, string> = {}, body?: string | Buffer): Promise<TestResponse> {
     return new Promise((resolve, reject) => {
       // Node leaves the length out for a DELETE with a body.
       const length = body === undefined ? {} : { 'content-length': String(Buffer.byteLength(body)) };
@@ -116,7 +116,7 @@ export class TestServer {
     path: string,
     headers: Record<string, string | string[]> = {},
     body?: string | Buffer,
-  ): Promise<Answer> {
+  ): Promise<TestResponse> {
     const session = this.session();
     try {
       return await ask(session, method, path, headers, body);
@@ -132,7 +132,7 @@ export function ask(
   path: string,
   headers: Record<string, string | string[]> = {},
   body?: string | Buffer,
-): Promise<Answer> {
+): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const stream = session.request({ ':method': method, ':path': path, ...headers }, { endStream: body === undefined });
     let answered: IncomingHttpHeaders = {};
@@ -149,4 +149,4 @@ export function ask(
   });
 }
 
-export const json = (answer: Answer): Record<string, unknown> => JSON.parse(answer.body.toString());
+export const json = (answer: TestResponse): Record<string, unknown> => JSON.parse(answer.body.toString());

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { model } from '../../api/model.ts';
 import { decodeProtoMessage, openProto } from '../../schema/protobuf.ts';
-import { type Answer, TestServer } from './test-server.ts';
+import { type TestResponse, TestServer } from './test-server.ts';
 
 let server: TestServer;
 beforeAll(async () => {
@@ -13,7 +13,7 @@ const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 const transformed = (as: string, version = 'v1') => `;as=${as};g=meta.k8s.io;v=${version}`;
 
 /** What a watcher is sent of an object that is made, and of the error that ends the watch. */
-async function watched(accept: string): Promise<Answer> {
+async function watched(accept: string): Promise<TestResponse> {
   const answer = server.http2('GET', '/api/v1/namespaces/ns/configmaps?watch=true', { accept });
   await expect.poll(() => server.core.watchers.size).toBe(1);
   const [watcher] = server.core.watchers;

@@ -20,8 +20,8 @@ import { protobufError, protobufFrame } from './encoding/protobuf.ts';
 import { type IncludeObject, includeObject, objectTable } from './encoding/table.ts';
 import type { Request } from './request/request.ts';
 import { commonHeaders, warningHeader } from './request/response.ts';
-import { Flow } from './request/stream-response.ts';
-import { PIECE_BYTES } from './transport/chunks.ts';
+import { Backpressure } from './request/stream-response.ts';
+import { CHUNK_BYTES } from './transport/chunks.ts';
 import type { ResponseStream } from './transport/exchange.ts';
 import { FrameWriter, MAX_STALLED_BYTES } from './transport/frame-writer.ts';
 import { openStream, watchProtocols } from './transport/websocket-stream.ts';
@@ -124,7 +124,7 @@ class LastFrame {
       const shown = type === 'BOOKMARK' && this.#rep.as === '' ? wholeBookmark(this.#resource, stored) : stored;
       const shared = type === 'ADDED' ? this.#largeAdded.get(stored)?.deref() : undefined;
       this.#frame = shared ?? eventFrame(this.#resource, this.#rep, type, shown);
-      if (type === 'ADDED' && this.#frame.length > PIECE_BYTES) this.#largeAdded.set(stored, new WeakRef(this.#frame));
+      if (type === 'ADDED' && this.#frame.length > CHUNK_BYTES) this.#largeAdded.set(stored, new WeakRef(this.#frame));
       this.#stored = stored;
       this.#type = type;
     }
@@ -199,7 +199,7 @@ export async function serveWatch(
   let initial = 0;
   let sliceBytes = 0;
   let full = false;
-  const flow = new Flow(exchange);
+  const flow = new Backpressure(exchange);
   const finish = () => {
     ended = true;
     stream?.end();
@@ -219,7 +219,7 @@ export async function serveWatch(
       full = !stream.write(bytes);
       if (initial > 0) initial--;
       sliceBytes += bytes.length;
-      if (full || (initial > 0 && sliceBytes >= PIECE_BYTES)) session?.pause();
+      if (full || (initial > 0 && sliceBytes >= CHUNK_BYTES)) session?.pause();
     },
     end(error) {
       if (ended) return;

@@ -36,7 +36,7 @@ export class CollectedAnnotations implements AuditAnnotations {
 }
 
 /** What one request notes where nobody may ever ask: kept as it comes, looked at when somebody does. */
-export class NotedAnnotations implements AuditAnnotations {
+export class DeferredAnnotations implements AuditAnnotations {
   readonly #noted: (readonly [key: string, value: string, level: AuditLevel])[] = [];
 
   add(key: string, value: string, level: AuditLevel = 'Metadata'): void {

@@ -4,18 +4,18 @@ export interface ChangeCounter {
 }
 
 /** A reader of caches that tells what is read. */
-export interface NotingReader {
+export interface TrackingReader {
   /** Who is told; set while something is worked out. */
   dependencies: Dependencies | undefined;
 }
 
 /** The state that something was worked out from: as long as none of it has changed, it would come out the same. */
 export class Dependencies {
-  readonly #reader: NotingReader;
+  readonly #reader: TrackingReader;
   readonly #read = new Map<ChangeCounter, number>();
   #known = true;
 
-  constructor(reader: NotingReader) {
+  constructor(reader: TrackingReader) {
     this.#reader = reader;
   }
 

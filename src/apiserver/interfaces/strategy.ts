@@ -70,7 +70,7 @@ export interface TableRowCondition {
   readonly message: string;
 }
 
-export type AskedAlso = Pick<AuthorizerAttributes, 'verb' | 'subresource' | 'namespace' | 'name'>;
+export type ExtraAuthorization = Pick<AuthorizerAttributes, 'verb' | 'subresource' | 'namespace' | 'name'>;
 
 export interface StrategyContext {
   /** The group that the request names: what is stored may be another's. */
@@ -79,7 +79,7 @@ export interface StrategyContext {
   /** Of the request: create, update or patch. */
   readonly verb: string;
   /** Why the user may not do something else with the resource; undefined where they may. */
-  readonly refusal: (asked: AskedAlso) => Promise<string | undefined>;
+  readonly refusal: (asked: ExtraAuthorization) => Promise<string | undefined>;
   /** Adds a Warning header to the answer. */
   readonly warn: (text: string) => void;
   /** Of the namespace as this process knows it; none where there is no such namespace. */

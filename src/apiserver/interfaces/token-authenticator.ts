@@ -44,17 +44,17 @@ export class TokenUnion implements TokenAuthenticator {
     audiences: readonly string[],
     before: string[] | undefined,
   ): Answer | Promise<Answer> {
-    let complaints = before;
+    let problems = before;
     for (let i = from; i < this.#members.length; i++) {
       try {
         const answer = this.#members[i]?.authenticateToken(token, audiences);
-        if (answer instanceof Promise) return this.#wait(answer, i, token, audiences, complaints);
+        if (answer instanceof Promise) return this.#wait(answer, i, token, audiences, problems);
         if (answer) return answer;
       } catch (error) {
-        complaints = this.#note(error, complaints);
+        problems = this.#note(error, problems);
       }
     }
-    if (complaints) throw new TokenError(aggregated(complaints));
+    if (problems) throw new TokenError(aggregated(problems));
     return undefined;
   }
 
@@ -65,14 +65,14 @@ export class TokenUnion implements TokenAuthenticator {
     audiences: readonly string[],
     before: string[] | undefined,
   ): Promise<Answer> {
-    let complaints = before;
+    let problems = before;
     try {
       const answer = await pending;
       if (answer) return answer;
     } catch (error) {
-      complaints = this.#note(error, complaints);
+      problems = this.#note(error, problems);
     }
-    return this.#ask(at + 1, token, audiences, complaints);
+    return this.#ask(at + 1, token, audiences, problems);
   }
 
   #note(error: unknown, before: string[] | undefined): string[] {

@@ -3,7 +3,7 @@ import { model } from '../../api/model.ts';
 import { featuresOf } from '../../component-base/features.ts';
 import { type KeyValue, prefixEnd, type Store } from '../../store/store.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { getOrMake } from '../../utils/get-or-make.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { Encryption } from '../encryption/encryption.ts';
 import { hasPrefix } from '../encryption/provider.ts';
@@ -37,7 +37,7 @@ export async function checkStoredObjects(store: Store, encryption: Providers | u
     for (const item of items) {
       if (bookkeeping.test(item.key)) continue;
       await decode(item).catch((error: unknown) => {
-        getOrMake(byReason, messageOf(error), () => ({ key: item.key, count: 0 })).count++;
+        getOrCreate(byReason, messageOf(error), () => ({ key: item.key, count: 0 })).count++;
       });
     }
     const last = items.at(-1);

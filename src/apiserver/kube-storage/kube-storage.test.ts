@@ -7,7 +7,7 @@ import { MemoryStore } from '../../store/memory.ts';
 import { silent } from '../../utils/log.ts';
 import { aesGcm, named } from '../encryption/ciphers.ts';
 import { EncryptedStore } from '../encryption/encrypted-store.ts';
-import { inOrder } from '../encryption/provider.ts';
+import { providerChain } from '../encryption/provider.ts';
 import { buildResourceTable } from '../resources/resource-table.ts';
 import { strategies } from '../strategies/index.ts';
 import { checkStoredObjects } from './check.ts';
@@ -96,7 +96,7 @@ test('custom resources with sorted fields are laid out anew', () => {
 
 test('encrypted protobuf is read with its key and refused with another', async () => {
   const provider = (n: number) =>
-    inOrder('', [{ ...named('k', aesGcm(Buffer.alloc(32, n))), prefix: 'k8s:enc:aesgcm:v1:' }], '');
+    providerChain('', [{ ...named('k', aesGcm(Buffer.alloc(32, n))), prefix: 'k8s:enc:aesgcm:v1:' }], '');
   const secret = protobuf('core/v1.Secret', 'v1', { data: { a: 'Yg==' } });
   const store = await storeOf({ 'secrets/one/a': provider(1).encrypt(secret, '/registry/secrets/one/a') });
   await expect(checkStoredObjects(store, { of: () => provider(2) })).rejects.toThrow('does not decrypt it');

@@ -60,11 +60,11 @@ export const namespaceName = labelName;
 /** Letters that cannot spell words by accident. */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 const SUFFIX = 5;
-const LONGEST = 63;
+const MAX_NAME_LENGTH = 63;
 
 /** A name from a generateName: cut to leave room, and five random characters. `random` gives numbers in [0, 1). */
 export function generateName(base: string, random: () => number): string {
-  const parts = [base.slice(0, LONGEST - SUFFIX)];
+  const parts = [base.slice(0, MAX_NAME_LENGTH - SUFFIX)];
   for (let i = 0; i < SUFFIX; i++) parts.push(ALPHABET.charAt(Math.floor(random() * ALPHABET.length)));
   return parts.join('');
 }

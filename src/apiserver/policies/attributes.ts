@@ -2,7 +2,7 @@
 import type { Namespace } from '../../api/core/v1.gen.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
-import { Pace } from '../../utils/turns.ts';
+import { Pacer } from '../../utils/turns.ts';
 import { conversionOf } from '../conversion/conversion.ts';
 import type { AdmissionRequest } from '../interfaces/admission.ts';
 import type { ServedResource, Target } from '../interfaces/core.ts';
@@ -22,7 +22,7 @@ export interface Matched {
 }
 
 /** What looking at requests needs to know of the API. */
-export interface Surroundings {
+export interface MatchContext {
   readonly model: Model;
   readonly resources: Resources;
   /** Undefined where it does not exist. */
@@ -39,13 +39,13 @@ export class Attributes {
   /** The namespace that the request is in, or is about; undefined where there is none (yet). */
   readonly namespaceObject: Namespace | undefined;
   /** Of all expressions that look at the request. */
-  readonly pace = new Pace();
-  readonly #surroundings: Surroundings;
+  readonly pace = new Pacer();
+  readonly #environment: MatchContext;
 
-  private constructor(request: AdmissionRequest, surroundings: Surroundings, namespaceObject: Namespace | undefined) {
+  private constructor(request: AdmissionRequest, environment: MatchContext, namespaceObject: Namespace | undefined) {
     const { target, operation, object } = request;
     this.request = request;
-    this.#surroundings = surroundings;
+    this.#environment = environment;
     this.isNamespace = isNamespace(target);
     const name = request.name ?? target.name;
     // By the time of validation a generated name is there.
@@ -56,15 +56,15 @@ export class Attributes {
     this.kind =
       operation === 'CONNECT' && object
         ? { group: '', version: 'v1', kind: String((object as Partial<Record<'kind', unknown>>).kind) }
-        : kindOf(surroundings.model, target);
+        : kindOf(environment.model, target);
   }
 
-  static async of(request: AdmissionRequest, surroundings: Surroundings): Promise<Attributes> {
+  static async of(request: AdmissionRequest, environment: MatchContext): Promise<Attributes> {
     const { target, oldObject } = request;
     // A namespace's own schema has decoded it.
-    if (isNamespace(target)) return new Attributes(request, surroundings, oldObject as Namespace | undefined);
-    const found = target.namespace === '' ? undefined : surroundings.namespace(target.namespace);
-    return new Attributes(request, surroundings, found instanceof Promise ? await found : found);
+    if (isNamespace(target)) return new Attributes(request, environment, oldObject as Namespace | undefined);
+    const found = target.namespace === '' ? undefined : environment.namespace(target.namespace);
+    return new Attributes(request, environment, found instanceof Promise ? await found : found);
   }
 
   /** The request's own resource and kind. */
@@ -75,26 +75,26 @@ export class Attributes {
   /** Other resources that show the same stored objects, and have the subresource. */
   *equivalents(): Generator<ServedResource> {
     const { resource, subresource } = this.request.target;
-    for (const other of this.#surroundings.resources.all()) {
+    for (const other of this.#environment.resources.all()) {
       if (other === resource || other.prefix !== resource.prefix) continue;
       if (subresource === '' || other.data.subresources?.[subresource]) yield other;
     }
   }
 
   kindIn(resource: ServedResource): GroupVersionKind {
-    return kindOf(this.#surroundings.model, { ...this.request.target, resource });
+    return kindOf(this.#environment.model, { ...this.request.target, resource });
   }
 
   /** How objects of the request look in the version that was matched. */
   view(object: KubeObject | undefined, { resource }: Matched): KubeObject | undefined {
-    const storage = this.#surroundings.resources.storageOf(this.request.target.resource);
+    const storage = this.#environment.resources.storageOf(this.request.target.resource);
     if (!object || resource === storage || this.#standsAlone) return object;
     return conversionOf(resource).fromStorage(object);
   }
 
   /** The inverse of `view`. */
   unview(object: Mutable<KubeObject>, { resource }: Matched): Mutable<KubeObject> {
-    const storage = this.#surroundings.resources.storageOf(this.request.target.resource);
+    const storage = this.#environment.resources.storageOf(this.request.target.resource);
     if (resource === storage || this.#standsAlone) return object;
     return conversionOf(resource).toStorage(object);
   }

@@ -2,7 +2,7 @@
 import { type Activation, type Expression, OutOfBudget } from './activation.ts';
 
 /** Whether they hold: false where one does not, whatever the others; an error where one fails and none is false. */
-export async function conditionsHold(
+export async function conditionsMatch(
   conditions: readonly Expression[],
   activation: Activation,
 ): Promise<boolean | { readonly error: string }> {

@@ -21,7 +21,7 @@ export const isExempt = (group: string, resource: string): boolean =>
   group === 'admissionregistration.k8s.io' ? configurations.has(resource) : reviews.has(`${resource}.${group}`);
 
 /** Whether a plugin for these operations looks at a request. */
-export const handlesAllBut =
+export const handlesUnlessExempt =
   (...left: readonly AdmissionOperation[]) =>
   (operation: AdmissionOperation, group: string, resource: string): boolean =>
     !left.includes(operation) && !isExempt(group, resource);

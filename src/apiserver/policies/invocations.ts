@@ -2,7 +2,7 @@ import type { MatchResources, ParamKind, ParamRef } from '../../api/admissionreg
 import { ApiError } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
-import type { Attributes, Matched, Surroundings } from './attributes.ts';
+import type { Attributes, Matched, MatchContext } from './attributes.ts';
 import { resourcesMatch } from './matching.ts';
 import { ConfigurationError, collectParams, paramResource } from './params.ts';
 
@@ -27,7 +27,7 @@ interface Binding {
   readonly spec: { readonly matchResources?: MatchResources; readonly paramRef?: ParamRef };
 }
 
-interface InvocationOptions extends Pick<Surroundings, 'resources'> {
+interface InvocationOptions extends Pick<MatchContext, 'resources'> {
   readonly objects: ObjectReader;
 }
 

@@ -11,15 +11,15 @@ import { expectedKind } from '../registry/targets.ts';
 import { Activation, CONDITIONS_BUDGET, COST_BUDGET, OutOfBudget } from './activation.ts';
 import { Attributes } from './attributes.ts';
 import { type CompiledMutatingPolicy, type CompiledMutation, compileMutating } from './compile.ts';
-import { conditionsHold } from './conditions.ts';
-import { handlesAllBut } from './exempt.ts';
+import { conditionsMatch } from './conditions.ts';
+import { handlesUnlessExempt } from './exempt.ts';
 import { type Invocation, invocationsOf } from './invocations.ts';
 import { applyConfiguration, applyPatch, MutationError } from './patching.ts';
 import { type Hook, PolicySource } from './policy-source.ts';
 import { RequestAuthorizer } from './request-authorizer.ts';
 import type { PolicyOptions } from './validating.ts';
 import { inputsOf } from './validation.ts';
-import { replaceContents, unviewed } from './views.ts';
+import { replaceContents, toRequestVersion } from './views.ts';
 
 type Binding = MutatingAdmissionPolicyBinding;
 type PolicyHook = Hook<MutatingAdmissionPolicy, Binding, CompiledMutatingPolicy>;
@@ -71,7 +71,7 @@ export function mutatingAdmissionPolicy(options: PolicyOptions): AdmissionPlugin
   );
   return {
     name: NAME,
-    handles: handlesAllBut('DELETE'),
+    handles: handlesUnlessExempt('DELETE'),
     idle: () => source.idle,
     async admit(request, reinvocation) {
       const hooks = await source.hooks();
@@ -136,7 +136,7 @@ class Pass {
         evaluator.variables,
         CONDITIONS_BUDGET,
       );
-      const holds = await conditionsHold(evaluator.conditions, activation);
+      const holds = await conditionsMatch(evaluator.conditions, activation);
       if (holds !== true) {
         if (holds !== false) fail(holds.error);
         continue;
@@ -177,7 +177,7 @@ class Pass {
     const expected = expectedKind(model, { ...this.#request.target, resource: matched.resource });
     const change = mutation.patchType === 'JSONPatch' ? applyPatch : applyConfiguration;
     const made = change(expected, inputs.object, outcome.value);
-    if (made) replaceContents(object, await unviewed(this.#attributes, made, object, matched, convert));
+    if (made) replaceContents(object, await toRequestVersion(this.#attributes, made, object, matched, convert));
   }
 }
 

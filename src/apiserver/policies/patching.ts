@@ -13,7 +13,7 @@ import { quote } from '../../schema/quote.ts';
 import { shapeOf } from '../../schema/shape.ts';
 import { mergeValues } from '../../schema/typed-value.ts';
 import { decodeExpected, type ExpectedKind } from '../registry/body.ts';
-import { unrestored } from '../registry/patch.ts';
+import { unstructuredErrorMessage } from '../registry/patch.ts';
 import { configurationValue, misnamedTypes, NotPlain, patchValue } from './plain-values.ts';
 
 /** A mutation that does not work out; the policy's failurePolicy says what comes of it. */
@@ -120,7 +120,7 @@ function merged(expected: ExpectedKind, value: unknown): Mutable<KubeObject> {
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     const { group, version, kind } = expected;
-    const why = unrestored(error.message);
+    const why = unstructuredErrorMessage(error.message);
     throw new MutationError(`unable to convert unstructured object to ${group}/${version}, Kind=${kind}: ${why}`);
   }
 }

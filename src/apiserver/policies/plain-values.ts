@@ -25,7 +25,7 @@ import { formatMicroTime, formatTime } from '../../schema/time.ts';
 export class NotPlain extends Error {}
 
 /** Whole numbers beyond are written as text, as protobuf's JSON has them. */
-const LARGEST_WHOLE = 2n ** 53n;
+const MAX_WHOLE = 2n ** 53n;
 const NANOSECONDS = 1_000_000_000n;
 
 /** The value of an operation of a patch. Throws NotPlain. */
@@ -61,7 +61,7 @@ function simpleValue(value: Value): unknown {
   return asJson(value);
 }
 
-const beyond = (value: bigint): boolean => value > LARGEST_WHOLE || value < -LARGEST_WHOLE;
+const beyond = (value: bigint): boolean => value > MAX_WHOLE || value < -MAX_WHOLE;
 
 function patchMap(map: CelMap): JsonObject {
   const out: JsonObject = {};

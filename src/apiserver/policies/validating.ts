@@ -7,15 +7,15 @@ import type { ObjectReader } from '../cache/object-reader.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
-import { Attributes, type Surroundings } from './attributes.ts';
+import { Attributes, type MatchContext } from './attributes.ts';
 import { type CompiledValidatingPolicy, compileValidating } from './compile.ts';
-import { handlesAllBut } from './exempt.ts';
+import { handlesUnlessExempt } from './exempt.ts';
 import { invocationsOf } from './invocations.ts';
 import { type Hook, PolicySource } from './policy-source.ts';
 import { RequestAuthorizer } from './request-authorizer.ts';
-import { type Decision, judge } from './validation.ts';
+import { type Decision, evaluatePolicy } from './validation.ts';
 
-export interface PolicyOptions extends Surroundings {
+export interface PolicyOptions extends MatchContext {
   readonly objects: ObjectReader;
   readonly authorizer: Authorizer;
   /** Between versions of custom resources. */
@@ -48,7 +48,7 @@ export function validatingAdmissionPolicy(options: PolicyOptions): AdmissionPlug
   );
   return {
     name: 'ValidatingAdmissionPolicy',
-    handles: handlesAllBut(),
+    handles: handlesUnlessExempt(),
     idle: () => source.idle,
     async validate(request) {
       const hooks = await source.hooks();
@@ -81,7 +81,7 @@ async function* denials(
       continue;
     }
     const { matched, params } = invocation;
-    const result = await judge(hook, attributes, matched, params, { authorizer, convert: options.convert });
+    const result = await evaluatePolicy(hook, attributes, matched, params, { authorizer, convert: options.convert });
     for (const decision of result.denied) yield* act(decision, policy, invocation.binding, attributes);
     for (const message of result.annotationErrors) yield { policy, binding, message, reason: '' };
     for (const [key, value] of result.annotations) {

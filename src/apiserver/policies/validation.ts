@@ -7,9 +7,9 @@ import { Activation, CONDITIONS_BUDGET, COST_BUDGET, type Inputs, type Outcome, 
 import { admissionRequest } from './admission-request.ts';
 import type { Attributes, Matched } from './attributes.ts';
 import type { CompiledValidatingPolicy, CompiledValidation } from './compile.ts';
-import { conditionsHold } from './conditions.ts';
+import { conditionsMatch } from './conditions.ts';
 import type { RequestAuthorizer } from './request-authorizer.ts';
-import { viewIn } from './views.ts';
+import { toMatchedVersion } from './views.ts';
 
 const MAX_MESSAGE_BYTES = 5 * 1024;
 const MAX_ANNOTATION = 10 * 1024;
@@ -22,7 +22,7 @@ export interface Decision {
   readonly index: number;
 }
 
-export interface Judgement {
+export interface PolicyResult {
   readonly denied: readonly Decision[];
   /** Of audit annotations; each refuses the request, whatever the binding's actions. */
   readonly annotationErrors: readonly string[];
@@ -35,20 +35,20 @@ interface Judged {
   readonly evaluator: CompiledValidatingPolicy;
 }
 
-const nothing: Judgement = { denied: [], annotationErrors: [], annotations: [] };
+const nothing: PolicyResult = { denied: [], annotationErrors: [], annotations: [] };
 
-export async function judge(
+export async function evaluatePolicy(
   { policy, evaluator }: Judged,
   attributes: Attributes,
   matched: Matched,
   params: KubeObject | undefined,
   { authorizer, convert }: { readonly authorizer: RequestAuthorizer; readonly convert: ConvertObjects },
-): Promise<Judgement> {
+): Promise<PolicyResult> {
   const fails = policy.spec.failurePolicy !== 'Ignore';
-  const failed = (message: string): Judgement =>
+  const failed = (message: string): PolicyResult =>
     fails ? { ...nothing, denied: [{ message, reason: '', index: 0 }] } : nothing;
   const inputs = await inputsOf(attributes, matched, params, convert);
-  const holds = await conditionsHold(
+  const holds = await conditionsMatch(
     evaluator.conditions,
     new Activation({ ...inputs.conditions, authorizer }, evaluator.variables, CONDITIONS_BUDGET),
   );
@@ -88,8 +88,8 @@ export async function inputsOf(
   const { request, namespaceObject, isNamespace, own } = attributes;
   const shared = {
     attributes,
-    object: await viewIn(attributes, request.object, matched, convert),
-    oldObject: await viewIn(attributes, request.oldObject, matched, convert),
+    object: await toMatchedVersion(attributes, request.object, matched, convert),
+    oldObject: await toMatchedVersion(attributes, request.oldObject, matched, convert),
     params,
   };
   const shown = admissionRequest(attributes, matched);
@@ -157,7 +157,7 @@ function messageOf({ message, expression }: CompiledValidation, outcome: Outcome
 async function annotationsFor(
   { annotations, variables }: CompiledValidatingPolicy,
   inputs: Inputs,
-): Promise<{ readonly failures: readonly string[]; readonly annotations: Judgement['annotations'] }> {
+): Promise<{ readonly failures: readonly string[]; readonly annotations: PolicyResult['annotations'] }> {
   const activation = new Activation(inputs, variables, COST_BUDGET);
   const failures: string[] = [];
   const made: [string, string][] = [];

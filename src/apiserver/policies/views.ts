@@ -5,7 +5,7 @@ import type { ServedResource } from '../interfaces/core.ts';
 import type { Attributes, Matched } from './attributes.ts';
 
 /** How an object of the request looks in the version that was matched. */
-export async function viewIn(
+export async function toMatchedVersion(
   attributes: Attributes,
   object: KubeObject | undefined,
   matched: Matched,
@@ -19,7 +19,7 @@ export async function viewIn(
 }
 
 /** A changed object back in the version that the request's own object has. */
-export async function unviewed(
+export async function toRequestVersion(
   attributes: Attributes,
   changed: Mutable<KubeObject>,
   { apiVersion }: KubeObject,

@@ -7,7 +7,7 @@ import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { turns } from '../../utils/turns.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
 import { decodeExpected, type ExpectedKind } from './body.ts';
-import { unrestored } from './patch.ts';
+import { unstructuredErrorMessage } from './patch.ts';
 
 export interface ApplyOptions {
   readonly manager: string;
@@ -65,7 +65,7 @@ const failed = (message: string): ApiError =>
 function notConverted(config: JsonObject, why: string): string {
   const { version, kind } = typeOf(config);
   const to = `${version}, Kind=${kind}`;
-  return `failed to convert new object (${nameOf(config)}) to proper version: unable to convert unstructured object to ${to}: ${unrestored(why)}`;
+  return `failed to convert new object (${nameOf(config)}) to proper version: unable to convert unstructured object to ${to}: ${unstructuredErrorMessage(why)}`;
 }
 
 /** As Go prints a version and a kind: the core group is the empty one, and of a version that is none no kind is. */
@@ -76,7 +76,7 @@ function typeOf({ apiVersion, kind }: JsonObject): { readonly version: string; r
 }
 
 /** Of names that a configuration has twice: warns, or throws BadRequest where validation is Strict. */
-export function tellRepeated(
+export function reportDuplicateFields(
   repeated: readonly string[] | undefined,
   fieldValidation: string | undefined,
   warn: (message: string) => void,

@@ -2,7 +2,7 @@ import { errors } from '../../api/errors.ts';
 import { keepReset } from '../../api/managed-fields.ts';
 import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
-import { metaComplaint, parseComplaint, unrecognized } from '../../api/unrecognized.ts';
+import { typeMetaError, parseErrorMessage, unrecognized } from '../../api/unrecognized.ts';
 import { isUnservedKind } from '../../api/unserved-kinds.ts';
 import { DecodeError, decodeKind } from '../../schema/decode.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
@@ -58,10 +58,10 @@ export function parseBody(body: Body, expected: ExpectedKind): ParsedBody {
   try {
     value = parseJson(text);
   } catch (error) {
-    throw unrecognized(expected.kind, parseComplaint(error, body.bytes), body.bytes);
+    throw unrecognized(expected.kind, parseErrorMessage(error, body.bytes), body.bytes);
   }
-  const complaint = metaComplaint(value);
-  if (complaint) throw unrecognized(expected.kind, complaint, body.bytes);
+  const problem = typeMetaError(value);
+  if (problem) throw unrecognized(expected.kind, problem, body.bytes);
   // Of kinds that it has no type for, Kubernetes takes what the object says.
   if (expected.shape && !(isJsonObject(value) && value.kind)) {
     throw unrecognized(expected.kind, `Object 'Kind' is missing in '${text}'`, body.bytes);
@@ -81,7 +81,7 @@ export function decodeObject(
   fieldValidation: string | undefined,
   warn: (message: string) => void,
 ): Mutable<KubeObject> {
-  return judged(expected, decodeParsed(expected, parsed, fieldValidation === 'Ignore'), fieldValidation, warn);
+  return applyFieldValidation(expected, decodeParsed(expected, parsed, fieldValidation === 'Ignore'), fieldValidation, warn);
 }
 
 /** A body that came before, as those of pods from one template do. */
@@ -99,12 +99,12 @@ export function decodeBody(
   repeated = repeatedBody(expected, body),
 ): Mutable<KubeObject> {
   if (repeated) {
-    return judged(expected, { object: repeated.copy(), complaints: repeated.complaints }, fieldValidation, warn);
+    return applyFieldValidation(expected, { object: repeated.copy(), problems: repeated.problems }, fieldValidation, warn);
   }
   const known = repeatsOf(expected.schema);
   const decode = () => decodeParsed(expected, parseBody(body, expected), false);
   const decoded = 'object' in body ? known.decodeObject(body.object, decode) : known.decode(body.bytes, decode);
-  return judged(expected, decoded, fieldValidation, warn);
+  return applyFieldValidation(expected, decoded, fieldValidation, warn);
 }
 
 const repeats = new WeakMap<ObjectSchema, RepeatedBodies>();
@@ -125,8 +125,8 @@ function decodeParsed(expected: ExpectedKind, parsed: ParsedBody, lenient: boole
   if (literal) decodeAs({ ...expected, setDefaults: undefined }, literal, cannotHandle(expected));
   const { object, unknown } = decodeInOrder(expected, parsed);
   keepReset(object, value);
-  if (lenient) return { object, complaints: [] };
-  return { object, complaints: complaintsAbout(expected, parsed, unknown) };
+  if (lenient) return { object, problems: [] };
+  return { object, problems: problemsOf(expected, parsed, unknown) };
 }
 
 /** What came as something else than JSON is read in the order of names, so that the first complaint is Kubernetes'. */
@@ -139,7 +139,7 @@ function decodeInOrder(expected: ExpectedKind, { value, text }: ParsedBody): Ret
   }
 }
 
-function complaintsAbout(
+function problemsOf(
   expected: ExpectedKind,
   { value, text, repeated = [] }: ParsedBody,
   unknown: readonly string[],
@@ -157,17 +157,17 @@ function complaintsAbout(
   return unknown.length > 0 || mayHaveDuplicates(text, value) ? strictProblems(text, schema, true) : [];
 }
 
-function judged(
+function applyFieldValidation(
   expected: ExpectedKind,
-  { object, complaints }: DecodedBody,
+  { object, problems }: DecodedBody,
   fieldValidation: string | undefined,
   warn: (message: string) => void,
 ): Mutable<KubeObject> {
-  if (fieldValidation === 'Ignore' || complaints.length === 0) return object;
+  if (fieldValidation === 'Ignore' || problems.length === 0) return object;
   if (fieldValidation === 'Strict') {
-    throw errors.badRequest(`${cannotHandle(expected)}: ${strictError(complaints)}`);
+    throw errors.badRequest(`${cannotHandle(expected)}: ${strictError(problems)}`);
   }
-  for (const complaint of complaints.slice(0, MAX_WARNINGS)) warn(complaint);
+  for (const problem of problems.slice(0, MAX_WARNINGS)) warn(problem);
   return object;
 }
 

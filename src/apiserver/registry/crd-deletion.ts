@@ -4,14 +4,14 @@ import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 
-export const isDefinitions = ({ group, data }: ServedResource): boolean =>
+export const isCrdResource = ({ group, data }: ServedResource): boolean =>
   group === 'apiextensions.k8s.io' && data.resource === 'customresourcedefinitions';
 
 /**
  * The definition as its first deletion leaves it: it stays until its objects are gone. `now` in milliseconds. Undefined
  * when it has been deleted before.
  */
-export function markedDefinition(object: KubeObject, now: number): Mutable<KubeObject> | undefined {
+export function markCrdTerminating(object: KubeObject, now: number): Mutable<KubeObject> | undefined {
   const definition = object as CustomResourceDefinition; // by isDefinitions
   const { metadata, status } = definition;
   if (metadata.deletionTimestamp) return undefined;

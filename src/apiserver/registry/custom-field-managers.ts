@@ -7,7 +7,7 @@ import type { ServedResource, Target } from '../interfaces/core.ts';
  * Why the owners of an object's fields cannot be kept: one of them wrote in another version, whose schema lacks what the
  * object has. Kubernetes compares each owner's fields in the owner's version, without asking a schema what to drop.
  */
-export function ownersProblem(
+export function managedFieldsProblem(
   resource: ServedResource,
   owned: KubeObject | undefined,
   objects: readonly (KubeObject | undefined)[],
@@ -30,7 +30,7 @@ export function ownersProblem(
 }
 
 /** Throws for an apply that Kubernetes cannot do: what others own, or the Scale itself, cannot be had in their version. */
-export function checkOwners({ resource, subresource }: Target, live: KubeObject | undefined): void {
+export function checkManagedFields({ resource, subresource }: Target, live: KubeObject | undefined): void {
   if (!resource.custom || !live) return;
   if (subresource === 'scale') {
     if (live.metadata.managedFields?.length) return;
@@ -38,6 +38,6 @@ export function checkOwners({ resource, subresource }: Target, live: KubeObject 
       'failed to create manager for existing fields: failed to convert live object (/; autoscaling/v1, Kind=Scale) to proper version: request to convert CR to an invalid group/version: autoscaling/v1';
     throw errors.unknown(why);
   }
-  const problem = ownersProblem(resource, live, [live]);
+  const problem = managedFieldsProblem(resource, live, [live]);
   if (problem !== undefined) throw errors.unknown(problem);
 }

@@ -13,7 +13,7 @@ import type {
   Target,
 } from '../interfaces/core.ts';
 import { FOREGROUND_FINALIZER, ORPHAN_FINALIZER } from '../metadata/object-meta.ts';
-import { isDefinitions, markedDefinition } from './crd-deletion.ts';
+import { isCrdResource, markCrdTerminating } from './crd-deletion.ts';
 import { groupResourceOf, MODIFIED, type Registry, type Write } from './registry.ts';
 
 const MAX_RACES = 100;
@@ -37,7 +37,7 @@ export async function deleteObject(registry: Registry, write: Write, options: De
   for (let race = 0; race < MAX_RACES; race++) {
     if (!old) throw errors.notFound(gr, target.name);
     checkPreconditions(storage, old.object, options);
-    const verdict = judge(storage, old.object, options, registry.clock.now());
+    const verdict = planDeletion(storage, old.object, options, registry.clock.now());
     if (verdict.do === 'nothing') return { gone: false, stored: old };
     const name = write.ofCollection ? '' : target.name;
     const request = registry.admissionOf('DELETE', write, undefined, old.object, name);
@@ -91,7 +91,7 @@ export function warnOfOrphans(context: RequestContext, target: Target, options: 
 function checkPreconditions(storage: ServedResource, object: KubeObject, options: DeleteParameters): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
   const { name, uid: found, resourceVersion: version } = object.metadata;
-  if (isNamespaces(storage) || isDefinitions(storage)) {
+  if (isNamespaces(storage) || isCrdResource(storage)) {
     // Its own storage asks before the one that all kinds share.
     const failed = (what: string, wanted: string, is: string | undefined): ApiError => {
       const why = `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${is ?? ''}`;
@@ -120,9 +120,9 @@ function checkPreconditions(storage: ServedResource, object: KubeObject, options
 const isNamespaces = (storage: ServedResource): boolean =>
   storage.group === '' && storage.data.resource === 'namespaces';
 
-function judge(storage: ServedResource, object: KubeObject, options: DeleteParameters, now: number): Verdict {
-  if (isNamespaces(storage)) return judgeNamespace(object, options, now);
-  const definition = isDefinitions(storage) ? markedDefinition(object, now) : undefined;
+function planDeletion(storage: ServedResource, object: KubeObject, options: DeleteParameters, now: number): Verdict {
+  if (isNamespaces(storage)) return evaluateNamespace(object, options, now);
+  const definition = isCrdResource(storage) ? markCrdTerminating(object, now) : undefined;
   if (definition) return { do: 'mark', object: definition };
   const meta = object.metadata;
   const finalizers = finalizersFor(storage, meta, options);
@@ -213,7 +213,7 @@ function propagation(
 }
 
 /** A namespace goes through Terminating until its spec.finalizers are empty; the namespace controller empties them. */
-function judgeNamespace(object: KubeObject, options: DeleteParameters, now: number): Verdict {
+function evaluateNamespace(object: KubeObject, options: DeleteParameters, now: number): Verdict {
   const { spec, status, ...rest } = object as KubeObject & {
     readonly spec?: { readonly finalizers?: readonly string[] };
     readonly status?: object;

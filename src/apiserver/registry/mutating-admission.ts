@@ -11,7 +11,7 @@ import type { RequestContext } from '../interfaces/core.ts';
  * Mutates the object, and puts right what admission made of its metadata: owners that nobody could read are those from
  * before, owner references that say the same are one. `request` is undefined where no plugin looks.
  */
-export async function mutated(
+export async function runMutatingAdmission(
   chain: AdmissionChain,
   request: (AdmissionRequest & { readonly object: Mutable<KubeObject> }) | undefined,
   object: Mutable<KubeObject>,
@@ -29,11 +29,11 @@ export async function mutated(
       );
     }
   }
-  dropRepeatedOwners(object, context, ' after mutating admission happens');
+  dedupeOwnerReferences(object, context, ' after mutating admission happens');
 }
 
 /** Of owner references that say the same one is enough; the client is told. `when` says where they were found. */
-export function dropRepeatedOwners(object: Mutable<KubeObject>, context: RequestContext, when = ''): void {
+export function dedupeOwnerReferences(object: Mutable<KubeObject>, context: RequestContext, when = ''): void {
   const { ownerReferences } = object.metadata;
   if (!ownerReferences || ownerReferences.length < 2) return;
   const single: typeof ownerReferences = [];

@@ -4,7 +4,7 @@ import { prefixEnd, type Store } from '../../store/store.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { labelText, type Registry, type Values } from '../../utils/metrics.ts';
-import { NODE_PORTS_PREFIX, takePort } from './service-allocator.ts';
+import { NODE_PORTS_PREFIX, reservePort } from './service-allocator.ts';
 
 /** kube-apiserver's: how often, and in which round a port goes that nobody has. */
 const INTERVAL_MS = 3 * 60_000;
@@ -96,7 +96,7 @@ export class NodePortRepair {
       const holder = held.get(port);
       if (holder && holds(holder.value, service)) continue;
       const expect = holder?.modRevision ?? 0;
-      const { ok } = await store.txn([{ ...takePort(port, service), expect }]);
+      const { ok } = await store.txn([{ ...reservePort(port, service), expect }]);
       // Where it has been taken since, or its Service has gone, the next round sees it.
       if (!ok || holder) continue;
       this.#count('repair');

@@ -2,7 +2,7 @@ import { ApiError, errors } from '../../api/errors.ts';
 import { keepReset } from '../../api/managed-fields.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { MISTYPED, metaComplaint } from '../../api/unrecognized.ts';
+import { KIND_PARSE_ERROR, typeMetaError } from '../../api/unrecognized.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
@@ -46,17 +46,17 @@ export function patchedObject(
     checkFloatLiterals(patching);
     const { object, unknown } = decodePatched(patching, value);
     if (fieldValidation !== 'Ignore') {
-      const complaints = [...(patch.repeated ?? []), ...unknownComplaints(expected, value, patch, unknown)];
-      if (complaints.length > 0 && fieldValidation === 'Strict') {
-        throw refused(patching, value, `strict decoding error: ${complaints.join(', ')}`);
+      const problems = [...(patch.repeated ?? []), ...unknownFieldProblems(expected, value, patch, unknown)];
+      if (problems.length > 0 && fieldValidation === 'Strict') {
+        throw refused(patching, value, `strict decoding error: ${problems.join(', ')}`);
       }
-      for (const complaint of complaints) warn(complaint);
+      for (const problem of problems) warn(problem);
     }
     keepReset(object, value);
     return object;
   } catch (error) {
     if (error instanceof DecodeError)
-      throw refused(patching, value, patch.type === 'strategic' ? unrestored(error.message) : error.message);
+      throw refused(patching, value, patch.type === 'strategic' ? unstructuredErrorMessage(error.message) : error.message);
     throw error;
   }
 }
@@ -89,13 +89,13 @@ function decodePatched({ expected, original }: Patching, value: unknown): Return
 /** What the patched object says it is: a patch may have changed that, too. */
 function checkType(patching: Patching, value: unknown): void {
   const { expected, original, patch } = patching;
-  const complaint = metaComplaint(value);
+  const problem = typeMetaError(value);
   if (patch.type === 'strategic') {
     // What it makes is taken for the kind without asking it.
-    if (complaint?.startsWith(MISTYPED)) throw refused(patching, value, unrestored(complaint.slice(MISTYPED.length)));
+    if (problem?.startsWith(KIND_PARSE_ERROR)) throw refused(patching, value, unstructuredErrorMessage(problem.slice(KIND_PARSE_ERROR.length)));
     return;
   }
-  if (complaint !== undefined) throw refused(patching, value, complaint);
+  if (problem !== undefined) throw refused(patching, value, problem);
   if (expected.shape && isJsonObject(value)) {
     if (!value.kind) throw refused(patching, value, `Object 'Kind' is missing in '${textOf(expected, value, patch)}'`);
     checkCustomKind(expected, value);
@@ -114,7 +114,7 @@ const hasVersion = (value: unknown): boolean =>
   !isJsonObject(value) || (value.apiVersion !== undefined && value.apiVersion !== null && value.apiVersion !== '');
 
 /** In the order of the patched object, as each kind of patch leaves it; a strategic merge does not quote. */
-function unknownComplaints(
+function unknownFieldProblems(
   expected: ExpectedKind,
   value: unknown,
   patch: ValuePatch,
@@ -144,7 +144,7 @@ const mismatch =
 const goKinds: Readonly<Record<string, string>> = { array: 'slice', object: 'map', number: 'int64' };
 
 /** Kubernetes makes the object of a strategic merge without JSON, and has other words for what does not fit. */
-export function unrestored(message: string): string {
+export function unstructuredErrorMessage(message: string): string {
   if (message.startsWith('illegal base64')) return `error decoding from json: ${message}`;
   const [, got = '', digits = '', type = ''] = mismatch.exec(message) ?? [];
   if (got === '') return message;

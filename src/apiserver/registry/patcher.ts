@@ -3,8 +3,8 @@ import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { PatchBody, PatchParameters, RequestContext, Target } from '../interfaces/core.ts';
-import { appliedObject, tellRepeated } from './apply.ts';
-import { checkOwners } from './custom-field-managers.ts';
+import { appliedObject, reportDuplicateFields } from './apply.ts';
+import { checkManagedFields } from './custom-field-managers.ts';
 import { patchedObject } from './patch.ts';
 import { groupResourceOf } from './registry.ts';
 import { resetFields } from './reset-fields.ts';
@@ -29,9 +29,9 @@ export function patcher(
     };
     return async (original) => {
       if (patch.refusal) throw patch.refusal;
-      checkOwners(target, original);
+      checkManagedFields(target, original);
       const object = await appliedObject(expected, original, patch.value, { ...applying, now: clock.now() });
-      tellRepeated(patch.repeated, options.fieldValidation, (message) => context.warn(message));
+      reportDuplicateFields(patch.repeated, options.fieldValidation, (message) => context.warn(message));
       checkIdentity(object, target);
       return object;
     };

@@ -21,7 +21,7 @@ export const success: Status & KubeObject = {
 /** POST pods/NAME/binding: the scheduler's word that a pod is to run on a node. */
 export async function bindPod(registry: Registry, write: Write, binding: Binding): Promise<Status & KubeObject> {
   const { target, storage } = write;
-  const found = complaints(binding);
+  const found = problems(binding);
   if (found.length > 0) throw unclassified(found);
   let old = await registry.reader.get(storage, target.namespace, target.name);
   for (let race = 0; race < MAX_RACES; race++) {
@@ -64,7 +64,7 @@ function unclassified(found: readonly FieldError[]): ApiError {
   return new ApiError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 });
 }
 
-function complaints(binding: Binding): FieldError[] {
+function problems(binding: Binding): FieldError[] {
   const { kind, name } = binding.target;
   const found: FieldError[] = [];
   if (kind && kind !== 'Node') {

@@ -23,7 +23,7 @@ import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';
 import { parseResourceVersion } from '../cache/resource-version.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
-import { type Versions, viewed } from '../conversion/versions.ts';
+import { type Versions, toServedVersion } from '../conversion/versions.ts';
 import type { AdmissionOperation, AdmissionRequest } from '../interfaces/admission.ts';
 import type {
   DeleteParameters,
@@ -33,8 +33,8 @@ import type {
   Target,
   WriteParameters,
 } from '../interfaces/core.ts';
-import type { Dependencies, NotingReader } from '../interfaces/dependencies.ts';
-import type { AskedAlso, StrategyContext } from '../interfaces/strategy.ts';
+import type { Dependencies, TrackingReader } from '../interfaces/dependencies.ts';
+import type { ExtraAuthorization, StrategyContext } from '../interfaces/strategy.ts';
 import {
   createdMetadataProblems,
   orderedOnCreate,
@@ -43,10 +43,10 @@ import {
 } from '../metadata/metadata-rules.ts';
 import { generateName, newUid } from '../metadata/names.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
-import { ownersProblem } from './custom-field-managers.ts';
+import { managedFieldsProblem } from './custom-field-managers.ts';
 import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
 import type { RegistryHooks, Reservation } from './hooks.ts';
-import { dropRepeatedOwners, mutated } from './mutating-admission.ts';
+import { dedupeOwnerReferences, runMutatingAdmission } from './mutating-admission.ts';
 import { maxStoredBytes, objectTooLarge } from './object-size.ts';
 import { resetFields } from './reset-fields.ts';
 
@@ -60,12 +60,12 @@ export interface RegistryOptions {
   /** By "services", "deployments.apps". */
   readonly hooks: Readonly<Record<string, RegistryHooks>>;
   /** Why the user of a request may not do something else with its resource, too; undefined where they may. */
-  readonly refusal: (context: RequestContext, target: Target, asked: AskedAlso) => Promise<string | undefined>;
+  readonly refusal: (context: RequestContext, target: Target, asked: ExtraAuthorization) => Promise<string | undefined>;
   /** What strategies may ask of namespaces. */
   readonly namespaceLabels: StrategyContext['namespaceLabels'];
   readonly gates: FeatureGates;
   /** What admission and strategies read. */
-  readonly objects: NotingReader;
+  readonly objects: TrackingReader;
 }
 
 /** A write as the registry sees it: the target names what clients see, `storage` what is stored. */
@@ -117,7 +117,7 @@ export class Registry {
   readonly #refusal: RegistryOptions['refusal'];
   readonly #namespaceLabels: StrategyContext['namespaceLabels'];
   readonly #gates: FeatureGates;
-  readonly objects: NotingReader;
+  readonly objects: TrackingReader;
 
   constructor(options: RegistryOptions) {
     this.store = options.store;
@@ -152,12 +152,12 @@ export class Registry {
     }
     setNamespace(object.metadata, target);
     object.metadata.selfLink = undefined;
-    if (!write.patches) dropRepeatedOwners(object, write.context);
+    if (!write.patches) dedupeOwnerReferences(object, write.context);
     const request = this.admissionOf('CREATE', write, object, undefined, object.metadata.name ?? '');
     const began = performance.now();
     this.#track(write, object, undefined);
     if (turns.over(began)) await turns.take();
-    await mutated(this.admission, request, object, write.context);
+    await runMutatingAdmission(this.admission, request, object, write.context);
     // Of an object that webhooks changed this may be another one.
     const meta = object.metadata;
     setNamespace(meta, target);
@@ -201,7 +201,7 @@ export class Registry {
   /** Notes in managedFields who changed what: before admission and the server add things of their own, which nobody owns. */
   #track({ storage, target, tracking }: Write, object: Mutable<KubeObject>, live: KubeObject | undefined): void {
     if (!tracking) return;
-    if (storage.custom && ownersProblem(storage, live, [live, object]) !== undefined) {
+    if (storage.custom && managedFieldsProblem(storage, live, [live, object]) !== undefined) {
       object.metadata.managedFields = undefined;
       return;
     }
@@ -404,16 +404,16 @@ export class Registry {
   ): Promise<Entry | Stored | { readonly conflict: Entry | undefined }> {
     const { target, storage, dryRun } = write;
     const meta = object.metadata;
-    const before = (write.versions ? await viewed(write.versions, old) : old).object;
+    const before = (write.versions ? await toServedVersion(write.versions, old) : old).object;
     if (meta.uid && meta.uid !== before.metadata.uid && !write.patches)
       throw this.#uidConflict(write, meta.uid, before.metadata.uid);
     setNamespace(meta, target);
-    if (!write.patches) dropRepeatedOwners(object, write.context);
+    if (!write.patches) dedupeOwnerReferences(object, write.context);
     const request = this.admissionOf('UPDATE', write, object, before, target.name);
     const began = performance.now();
     this.#track(write, object, before);
     if (turns.over(began)) await turns.take();
-    await mutated(this.admission, request, object, write.context);
+    await runMutatingAdmission(this.admission, request, object, write.context);
     const version = String(old.revision);
     if (object.metadata.resourceVersion !== version) checkVersion(write, object.metadata.resourceVersion);
     object.metadata.resourceVersion = version;
@@ -531,8 +531,8 @@ function checkVersion({ target, storage }: Write, resourceVersion: string | unde
   if (revisionOf(resourceVersion) !== 0) throw errors.conflict(gr, target.name, MODIFIED);
   if (storage.strategy.allowUnconditionalUpdate !== false) return;
   const why = 'must be specified for an update';
-  const complaint = fieldErrors.invalid(Path.of('metadata', 'resourceVersion'), 0, why);
-  throw errors.invalid({ group: gr.group, kind: gr.resource }, target.name, [complaint]);
+  const problem = fieldErrors.invalid(Path.of('metadata', 'resourceVersion'), 0, why);
+  throw errors.invalid({ group: gr.group, kind: gr.resource }, target.name, [problem]);
 }
 
 export const groupResourceOf = (resource: ServedResource): GroupResource => ({

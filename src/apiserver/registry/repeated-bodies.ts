@@ -6,12 +6,12 @@ import { isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
 import type { ObjectSchema, Schema } from '../../schema/model.ts';
 
 /** Shorter bodies are decoded sooner than looked up, longer ones are not kept. */
-const SHORTEST = 128;
-const LONGEST = 32 * 1024;
+const MIN_BODY_BYTES = 128;
+const MAX_BODY_BYTES = 32 * 1024;
 /** Bodies of a kind that are kept, those used last, and of which it is known that they came once. */
-const KEPT = 64;
-const KEPT_BYTES = 512 * 1024;
-const NOTED = 256;
+const MAX_CACHED = 64;
+const MAX_CACHED_BYTES = 512 * 1024;
+const MAX_SEEN = 256;
 
 /** Fields that admission and strategies may replace but change nothing within: shared by all objects of one body. */
 const shared: Readonly<Record<string, ReadonlySet<string>>> = {
@@ -21,12 +21,12 @@ const shared: Readonly<Record<string, ReadonlySet<string>>> = {
 /** What came of a body: the object in canonical form, and what strict decoding has against it. */
 export interface DecodedBody {
   readonly object: Mutable<KubeObject>;
-  readonly complaints: readonly string[];
+  readonly problems: readonly string[];
 }
 
 /** A body that came before. */
 export interface RepeatedBody {
-  readonly complaints: readonly string[];
+  readonly problems: readonly string[];
   /** What it is decoded to, for those who only look. */
   readonly object: KubeObject;
   readonly copy: () => Mutable<KubeObject>;
@@ -63,12 +63,12 @@ export class RepeatedBodies {
     }
     const body = this.#repeated(decoded);
     this.#objects.set(object, body);
-    return { object: body.copy(), complaints: body.complaints };
+    return { object: body.copy(), problems: body.problems };
   }
 
   /** Undefined where the bytes were not seen lately. */
   find(bytes: Buffer): RepeatedBody | undefined {
-    if (bytes.length < SHORTEST || bytes.length > LONGEST) return undefined;
+    if (bytes.length < MIN_BODY_BYTES || bytes.length > MAX_BODY_BYTES) return undefined;
     const sum = crc32(bytes);
     const kept = this.#kept.get(sum);
     if (!kept?.bytes.equals(bytes)) return undefined;
@@ -80,25 +80,25 @@ export class RepeatedBodies {
 
   /** What bytes that were not found are decoded to, by `decode`; they are kept when they come a second time. */
   decode(bytes: Buffer, decode: () => DecodedBody): DecodedBody {
-    if (bytes.length < SHORTEST || bytes.length > LONGEST) return decode();
+    if (bytes.length < MIN_BODY_BYTES || bytes.length > MAX_BODY_BYTES) return decode();
     const sum = crc32(bytes);
     const decoded = decode();
     if (!this.#noted.delete(sum)) {
       this.#noted.add(sum);
       const [oldest] = this.#noted;
-      if (oldest !== undefined && this.#noted.size > NOTED) this.#noted.delete(oldest);
+      if (oldest !== undefined && this.#noted.size > MAX_SEEN) this.#noted.delete(oldest);
       return decoded;
     }
     const body = this.#repeated(decoded);
     this.#keep(sum, { ...body, bytes: Buffer.from(bytes) });
-    return { object: body.copy(), complaints: body.complaints };
+    return { object: body.copy(), problems: body.problems };
   }
 
-  #repeated({ object, complaints }: DecodedBody): RepeatedBody {
+  #repeated({ object, problems }: DecodedBody): RepeatedBody {
     const copier = copierOf(this.#schema, object);
     // An object's copy is one of the same type.
     const copy = copier ? () => copier(object) as Mutable<KubeObject> : () => object;
-    return { complaints, object, copy };
+    return { problems, object, copy };
   }
 
   #keep(sum: number, body: RepeatedBody & { readonly bytes: Buffer }): void {
@@ -106,7 +106,7 @@ export class RepeatedBodies {
     this.#kept.set(sum, body);
     this.#keptBytes += body.bytes.length;
     for (const oldest of this.#kept.keys()) {
-      if (this.#kept.size <= KEPT && this.#keptBytes <= KEPT_BYTES) break;
+      if (this.#kept.size <= MAX_CACHED && this.#keptBytes <= MAX_CACHED_BYTES) break;
       this.#forget(oldest);
     }
   }

@@ -22,7 +22,7 @@ const lastCreates = new WeakMap<RepeatedBody, RepeatedCreate | null>();
  */
 export function createAgain(registry: Registry, write: Write, body: RepeatedBody): Promise<Entry> | undefined {
   const created = lastCreates.get(body);
-  if (!created || body.complaints.length > 0 || write.dryRun || !created.holdsFor(write)) return undefined;
+  if (!created || body.problems.length > 0 || write.dryRun || !created.holdsFor(write)) return undefined;
   if (!registry.admission.repeats('CREATE', write.target, write.context.user)) return undefined;
   return insertNext(registry, write, created);
 }
@@ -77,7 +77,7 @@ export async function createAnew(
 }
 
 /** Who creates, where, and under which name in managedFields. */
-export interface Circumstances {
+export interface CreateContext {
   readonly context: Pick<RequestContext, 'user'>;
   readonly target: Target;
   readonly tracking?: { readonly manager: string };
@@ -99,15 +99,15 @@ interface Template {
  * the next one with the same body differs from it in name, uid and times alone: all else, and its text, is shared.
  */
 export class RepeatedCreate {
-  readonly #circumstances: Circumstances;
+  readonly #createContext: CreateContext;
   readonly #dependencies: Dependencies;
   #template: Template;
   readonly warnings: readonly string[];
   /** The approximate size of each object. */
   readonly bytes: number;
 
-  private constructor(of: Circumstances, dependencies: Dependencies, object: KubeObject, warnings: readonly string[]) {
-    this.#circumstances = of;
+  private constructor(of: CreateContext, dependencies: Dependencies, object: KubeObject, warnings: readonly string[]) {
+    this.#createContext = of;
     this.#dependencies = dependencies;
     this.#template = templateOf(object, object.metadata.creationTimestamp);
     this.warnings = warnings;
@@ -116,7 +116,7 @@ export class RepeatedCreate {
 
   /** Undefined where the object has more that is its own: labels with its uid, conditions with the time. */
   static of(
-    circumstances: Circumstances,
+    createContext: CreateContext,
     dependencies: Dependencies,
     object: KubeObject,
     warnings: readonly string[],
@@ -124,7 +124,7 @@ export class RepeatedCreate {
     const { name, uid, creationTimestamp } = object.metadata;
     const text = storedText(marked(object, 'now'));
     if ([name, uid, creationTimestamp].some((value) => !value || text.includes(value))) return undefined;
-    return new RepeatedCreate(circumstances, dependencies, object, warnings);
+    return new RepeatedCreate(createContext, dependencies, object, warnings);
   }
 
   get generateName(): string {
@@ -132,8 +132,8 @@ export class RepeatedCreate {
   }
 
   /** Whether a create with the same body under these circumstances would come to the same. */
-  holdsFor({ context, target, tracking }: Circumstances): boolean {
-    const before = this.#circumstances;
+  holdsFor({ context, target, tracking }: CreateContext): boolean {
+    const before = this.#createContext;
     return (
       this.#dependencies.unchanged &&
       target.resource === before.target.resource &&

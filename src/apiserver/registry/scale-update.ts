@@ -1,19 +1,19 @@
 import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { type Versions, viewed } from '../conversion/versions.ts';
+import { type Versions, toServedVersion } from '../conversion/versions.ts';
 import type { ScalePaths, Stored, Target } from '../interfaces/core.ts';
 import { groupResourceOf, type Registry, type Write } from './registry.ts';
 import {
   asScale,
   builtinScale,
   checkScaled,
-  ownedScaleOf,
+  scaleWithManagedFields,
   scaleOf,
   trackScale,
   validateScale,
   withScale,
 } from './scale.ts';
-import { answer } from './targets.ts';
+import { unstoredResponse } from './targets.ts';
 
 /** Where the target's kind has what a Scale shows. */
 export const scalePathsOf = ({ resource }: Target): ScalePaths => resource.custom?.scale ?? builtinScale;
@@ -33,8 +33,8 @@ export async function updateScale(
     { ...untracked, target: { ...target, subresource: '' }, admission: false },
     async (old) => {
       if (!old) throw errors.notFound(groupResourceOf(target.resource), target.name);
-      const { object: parent } = await viewed(versions, old);
-      const before = ownedScaleOf(parent, paths, target.resource.custom !== undefined);
+      const { object: parent } = await toServedVersion(versions, old);
+      const before = scaleWithManagedFields(parent, paths, target.resource.custom !== undefined);
       const object = await make(before);
       if (tracking) trackScale(before, object, { ...tracking, now: registry.clock.now() });
       const request = registry.admissionOf('UPDATE', write, object, before, target.name);
@@ -47,6 +47,6 @@ export async function updateScale(
       return withScale(parent, asScale(object), paths);
     },
   );
-  const { object } = await viewed(versions, stored);
-  return { stored: answer(scaleOf(object, paths), stored), created: false };
+  const { object } = await toServedVersion(versions, stored);
+  return { stored: unstoredResponse(scaleOf(object, paths), stored), created: false };
 }

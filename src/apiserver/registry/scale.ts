@@ -3,7 +3,7 @@ import { errors } from '../../api/errors.ts';
 import { type FieldManager, trackUpdate } from '../../api/managed-fields.ts';
 import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { parentOwners, scaleOwners } from '../../api/scale-managed-fields.ts';
+import { parentManagedFields, scaleManagedFields } from '../../api/scale-managed-fields.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
@@ -38,12 +38,12 @@ export function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
 }
 
 /** The object's Scale with the owners that it has as the Scale: what is written through it is tracked there. */
-export function ownedScaleOf(object: KubeObject, paths: ScalePaths, custom: boolean): KubeObject {
+export function scaleWithManagedFields(object: KubeObject, paths: ScalePaths, custom: boolean): KubeObject {
   const found = scaleOf(object, paths);
   const unset = custom && at(object, paths.replicas) === undefined;
   const shown = unset ? { ...found, spec: { ...found.spec, replicas: UNSET } } : found;
   const scale = shown as unknown as KubeObject; // its metadata is always there
-  const managedFields = scaleOwners(object.metadata.managedFields, object.apiVersion, paths.replicas);
+  const managedFields = scaleManagedFields(object.metadata.managedFields, object.apiVersion, paths.replicas);
   return { ...scale, metadata: { ...scale.metadata, managedFields } };
 }
 
@@ -83,8 +83,8 @@ export const asScale = (object: KubeObject): Scale => object as unknown as Scale
 export function validateScale(scale: Scale): void {
   const replicas = scale.spec?.replicas ?? 0;
   if (replicas >= 0) return;
-  const complaint = fieldErrors.invalid(Path.of('spec', 'replicas'), replicas, 'must be greater than or equal to 0');
-  throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, scale.metadata?.name ?? '', [complaint]);
+  const problem = fieldErrors.invalid(Path.of('spec', 'replicas'), replicas, 'must be greater than or equal to 0');
+  throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, scale.metadata?.name ?? '', [problem]);
 }
 
 /** A copy of the object with the Scale's number of replicas, its resourceVersion and its owners. */
@@ -97,7 +97,7 @@ export function withScale(object: KubeObject, scale: Scale, paths: ScalePaths): 
     resourceVersion: resourceVersion || object.metadata.resourceVersion,
   };
   const { managedFields } = object.metadata;
-  const owners = parentOwners(managedFields, object.apiVersion, paths.replicas, scale.metadata?.managedFields);
+  const owners = parentManagedFields(managedFields, object.apiVersion, paths.replicas, scale.metadata?.managedFields);
   return { ...changed, metadata: { ...metadata, managedFields: owners } } as Mutable<KubeObject>;
 }
 

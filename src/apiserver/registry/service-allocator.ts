@@ -13,15 +13,15 @@ import { needsHealthCheck } from '../validation/service.ts';
 import type { RegistryHooks, Reservation } from './hooks.ts';
 import { IpRange } from './ip-range.ts';
 import { initFamilies } from './service-families.ts';
-import { giveNodePorts, hasNodePorts } from './service-node-ports.ts';
-import { keepAllocated } from './service-preserve.ts';
+import { allocateNodePorts, hasNodePorts } from './service-node-ports.ts';
+import { preserveAllocated } from './service-preserve.ts';
 
 /** A key below it for each port that is held. */
 export const NODE_PORTS_PREFIX = '/registry/ranges/servicenodeports/';
 
 /** Dry runs count node ports from here, past those that there are. */
 const DRY_RUN_PORT = 32768;
-const MOST_RANGES = 1000;
+const MAX_RANGES = 1000;
 const ALLOCATED = 'provided port is already allocated';
 const MISMATCH = 'the provided network does not match the current range';
 
@@ -97,7 +97,7 @@ export class ServiceAllocator implements RegistryHooks {
     const service = object as Mutable<Service>;
     const before = old as Service;
     if (!service.spec || !before.spec) return undefined;
-    keepAllocated(service.spec, before.spec);
+    preserveAllocated(service.spec, before.spec);
     initFamilies(service, before, this.#options.ranges);
     return this.#allocate(service, before, dryRun);
   }
@@ -166,7 +166,7 @@ export class ServiceAllocator implements RegistryHooks {
     const has = holdings(service.spec);
     const operations: Operation[] = [];
     for (const ip of has.ips) if (!had.ips.has(ip)) operations.push(this.#take(ip, service));
-    for (const port of has.ports) if (!had.ports.has(port)) operations.push(takePort(port, service));
+    for (const port of has.ports) if (!had.ports.has(port)) operations.push(reservePort(port, service));
     const gone = {
       ips: new Set([...had.ips].filter((ip) => !has.ips.has(ip))),
       ports: new Set([...had.ports].filter((port) => !has.ports.has(port))),
@@ -191,7 +191,7 @@ export class ServiceAllocator implements RegistryHooks {
   #parse(cidr: string): IpRange {
     let range = this.#parsed.get(cidr);
     if (!range) {
-      if (this.#parsed.size >= MOST_RANGES) this.#parsed.clear();
+      if (this.#parsed.size >= MAX_RANGES) this.#parsed.clear();
       range = new IpRange(cidr);
       this.#parsed.set(cidr, range);
     }
@@ -222,7 +222,7 @@ export class ServiceAllocator implements RegistryHooks {
       own.add(port);
       return used ? ALLOCATED : undefined;
     };
-    giveNodePorts(service, old, { next, check });
+    allocateNodePorts(service, old, { next, check });
   }
 
   #fillIps(service: Mutable<Service>, old: Service | undefined, addresses: WatchCache, cidrs: WatchCache): void {
@@ -287,7 +287,7 @@ export class ServiceAllocator implements RegistryHooks {
       return undefined;
     };
     const next = (): number => this.#findPort(own, isFree);
-    giveNodePorts(service, old, { next, check });
+    allocateNodePorts(service, old, { next, check });
   }
 
   #findPort(own: Set<number>, isFree: (port: number) => boolean): number {
@@ -343,7 +343,7 @@ export class ServiceAllocator implements RegistryHooks {
       const has = holdings(service.spec);
       const missing: Operation[] = [];
       for (const ip of has.ips) if (!addresses.get(addresses.prefix + ip)) missing.push(this.#take(ip, service));
-      for (const port of has.ports) if (!ports.get(ports.prefix + port)) missing.push(takePort(port, service));
+      for (const port of has.ports) if (!ports.get(ports.prefix + port)) missing.push(reservePort(port, service));
       // One by one: what another Service holds already stays with it.
       for (const operation of missing) await store.txn([operation]);
     }
@@ -353,7 +353,7 @@ export class ServiceAllocator implements RegistryHooks {
 const addressKey = (ip: string): string => `/registry/ipaddresses/${ip}`;
 
 /** Holds a port for a Service where nobody does. */
-export function takePort(port: number, service: Service): PutOperation {
+export function reservePort(port: number, service: Service): PutOperation {
   const { name, namespace } = service.metadata;
   const holder = { metadata: { name: String(port) }, service: { namespace, name } };
   return { type: 'put', key: NODE_PORTS_PREFIX + port, value: Buffer.from(JSON.stringify(holder)), expect: 0 };
@@ -418,10 +418,10 @@ const notInRange = (ip: string, range: IpRange): string =>
   `the provided IP (${ip}) is not in the valid range. The range of valid IPs is ${range.cidr}`;
 
 function refuseIp(service: Service, ip: string, why: string): ApiError {
-  const complaint = fieldErrors.invalid(
+  const problem = fieldErrors.invalid(
     Path.of('spec', 'clusterIPs'),
     service.spec?.clusterIPs ?? [],
     `failed to allocate IP ${ip}: ${why}`,
   );
-  return errors.invalid({ group: '', kind: 'Service' }, service.metadata.name, [complaint]);
+  return errors.invalid({ group: '', kind: 'Service' }, service.metadata.name, [problem]);
 }

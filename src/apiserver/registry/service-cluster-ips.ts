@@ -16,11 +16,11 @@ const policies = ['PreferDualStack', 'RequireDualStack', 'SingleStack'];
 export function validateClusterIps(spec: ServiceSpec, old?: ServiceSpec): FieldError[] {
   const found: FieldError[] = [];
   const ips = spec.clusterIPs ?? [];
-  const complain = (why: string): void => void found.push(fieldErrors.invalid(IPS, ips, why));
+  const report = (why: string): void => void found.push(fieldErrors.invalid(IPS, ips, why));
   if (spec.clusterIP) {
     if (ips.length === 0) found.push(fieldErrors.required(IPS, ''));
-    else if (ips[0] !== spec.clusterIP) complain('first value must match `clusterIP`');
-  } else if (ips.length > 0) complain('must be empty when `clusterIP` is not specified');
+    else if (ips[0] !== spec.clusterIP) report('first value must match `clusterIP`');
+  } else if (ips.length > 0) report('must be empty when `clusterIP` is not specified');
 
   const wanted: readonly string[] = spec.ipFamilies ?? [];
   for (const [i, family] of wanted.entries()) {
@@ -34,7 +34,7 @@ export function validateClusterIps(spec: ServiceSpec, old?: ServiceSpec): FieldE
   let valid = true;
   for (const [i, ip] of ips.entries()) {
     if (i === 0 && ip === 'None') {
-      if (ips.length > 1) complain("'None' must be the first and only value");
+      if (ips.length > 1) report("'None' must be the first and only value");
       valid &&= ips.length === 1;
       continue;
     }
@@ -42,10 +42,10 @@ export function validateClusterIps(spec: ServiceSpec, old?: ServiceSpec): FieldE
     if (problem) found.push(fieldErrors.invalid(IPS.index(i), ip, problem));
     valid &&= problem === undefined;
   }
-  if (ips.length > 2) complain('may only hold up to 2 values');
+  if (ips.length > 2) report('may only hold up to 2 values');
   if (!valid) return found;
   const actual = ips.map((ip) => familyOf(looseAddress(ip) ?? ''));
-  if (ips.length > 1 && new Set(actual).size < 2) complain('may specify no more than one IP for each IP family');
+  if (ips.length > 1 && new Set(actual).size < 2) report('may specify no more than one IP for each IP family');
   if (ips[0] === 'None') return found;
   for (const [i, ip] of ips.entries()) {
     const expected = wanted[i];

@@ -14,14 +14,14 @@ export interface NodePorts {
 export const hasNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer';
 
 /** Whether ports that name none are given one. */
-export const wantsNodePorts = (spec: ServiceSpec): boolean =>
+export const needsNodePorts = (spec: ServiceSpec): boolean =>
   hasNodePorts(spec) && (spec.type !== 'LoadBalancer' || spec.allocateLoadBalancerNodePorts !== false);
 
 /**
  * Gives the ports of a Service node ports, in their order, and one for health checks. Throws for the first that cannot be
  * had. What the Service has no use for is left to validation.
  */
-export function giveNodePorts(service: Mutable<Service>, old: Service | undefined, from: NodePorts): void {
+export function allocateNodePorts(service: Mutable<Service>, old: Service | undefined, from: NodePorts): void {
   const { spec } = service;
   if (hasNodePorts(spec)) {
     if (old) updateNodePorts(service, old, from);
@@ -38,8 +38,8 @@ export function giveNodePorts(service: Mutable<Service>, old: Service | undefine
 function takeNodePort(service: Service, i: number, wanted: number, { check }: NodePorts): void {
   const why = check(wanted);
   if (why === undefined) return;
-  const complaint = fieldErrors.invalid(Path.of('spec', 'ports').index(i).child('nodePort'), wanted, why);
-  throw errors.invalid({ group: '', kind: 'Service' }, service.metadata.name, [complaint]);
+  const problem = fieldErrors.invalid(Path.of('spec', 'ports').index(i).child('nodePort'), wanted, why);
+  throw errors.invalid({ group: '', kind: 'Service' }, service.metadata.name, [problem]);
 }
 
 /** Protocols of one port share a node port. */
@@ -47,7 +47,7 @@ function createNodePorts(service: Mutable<Service>, from: NodePorts): void {
   const ports = service.spec.ports ?? [];
   const given = new Map<number, number>();
   for (const [i, port] of ports.entries()) {
-    if (!port.nodePort && !wantsNodePorts(service.spec)) continue;
+    if (!port.nodePort && !needsNodePorts(service.spec)) continue;
     const before = given.get(port.port);
     if (before === undefined) {
       const wanted = port.nodePort || ports.find((other) => other.port === port.port && other.nodePort)?.nodePort;
@@ -64,7 +64,7 @@ function updateNodePorts(service: Mutable<Service>, old: Service, from: NodePort
   const had = new Set(old.spec.ports?.map(({ nodePort }) => nodePort));
   const seen = new Set<string>();
   for (const [i, port] of (service.spec.ports ?? []).entries()) {
-    if (!port.nodePort && !wantsNodePorts(service.spec)) continue;
+    if (!port.nodePort && !needsNodePorts(service.spec)) continue;
     if (port.nodePort && !had.has(port.nodePort)) takeNodePort(service, i, port.nodePort, from);
     port.nodePort ||= from.next();
     had.add(port.nodePort);

@@ -1,18 +1,18 @@
 import type { ServiceSpec } from '../../api/core/v1.gen.ts';
 import type { Mutable } from '../../api/resource.ts';
 import { needsHealthCheck } from '../validation/service.ts';
-import { wantsNodePorts } from './service-node-ports.ts';
+import { needsNodePorts } from './service-node-ports.ts';
 
 /**
  * An update that leaves out what was allocated keeps it, so that who made a Service from a manifest can send the manifest
  * again; and clusterIP and clusterIPs follow each other, for clients that know only the first.
  */
-export function keepAllocated(spec: Mutable<ServiceSpec>, old: ServiceSpec): void {
+export function preserveAllocated(spec: Mutable<ServiceSpec>, old: ServiceSpec): void {
   if (spec.type !== 'ExternalName' && old.type !== 'ExternalName') {
     if (!spec.clusterIP) spec.clusterIP = old.clusterIP;
     if (!spec.clusterIPs?.length) keepIps(spec, old);
   }
-  if (wantsNodePorts(spec) && wantsNodePorts(old)) keepNodePorts(spec, old);
+  if (needsNodePorts(spec) && needsNodePorts(old)) keepNodePorts(spec, old);
   if (needsHealthCheck(spec) && needsHealthCheck(old)) spec.healthCheckNodePort ||= old.healthCheckNodePort;
   alignIps(spec, old);
 }

@@ -40,7 +40,7 @@ export function attributesOf(
 }
 
 /** Refuses verbs and subresources that discovery does not have. */
-export function mustServe(target: Target, verb: string): void {
+export function requireVerb(target: Target, verb: string): void {
   const { data } = target.resource;
   if (target.subresource === '') {
     if (!(data.verbs as readonly string[]).includes(verb)) throw errors.methodNotAllowed();
@@ -72,7 +72,7 @@ export function expectedKind(model: Model, target: Target): ExpectedKind {
 }
 
 /** An answer that was never stored; with the revision of what it tells about. */
-export const answer = (object: object, about?: Stored): Stored =>
+export const unstoredResponse = (object: object, about?: Stored): Stored =>
   // Handlers answer with objects of API kinds.
   Entry.unstored(about?.key ?? '', about?.revision ?? 0, object as KubeObject);
 

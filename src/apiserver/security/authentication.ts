@@ -2,7 +2,7 @@ import type { KubeObject } from '../../api/resource.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import { type Authenticate, createAuthenticator } from '../authentication/authenticator.ts';
-import { logRefusals } from '../authentication/failure-log.ts';
+import { logAuthenticationFailures } from '../authentication/failure-log.ts';
 import type { Identity } from '../authentication/identity.ts';
 import { ServiceAccountTokens } from '../authentication/service-account-tokens.ts';
 import { createTokenAuthenticators } from '../authentication/token-authenticators.ts';
@@ -40,7 +40,7 @@ export function setUpAuthentication(
     authenticate: createAuthenticator({
       tokens: authenticators.all,
       audiences: serviceAccountTokens.audiences,
-      refused: logRefusals(log, clock),
+      refused: logAuthenticationFailures(log, clock),
       certificates: new ClientCertificates({ clock, ...options.trust }),
       anonymous: settings.anonymous,
     }),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
-import { create, type Judged, resourceOf, update, updateStatus } from './testing.ts';
+import { create, type StrategyResult, resourceOf, update, updateStatus } from './testing.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -16,7 +16,7 @@ const object = (apiVersion: string, kind: string, name: string, rest: Body): Bod
   metadata: { name },
   ...rest,
 });
-const told = ({ found }: Judged): readonly string[] => found.map(({ field, body }) => `${field}: ${body}`);
+const told = ({ found }: StrategyResult): readonly string[] => found.map(({ field, body }) => `${field}: ${body}`);
 
 const signed = (): string => {
   const { publicKey, privateKey } = generateKey();

@@ -23,7 +23,7 @@ export const context: StrategyContext = {
   gates: noGates,
 };
 
-export interface Judged {
+export interface StrategyResult {
   readonly object: KubeObject;
   readonly found: readonly FieldError[];
 }
@@ -47,20 +47,20 @@ function atOnce(found: ReturnType<NonNullable<ServedResource['strategy']['valida
 }
 
 /** What becomes of a body up to the point where it would be written, without what other parts of the server add. */
-export function create(resource: ServedResource, body: unknown): Judged {
+export function create(resource: ServedResource, body: unknown): StrategyResult {
   const object = decoded(resource, body);
   resource.strategy.prepareForCreate?.(object, context);
   return { object, found: atOnce(resource.strategy.validateCreate?.(object, context)) };
 }
 
 /** The same of an update of `old`, which is as `create` gives it; with `subresource` of that. */
-export function update(resource: ServedResource, body: unknown, old: KubeObject, subresource = ''): Judged {
+export function update(resource: ServedResource, body: unknown, old: KubeObject, subresource = ''): StrategyResult {
   const { object, found } = updated(resource, body, old, subresource);
   return { object, found: atOnce(found) };
 }
 
 /** The same where the strategy asks others. */
-export async function updateStatus(resource: ServedResource, body: unknown, old: KubeObject): Promise<Judged> {
+export async function updateStatus(resource: ServedResource, body: unknown, old: KubeObject): Promise<StrategyResult> {
   const { object, found } = updated(resource, body, old, 'status');
   return { object, found: (await found) ?? [] };
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { conversionOf } from '../conversion/conversion.ts';
-import { create, type Judged, resourceOf, table, update } from './testing.ts';
+import { create, type StrategyResult, resourceOf, table, update } from './testing.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -10,7 +10,7 @@ function served(body: Body) {
   return resource;
 }
 
-const told = ({ found }: Judged): readonly string[] => found.map(({ field, body }) => `${field}: ${body}`);
+const told = ({ found }: StrategyResult): readonly string[] => found.map(({ field, body }) => `${field}: ${body}`);
 const kind =
   (apiVersion: string, kind: string) =>
   (spec: Body, metadata: Body = {}): Body => ({ apiVersion, kind, metadata: { name: 'a', ...metadata }, spec });

@@ -1,7 +1,7 @@
 import type { NonResourceAttributes, ResourceAttributes } from '../../api/authorization/v1.gen.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import { labelValueProblems } from '../../api/names.ts';
-import { addAll, checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { addAll, checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 
 const SPEC = Path.of('spec');
@@ -24,7 +24,7 @@ const shownPath = ({ path, verb }: NonResourceAttributes): unknown => ({ Path: p
  * What is asked for, and of whom; `subject` is undefined for those who ask for themselves.
  * https://kubernetes.io/docs/reference/access-authn-authz/authorization/#checking-api-access
  */
-export function checkReviewSpec(spec: ReviewSpec, subject: Subject | undefined, found: Found): void {
+export function checkReviewSpec(spec: ReviewSpec, subject: Subject | undefined, found: FieldErrorList): void {
   const { resourceAttributes: resource, nonResourceAttributes: path } = spec;
   if (resource && path) {
     const why = 'cannot be specified in combination with resourceAttributes';
@@ -54,10 +54,10 @@ interface Selector {
   readonly requirements?: readonly Requirement[];
 }
 
-type Check = (requirement: Requirement, path: Path, found: Found) => void;
+type Check = (requirement: Requirement, path: Path, found: FieldErrorList) => void;
 
 /** A selector is given as a text or in parts; operators that are not known yet are let pass. */
-function checkSelector(selector: Selector | undefined, path: Path, check: Check, found: Found): void {
+function checkSelector(selector: Selector | undefined, path: Path, check: Check, found: FieldErrorList): void {
   if (!selector) return;
   const requirements = selector.requirements ?? [];
   if (selector.rawSelector && requirements.length > 0) {
@@ -71,7 +71,7 @@ function checkSelector(selector: Selector | undefined, path: Path, check: Check,
   for (const [i, requirement] of requirements.entries()) check(requirement, path.child('requirements').index(i), found);
 }
 
-function checkOperator({ operator, values = [] }: Requirement, path: Path, found: Found): void {
+function checkOperator({ operator, values = [] }: Requirement, path: Path, found: FieldErrorList): void {
   const at = path.child('values');
   if ((operator === 'In' || operator === 'NotIn') && values.length === 0) {
     found.push(fieldErrors.required(at, "must be specified when `operator` is 'In' or 'NotIn'"));
@@ -80,12 +80,12 @@ function checkOperator({ operator, values = [] }: Requirement, path: Path, found
   }
 }
 
-function checkFieldKey(requirement: Requirement, path: Path, found: Found): void {
+function checkFieldKey(requirement: Requirement, path: Path, found: FieldErrorList): void {
   if (!requirement.key) found.push(fieldErrors.required(path.child('key'), 'must be specified'));
   checkOperator(requirement, path, found);
 }
 
-function checkLabel(requirement: Requirement, path: Path, found: Found): void {
+function checkLabel(requirement: Requirement, path: Path, found: FieldErrorList): void {
   checkOperator(requirement, path, found);
   checkQualifiedName(requirement.key ?? '', path.child('key'), found);
   for (const [i, value] of (requirement.values ?? []).entries()) {
@@ -94,7 +94,7 @@ function checkLabel(requirement: Requirement, path: Path, found: Found): void {
 }
 
 /** Nothing is kept of a review, so it has no name, nor anything else: `besides` is what may be given all the same. */
-export function checkNoMetadata(metadata: ObjectMeta, besides: 'namespace' | undefined, found: Found): void {
+export function checkNoMetadata(metadata: ObjectMeta, besides: 'namespace' | undefined, found: FieldErrorList): void {
   const given = Object.entries(metadata).filter(
     ([key, value]) =>
       key !== 'managedFields' && key !== besides && value !== '' && value !== null && value !== undefined,
@@ -104,7 +104,7 @@ export function checkNoMetadata(metadata: ObjectMeta, besides: 'namespace' | und
   found.push(fieldErrors.invalid(Path.of('metadata'), metadata, why));
 }
 
-export function checkLocalReview(namespace: string, spec: ReviewSpec, found: Found): void {
+export function checkLocalReview(namespace: string, spec: ReviewSpec, found: FieldErrorList): void {
   const { resourceAttributes: resource, nonResourceAttributes: path } = spec;
   const asked = resource?.namespace ?? '';
   if (resource && asked !== namespace) {

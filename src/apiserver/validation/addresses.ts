@@ -5,7 +5,7 @@ import {
   addressProblem,
   BAD_CIDR,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   IMMUTABLE,
   required,
 } from '../../api/validation/values.ts';
@@ -56,13 +56,13 @@ export function cidrProblem(value: string): string | undefined {
   return (number >> host) << host === number ? undefined : 'must not have bits set beyond the prefix length';
 }
 
-export function checkCidr(value: string, path: Path, found: Found): void {
+export function checkCidr(value: string, path: Path, found: FieldErrorList): void {
   const problem = cidrProblem(value);
   if (problem !== undefined) found.push(fieldErrors.invalid(path, value, problem));
 }
 
 /** An address with the length of its network's prefix, as an interface has it ("10.9.8.7/24"), in its one spelling. */
-export function checkInterfaceAddress(value: string, path: Path, found: Found): void {
+export function checkInterfaceAddress(value: string, path: Path, found: FieldErrorList): void {
   const range = readRange(value);
   if (!range) {
     const why = 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)';
@@ -85,8 +85,8 @@ function canonicalRange(value: string): string {
 }
 
 /** https://kubernetes.io/docs/reference/networking/virtual-ips/#ip-address-objects */
-export function validateIpAddress({ metadata, spec }: IPAddress): Found {
-  const found: Found = [];
+export function validateIpAddress({ metadata, spec }: IPAddress): FieldErrorList {
+  const found: FieldErrorList = [];
   const problem = ipProblem(metadata.name);
   if (problem) found.push(fieldErrors.invalid(NAME, metadata.name, problem));
   const at = SPEC.child('parentRef');
@@ -103,10 +103,10 @@ export function validateIpAddress({ metadata, spec }: IPAddress): Found {
 }
 
 /** Something that becomes a step of a path. */
-export const checkPathSegment = (value: string, path: Path, found: Found): void =>
+export const checkPathSegment = (value: string, path: Path, found: FieldErrorList): void =>
   addAll(found, path, value, pathSegment(value, false));
 
-export function validateIpAddressUpdate(address: IPAddress, old: IPAddress): Found {
+export function validateIpAddressUpdate(address: IPAddress, old: IPAddress): FieldErrorList {
   const found = validateIpAddress(address);
   const ref = address.spec.parentRef;
   if (!deepEqual(ref, old.spec.parentRef)) {
@@ -124,8 +124,8 @@ export function validateIpAddressUpdate(address: IPAddress, old: IPAddress): Fou
 const CIDRS = SPEC.child('cidrs');
 
 /** One range of each family at most. */
-export function validateServiceCidr({ spec }: ServiceCIDR): Found {
-  const found: Found = [];
+export function validateServiceCidr({ spec }: ServiceCIDR): FieldErrorList {
+  const found: FieldErrorList = [];
   const cidrs = spec.cidrs ?? [];
   if (cidrs.length === 0) found.push(fieldErrors.required(CIDRS, 'at least one CIDR required'));
   else if (cidrs.length > 2) {
@@ -134,7 +134,7 @@ export function validateServiceCidr({ spec }: ServiceCIDR): Found {
   return found;
 }
 
-function checkCidrs(cidrs: readonly string[], found: Found): void {
+function checkCidrs(cidrs: readonly string[], found: FieldErrorList): void {
   for (const [i, cidr] of cidrs.entries()) {
     const at = CIDRS.index(i);
     const problem = cidrProblem(cidr);
@@ -152,8 +152,8 @@ function checkCidrs(cidrs: readonly string[], found: Found): void {
 }
 
 /** A second family may be added; what is there stays. */
-export function validateServiceCidrUpdate(cidr: ServiceCIDR, old: ServiceCIDR): Found {
-  const found: Found = [];
+export function validateServiceCidrUpdate(cidr: ServiceCIDR, old: ServiceCIDR): FieldErrorList {
+  const found: FieldErrorList = [];
   const before = old.spec.cidrs ?? [];
   const now = cidr.spec.cidrs ?? [];
   const grows = before.length === 1 && now.length === 2;

@@ -11,7 +11,7 @@ import type {
   Variable,
 } from '../../api/admissionregistration/v1.gen.ts';
 import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
-import { checkOptionalEnum, checkQualifiedName, checkSubdomain, type Found } from '../../api/validation/values.ts';
+import { checkOptionalEnum, checkQualifiedName, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
 import { AdmissionCompiler, JSON_PATCH_TYPE, OBJECT_TYPE } from '../../cel/admission.ts';
 import { BOOL, listOf, NULL, STRING } from '../../cel/types.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -27,7 +27,7 @@ const MAX_ANNOTATION_EXPRESSION = 5 * 1024;
 /** What is deleted cannot be changed any more. */
 const mutatingOperations = ['*', 'CONNECT', 'CREATE', 'UPDATE'];
 
-function checkParamKind({ apiVersion, kind }: ParamKind, at: Path, found: Found): void {
+function checkParamKind({ apiVersion, kind }: ParamKind, at: Path, found: FieldErrorList): void {
   const path = at.child('apiVersion');
   const parts = (apiVersion ?? '').split('/');
   if (!apiVersion) found.push(fieldErrors.required(path));
@@ -54,7 +54,7 @@ function checkParamKind({ apiVersion, kind }: ParamKind, at: Path, found: Found)
 type Spec = (ValidatingAdmissionPolicy | MutatingAdmissionPolicy)['spec'];
 
 /** What both kinds of policies have before their own. */
-function checkPolicy(spec: Spec, old: Spec | undefined, mutating: boolean, found: Found): void {
+function checkPolicy(spec: Spec, old: Spec | undefined, mutating: boolean, found: FieldErrorList): void {
   checkOptionalEnum(spec.failurePolicy, ['Fail', 'Ignore'], SPEC.child('failurePolicy'), found);
   if (spec.paramKind) checkParamKind(spec.paramKind, SPEC.child('paramKind'), found);
   const at = SPEC.child('matchConstraints');
@@ -71,7 +71,7 @@ function checkPolicy(spec: Spec, old: Spec | undefined, mutating: boolean, found
   checkMatchConditions(spec.matchConditions, params, SPEC.child('matchConditions'), found);
 }
 
-function checkMutatingOperations(rules: readonly NamedRuleWithOperations[] | undefined, at: Path, found: Found): void {
+function checkMutatingOperations(rules: readonly NamedRuleWithOperations[] | undefined, at: Path, found: FieldErrorList): void {
   const path = at.child('resourceRules', 'operations');
   for (const { operations } of rules ?? []) {
     for (const operation of operations ?? []) checkOptionalEnum(operation, mutatingOperations, path, found);
@@ -88,7 +88,7 @@ function checkVariables(
   compiler: AdmissionCompiler,
   variables: readonly Variable[] | undefined,
   params: boolean,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   for (const [i, { name, expression }] of (variables ?? []).entries()) {
     const at = SPEC.child('variables').index(i);
@@ -105,7 +105,7 @@ function checkVariables(
   }
 }
 
-function checkValidation(compiler: AdmissionCompiler, validation: Validation, params: boolean, at: Path, found: Found) {
+function checkValidation(compiler: AdmissionCompiler, validation: Validation, params: boolean, at: Path, found: FieldErrorList) {
   const { expression, message, messageExpression, reason } = validation;
   const path = at.child('expression');
   if (!trim(expression ?? '')) found.push(fieldErrors.required(path, 'expression is not specified'));
@@ -128,7 +128,7 @@ function checkAnnotations(
   compiler: AdmissionCompiler,
   { metadata, spec }: ValidatingAdmissionPolicy,
   annotations: readonly AuditAnnotation[],
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const path = SPEC.child('auditAnnotations');
   if (annotations.length > MAX_ANNOTATIONS) {
@@ -154,8 +154,8 @@ function checkAnnotations(
   }
 }
 
-export function validateValidatingPolicy(policy: ValidatingAdmissionPolicy, old?: ValidatingAdmissionPolicy): Found {
-  const found: Found = [];
+export function validateValidatingPolicy(policy: ValidatingAdmissionPolicy, old?: ValidatingAdmissionPolicy): FieldErrorList {
+  const found: FieldErrorList = [];
   const { spec } = policy;
   const { validations, auditAnnotations, variables } = spec;
   checkPolicy(spec, old?.spec, false, found);
@@ -175,8 +175,8 @@ export function validateValidatingPolicy(policy: ValidatingAdmissionPolicy, old?
   return found;
 }
 
-export function validateValidatingPolicyStatus({ status }: ValidatingAdmissionPolicy): Found {
-  const found: Found = [];
+export function validateValidatingPolicyStatus({ status }: ValidatingAdmissionPolicy): FieldErrorList {
+  const found: FieldErrorList = [];
   const warnings = STATUS.child('typeChecking', 'expressionWarnings');
   for (const [i, { warning, fieldRef }] of (status.typeChecking?.expressionWarnings ?? []).entries()) {
     if (!warning) found.push(fieldErrors.required(warnings.index(i).child('warning')));
@@ -186,7 +186,7 @@ export function validateValidatingPolicyStatus({ status }: ValidatingAdmissionPo
   return found;
 }
 
-function checkMutation(compiler: AdmissionCompiler, mutation: Mutation, params: boolean, at: Path, found: Found): void {
+function checkMutation(compiler: AdmissionCompiler, mutation: Mutation, params: boolean, at: Path, found: FieldErrorList): void {
   const { patchType } = mutation;
   const scope = { params, authorizer: true, patchTypes: true };
   const check = (field: 'jsonPatch' | 'applyConfiguration', expression = '') => {
@@ -214,8 +214,8 @@ function checkMutation(compiler: AdmissionCompiler, mutation: Mutation, params: 
 }
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/ */
-export function validateMutatingPolicy(policy: MutatingAdmissionPolicy, old?: MutatingAdmissionPolicy): Found {
-  const found: Found = [];
+export function validateMutatingPolicy(policy: MutatingAdmissionPolicy, old?: MutatingAdmissionPolicy): FieldErrorList {
+  const found: FieldErrorList = [];
   const { spec } = policy;
   checkPolicy(spec, old?.spec, true, found);
   const compiler = new AdmissionCompiler(true);
@@ -233,8 +233,8 @@ export function validateMutatingPolicy(policy: MutatingAdmissionPolicy, old?: Mu
   return found;
 }
 
-export function validateMutatingBinding({ spec }: MutatingAdmissionPolicyBinding): Found {
-  const found: Found = [];
+export function validateMutatingBinding({ spec }: MutatingAdmissionPolicyBinding): FieldErrorList {
+  const found: FieldErrorList = [];
   if (!spec.policyName) found.push(fieldErrors.required(SPEC.child('policyName')));
   else checkSubdomain(spec.policyName, SPEC.child('policyName'), found);
   if (spec.paramRef) checkParamRef(spec.paramRef, SPEC.child('paramRef'), found);

@@ -10,7 +10,7 @@ import type {
 } from '../../api/admissionregistration/v1.gen.ts';
 import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
 import { checkLabelSelector } from '../../api/validation/label-selector.ts';
-import { addAll, checkOptionalEnum, checkSubdomain, type Found } from '../../api/validation/values.ts';
+import { addAll, checkOptionalEnum, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
 import { urlProblem } from '../../cel/network.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
@@ -20,7 +20,7 @@ const SPEC = Path.of('spec');
 const operations = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
 const MAX_TIMEOUT = 30;
 
-function checkRule(rule: RuleWithOperations, path: Path, found: Found): void {
+function checkRule(rule: RuleWithOperations, path: Path, found: FieldErrorList): void {
   if (!rule.operations?.length) found.push(fieldErrors.required(path.child('operations')));
   if ((rule.operations?.length ?? 0) > 1 && rule.operations?.includes('*')) {
     const why = "if '*' is present, must not specify other operations";
@@ -49,7 +49,7 @@ function checkRule(rule: RuleWithOperations, path: Path, found: Found): void {
 }
 
 /** Resources and subresources ("pods", "pods/log", "*" for all of them), of which none may repeat what another says. */
-function checkResources(resources: readonly string[], path: Path, found: Found): void {
+function checkResources(resources: readonly string[], path: Path, found: FieldErrorList): void {
   if (resources.length === 0) found.push(fieldErrors.required(path));
   const [allSubresources, allResources] = [new Set<string>(), new Set<string>()];
   // As in Kubernetes, only the last resource without a subresource counts.
@@ -85,7 +85,7 @@ function checkResources(resources: readonly string[], path: Path, found: Found):
   }
 }
 
-export function checkClient({ url, service }: WebhookClientConfig, path: Path, found: Found): void {
+export function checkClient({ url, service }: WebhookClientConfig, path: Path, found: FieldErrorList): void {
   if ((url === undefined) === (service === undefined)) {
     found.push(fieldErrors.required(path, 'exactly one of url or service is required'));
     return;
@@ -128,7 +128,7 @@ export function checkClient({ url, service }: WebhookClientConfig, path: Path, f
   checkServicePath(service.path ?? '', at.child('path'), found);
 }
 
-function checkServicePath(path: string, at: Path, found: Found): void {
+function checkServicePath(path: string, at: Path, found: FieldErrorList): void {
   if (path === '' || path === '/') return;
   if (path === '//') {
     found.push(fieldErrors.invalid(at, path, 'segment[0] may not be empty'));
@@ -173,7 +173,7 @@ function strictness(now: Webhooks, old: Webhooks | undefined): Strictness {
 type Webhook = ValidatingWebhook & { readonly reinvocationPolicy?: string };
 type Webhooks = readonly Webhook[];
 
-function checkWebhook(webhook: Webhook, options: Strictness, path: Path, found: Found): void {
+function checkWebhook(webhook: Webhook, options: Strictness, path: Path, found: FieldErrorList): void {
   const problems = dns1123SubdomainProblems(webhook.name);
   if (!webhook.name) found.push(fieldErrors.required(path.child('name')));
   else if (problems.length > 0) addAll(found, path.child('name'), webhook.name, problems);
@@ -203,7 +203,7 @@ function checkWebhook(webhook: Webhook, options: Strictness, path: Path, found: 
   checkReviewVersions(webhook.admissionReviewVersions ?? [], options, path.child('admissionReviewVersions'), found);
 }
 
-function checkReviewVersions(versions: readonly string[], options: Strictness, path: Path, found: Found): void {
+function checkReviewVersions(versions: readonly string[], options: Strictness, path: Path, found: FieldErrorList): void {
   if (versions.length === 0) {
     found.push(fieldErrors.required(path, 'must specify one of v1, v1beta1'));
     return;
@@ -217,7 +217,7 @@ function checkReviewVersions(versions: readonly string[], options: Strictness, p
   }
 }
 
-function checkWebhooks(webhooks: Webhooks = [], old: Webhooks | undefined, found: Found): void {
+function checkWebhooks(webhooks: Webhooks = [], old: Webhooks | undefined, found: FieldErrorList): void {
   const names = new Set<string>();
   const options = strictness(webhooks, old);
   for (const [i, webhook] of webhooks.entries()) {
@@ -233,8 +233,8 @@ function checkWebhooks(webhooks: Webhooks = [], old: Webhooks | undefined, found
 type Configuration = ValidatingWebhookConfiguration | MutatingWebhookConfiguration;
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/ */
-export function validateWebhooks({ webhooks }: Configuration, old?: Configuration): Found {
-  const found: Found = [];
+export function validateWebhooks({ webhooks }: Configuration, old?: Configuration): FieldErrorList {
+  const found: FieldErrorList = [];
   checkWebhooks(webhooks, old && (old.webhooks ?? []), found);
   return found;
 }
@@ -246,7 +246,7 @@ function pathSegmentProblems(name: string): string[] {
 }
 
 /** What a policy or a binding is about. */
-export function checkMatchResources(match: MatchResources, path: Path, found: Found): void {
+export function checkMatchResources(match: MatchResources, path: Path, found: FieldErrorList): void {
   checkOptionalEnum(match.matchPolicy, ['Equivalent', 'Exact'], path.child('matchPolicy'), found);
   checkLabelSelector(match.namespaceSelector, path.child('namespaceSelector'), found);
   checkLabelSelector(match.objectSelector, path.child('objectSelector'), found);
@@ -264,7 +264,7 @@ export function checkMatchResources(match: MatchResources, path: Path, found: Fo
 }
 
 /** Which object a policy's parameters are in: by name, or by labels. */
-export function checkParamRef(ref: ParamRef, at: Path, found: Found): void {
+export function checkParamRef(ref: ParamRef, at: Path, found: FieldErrorList): void {
   const { name, selector, parameterNotFoundAction } = ref;
   if (name) addAll(found, at.child('name'), name, pathSegmentProblems(name));
   const both = 'name and selector are mutually exclusive';
@@ -277,8 +277,8 @@ export function checkParamRef(ref: ParamRef, at: Path, found: Found): void {
   else checkOptionalEnum(parameterNotFoundAction, ['Deny', 'Allow'], action, found);
 }
 
-export function validatePolicyBinding({ spec }: ValidatingAdmissionPolicyBinding): Found {
-  const found: Found = [];
+export function validatePolicyBinding({ spec }: ValidatingAdmissionPolicyBinding): FieldErrorList {
+  const found: FieldErrorList = [];
   const { policyName, paramRef, matchResources, validationActions } = spec;
   if (!policyName) found.push(fieldErrors.required(SPEC.child('policyName')));
   else checkSubdomain(policyName, SPEC.child('policyName'), found);

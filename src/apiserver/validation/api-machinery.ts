@@ -1,6 +1,6 @@
 import type { APIService } from '../../api/apiregistration/v1.gen.ts';
 import { dns1035LabelProblems } from '../../api/names.ts';
-import { addAll, checkOptionalEnum, checkSubdomain, type Found, portProblems } from '../../api/validation/values.ts';
+import { addAll, checkOptionalEnum, checkSubdomain, type FieldErrorList, portProblems } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { pathSegment } from '../metadata/names.ts';
@@ -8,8 +8,8 @@ import { pathSegment } from '../metadata/names.ts';
 const SPEC = Path.of('spec');
 
 /** https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/apiserver-aggregation/ */
-export function validateApiService({ metadata, spec }: APIService): Found {
-  const found: Found = [];
+export function validateApiService({ metadata, spec }: APIService): FieldErrorList {
+  const found: FieldErrorList = [];
   const { group = '', version = '', service, caBundle, insecureSkipTLSVerify } = spec;
   const wanted = `${version}.${group}`;
   for (const field of ['generateName', 'name'] as const) {
@@ -57,8 +57,8 @@ export function validateApiService({ metadata, spec }: APIService): Found {
   return found;
 }
 
-export function validateApiServiceStatus({ status }: APIService): Found {
-  const found: Found = [];
+export function validateApiServiceStatus({ status }: APIService): FieldErrorList {
+  const found: FieldErrorList = [];
   const statuses = ['True', 'False', 'Unknown'];
   for (const [i, condition] of (status.conditions ?? []).entries()) {
     const at = Path.of('status', 'conditions').index(i).child('status');

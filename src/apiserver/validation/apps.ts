@@ -8,13 +8,13 @@ import {
   checkNonNegative,
   checkNotMoreThan100Percent,
   checkPositiveIntOrPercent,
-  type Found,
+  type FieldErrorList,
 } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { legacyNumber, ROLLBACK_TO } from './legacy-annotations.ts';
-import { checkEndless, checkEndlessPodTemplate, checkPodTemplate } from './pod-spec.ts';
+import { checkRestartAlways, checkRestartAlwaysTemplate, checkPodTemplate } from './pod-spec.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');
@@ -36,7 +36,7 @@ const isEmpty = ({ matchLabels, matchExpressions }: LabelSelector): boolean =>
   Object.keys(matchLabels ?? {}).length === 0 && !matchExpressions?.length;
 
 /** The selector, which has to be there and to select something, compiled; undefined where it is none. */
-export function checkSelector(selector: LabelSelector | undefined, kind: string, found: Found): Selector | undefined {
+export function checkSelector(selector: LabelSelector | undefined, kind: string, found: FieldErrorList): Selector | undefined {
   if (!selector) found.push(fieldErrors.required(SELECTOR));
   else {
     checkLabelSelector(selector, SELECTOR, found);
@@ -47,12 +47,12 @@ export function checkSelector(selector: LabelSelector | undefined, kind: string,
   return compile(selector ?? undefined);
 }
 
-export function checkMatches({ metadata }: PodTemplateSpec, selector: Selector | undefined, found: Found): void {
+export function checkMatches({ metadata }: PodTemplateSpec, selector: Selector | undefined, found: FieldErrorList): void {
   if (!selector || selector.everything || selector.matches(metadata?.labels)) return;
   found.push(fieldErrors.invalid(TEMPLATE.child('metadata', 'labels'), asGiven(metadata, 'labels'), NO_MATCH));
 }
 
-export function checkCounts(counts: Readonly<Record<string, number | undefined>>, path: Path, found: Found): void {
+export function checkCounts(counts: Readonly<Record<string, number | undefined>>, path: Path, found: FieldErrorList): void {
   for (const [name, value] of Object.entries(counts)) checkNonNegative(value, path, name, found);
 }
 
@@ -63,15 +63,15 @@ export const isZero = (value: number | string | undefined): boolean =>
     ? value === 0
     : !/^(?:[0-9]+%|[+-]?[0-9]+)$/.test(value) || Number.parseInt(value, 10) === 0);
 
-export function validateDeployment(deployment: Deployment): Found {
+export function validateDeployment(deployment: Deployment): FieldErrorList {
   const { spec } = deployment;
-  const found: Found = [];
+  const found: FieldErrorList = [];
   checkCounts({ replicas: spec.replicas }, SPEC, found);
   const selector = checkSelector(spec.selector, 'deployment', found);
   if (!selector) found.push(fieldErrors.invalid(SELECTOR, spec.selector, 'invalid label selector'));
   else {
     checkMatches(spec.template, selector, found);
-    checkEndlessPodTemplate(spec.template, 'ReplicaSet', TEMPLATE, found);
+    checkRestartAlwaysTemplate(spec.template, 'ReplicaSet', TEMPLATE, found);
   }
   checkStrategy(spec.strategy, found);
   checkCounts({ minReadySeconds: spec.minReadySeconds, revisionHistoryLimit: spec.revisionHistoryLimit }, SPEC, found);
@@ -87,7 +87,7 @@ export function validateDeployment(deployment: Deployment): Found {
   return found;
 }
 
-function checkStrategy({ type, rollingUpdate }: Deployment['spec']['strategy'], found: Found): void {
+function checkStrategy({ type, rollingUpdate }: Deployment['spec']['strategy'], found: FieldErrorList): void {
   const path = SPEC.child('strategy');
   const at = path.child('rollingUpdate');
   if (type === 'Recreate') {
@@ -115,14 +115,14 @@ function checkStrategy({ type, rollingUpdate }: Deployment['spec']['strategy'], 
   }
 }
 
-export function validateDeploymentUpdate(deployment: Deployment, old: Deployment): Found {
+export function validateDeploymentUpdate(deployment: Deployment, old: Deployment): FieldErrorList {
   const found = validateDeployment(deployment);
   checkImmutable(deployment.spec.selector, old.spec.selector, SELECTOR, found);
   return found;
 }
 
-export function validateDeploymentStatusUpdate({ status }: Deployment, { status: old }: Deployment): Found {
-  const found: Found = [];
+export function validateDeploymentStatusUpdate({ status }: Deployment, { status: old }: Deployment): FieldErrorList {
+  const found: FieldErrorList = [];
   const parts = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
   for (const name of [
     'observedGeneration',
@@ -134,12 +134,12 @@ export function validateDeploymentStatusUpdate({ status }: Deployment, { status:
   ] as const) {
     checkNonNegative(status[name], STATUS, name, found);
   }
-  checkParts(status, parts, 'readyReplicas', found);
+  checkReplicaSubcounts(status, parts, 'readyReplicas', found);
   checkCollisions(status.collisionCount, old.collisionCount, found);
   return found;
 }
 
-export function checkCollisions(count: number | undefined, before: number | undefined, found: Found): void {
+export function checkCollisions(count: number | undefined, before: number | undefined, found: FieldErrorList): void {
   // Nothing is less than nothing, but for a count that was there and is gone.
   if (before === undefined || (count !== undefined && count >= before)) return;
   found.push(fieldErrors.invalid(STATUS.child('collisionCount'), count ?? 0, 'cannot be decremented'));
@@ -157,11 +157,11 @@ interface ReplicaCounts {
 }
 
 /** No more of anything than there are. */
-export function checkParts(
+export function checkReplicaSubcounts(
   status: ReplicaCounts,
   parts: readonly (keyof ReplicaCounts)[],
   ready: string,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const { replicas = 0, readyReplicas = 0, availableReplicas = 0 } = status;
   for (const name of parts) {
@@ -176,38 +176,38 @@ export function checkParts(
   }
 }
 
-export function validateReplicaSet({ spec }: ReplicaSet): Found {
-  const found: Found = [];
+export function validateReplicaSet({ spec }: ReplicaSet): FieldErrorList {
+  const found: FieldErrorList = [];
   checkCounts({ replicas: spec.replicas, minReadySeconds: spec.minReadySeconds }, SPEC, found);
   const selector = checkSelector(spec.selector, 'deployment', found);
   if (!selector) found.push(fieldErrors.invalid(SELECTOR, spec.selector, 'invalid label selector'));
   else if (!spec.template) found.push(fieldErrors.required(TEMPLATE));
   else {
     checkMatches(spec.template, selector, found);
-    checkEndlessPodTemplate(spec.template, 'ReplicaSet', TEMPLATE, found);
+    checkRestartAlwaysTemplate(spec.template, 'ReplicaSet', TEMPLATE, found);
   }
   return found;
 }
 
-export function validateReplicaSetUpdate(replicaSet: ReplicaSet, old: ReplicaSet): Found {
+export function validateReplicaSetUpdate(replicaSet: ReplicaSet, old: ReplicaSet): FieldErrorList {
   const found = validateReplicaSet(replicaSet);
   checkImmutable(replicaSet.spec.selector, old.spec.selector, SELECTOR, found);
   return found;
 }
 
 /** Of ReplicaSets and ReplicationControllers. */
-export function validateReplicaStatusUpdate({ status }: { readonly status: ReplicaCounts }): Found {
-  const found: Found = [];
+export function validateReplicaStatusUpdate({ status }: { readonly status: ReplicaCounts }): FieldErrorList {
+  const found: FieldErrorList = [];
   const parts = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'] as const;
   for (const name of ['replicas', ...parts, 'observedGeneration', 'terminatingReplicas'] as const) {
     checkNonNegative(status[name], STATUS, name, found);
   }
-  checkParts(status, parts, 'readyReplicas', found);
+  checkReplicaSubcounts(status, parts, 'readyReplicas', found);
   return found;
 }
 
-export function validateReplicationController({ spec }: ReplicationController): Found {
-  const found: Found = [];
+export function validateReplicationController({ spec }: ReplicationController): FieldErrorList {
+  const found: FieldErrorList = [];
   checkCounts({ minReadySeconds: spec.minReadySeconds }, SPEC, found);
   const selector = labelSet(spec.selector);
   if (selector.everything) found.push(fieldErrors.required(SELECTOR));
@@ -215,20 +215,20 @@ export function validateReplicationController({ spec }: ReplicationController): 
   if (!spec.template) found.push(fieldErrors.required(TEMPLATE));
   else {
     checkMatches(spec.template, selector, found);
-    checkEndlessPodTemplate(spec.template, 'ReplicationController', TEMPLATE, found);
+    checkRestartAlwaysTemplate(spec.template, 'ReplicationController', TEMPLATE, found);
   }
   return found;
 }
 
-export function validateDaemonSet({ spec }: DaemonSet): Found {
-  const found: Found = [];
+export function validateDaemonSet({ spec }: DaemonSet): FieldErrorList {
+  const found: FieldErrorList = [];
   checkLabelSelector(spec.selector, SELECTOR, found);
   checkMatches(spec.template, compile(spec.selector), found);
   if (spec.selector && isEmpty(spec.selector)) {
     found.push(fieldErrors.invalid(SELECTOR, spec.selector, 'empty selector is invalid for daemonset'));
   }
   checkPodTemplate(spec.template, TEMPLATE, found);
-  checkEndless(spec.template, 'DaemonSet', TEMPLATE, found);
+  checkRestartAlways(spec.template, 'DaemonSet', TEMPLATE, found);
   checkCounts({ minReadySeconds: spec.minReadySeconds }, SPEC, found);
   const { type, rollingUpdate } = spec.updateStrategy;
   const path = SPEC.child('updateStrategy');
@@ -258,14 +258,14 @@ export function validateDaemonSet({ spec }: DaemonSet): Found {
   return found;
 }
 
-export function validateDaemonSetUpdate(daemonSet: DaemonSet, old: DaemonSet): Found {
-  const found: Found = [];
+export function validateDaemonSetUpdate(daemonSet: DaemonSet, old: DaemonSet): FieldErrorList {
+  const found: FieldErrorList = [];
   checkImmutable(daemonSet.spec.selector, old.spec.selector, SELECTOR, found);
   return [...found, ...validateDaemonSet(daemonSet)];
 }
 
-export function validateDaemonSetStatusUpdate({ status }: DaemonSet, { status: old }: DaemonSet): Found {
-  const found: Found = [];
+export function validateDaemonSetStatusUpdate({ status }: DaemonSet, { status: old }: DaemonSet): FieldErrorList {
+  const found: FieldErrorList = [];
   for (const name of [
     'currentNumberScheduled',
     'numberMisscheduled',
@@ -283,8 +283,8 @@ export function validateDaemonSetStatusUpdate({ status }: DaemonSet, { status: o
   return found;
 }
 
-export function validateControllerRevision({ data, revision }: ControllerRevision): Found {
-  const found: Found = [];
+export function validateControllerRevision({ data, revision }: ControllerRevision): FieldErrorList {
+  const found: FieldErrorList = [];
   checkNonNegative(revision, Path.root, 'revision', found);
   const at = Path.of('data');
   if (data === undefined || data === null) found.push(fieldErrors.required(at, 'data is mandatory'));
@@ -297,8 +297,8 @@ export function validateControllerRevision({ data, revision }: ControllerRevisio
 export function validateControllerRevisionUpdate(
   { data, revision }: ControllerRevision,
   old: ControllerRevision,
-): Found {
-  const found: Found = [];
+): FieldErrorList {
+  const found: FieldErrorList = [];
   checkNonNegative(revision, Path.root, 'revision', found);
   checkImmutable(data, old.data, Path.of('data'), found);
   return found;

@@ -5,7 +5,7 @@ import {
   checkNonNegative,
   checkNonNegativeQuantity,
   checkOptionalEnum,
-  type Found,
+  type FieldErrorList,
   required,
 } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
@@ -18,17 +18,17 @@ const MAX_WINDOW = 3600;
 const MAX_PERIOD = 1800;
 
 /** https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/ */
-export function validateAutoscaler(autoscaler: HorizontalPodAutoscaler): Found {
+export function validateAutoscaler(autoscaler: HorizontalPodAutoscaler): FieldErrorList {
   return checkAutoscaler(autoscaler, undefined);
 }
 
 /** What was let pass by older versions may stay. */
-export function validateAutoscalerUpdate(autoscaler: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler): Found {
+export function validateAutoscalerUpdate(autoscaler: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler): FieldErrorList {
   return checkAutoscaler(autoscaler, old);
 }
 
-export function validateAutoscalerStatusUpdate({ status }: HorizontalPodAutoscaler): Found {
-  const found: Found = [];
+export function validateAutoscalerStatusUpdate({ status }: HorizontalPodAutoscaler): FieldErrorList {
+  const found: FieldErrorList = [];
   for (const name of ['currentReplicas', 'desiredReplicas'] as const) {
     checkNonNegative(status?.[name], STATUS, name, found);
   }
@@ -37,8 +37,8 @@ export function validateAutoscalerStatusUpdate({ status }: HorizontalPodAutoscal
 
 type Reference = HorizontalPodAutoscaler['spec']['scaleTargetRef'];
 
-function checkAutoscaler({ spec }: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler | undefined): Found {
-  const found: Found = [];
+function checkAutoscaler({ spec }: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler | undefined): FieldErrorList {
+  const found: FieldErrorList = [];
   const { minReplicas, maxReplicas = 0, scaleTargetRef, metrics, behavior } = spec;
   const least = old?.spec.minReplicas === 0 ? 0 : 1;
   if (minReplicas !== undefined && minReplicas < least) {
@@ -81,7 +81,7 @@ function versionsOf({ apiVersion, kind }: Reference, old: HorizontalPodAutoscale
 const isOddVersion = (source: MetricSpec['object']): boolean =>
   (source?.describedObject.apiVersion ?? '').split('/').length > 2;
 
-function checkReference(ref: Reference, path: Path, versions: Versions, found: Found): void {
+function checkReference(ref: Reference, path: Path, versions: Versions, found: FieldErrorList): void {
   for (const field of ['kind', 'name'] as const) {
     if (required(ref[field], path, field, found)) checkPathSegment(ref[field], path.child(field), found);
   }
@@ -97,7 +97,7 @@ function checkReference(ref: Reference, path: Path, versions: Versions, found: F
 
 type Rules = NonNullable<NonNullable<HorizontalPodAutoscaler['spec']['behavior']>['scaleUp']>;
 
-function checkRules(rules: Rules, path: Path, found: Found): void {
+function checkRules(rules: Rules, path: Path, found: FieldErrorList): void {
   const window = rules.stabilizationWindowSeconds ?? 0;
   const at = path.child('stabilizationWindowSeconds');
   if (window < 0) found.push(fieldErrors.invalid(at, window, 'must be greater than or equal to zero'));
@@ -130,7 +130,7 @@ const sourceOf = new Map<string, (typeof sources)[number]>([
   ['External', 'external'],
 ]);
 
-function checkMetric(metric: MetricSpec, path: Path, versions: Versions, found: Found): void {
+function checkMetric(metric: MetricSpec, path: Path, versions: Versions, found: FieldErrorList): void {
   const type = metric.type ?? '';
   const at = path.child('type');
   if (type === '') found.push(fieldErrors.required(at, 'must specify a metric source type'));
@@ -155,7 +155,7 @@ function checkSource(
   source: (typeof sources)[number] | undefined,
   path: Path,
   versions: Versions,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (source === undefined) return;
   const at = path.child(source);
@@ -199,11 +199,11 @@ function checkSource(
 
 type Target = NonNullable<MetricSpec['object']>['target'];
 
-function needs(value: unknown, path: Path, field: string, why: string, found: Found): void {
+function needs(value: unknown, path: Path, field: string, why: string, found: FieldErrorList): void {
   if (value === undefined) found.push(fieldErrors.required(path.child('target', field), why));
 }
 
-function checkUtilization(target: Target, path: Path, found: Found): void {
+function checkUtilization(target: Target, path: Path, found: FieldErrorList): void {
   checkTarget(target, path, found);
   const { averageUtilization, averageValue } = target;
   const what = 'a target raw value';
@@ -215,13 +215,13 @@ function checkUtilization(target: Target, path: Path, found: Found): void {
   }
 }
 
-function checkIdentifier({ name }: { readonly name: string }, path: Path, found: Found): void {
+function checkIdentifier({ name }: { readonly name: string }, path: Path, found: FieldErrorList): void {
   const at = path.child('metric', 'name');
   if (!name) found.push(fieldErrors.required(at, 'must specify a metric name'));
   else checkPathSegment(name, at, found);
 }
 
-function checkTarget(target: Target, path: Path, found: Found): void {
+function checkTarget(target: Target, path: Path, found: FieldErrorList): void {
   const { type = '', value, averageValue, averageUtilization } = target;
   const at = path.child('target');
   if (type === '') found.push(fieldErrors.required(at.child('type'), 'must specify a metric target type'));

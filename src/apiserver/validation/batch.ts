@@ -6,7 +6,7 @@ import {
   checkNonNegative,
   checkOptionalEnum,
   checkQualifiedName,
-  type Found,
+  type FieldErrorList,
   IMMUTABLE,
 } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -37,13 +37,13 @@ export const invalidWhole = (path: Path, why: string): FieldError => ({
   body: `Invalid value: ${why}`,
 });
 
-export function validateJob(job: Job): Found {
+export function validateJob(job: Job): FieldErrorList {
   return checkJob(job, true);
 }
 
 /** `prefixed`: its pods have the labels that Kubernetes has added in time, with its prefix, too. */
-function checkJob(job: Job, prefixed: boolean): Found {
-  const found: Found = [];
+function checkJob(job: Job, prefixed: boolean): FieldErrorList {
+  const found: FieldErrorList = [];
   checkGeneratedSelector(job, prefixed, found);
   checkSelectingSpec(job.spec, found);
   const { completionMode, completions } = job.spec;
@@ -62,7 +62,7 @@ const UID_LABEL = 'batch.kubernetes.io/controller-uid';
 const NAME_LABEL = 'batch.kubernetes.io/job-name';
 
 /** The selector and labels that keep a Job's pods apart from all others', unless the client sees to that. */
-function checkGeneratedSelector({ metadata, spec }: Job, prefixed: boolean, found: Found): void {
+function checkGeneratedSelector({ metadata, spec }: Job, prefixed: boolean, found: FieldErrorList): void {
   if (spec.manualSelector || !spec.selector) return;
   const expected: Readonly<Record<string, string>> = {
     'controller-uid': metadata.uid ?? '',
@@ -83,7 +83,7 @@ function checkGeneratedSelector({ metadata, spec }: Job, prefixed: boolean, foun
 }
 
 /** The spec of a Job, which has a selector, unlike that in a template for Jobs. */
-function checkSelectingSpec(spec: JobSpec, found: Found): void {
+function checkSelectingSpec(spec: JobSpec, found: FieldErrorList): void {
   checkJobSpec(spec, SPEC, found);
   const { selector, template } = spec;
   if (!selector) found.push(fieldErrors.required(SPEC.child('selector')));
@@ -92,7 +92,7 @@ function checkSelectingSpec(spec: JobSpec, found: Found): void {
 }
 
 /** The spec of a Job, or of those that a CronJob makes. */
-export function checkJobSpec(spec: JobSpec, path: Path, found: Found): void {
+export function checkJobSpec(spec: JobSpec, path: Path, found: FieldErrorList): void {
   for (const name of [
     'parallelism',
     'completions',
@@ -134,12 +134,12 @@ export function checkJobSpec(spec: JobSpec, path: Path, found: Found): void {
   }
 }
 
-function checkManagedBy(manager: string, path: Path, found: Found): void {
+function checkManagedBy(manager: string, path: Path, found: FieldErrorList): void {
   checkDomainPrefixedPath(manager, path, found);
   if (Buffer.byteLength(manager) > 63) found.push(fieldErrors.tooLong(path, 63));
 }
 
-function checkCompletionMode(spec: JobSpec, path: Path, found: Found): void {
+function checkCompletionMode(spec: JobSpec, path: Path, found: FieldErrorList): void {
   const { completionMode, completions, parallelism = 0, maxFailedIndexes: failed, backoffLimitPerIndex: limit } = spec;
   const wrong = (field: keyof JobSpec, value: number, why: string): void => {
     found.push(fieldErrors.invalid(path.child(field), value, why));
@@ -173,18 +173,18 @@ function checkCompletionMode(spec: JobSpec, path: Path, found: Found): void {
   if (failed !== undefined && failed > MAX_OF_MANY) wrong('maxFailedIndexes', failed, bound);
 }
 
-function checkReplacement({ podReplacementPolicy, podFailurePolicy }: JobSpec, path: Path, found: Found): void {
+function checkReplacement({ podReplacementPolicy, podFailurePolicy }: JobSpec, path: Path, found: FieldErrorList): void {
   const allowed = podFailurePolicy ? ['Failed'] : ['Failed', 'TerminatingOrFailed'];
   checkOptionalEnum(podReplacementPolicy, allowed, path, found);
 }
 
 /** The value has to be there; if not, the complaint names all that it could be. */
-function checkNamedEnum(value: string | undefined, allowed: readonly string[], path: Path, found: Found): void {
+function checkNamedEnum(value: string | undefined, allowed: readonly string[], path: Path, found: FieldErrorList): void {
   if (value) checkOptionalEnum(value, allowed, path, found);
   else found.push(fieldErrors.required(path, `valid values: [${allowed.map((one) => `"${one}"`).join(' ')}]`));
 }
 
-function checkFailurePolicy(spec: JobSpec, path: Path, found: Found): void {
+function checkFailurePolicy(spec: JobSpec, path: Path, found: FieldErrorList): void {
   const rules = spec.podFailurePolicy?.rules ?? [];
   const at = path.child('rules');
   if (rules.length > MAX_RULES) found.push(fieldErrors.tooMany(at, rules.length, MAX_RULES));
@@ -225,7 +225,7 @@ function checkFailurePolicy(spec: JobSpec, path: Path, found: Found): void {
   }
 }
 
-function checkExitCodes(given: readonly number[] | undefined, operator: string, path: Path, found: Found): void {
+function checkExitCodes(given: readonly number[] | undefined, operator: string, path: Path, found: FieldErrorList): void {
   const values = given ?? [];
   if (values.length === 0) found.push(fieldErrors.invalid(path, given ?? null, 'at least one value is required'));
   else if (values.length > MAX_EXIT_CODES) found.push(fieldErrors.tooMany(path, values.length, MAX_EXIT_CODES));
@@ -242,7 +242,7 @@ function checkExitCodes(given: readonly number[] | undefined, operator: string, 
   if (!ordered) found.push(fieldErrors.invalid(path, values, 'must be ordered'));
 }
 
-function checkSuccessPolicy(spec: JobSpec, path: Path, found: Found): void {
+function checkSuccessPolicy(spec: JobSpec, path: Path, found: FieldErrorList): void {
   const rules = spec.successPolicy?.rules ?? [];
   if (rules.length === 0) {
     found.push(
@@ -291,7 +291,7 @@ function restsSuspended({ spec, status }: Job): boolean {
 }
 
 /** What a Job's pods are cannot change, but for where they may run and with how much as long as it rests. */
-export function validateJobUpdate(job: Job, old: Job): Found {
+export function validateJobUpdate(job: Job, old: Job): FieldErrorList {
   const had = old.spec.template.metadata?.labels;
   const found = checkJob(job, had?.[NAME_LABEL] !== undefined && had[UID_LABEL] !== undefined);
   const { spec } = job;

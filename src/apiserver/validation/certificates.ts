@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
-import { checkEnum, type Found } from '../../api/validation/values.ts';
+import { checkEnum, type FieldErrorList } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
@@ -57,8 +57,8 @@ function requestProblem(base64: string): string | undefined {
 }
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requests/ */
-export function validateCertificateRequest({ spec }: Request): Found {
-  const found: Found = [];
+export function validateCertificateRequest({ spec }: Request): FieldErrorList {
+  const found: FieldErrorList = [];
   const problem = requestProblem(spec.request ?? '');
   if (problem) found.push(fieldErrors.invalid(SPEC.child('request'), spec.request ?? null, problem));
   const at = SPEC.child('usages');
@@ -83,7 +83,7 @@ export function validateCertificateRequest({ spec }: Request): Found {
 }
 
 /** Only the first bad step between two dots is told. */
-function checkSteps(value: string, problems: (step: string) => readonly string[], path: Path, found: Found): void {
+function checkSteps(value: string, problems: (step: string) => readonly string[], path: Path, found: FieldErrorList): void {
   const bad = value.split('.').find((step) => problems(step).length > 0);
   if (bad === undefined) return;
   for (const problem of problems(bad)) {
@@ -91,7 +91,7 @@ function checkSteps(value: string, problems: (step: string) => readonly string[]
   }
 }
 
-function checkSigner(name: string, path: Path, found: Found): void {
+function checkSigner(name: string, path: Path, found: FieldErrorList): void {
   if (!name) {
     found.push(fieldErrors.required(path));
     return;
@@ -117,9 +117,9 @@ export type Part = 'status' | 'approval' | '';
 const ofType = ({ status }: Request, wanted: string): readonly Condition[] =>
   (status?.conditions ?? []).filter(({ type }) => type === wanted);
 
-export function validateCertificateRequestUpdate(request: Request, old: Request, part: Part): Found {
+export function validateCertificateRequestUpdate(request: Request, old: Request, part: Part): FieldErrorList {
   // What it asks for stays as it was.
-  const found: Found = [];
+  const found: FieldErrorList = [];
   checkConditions(request, old, found);
   const { certificate = '' } = request.status ?? {};
   const before = old.status?.certificate ?? '';
@@ -141,7 +141,7 @@ export function validateCertificateRequestUpdate(request: Request, old: Request,
 }
 
 /** A decision is not for those who write the status. */
-function checkDecisions(request: Request, old: Request, found: Found): void {
+function checkDecisions(request: Request, old: Request, found: FieldErrorList): void {
   for (const type of ['Approved', 'Denied']) {
     const now = ofType(request, type);
     const before = ofType(old, type);
@@ -153,7 +153,7 @@ function checkDecisions(request: Request, old: Request, found: Found): void {
   }
 }
 
-function checkConditions(request: Request, old: Request, found: Found): void {
+function checkConditions(request: Request, old: Request, found: FieldErrorList): void {
   const both = ofType(old, 'Approved').length > 0 && ofType(old, 'Denied').length > 0;
   const seen = new Set<string>();
   for (const [i, { type = '', status }] of (request.status?.conditions ?? []).entries()) {

@@ -7,7 +7,7 @@ import {
   checkImmutable,
   checkLabel1123,
   checkOptionalEnum,
-  type Found,
+  type FieldErrorList,
   validateLabels,
 } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
@@ -28,8 +28,8 @@ function systemProblem({ metadata: { name }, value = 0, globalDefault = false }:
   return globalDefault ? `globalDefault of ${name} PriorityClass must be false` : undefined;
 }
 
-export function validatePriorityClass(priorityClass: PriorityClass): Found {
-  const found: Found = [];
+export function validatePriorityClass(priorityClass: PriorityClass): FieldErrorList {
+  const found: FieldErrorList = [];
   const { metadata, value = 0, preemptionPolicy } = priorityClass;
   // Whether there is a name is for others to say.
   if (metadata.name?.startsWith('system-')) {
@@ -48,8 +48,8 @@ export function validatePriorityClass(priorityClass: PriorityClass): Found {
   return found;
 }
 
-export function validatePriorityClassUpdate(now: PriorityClass, old: PriorityClass): Found {
-  const found: Found = [];
+export function validatePriorityClassUpdate(now: PriorityClass, old: PriorityClass): FieldErrorList {
+  const found: FieldErrorList = [];
   if ((now.value ?? 0) !== (old.value ?? 0)) {
     found.push(fieldErrors.forbidden(Path.of('value'), 'may not be changed in an update.'));
   }
@@ -57,8 +57,8 @@ export function validatePriorityClassUpdate(now: PriorityClass, old: PriorityCla
   return found;
 }
 
-export function validateRuntimeClass({ handler, overhead, scheduling }: RuntimeClass): Found {
-  const found: Found = [];
+export function validateRuntimeClass({ handler, overhead, scheduling }: RuntimeClass): FieldErrorList {
+  const found: FieldErrorList = [];
   if (!handler) found.push(fieldErrors.required(Path.of('handler')));
   else checkLabel1123(handler, Path.of('handler'), found);
   if (overhead?.podFixed) checkOverhead(overhead.podFixed, Path.of('overhead'), found);
@@ -80,14 +80,14 @@ export function validateRuntimeClass({ handler, overhead, scheduling }: RuntimeC
   return found;
 }
 
-export function validateRuntimeClassUpdate(now: RuntimeClass, old: RuntimeClass): Found {
+export function validateRuntimeClassUpdate(now: RuntimeClass, old: RuntimeClass): FieldErrorList {
   const found = validateRuntimeClass(now);
   checkImmutable(now.handler, old.handler, Path.of('handler'), found);
   return found;
 }
 
-export function validateLease({ spec }: Lease): Found {
-  const found: Found = [];
+export function validateLease({ spec }: Lease): FieldErrorList {
+  const found: FieldErrorList = [];
   if (spec.leaseDurationSeconds !== undefined && spec.leaseDurationSeconds <= 0) {
     const at = SPEC.child('leaseDurationSeconds');
     found.push(fieldErrors.invalid(at, spec.leaseDurationSeconds, 'must be greater than 0'));

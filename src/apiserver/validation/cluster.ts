@@ -2,7 +2,7 @@ import type { Namespace, Node } from '../../api/core/v1.gen.ts';
 import { labelValueProblems } from '../../api/names.ts';
 import { checkTaintEffect } from '../../api/validation/pod-scheduling.ts';
 import { checkQuantity } from '../../api/validation/resources.ts';
-import { BAD_CIDR, checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { BAD_CIDR, checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { finalizerNameProblem } from '../metadata/object-meta.ts';
@@ -11,16 +11,16 @@ import { checkCidr, cidrProblem } from './addresses.ts';
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');
 
-export function validateNamespace({ spec }: Namespace): Found {
+export function validateNamespace({ spec }: Namespace): FieldErrorList {
   return (spec.finalizers ?? []).flatMap((finalizer) => finalizerProblems(finalizer, SPEC.child('finalizers')));
 }
 
 /** On their way out, namespaces lose one finalizer after the other. */
-export const validateNamespaceFinalizers = ({ spec }: Namespace): Found =>
+export const validateNamespaceFinalizers = ({ spec }: Namespace): FieldErrorList =>
   (spec.finalizers ?? []).flatMap((finalizer, i) => finalizerProblems(finalizer, SPEC.child('finalizers').index(i)));
 
-function finalizerProblems(finalizer: string, path: Path): Found {
-  const found: Found = [];
+function finalizerProblems(finalizer: string, path: Path): FieldErrorList {
+  const found: FieldErrorList = [];
   checkQualifiedName(finalizer, path, found);
   const why = finalizerNameProblem(finalizer);
   if (why !== undefined) found.push(fieldErrors.invalid(path, finalizer, why));
@@ -30,8 +30,8 @@ function finalizerProblems(finalizer: string, path: Path): Found {
 const featurePattern = /^[A-Z][A-Za-z0-9]*(\/[A-Za-z0-9]+)*$/;
 
 /** What may be written of a node, by whoever registers it. */
-export function validateNode({ spec, status }: Node): Found {
-  const found: Found = [];
+export function validateNode({ spec, status }: Node): FieldErrorList {
+  const found: FieldErrorList = [];
   checkTaints(spec, found);
   checkResources(status, found);
   checkPodCidrs(podCidrs(spec), found);
@@ -39,7 +39,7 @@ export function validateNode({ spec, status }: Node): Found {
   return found;
 }
 
-function checkTaints({ taints }: Node['spec'], found: Found): void {
+function checkTaints({ taints }: Node['spec'], found: FieldErrorList): void {
   const seen = new Set<string>();
   for (const [i, { key, value, effect, timeAdded }] of (taints ?? []).entries()) {
     const at = Path.of('metadata', 'taints').index(i);
@@ -58,7 +58,7 @@ function checkTaints({ taints }: Node['spec'], found: Found): void {
   }
 }
 
-function checkResources(status: Node['status'], found: Found): void {
+function checkResources(status: Node['status'], found: FieldErrorList): void {
   for (const list of ['capacity', 'allocatable'] as const) {
     for (const [name, amount] of Object.entries(status[list] ?? {})) {
       checkQuantity(name, amount, STATUS.child(list, name), found);
@@ -67,7 +67,7 @@ function checkResources(status: Node['status'], found: Found): void {
 }
 
 /** One of each family. */
-function checkPodCidrs(cidrs: readonly string[], found: Found): void {
+function checkPodCidrs(cidrs: readonly string[], found: FieldErrorList): void {
   const path = SPEC.child('podCIDRs');
   for (const [i, cidr] of cidrs.entries()) checkCidr(cidr, path.index(i), found);
   if (cidrs.length < 2) return;
@@ -85,7 +85,7 @@ function checkPodCidrs(cidrs: readonly string[], found: Found): void {
   }
 }
 
-function checkFeatures(features: readonly string[], path: Path, found: Found): void {
+function checkFeatures(features: readonly string[], path: Path, found: FieldErrorList): void {
   for (const [i, feature] of features.entries()) {
     const problem = featureProblem(feature);
     if (problem !== undefined) {
@@ -111,14 +111,14 @@ function featureProblem(feature: string): string | undefined {
 const podCidrs = ({ podCIDR, podCIDRs }: Node['spec']): readonly string[] =>
   podCIDR && podCIDRs?.[0] !== podCIDR ? [podCIDR] : (podCIDRs ?? []);
 
-export function validateNodeUpdate(node: Node, old: Node): Found {
+export function validateNodeUpdate(node: Node, old: Node): FieldErrorList {
   // Kubernetes looks twice at all but the ranges of addresses.
   return [...validateNode(node), ...validateNodeStatusUpdate(node, old)];
 }
 
 /** What a kubelet tells of its node. */
-export function validateNodeStatusUpdate({ spec, status }: Node, old: Node): Found {
-  const found: Found = [];
+export function validateNodeStatusUpdate({ spec, status }: Node, old: Node): FieldErrorList {
+  const found: FieldErrorList = [];
   checkResources(status, found);
   const addresses = new Set<string>();
   for (const [i, { type, address }] of (status.addresses ?? []).entries()) {
@@ -149,7 +149,7 @@ export function validateNodeStatusUpdate({ spec, status }: Node, old: Node): Fou
 }
 
 /** A namespace's phase follows from whether it is being deleted. */
-export function validateNamespaceStatusUpdate({ metadata, status }: Namespace): Found {
+export function validateNamespaceStatusUpdate({ metadata, status }: Namespace): FieldErrorList {
   const phase = metadata.deletionTimestamp ? 'Terminating' : 'Active';
   if (status.phase === phase) return [];
   const empty = phase === 'Active' ? 'empty' : 'not empty';

@@ -1,5 +1,5 @@
 import type { Condition } from '../../api/meta/v1.gen.ts';
-import { checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 
 const MAX_REASON = 1024;
@@ -7,7 +7,7 @@ const MAX_MESSAGE = 32 * 1024;
 const reasons = /^[A-Za-z](?:[A-Za-z0-9_,:]*[A-Za-z0-9_])?$/;
 
 /** metav1.Condition, as all newer kinds have them in their status. */
-export function checkMetaConditions(conditions: readonly Condition[] | undefined, path: Path, found: Found): void {
+export function checkMetaConditions(conditions: readonly Condition[] | undefined, path: Path, found: FieldErrorList): void {
   const types = new Set<string>();
   for (const [i, condition] of (conditions ?? []).entries()) {
     const at = path.index(i);
@@ -18,7 +18,7 @@ export function checkMetaConditions(conditions: readonly Condition[] | undefined
   }
 }
 
-function checkCondition(condition: Condition, path: Path, found: Found): void {
+function checkCondition(condition: Condition, path: Path, found: FieldErrorList): void {
   const { type = '', status = '', observedGeneration = 0, lastTransitionTime, reason = '', message = '' } = condition;
   checkQualifiedName(type, path.child('type'), found);
   const statuses = ['False', 'True', 'Unknown'];

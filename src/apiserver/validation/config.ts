@@ -1,5 +1,5 @@
 import type { ConfigMap, Secret } from '../../api/core/v1.gen.ts';
-import { addAll, checkImmutable, configKeyProblems, type Found } from '../../api/validation/values.ts';
+import { addAll, checkImmutable, configKeyProblems, type FieldErrorList } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
@@ -15,8 +15,8 @@ const FIXED = 'field is immutable when `immutable` is set';
 /** Bytes behind base64 text; null, which bytes may be where a map holds them, stands for none. */
 const decodedLength = (text: string | null): number => (text === null ? 0 : Buffer.byteLength(text, 'base64'));
 
-export function validateConfigMap({ data = {}, binaryData = {} }: ConfigMap): Found {
-  const found: Found = [];
+export function validateConfigMap({ data = {}, binaryData = {} }: ConfigMap): FieldErrorList {
+  const found: FieldErrorList = [];
   let size = 0;
   for (const [key, value] of Object.entries(data)) {
     addAll(found, DATA.key(key), key, configKeyProblems(key));
@@ -33,8 +33,8 @@ export function validateConfigMap({ data = {}, binaryData = {} }: ConfigMap): Fo
   return found;
 }
 
-export function validateConfigMapUpdate(map: ConfigMap, old: ConfigMap): Found {
-  const found: Found = [];
+export function validateConfigMapUpdate(map: ConfigMap, old: ConfigMap): FieldErrorList {
+  const found: FieldErrorList = [];
   if (old.immutable) {
     if (!map.immutable) found.push(fieldErrors.forbidden(Path.of('immutable'), FIXED));
     if (!deepEqual(map.data ?? {}, old.data ?? {})) found.push(fieldErrors.forbidden(DATA, FIXED));
@@ -53,8 +53,8 @@ const requiredKeys: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /** https://kubernetes.io/docs/concepts/configuration/secret/#secret-types */
-export function validateSecret({ data = {}, type = '', metadata }: Secret): Found {
-  const found: Found = [];
+export function validateSecret({ data = {}, type = '', metadata }: Secret): FieldErrorList {
+  const found: FieldErrorList = [];
   let size = 0;
   for (const [key, value] of Object.entries(data)) {
     addAll(found, DATA.key(key), key, configKeyProblems(key));
@@ -90,7 +90,7 @@ export function validateSecret({ data = {}, type = '', metadata }: Secret): Foun
   return found;
 }
 
-function checkJson(data: Readonly<Record<string, string | null>>, key: string, found: Found): void {
+function checkJson(data: Readonly<Record<string, string | null>>, key: string, found: FieldErrorList): void {
   const encoded = data[key];
   if (encoded === undefined) {
     found.push(fieldErrors.required(DATA.key(key)));
@@ -111,8 +111,8 @@ function notObject(text: string): string | undefined {
   return `json: cannot unmarshal ${kind} into Go value of type map[string]interface {}`;
 }
 
-export function validateSecretUpdate(secret: Secret, old: Secret): Found {
-  const found: Found = [];
+export function validateSecretUpdate(secret: Secret, old: Secret): FieldErrorList {
+  const found: FieldErrorList = [];
   checkImmutable(secret.type, old.type, Path.of('type'), found);
   if (old.immutable) {
     if (!secret.immutable) found.push(fieldErrors.forbidden(Path.of('immutable'), FIXED));

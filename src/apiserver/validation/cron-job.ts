@@ -1,6 +1,6 @@
 import type { CronJob } from '../../api/batch/v1.gen.ts';
 import { parseSchedule } from '../../api/cron-schedule.ts';
-import { checkEnum, checkNonNegative, type Found } from '../../api/validation/values.ts';
+import { checkEnum, checkNonNegative, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { timeZoneProblem } from '../../utils/local-time.ts';
 import { checkJobSpec } from './batch.ts';
@@ -9,8 +9,8 @@ const SPEC = Path.of('spec');
 /** Jobs are called after their CronJob and the minute they are of. */
 const MAX_NAME = 52;
 
-export function validateCronJob(cronJob: CronJob): Found {
-  const found: Found = [];
+export function validateCronJob(cronJob: CronJob): FieldErrorList {
+  const found: FieldErrorList = [];
   checkCronJob(cronJob, undefined, found);
   // Clients may leave the name out, and are told elsewhere.
   const { name = '' } = cronJob.metadata;
@@ -21,13 +21,13 @@ export function validateCronJob(cronJob: CronJob): Found {
   return found;
 }
 
-export function validateCronJobUpdate(cronJob: CronJob, old: CronJob): Found {
-  const found: Found = [];
+export function validateCronJobUpdate(cronJob: CronJob, old: CronJob): FieldErrorList {
+  const found: FieldErrorList = [];
   checkCronJob(cronJob, old, found);
   return found;
 }
 
-function checkCronJob({ spec }: CronJob, old: CronJob | undefined, found: Found): void {
+function checkCronJob({ spec }: CronJob, old: CronJob | undefined, found: FieldErrorList): void {
   if (!spec.schedule) found.push(fieldErrors.required(SPEC.child('schedule')));
   else checkSchedule(spec, old?.spec.schedule?.includes('TZ') ?? false, found);
   checkNonNegative(spec.startingDeadlineSeconds, SPEC, 'startingDeadlineSeconds', found);
@@ -47,7 +47,7 @@ function checkCronJob({ spec }: CronJob, old: CronJob | undefined, found: Found)
 }
 
 /** `zoned`: the schedule has always named its time zone, as it once could. */
-function checkSchedule({ schedule, timeZone }: CronJob['spec'], zoned: boolean, found: Found): void {
+function checkSchedule({ schedule, timeZone }: CronJob['spec'], zoned: boolean, found: FieldErrorList): void {
   const at = SPEC.child('schedule');
   try {
     parseSchedule(schedule, 'UTC');
@@ -66,7 +66,7 @@ function checkSchedule({ schedule, timeZone }: CronJob['spec'], zoned: boolean, 
 /** A step of a time zone's name: the tz database begins each with a capital letter. */
 const zoneStep = /^[A-Za-z._0-9+][-A-Za-z._0-9+]{0,13}$/;
 
-function checkTimeZone(zone: string, found: Found): void {
+function checkTimeZone(zone: string, found: FieldErrorList): void {
   const at = SPEC.child('timeZone');
   const wrong = (why: string): void => {
     found.push(fieldErrors.invalid(at, zone, why));

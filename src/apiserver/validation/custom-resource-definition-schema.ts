@@ -2,7 +2,7 @@
 import type { ValidationRule } from '../../api/apiextensions/v1.gen.ts';
 import { isSchema, type JsonSchema, type Structural, structuralOf } from '../../api/crd/structural.ts';
 import { type Declaration, declarationOf, MAX_REQUEST } from '../../cel/crd-declarations.ts';
-import { MOST } from '../../cel/estimate.ts';
+import { MAX_ESTIMATE } from '../../cel/estimate.ts';
 import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
 import { fieldPath } from '../custom/schema/field-path.ts';
 import { goRule } from '../custom/schema/go-schema.ts';
@@ -187,7 +187,7 @@ class SchemaCheck {
     if (!this.#options.anyCost && cost > RULE_LIMIT) {
       found.push(fieldErrors.forbidden(path, costProblem(what, cost, RULE_LIMIT)));
     }
-    this.total.cost = Math.min(MOST, this.total.cost + cost);
+    this.total.cost = Math.min(MAX_ESTIMATE, this.total.cost + cost);
     if (cost < SCHEMA_LIMIT / 100) return;
     const expensive = [...this.total.expensive, { path, cost }].sort((a, b) => b.cost - a.cost);
     this.total.expensive = expensive.slice(0, 4);
@@ -207,10 +207,10 @@ function maxElements({ type, additionalProperties, maxProperties, maxItems }: Js
 }
 
 const multiply = (a: number | undefined, b: number | undefined): number | undefined =>
-  a === undefined || b === undefined ? undefined : Math.min(MOST, a * b);
+  a === undefined || b === undefined ? undefined : Math.min(MAX_ESTIMATE, a * b);
 
 const expressionCost = ({ cost }: CompiledRule, { minSize }: Declaration, cardinality: number | undefined): number =>
-  Math.min(MOST, cost * (cardinality ?? Math.floor(MAX_REQUEST / (minSize + 1))));
+  Math.min(MAX_ESTIMATE, cost * (cardinality ?? Math.floor(MAX_REQUEST / (minSize + 1))));
 
 function costProblem(what: string, cost: number, limit: number): string {
   const factor = cost / limit;

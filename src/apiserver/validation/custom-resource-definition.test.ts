@@ -25,19 +25,19 @@ function definition(schema: JsonSchema, more: object = {}): CustomResourceDefini
 }
 
 const AT = 'spec.validation.openAPIV3Schema';
-const complaints = (schema: JsonSchema, more: object = {}): string[] =>
+const problems = (schema: JsonSchema, more: object = {}): string[] =>
   validateCustomResourceDefinition(definition(schema, more)).map(({ field, body }) => `${field}: ${body}`);
 const ofSpec = (spec: JsonSchema): JsonSchema => ({ type: 'object', properties: { spec } });
 
 describe('schemas', () => {
   test('are structural', () => {
-    expect(complaints({ type: 'object' })).toEqual([]);
-    expect(complaints({})).toEqual([`${AT}.type: Required value: must not be empty at the root`]);
-    expect(complaints(ofSpec({ type: 'string', anyOf: [{ type: 'string' }] }))).toEqual([
+    expect(problems({ type: 'object' })).toEqual([]);
+    expect(problems({})).toEqual([`${AT}.type: Required value: must not be empty at the root`]);
+    expect(problems(ofSpec({ type: 'string', anyOf: [{ type: 'string' }] }))).toEqual([
       `${AT}.properties[spec].anyOf[0].type: Forbidden: must be empty to be structural`,
     ]);
     // Only what is said of the whole object must be about what the spine knows.
-    expect(complaints({ type: 'object', allOf: [{ properties: { a: { maxLength: 1 } } }] })).toEqual([
+    expect(problems({ type: 'object', allOf: [{ properties: { a: { maxLength: 1 } } }] })).toEqual([
       `${AT}.properties[a]: Required value: because it is defined in ${AT}.allOf[0].properties[a]`,
     ]);
   });
@@ -49,10 +49,10 @@ describe('schemas', () => {
       'x-kubernetes-list-map-keys': ['k'],
       items: { type: 'object', properties: { k: { type: 'string' } } },
     };
-    expect(complaints(ofSpec(list))).toEqual([
+    expect(problems(ofSpec(list))).toEqual([
       `${AT}.properties[spec].items.properties[k].default: Required value: this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property`,
     ]);
-    expect(complaints(ofSpec({ type: 'object', default: { a: 1 } }))).toEqual([
+    expect(problems(ofSpec({ type: 'object', default: { a: 1 } }))).toEqual([
       `${AT}.properties[spec].default: Invalid value: {"a":1}: must not have unknown fields`,
     ]);
   });
@@ -64,16 +64,16 @@ describe('rules', () => {
   const at = `${AT}.properties[spec].items.x-kubernetes-validations[0]`;
 
   test('compile, and cost no more than they may', () => {
-    expect(complaints(text('self'))).toEqual([
+    expect(problems(text('self'))).toEqual([
       `${at}.rule: Invalid value: {"Rule":"self","Message":"","MessageExpression":"","Reason":null,"FieldPath":"","OptionalOldSelf":null}: cel expression must evaluate to a bool`,
     ]);
-    expect(complaints(text('self.contains("x")'))).toContainEqual(
+    expect(problems(text('self.contains("x")'))).toContainEqual(
       `${at}.rule: Forbidden: estimated rule cost exceeds budget by factor of more than 100x (try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)`,
     );
   });
 
   test('ask for old values where there can be any', () => {
-    expect(complaints(text('self == oldSelf', {}))).toContainEqual(
+    expect(problems(text('self == oldSelf', {}))).toContainEqual(
       `${at}.rule: Invalid value: "self == oldSelf": oldSelf cannot be used on the uncorrelatable portion of the schema within ${AT}.properties[spec]`,
     );
   });
@@ -82,12 +82,12 @@ describe('rules', () => {
 describe('the rest', () => {
   test('columns, paths, selectable fields', () => {
     expect(
-      complaints({ type: 'object' }, { additionalPrinterColumns: [{ name: 'a', type: 'x', jsonPath: 'y' }] }),
+      problems({ type: 'object' }, { additionalPrinterColumns: [{ name: 'a', type: 'x', jsonPath: 'y' }] }),
     ).toEqual([
       'spec.additionalPrinterColumns[0].type: Invalid value: "x": must be one of boolean,date,integer,number,string',
       'spec.additionalPrinterColumns[0].JSONPath: Invalid value: "y": must be a simple json path starting with .',
     ]);
-    expect(complaints(ofSpec({ type: 'object' }), { selectableFields: [{ jsonPath: '.spec' }] })).toHaveLength(1);
+    expect(problems(ofSpec({ type: 'object' }), { selectableFields: [{ jsonPath: '.spec' }] })).toHaveLength(1);
   });
 
   test('what an established definition may not change', () => {

@@ -10,12 +10,12 @@ import type {
   CustomResourceDefinitionSpec,
   CustomResourceDefinitionVersion,
 } from '../../api/apiextensions/v1.gen.ts';
-import { asWritten, type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
+import { toJsonSchema, type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
 import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
 import { checkEnum, checkImmutable } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { someSchema } from '../custom/schema/any-schema.ts';
+import { anySchema } from '../custom/schema/any-schema.ts';
 import { defaultProblems, hasUnprunedDefaults } from '../custom/schema/default-problems.ts';
 import { goSchema, goVersion } from '../custom/schema/go-schema.ts';
 import { isStructural, structuralProblems, unsupportedKeyword } from '../custom/schema/structural-problems.ts';
@@ -111,14 +111,14 @@ const isEstablished = ({ status }: CustomResourceDefinition): boolean =>
   status?.conditions?.some(({ type, status: is }) => type === 'Established' && is === 'True') ?? false;
 
 const schemaOf = ({ schema }: Version): JsonSchema | undefined =>
-  schema?.openAPIV3Schema && asWritten(schema.openAPIV3Schema);
+  schema?.openAPIV3Schema && toJsonSchema(schema.openAPIV3Schema);
 
 const schemasOf = (spec: CustomResourceDefinitionSpec): JsonSchema[] =>
   (spec.versions ?? []).flatMap((version) => schemaOf(version) ?? []);
 
 function demandsOf(spec: CustomResourceDefinitionSpec, old: CustomResourceDefinition): Demands {
   const schemas = schemasOf(old.spec);
-  const none = (has: (schema: JsonSchema) => boolean) => !schemas.some((schema) => someSchema(schema, has));
+  const none = (has: (schema: JsonSchema) => boolean) => !schemas.some((schema) => anySchema(schema, has));
   const before = new Map((old.spec.versions ?? []).map((version) => [version.name, version] as const));
   const versions = spec.versions ?? [];
   const same = (part: 'schema' | 'selectableFields') => (version: Version) =>
@@ -168,7 +168,7 @@ function checkSpec(spec: CustomResourceDefinitionSpec, given: Demands, found: Fo
   checkGroup(group, found);
   checkEnum(spec.scope, ['Cluster', 'Namespaced'], SPEC.child('scope'), found);
   const schemas = schemasOf(spec);
-  const uses = (keyword: (schema: JsonSchema) => boolean) => schemas.some((schema) => someSchema(schema, keyword));
+  const uses = (keyword: (schema: JsonSchema) => boolean) => schemas.some((schema) => anySchema(schema, keyword));
   const hasDefaults = uses(({ default: value }) => value !== undefined);
   const structural = given.structural || !preserves || hasDefaults || uses(hasExtensions);
   const demands = { ...given, structural };
@@ -321,17 +321,17 @@ function checkDeprecation({ deprecated, deprecationWarning: text }: Version, at:
   if (text === undefined) return;
   // Kubernetes has a pointer here, and shows those as JSON.
   const shown = { toJSON: () => text };
-  const complain = (why: string) => found.push(fieldErrors.invalid(at, shown, why));
+  const report = (why: string) => found.push(fieldErrors.invalid(at, shown, why));
   if (!deprecated) {
-    complain('can only be set for deprecated versions');
+    report('can only be set for deprecated versions');
     return;
   }
-  if (Buffer.byteLength(text) > 256) complain('must be <= 256 characters long');
-  if (text === '') complain('must not be an empty string');
+  if (Buffer.byteLength(text) > 256) report('must be <= 256 characters long');
+  if (text === '') report('must not be an empty string');
   const bad = [...text].findIndex((character) => /[\p{C}\p{Z}]/u.test(character) && character !== ' ');
   if (bad < 0) return;
   const index = Buffer.byteLength([...text].slice(0, bad).join(''));
-  complain(`must only contain printable UTF-8 characters; non-printable character found at index ${index}`);
+  report(`must only contain printable UTF-8 characters; non-printable character found at index ${index}`);
 }
 
 /** Keywords that the root may have where the status is validated by itself, in the order of Kubernetes' type. */

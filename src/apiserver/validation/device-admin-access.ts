@@ -3,7 +3,7 @@
  * for it. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#admin-access
  */
 import type { DeviceRequest, DeviceRequestAllocationResult } from '../../api/resource/v1.gen.ts';
-import type { Found } from '../../api/validation/values.ts';
+import type { FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 
 const LABEL = 'resource.kubernetes.io/admin-access';
@@ -13,7 +13,7 @@ const RESULTS = Path.of('status').child('allocation', 'devices', 'results');
 type Labels = Readonly<Record<string, string>>;
 
 /** `labels` are the namespace's. Specs are immutable, so this is asked of creates alone. */
-export function checkAdminRequests(requests: readonly DeviceRequest[] | undefined, labels: () => Labels): Found {
+export function checkAdminRequests(requests: readonly DeviceRequest[] | undefined, labels: () => Labels): FieldErrorList {
   const index = (requests ?? []).findIndex((request) => request.exactly?.adminAccess);
   return index < 0 ? [] : granted(REQUESTS.index(index), labels());
 }
@@ -23,13 +23,13 @@ export function checkAdminResults(
   results: readonly DeviceRequestAllocationResult[] | undefined,
   old: readonly DeviceRequestAllocationResult[] | undefined,
   labels: () => Labels,
-): Found {
+): FieldErrorList {
   if (old?.some((result) => result.adminAccess)) return [];
   const index = (results ?? []).findIndex((result) => result.adminAccess);
   return index < 0 ? [] : granted(RESULTS.index(index), labels());
 }
 
-function granted(path: Path, labels: Labels): Found {
+function granted(path: Path, labels: Labels): FieldErrorList {
   if (labels[LABEL] === 'true') return [];
   const why = `admin access to devices requires the \`${LABEL}: true\` label on the containing namespace`;
   return [fieldErrors.forbidden(path.child('adminAccess'), why)];

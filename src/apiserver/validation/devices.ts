@@ -2,7 +2,7 @@
 
 import { dns1123LabelProblems, dns1123SubdomainProblems, labelValueProblems } from '../../api/names.ts';
 import type { Device, DeviceConfiguration, DeviceSelector } from '../../api/resource/v1.gen.ts';
-import { addAll, checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { addAll, checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { compileDeviceSelector } from '../../cel/devices.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
@@ -17,7 +17,7 @@ const MAX_EXPRESSION = 10 * 1024;
 const MAX_PARAMETERS = 10 * 1024;
 const MAX_BINDING_CONDITIONS = 4;
 
-type Check<T> = (item: T, path: Path, found: Found) => void;
+type Check<T> = (item: T, path: Path, found: FieldErrorList) => void;
 
 /** Each item, unless there are too many. */
 export function checkList<T>(
@@ -25,7 +25,7 @@ export function checkList<T>(
   max: number | undefined,
   check: Check<T>,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): boolean {
   const count = items?.length ?? 0;
   if (max !== undefined && count > max) {
@@ -43,7 +43,7 @@ export function checkSet<T>(
   check: Check<T>,
   key: (item: T) => unknown,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (!checkList(items, max, check, path, found)) return;
   const seen = new Set<string>();
@@ -62,7 +62,7 @@ export function checkMap<T>(
   checkKey: Check<string>,
   checkItem: Check<T>,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const entries = Object.entries(map ?? {});
   if (limits.max !== undefined && entries.length > limits.max) {
@@ -132,7 +132,7 @@ export const checkFullName: Check<string> = (name, path, found) => {
   found.push(fieldErrors.invalid(path, name, why));
 };
 
-export function checkSelectors(selectors: readonly DeviceSelector[] | undefined, path: Path, found: Found): void {
+export function checkSelectors(selectors: readonly DeviceSelector[] | undefined, path: Path, found: FieldErrorList): void {
   checkList(selectors, MAX_SELECTORS, checkSelector, path, found);
 }
 
@@ -164,7 +164,7 @@ export const checkConfiguration: Check<DeviceConfiguration> = ({ opaque }, path,
 };
 
 /** An object of somebody else's making. */
-export function checkRaw(value: unknown, max: number, path: Path, found: Found): void {
+export function checkRaw(value: unknown, max: number, path: Path, found: FieldErrorList): void {
   if (value === undefined || value === null) {
     found.push(fieldErrors.required(path));
     return;
@@ -178,7 +178,7 @@ export function checkRaw(value: unknown, max: number, path: Path, found: Found):
 type BindingConditions = Pick<Device, 'bindingConditions' | 'bindingFailureConditions'>;
 
 /** What must hold, and what must not, before a pod is bound to a node with the device. */
-export function checkBindingConditions(device: BindingConditions, path: Path, found: Found): void {
+export function checkBindingConditions(device: BindingConditions, path: Path, found: FieldErrorList): void {
   const { bindingConditions: conditions, bindingFailureConditions: failures } = device;
   const [holds, fails] = [path.child('bindingConditions'), path.child('bindingFailureConditions')];
   checkList(conditions, MAX_BINDING_CONDITIONS, checkQualifiedName, holds, found);

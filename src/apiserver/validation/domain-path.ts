@@ -1,12 +1,12 @@
 import { dns1123SubdomainProblems } from '../../api/names.ts';
-import { addAll, type Found } from '../../api/validation/values.ts';
+import { addAll, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 
 const PATTERN = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+";
 const steps = new RegExp(`^${PATTERN}$`);
 
 /** "acme.io/foo": who is in charge of something. */
-export function checkDomainPrefixedPath(value: string, path: Path, found: Found): void {
+export function checkDomainPrefixedPath(value: string, path: Path, found: FieldErrorList): void {
   if (value === '') {
     found.push(fieldErrors.required(path));
     return;

@@ -1,5 +1,5 @@
 import type { ObjectFieldSelector, ResourceFieldSelector } from '../../api/core/v1.gen.ts';
-import { checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 
@@ -26,7 +26,7 @@ const resourceFields = ['limits', 'requests'].flatMap((kind) => containerFields.
 const byteDivisors = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei'];
 
 /** A field of the pod for its containers to see; `allowed` sorted, as complaints list it. */
-export function checkFieldRef(ref: ObjectFieldSelector, allowed: readonly string[], path: Path, found: Found): void {
+export function checkFieldRef(ref: ObjectFieldSelector, allowed: readonly string[], path: Path, found: FieldErrorList): void {
   const { apiVersion, fieldPath } = ref;
   if (!apiVersion) {
     found.push(fieldErrors.required(path.child('apiVersion')));
@@ -53,7 +53,7 @@ export function checkFieldRef(ref: ObjectFieldSelector, allowed: readonly string
 }
 
 /** A container's resource; in volumes it must say which container's. */
-export function checkResourceFieldRef(ref: ResourceFieldSelector, volume: boolean, path: Path, found: Found): void {
+export function checkResourceFieldRef(ref: ResourceFieldSelector, volume: boolean, path: Path, found: FieldErrorList): void {
   const { containerName, resource, divisor } = ref;
   if (volume && !containerName) found.push(fieldErrors.required(path.child('containerName')));
   else if (!resource) found.push(fieldErrors.required(path.child('resource')));

@@ -11,7 +11,7 @@ import {
   checkOptionalEnum,
   checkQualifiedName,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   portProblems,
   required,
   validateLabels,
@@ -27,8 +27,8 @@ const protocols = ['SCTP', 'TCP', 'UDP'];
 const isApiServer = ({ metadata }: Endpoints | EndpointSlice): boolean =>
   metadata.namespace === 'default' && metadata.name === 'kubernetes';
 
-export function validateEndpoints(endpoints: Endpoints): Found {
-  const found: Found = [];
+export function validateEndpoints(endpoints: Endpoints): FieldErrorList {
+  const found: FieldErrorList = [];
   const remote = !isApiServer(endpoints);
   for (const [i, subset] of (endpoints.subsets ?? []).entries()) {
     checkSubset(subset, remote, Path.of('subsets').index(i), found);
@@ -40,7 +40,7 @@ function checkSubset(
   { addresses, notReadyAddresses, ports }: EndpointSubset,
   remote: boolean,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (!addresses?.length && !notReadyAddresses?.length) {
     found.push(fieldErrors.required(path, 'must specify `addresses` or `notReadyAddresses`'));
@@ -68,7 +68,7 @@ function checkSubset(
 }
 
 /** Endpoints are other machines: not this one, not everybody. */
-export function checkNonSpecialIp(ip: string, path: Path, found: Found): void {
+export function checkNonSpecialIp(ip: string, path: Path, found: FieldErrorList): void {
   const wrong = (why: string): void => {
     found.push(fieldErrors.invalid(path, ip, why));
   };
@@ -90,15 +90,15 @@ const MAX_HINTS = 8;
 const MAX_TOPOLOGY = 16;
 
 /** https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/ */
-export function validateEndpointSlice(slice: EndpointSlice): Found {
-  const found: Found = [];
+export function validateEndpointSlice(slice: EndpointSlice): FieldErrorList {
+  const found: FieldErrorList = [];
   checkSlice(slice, found);
   checkSliceEndpoints(slice, found);
   return found;
 }
 
-export function validateEndpointSliceUpdate(slice: EndpointSlice, old: EndpointSlice): Found {
-  const found: Found = [];
+export function validateEndpointSliceUpdate(slice: EndpointSlice, old: EndpointSlice): FieldErrorList {
+  const found: FieldErrorList = [];
   checkSlice(slice, found);
   // What was good enough when it was written may stay.
   if (!deepEqual(slice.endpoints, old.endpoints)) checkSliceEndpoints(slice, found);
@@ -106,7 +106,7 @@ export function validateEndpointSliceUpdate(slice: EndpointSlice, old: EndpointS
   return found;
 }
 
-function checkSlice({ addressType, ports = [] }: EndpointSlice, found: Found): void {
+function checkSlice({ addressType, ports = [] }: EndpointSlice, found: FieldErrorList): void {
   checkEnum(addressType, ['FQDN', 'IPv4', 'IPv6'], Path.of('addressType'), found);
   const list = ports ?? [];
   if (list.length > MAX_PORTS) {
@@ -124,7 +124,7 @@ function checkSlice({ addressType, ports = [] }: EndpointSlice, found: Found): v
   }
 }
 
-function checkSliceEndpoints(slice: EndpointSlice, found: Found): void {
+function checkSliceEndpoints(slice: EndpointSlice, found: FieldErrorList): void {
   const endpoints = slice.endpoints ?? [];
   if (endpoints.length > MAX_ENDPOINTS) {
     found.push(fieldErrors.tooMany(Path.of('endpoints'), endpoints.length, MAX_ENDPOINTS));
@@ -144,7 +144,7 @@ function checkSliceEndpoints(slice: EndpointSlice, found: Found): void {
   }
 }
 
-function checkAddresses(addresses: readonly string[], type: string, remote: boolean, path: Path, found: Found): void {
+function checkAddresses(addresses: readonly string[], type: string, remote: boolean, path: Path, found: FieldErrorList): void {
   if (addresses.length === 0) found.push(fieldErrors.required(path, 'must contain at least 1 address'));
   else if (addresses.length > MAX_ADDRESSES) found.push(fieldErrors.tooMany(path, addresses.length, MAX_ADDRESSES));
   for (const [i, address] of addresses.entries()) {
@@ -165,7 +165,7 @@ function checkAddresses(addresses: readonly string[], type: string, remote: bool
 }
 
 /** A domain of two names or more; a dot may end it. */
-function checkDomain(name: string, path: Path, found: Found): void {
+function checkDomain(name: string, path: Path, found: FieldErrorList): void {
   if (name === '') {
     found.push(fieldErrors.required(path));
     return;
@@ -183,7 +183,7 @@ function checkDomain(name: string, path: Path, found: Found): void {
 
 type Hints = NonNullable<NonNullable<EndpointSlice['endpoints']>[number]['hints']>;
 
-function checkHints({ forZones, forNodes }: Hints, path: Path, found: Found): void {
+function checkHints({ forZones, forNodes }: Hints, path: Path, found: FieldErrorList): void {
   for (const [list, field, problemsOf] of [
     [forZones, 'forZones', labelValueProblems],
     [forNodes, 'forNodes', dns1123SubdomainProblems],

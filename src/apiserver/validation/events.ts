@@ -1,6 +1,6 @@
 import type { Event, ObjectReference } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems } from '../../api/names.ts';
-import { addAll, checkImmutable, checkQualifiedName, checkSubdomain, type Found } from '../../api/validation/values.ts';
+import { addAll, checkImmutable, checkQualifiedName, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 
@@ -11,8 +11,8 @@ const MAX_MESSAGE = 1024;
  * Events are one kind under two groups: `strict` is events.k8s.io, which asks for more than the core group did.
  * https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
  */
-export function validateEvent(event: Event, strict: boolean): Found {
-  const found: Found = [];
+export function validateEvent(event: Event, strict: boolean): FieldErrorList {
+  const found: FieldErrorList = [];
   checkEvent(event, strict, found);
   if (!strict) return found;
   if (event.metadata.name) checkSubdomain(event.metadata.name, Path.of('metadata', 'name'), found);
@@ -30,8 +30,8 @@ export function validateEvent(event: Event, strict: boolean): Found {
   return found;
 }
 
-export function validateEventUpdate(event: Event, old: Event, strict: boolean): Found {
-  const found: Found = [];
+export function validateEventUpdate(event: Event, old: Event, strict: boolean): FieldErrorList {
+  const found: FieldErrorList = [];
   checkEvent(event, strict, found);
   if (!strict) return found;
   if (!deepEqual(event.series, old.series)) checkSeries(event, found);
@@ -72,14 +72,14 @@ const shownReference = (ref: ObjectReference | undefined): unknown => ({
 
 const shownSource = ({ source }: Event): unknown => ({ Component: source?.component ?? '', Host: source?.host ?? '' });
 
-function checkSeries({ series }: Event, found: Found): void {
+function checkSeries({ series }: Event, found: FieldErrorList): void {
   if (!series) return;
   if ((series.count ?? 0) < 2) found.push(fieldErrors.invalid(Path.of('series.count'), '', 'should be at least 2'));
   if (!series.lastObservedTime) found.push(fieldErrors.required(Path.of('series.lastObservedTime')));
 }
 
 /** What holds for both groups. Events with an eventTime are those of the newer kind, and say who reports what. */
-function checkEvent(event: Event, strict: boolean, found: Found): void {
+function checkEvent(event: Event, strict: boolean, found: FieldErrorList): void {
   const namespace = event.metadata.namespace ?? '';
   const about = event.involvedObject?.namespace ?? '';
   const home = namespace === 'default' || (event.eventTime ? namespace === 'kube-system' : namespace === '');
@@ -92,7 +92,7 @@ function checkEvent(event: Event, strict: boolean, found: Found): void {
   addAll(found, Path.of('namespace'), namespace, dns1123SubdomainProblems(namespace));
 }
 
-function checkReport(event: Event, strict: boolean, found: Found): void {
+function checkReport(event: Event, strict: boolean, found: FieldErrorList): void {
   const at = Path.of(strict ? 'reportingController' : 'reportingComponent');
   const { reportingComponent = '', message = '' } = event;
   if (!reportingComponent) found.push(fieldErrors.required(at));
@@ -105,7 +105,7 @@ function checkReport(event: Event, strict: boolean, found: Found): void {
   checkLength(message, MAX_MESSAGE, 'message', found);
 }
 
-function checkLength(value: string, most: number, field: string, found: Found): void {
+function checkLength(value: string, most: number, field: string, found: FieldErrorList): void {
   if (Buffer.byteLength(value) <= most) return;
   found.push(fieldErrors.invalid(Path.of(field), '', `can have at most ${most} characters`));
 }

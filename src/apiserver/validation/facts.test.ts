@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CronJob } from '../../api/batch/v1.gen.ts';
-import type { Found } from '../../api/validation/values.ts';
+import type { FieldErrorList } from '../../api/validation/values.ts';
 import { Path } from '../../schema/field-error.ts';
 import { cidrProblem, ipProblem } from './addresses.ts';
 import { validateCronJob } from './cron-job.ts';
@@ -50,7 +50,7 @@ describe('addresses and ranges', () => {
 
 it('a domain-prefixed path is complained of part by part', () => {
   const bodies = (value: string): readonly string[] => {
-    const found: Found = [];
+    const found: FieldErrorList = [];
     checkDomainPrefixedPath(value, Path.of('x'), found);
     return found.map(({ body }) => body);
   };

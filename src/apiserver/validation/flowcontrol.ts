@@ -10,7 +10,7 @@ import {
   addAll,
   checkLabel1123,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   inclusiveRange,
   required,
 } from '../../api/validation/values.ts';
@@ -33,8 +33,8 @@ type ResourceRule = NonNullable<Rule['resourceRules']>[number];
 type NonResourceRule = NonNullable<Rule['nonResourceRules']>[number];
 
 /** https://kubernetes.io/docs/concepts/cluster-administration/flow-control/ */
-export function validateFlowSchema({ metadata, spec, status }: FlowSchema): Found {
-  const found: Found = [];
+export function validateFlowSchema({ metadata, spec, status }: FlowSchema): FieldErrorList {
+  const found: FieldErrorList = [];
   const { matchingPrecedence: precedence } = spec;
   const at = SPEC.child('matchingPrecedence');
   if (precedence < 1) found.push(fieldErrors.invalid(at, precedence, 'must be a positive value'));
@@ -64,15 +64,15 @@ export function validateFlowSchema({ metadata, spec, status }: FlowSchema): Foun
   return found;
 }
 
-export function validateFlowSchemaStatusUpdate({ status }: FlowSchema): Found {
-  const found: Found = [];
+export function validateFlowSchemaStatusUpdate({ status }: FlowSchema): FieldErrorList {
+  const found: FieldErrorList = [];
   checkConditions(status?.conditions, found);
   return found;
 }
 
 type Conditions = readonly (FlowSchemaCondition | PriorityLevelConfigurationCondition)[] | undefined;
 
-function checkConditions(conditions: Conditions, found: Found): void {
+function checkConditions(conditions: Conditions, found: FieldErrorList): void {
   const types = new Set<string>();
   for (const [i, { type = '' }] of (conditions ?? []).entries()) {
     const at = STATUS.child('conditions').index(i).child('type');
@@ -82,7 +82,7 @@ function checkConditions(conditions: Conditions, found: Found): void {
   }
 }
 
-function checkRule({ subjects, resourceRules, nonResourceRules }: Rule, path: Path, found: Found): void {
+function checkRule({ subjects, resourceRules, nonResourceRules }: Rule, path: Path, found: FieldErrorList): void {
   if (!subjects?.length) {
     found.push(fieldErrors.required(path.child('subjects'), 'subjects must contain at least one value'));
   }
@@ -102,7 +102,7 @@ function checkRule({ subjects, resourceRules, nonResourceRules }: Rule, path: Pa
 const parts = { User: 'user', Group: 'group', ServiceAccount: 'serviceAccount' } as const;
 const owners = { user: 'User', group: 'Group', serviceAccount: 'ServiceAccount' } as const;
 
-function checkSubject(subject: Subject, path: Path, found: Found): void {
+function checkSubject(subject: Subject, path: Path, found: FieldErrorList): void {
   const { kind, serviceAccount } = subject;
   if (kind !== 'User' && kind !== 'Group' && kind !== 'ServiceAccount') {
     found.push(fieldErrors.notSupported(path.child('kind'), kind ?? '', ['Group', 'ServiceAccount', 'User']));
@@ -129,7 +129,7 @@ function checkSubject(subject: Subject, path: Path, found: Found): void {
 }
 
 /** A list that names everything with '*' names nothing else. */
-function checkWildcard(list: readonly string[], path: Path, what: string, found: Found): boolean {
+function checkWildcard(list: readonly string[], path: Path, what: string, found: FieldErrorList): boolean {
   if (!list.includes('*')) return false;
   if (list.length > 1) {
     found.push(fieldErrors.invalid(path, list, `if '*' is present, must not specify other ${what}`));
@@ -137,7 +137,7 @@ function checkWildcard(list: readonly string[], path: Path, what: string, found:
   return true;
 }
 
-function checkVerbs(given: readonly string[] | undefined, path: Path, found: Found): void {
+function checkVerbs(given: readonly string[] | undefined, path: Path, found: FieldErrorList): void {
   const at = path.child('verbs');
   if (!given?.length) found.push(fieldErrors.required(at, 'verbs must contain at least one value'));
   else if (!checkWildcard(given, at, 'verbs', found) && !given.every((verb) => verbs.includes(verb))) {
@@ -145,7 +145,7 @@ function checkVerbs(given: readonly string[] | undefined, path: Path, found: Fou
   }
 }
 
-function checkResourceRule(rule: ResourceRule, path: Path, found: Found): void {
+function checkResourceRule(rule: ResourceRule, path: Path, found: FieldErrorList): void {
   checkVerbs(rule.verbs, path, found);
   const groups = path.child('apiGroups');
   if (!rule.apiGroups?.length) {
@@ -173,7 +173,7 @@ function checkResourceRule(rule: ResourceRule, path: Path, found: Found): void {
   }
 }
 
-function checkNonResourceRule(rule: NonResourceRule, path: Path, found: Found): void {
+function checkNonResourceRule(rule: NonResourceRule, path: Path, found: FieldErrorList): void {
   checkVerbs(rule.verbs, path, found);
   const at = path.child('nonResourceURLs');
   const urls = rule.nonResourceURLs ?? [];
@@ -199,8 +199,8 @@ function urlProblem(url: string): string | undefined {
 
 const ZERO_SHARES = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares';
 
-export function validatePriorityLevel({ metadata, spec, status }: PriorityLevelConfiguration): Found {
-  const found: Found = [];
+export function validatePriorityLevel({ metadata, spec, status }: PriorityLevelConfiguration): FieldErrorList {
+  const found: FieldErrorList = [];
   if (metadata.annotations?.[ZERO_SHARES] !== undefined) {
     found.push(fieldErrors.forbidden(Path.of('metadata', 'annotations'), `annotation '${ZERO_SHARES}' is forbidden`));
   }
@@ -236,8 +236,8 @@ export function validatePriorityLevel({ metadata, spec, status }: PriorityLevelC
   return found;
 }
 
-export function validatePriorityLevelStatusUpdate({ status }: PriorityLevelConfiguration): Found {
-  const found: Found = [];
+export function validatePriorityLevelStatusUpdate({ status }: PriorityLevelConfiguration): FieldErrorList {
+  const found: FieldErrorList = [];
   checkConditions(status?.conditions, found);
   return found;
 }
@@ -245,17 +245,17 @@ export function validatePriorityLevelStatusUpdate({ status }: PriorityLevelConfi
 type Limited = NonNullable<PriorityLevelConfiguration['spec']['limited']>;
 type Exempt = NonNullable<PriorityLevelConfiguration['spec']['exempt']>;
 
-function checkShares({ nominalConcurrencyShares: shares }: Exempt, path: Path, found: Found): void {
+function checkShares({ nominalConcurrencyShares: shares }: Exempt, path: Path, found: FieldErrorList): void {
   if (shares === undefined || shares >= 0) return;
   found.push(fieldErrors.invalid(path.child('nominalConcurrencyShares'), shares, 'must be a non-negative integer'));
 }
 
-function checkLendable({ lendablePercent: lendable }: Exempt, path: Path, found: Found): void {
+function checkLendable({ lendablePercent: lendable }: Exempt, path: Path, found: FieldErrorList): void {
   if (lendable === undefined || (lendable >= 0 && lendable <= 100)) return;
   found.push(fieldErrors.invalid(path.child('lendablePercent'), lendable, inclusiveRange(0, 100)));
 }
 
-function checkLimited(limited: Limited, path: Path, found: Found): void {
+function checkLimited(limited: Limited, path: Path, found: FieldErrorList): void {
   checkShares(limited, path, found);
   checkLimitResponse(limited.limitResponse, path.child('limitResponse'), found);
   checkLendable(limited, path, found);
@@ -265,7 +265,7 @@ function checkLimited(limited: Limited, path: Path, found: Found): void {
   found.push(fieldErrors.invalid(path.child('borrowingLimitPercent'), borrowed, why));
 }
 
-function checkLimitResponse({ type, queuing }: NonNullable<Limited['limitResponse']>, at: Path, found: Found): void {
+function checkLimitResponse({ type, queuing }: NonNullable<Limited['limitResponse']>, at: Path, found: FieldErrorList): void {
   if (type === 'Reject') {
     if (queuing) {
       const why = 'must be nil if limited.limitResponse.type is not Limited';
@@ -281,7 +281,7 @@ function checkLimitResponse({ type, queuing }: NonNullable<Limited['limitRespons
 
 type Queuing = NonNullable<NonNullable<Limited['limitResponse']>['queuing']>;
 
-function checkQueues({ queueLengthLimit, queues, handSize }: Queuing, path: Path, found: Found): void {
+function checkQueues({ queueLengthLimit, queues, handSize }: Queuing, path: Path, found: FieldErrorList): void {
   const wrong = (field: string, value: number, why: string): void => {
     found.push(fieldErrors.invalid(path.child(field), value, why));
   };

@@ -1,5 +1,5 @@
 import type { Job } from '../../api/batch/v1.gen.ts';
-import { checkNonNegative, type Found, IMMUTABLE } from '../../api/validation/values.ts';
+import { checkNonNegative, type FieldErrorList, IMMUTABLE } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
@@ -33,8 +33,8 @@ function changes(status: Status, old: Status) {
 }
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/job/#managedby */
-export function validateJobStatusUpdate(job: Job, { status: old }: Job): Found {
-  const found: Found = [];
+export function validateJobStatusUpdate(job: Job, { status: old }: Job): FieldErrorList {
+  const found: FieldErrorList = [];
   const { status } = job;
   for (const name of ['active', 'succeeded', 'failed', 'ready', 'terminating'] as const) {
     checkNonNegative(status[name], STATUS, name, found);
@@ -52,11 +52,11 @@ export function validateJobStatusUpdate(job: Job, { status: old }: Job): Found {
 
 type Changes = ReturnType<typeof changes>;
 
-const whole = (why: string, found: Found): void => {
+const whole = (why: string, found: FieldErrorList): void => {
   found.push(invalidWhole(CONDITIONS, why));
 };
 
-function checkUncounted({ uncountedTerminatedPods: pods }: Status, found: Found): void {
+function checkUncounted({ uncountedTerminatedPods: pods }: Status, found: FieldErrorList): void {
   const seen = new Set<string>();
   for (const end of ['succeeded', 'failed'] as const) {
     for (const [i, uid] of (pods?.[end] ?? []).entries()) {
@@ -69,7 +69,7 @@ function checkUncounted({ uncountedTerminatedPods: pods }: Status, found: Found)
 }
 
 /** What a Job says of its end agrees with itself. */
-function checkCompletion(status: Status, changed: Changes, found: Found): void {
+function checkCompletion(status: Status, changed: Changes, found: FieldErrorList): void {
   const { startTime, completionTime } = status;
   const complete = is(status, 'Complete');
   const ended = changed.field('completionTime');
@@ -100,7 +100,7 @@ function checkCompletion(status: Status, changed: Changes, found: Found): void {
 }
 
 /** A finished Job has begun, and all its pods are counted. */
-function checkFinished({ spec, status }: Job, changed: Changes, found: Found): void {
+function checkFinished({ spec, status }: Job, changed: Changes, found: FieldErrorList): void {
   if (!isFinished(status)) return;
   const { active = 0, startTime, uncountedTerminatedPods: uncounted } = status;
   if ((changed.finished || changed.active) && active > 0) {
@@ -117,7 +117,7 @@ function checkFinished({ spec, status }: Job, changed: Changes, found: Found): v
   }
 }
 
-function checkPods(status: Status, changed: Changes, found: Found): void {
+function checkPods(status: Status, changed: Changes, found: FieldErrorList): void {
   const { active = 0, terminating = 0, ready } = status;
   if ((changed.finished || changed.field('terminating')) && terminating > 0 && isFinished(status)) {
     const why = 'terminating>0 is invalid for finished job';
@@ -128,7 +128,7 @@ function checkPods(status: Status, changed: Changes, found: Found): void {
   }
 }
 
-function checkIndexes({ spec, status }: Job, changed: Changes, found: Found): void {
+function checkIndexes({ spec, status }: Job, changed: Changes, found: FieldErrorList): void {
   const { completedIndexes = '', failedIndexes } = status;
   const { completions, backoffLimitPerIndex } = spec;
   const failed = failedIndexes !== undefined && changed.field('failedIndexes');
@@ -153,7 +153,7 @@ function checkIndexes({ spec, status }: Job, changed: Changes, found: Found): vo
 }
 
 /** A Job ends in one way. */
-function checkEnds({ spec, status }: Job, found: Found): void {
+function checkEnds({ spec, status }: Job, found: FieldErrorList): void {
   const success = is(status, 'SuccessCriteriaMet');
   if (success && is(status, 'Failed')) whole('cannot set SuccessCriteriaMet=True and Failed=true conditions', found);
   if (success && is(status, 'FailureTarget')) {
@@ -165,7 +165,7 @@ function checkEnds({ spec, status }: Job, found: Found): void {
 }
 
 /** Counts only grow, and what is done is done. */
-function checkSteps({ spec, status }: Job, old: Status, found: Found): void {
+function checkSteps({ spec, status }: Job, old: Status, found: FieldErrorList): void {
   for (const type of ['Failed', 'Complete', 'FailureTarget']) {
     if (is(old, type) && !is(status, type)) whole(`cannot disable the terminal ${type}=True condition`, found);
   }

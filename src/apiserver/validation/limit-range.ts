@@ -2,7 +2,7 @@ import type { LimitRange, LimitRangeItem } from '../../api/core/v1.gen.ts';
 import { qualifiedNameProblems } from '../../api/names.ts';
 import { quantityOf } from '../../api/pod-resources.ts';
 import { checkContainerResourceName, checkResourceName, mayOvercommit } from '../../api/validation/resources.ts';
-import { addAll, type Found } from '../../api/validation/values.ts';
+import { addAll, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { compareQuantities, quantityNumber } from '../../schema/quantity.ts';
 
@@ -11,8 +11,8 @@ const limitTypes = ['Pod', 'Container', 'PersistentVolumeClaim'];
 type List = 'max' | 'min' | 'default' | 'defaultRequest' | 'maxLimitRequestRatio';
 
 /** https://kubernetes.io/docs/concepts/policy/limit-range/ */
-export function validateLimitRange({ spec }: LimitRange): Found {
-  const found: Found = [];
+export function validateLimitRange({ spec }: LimitRange): FieldErrorList {
+  const found: FieldErrorList = [];
   const types = new Set<string>();
   for (const [i, item] of (spec.limits ?? []).entries()) {
     const { type } = item;
@@ -29,7 +29,7 @@ export function validateLimitRange({ spec }: LimitRange): Found {
   return found;
 }
 
-function checkLimit(item: LimitRangeItem, path: Path, found: Found): void {
+function checkLimit(item: LimitRangeItem, path: Path, found: FieldErrorList): void {
   const names = new Set<string>();
   const checkNames = (list: List): void => {
     for (const name of Object.keys(item[list] ?? {})) {
@@ -55,7 +55,7 @@ function checkLimit(item: LimitRangeItem, path: Path, found: Found): void {
 }
 
 /** min <= defaultRequest <= default <= max, and the ratio within what min and max allow. */
-function checkAmounts(item: LimitRangeItem, name: string, path: Path, found: Found): void {
+function checkAmounts(item: LimitRangeItem, name: string, path: Path, found: FieldErrorList): void {
   const amount = (list: List): string | undefined => quantityOf(item[list] ?? {}, name);
   const ofPods = item.type === 'Pod';
   const [min, max, ratio] = [amount('min'), amount('max'), amount('maxLimitRequestRatio')];

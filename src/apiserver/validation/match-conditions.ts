@@ -1,6 +1,6 @@
 /** Conditions of webhooks and policies: expressions that must compile. https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#matching-requests-matchconditions */
 import type { MatchCondition } from '../../api/admissionregistration/v1.gen.ts';
-import { checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { AdmissionCompiler, type AdmissionScope } from '../../cel/admission.ts';
 import { BOOL, type CelType } from '../../cel/types.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
@@ -12,7 +12,7 @@ export function checkMatchConditions(
   conditions: readonly MatchCondition[] | undefined,
   params: boolean,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const count = conditions?.length ?? 0;
   if (count > MAX_CONDITIONS) found.push(fieldErrors.tooMany(path, count, MAX_CONDITIONS));
@@ -36,7 +36,7 @@ export function checkExpression(
   scope: AdmissionScope,
   types: readonly CelType[],
   path: Path,
-  found: Found,
+  found: FieldErrorList,
   shown = expression,
 ): void {
   const condition = compiler.condition(expression, scope, types);

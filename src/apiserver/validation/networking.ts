@@ -9,7 +9,7 @@ import {
   checkOptionalEnum,
   checkSubdomain,
   checkWildcardSubdomain,
-  type Found,
+  type FieldErrorList,
   portNameProblems,
   portProblems,
   required,
@@ -26,7 +26,7 @@ const pathTypes = ['Exact', 'ImplementationSpecific', 'Prefix'];
 export const INGRESS_CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
 
 /** https://kubernetes.io/docs/concepts/services-networking/ingress/ */
-export function validateIngress(ingress: Ingress): Found {
+export function validateIngress(ingress: Ingress): FieldErrorList {
   const found = validateIngressUpdate(ingress);
   const annotation = ingress.metadata.annotations?.[INGRESS_CLASS_ANNOTATION];
   const name = ingress.spec.ingressClassName;
@@ -37,8 +37,8 @@ export function validateIngress(ingress: Ingress): Found {
   return found;
 }
 
-export function validateIngressUpdate({ spec }: Ingress): Found {
-  const found: Found = [];
+export function validateIngressUpdate({ spec }: Ingress): FieldErrorList {
+  const found: FieldErrorList = [];
   if (!spec.rules?.length && !spec.defaultBackend) {
     const why = 'either `defaultBackend` or `rules` must be specified';
     found.push(fieldErrors.invalid(SPEC, asGiven(spec, 'rules'), why));
@@ -69,7 +69,7 @@ export function validateIngressUpdate({ spec }: Ingress): Found {
   return found;
 }
 
-function checkHost(host: string, path: Path, found: Found): void {
+function checkHost(host: string, path: Path, found: FieldErrorList): void {
   if (looseAddress(host) !== undefined) found.push(fieldErrors.invalid(path, host, NOT_A_NAME));
   if (host.includes('*')) checkWildcardSubdomain(host, path, found);
   else checkSubdomain(host, path, found);
@@ -78,7 +78,7 @@ function checkHost(host: string, path: Path, found: Found): void {
 const badSequences = ['//', '/./', '/../', '%2f', '%2F'];
 const badEndings = ['/..', '/.'];
 
-function checkPath(path: string, type: string | undefined, at: Path, found: Found): void {
+function checkPath(path: string, type: string | undefined, at: Path, found: FieldErrorList): void {
   if (type === undefined) {
     found.push(fieldErrors.required(at.child('pathType'), 'pathType must be specified'));
     return;
@@ -102,7 +102,7 @@ function checkPath(path: string, type: string | undefined, at: Path, found: Foun
   }
 }
 
-function checkBackend({ service, resource }: IngressBackend, path: Path, found: Found): void {
+function checkBackend({ service, resource }: IngressBackend, path: Path, found: FieldErrorList): void {
   if (service && resource) {
     found.push(fieldErrors.invalid(path, '', 'cannot set both resource and service backends'));
     return;
@@ -130,7 +130,7 @@ interface TypedReference {
   readonly name: string;
 }
 
-function checkTypedReference({ apiGroup, kind, name }: TypedReference, path: Path, found: Found): void {
+function checkTypedReference({ apiGroup, kind, name }: TypedReference, path: Path, found: FieldErrorList): void {
   // Where nothing is said it may be null.
   if ((apiGroup ?? undefined) !== undefined) checkSubdomain(apiGroup ?? '', path.child('apiGroup'), found);
   if (required(kind, path, 'kind', found)) checkPathSegment(kind, path.child('kind'), found);
@@ -138,8 +138,8 @@ function checkTypedReference({ apiGroup, kind, name }: TypedReference, path: Pat
 }
 
 /** Addresses under which an Ingress is reached, as whoever serves it tells. */
-export function validateIngressStatusUpdate({ status }: Ingress): Found {
-  const found: Found = [];
+export function validateIngressStatusUpdate({ status }: Ingress): FieldErrorList {
+  const found: FieldErrorList = [];
   for (const [i, { ip, hostname }] of (status?.loadBalancer?.ingress ?? []).entries()) {
     const at = Path.of('status', 'loadBalancer', 'ingress').index(i);
     if (ip) checkIp(ip, at.child('ip'), found);
@@ -149,15 +149,15 @@ export function validateIngressStatusUpdate({ status }: Ingress): Found {
 }
 
 /** The name under which a load balancer is reached. */
-export function checkIngressHost(hostname: string, path: Path, found: Found): void {
+export function checkIngressHost(hostname: string, path: Path, found: FieldErrorList): void {
   checkSubdomain(hostname, path, found);
   if (looseAddress(hostname) !== undefined) found.push(fieldErrors.invalid(path, hostname, NOT_A_NAME));
 }
 
 const NOT_A_NAME = 'must be a DNS name, not an IP address';
 
-export function validateIngressClass({ spec }: IngressClass): Found {
-  const found: Found = [];
+export function validateIngressClass({ spec }: IngressClass): FieldErrorList {
+  const found: FieldErrorList = [];
   const { controller = '', parameters } = spec;
   const at = SPEC.child('controller');
   if (controller.length > 250) found.push(fieldErrors.tooLong(at, 250));
@@ -176,19 +176,19 @@ export function validateIngressClass({ spec }: IngressClass): Found {
   return found;
 }
 
-export function validateIngressClassUpdate(ingressClass: IngressClass, old: IngressClass): Found {
-  const found: Found = [];
+export function validateIngressClassUpdate(ingressClass: IngressClass, old: IngressClass): FieldErrorList {
+  const found: FieldErrorList = [];
   checkImmutable(ingressClass.spec.controller ?? '', old.spec.controller ?? '', SPEC.child('controller'), found);
   return [...found, ...validateIngressClass(ingressClass)];
 }
 
 /** https://kubernetes.io/docs/concepts/services-networking/network-policies/ */
-export const validateNetworkPolicy = (policy: NetworkPolicy): Found => checkPolicy(policy, new Set());
-export const validateNetworkPolicyUpdate = (policy: NetworkPolicy, old: NetworkPolicy): Found =>
+export const validateNetworkPolicy = (policy: NetworkPolicy): FieldErrorList => checkPolicy(policy, new Set());
+export const validateNetworkPolicyUpdate = (policy: NetworkPolicy, old: NetworkPolicy): FieldErrorList =>
   checkPolicy(policy, rangesOf(old));
 
-function checkPolicy({ spec }: NetworkPolicy, known: ReadonlySet<string>): Found {
-  const found: Found = [];
+function checkPolicy({ spec }: NetworkPolicy, known: ReadonlySet<string>): FieldErrorList {
+  const found: FieldErrorList = [];
   checkLabelSelector(spec.podSelector, SPEC.child('podSelector'), found);
   for (const [i, { ports, from }] of (spec.ingress ?? []).entries()) {
     const at = SPEC.child('ingress').index(i);
@@ -216,7 +216,7 @@ function checkPolicy({ spec }: NetworkPolicy, known: ReadonlySet<string>): Found
 type PolicyPorts = NonNullable<NetworkPolicy['spec']['ingress']>[number]['ports'];
 type Peers = NonNullable<NetworkPolicy['spec']['ingress']>[number]['from'];
 
-function checkPolicyPorts(ports: PolicyPorts, path: Path, found: Found): void {
+function checkPolicyPorts(ports: PolicyPorts, path: Path, found: FieldErrorList): void {
   for (const [i, { protocol, port, endPort }] of (ports ?? []).entries()) {
     const at = path.index(i);
     const wrongEnd = (value: number, why: string): void => {
@@ -241,7 +241,7 @@ function checkPolicyPorts(ports: PolicyPorts, path: Path, found: Found): void {
   }
 }
 
-function checkPeers(peers: Peers, path: Path, known: ReadonlySet<string>, found: Found): void {
+function checkPeers(peers: Peers, path: Path, known: ReadonlySet<string>, found: FieldErrorList): void {
   for (const [i, { podSelector, namespaceSelector, ipBlock }] of (peers ?? []).entries()) {
     const at = path.index(i);
     checkLabelSelector(podSelector, at.child('podSelector'), found);
@@ -259,7 +259,7 @@ function checkPeers(peers: Peers, path: Path, known: ReadonlySet<string>, found:
 type Block = NonNullable<NonNullable<Peers>[number]['ipBlock']>;
 
 /** `known`: ranges that were there before may stay as they are. */
-function checkBlock({ cidr, except }: Block, path: Path, known: ReadonlySet<string>, found: Found): void {
+function checkBlock({ cidr, except }: Block, path: Path, known: ReadonlySet<string>, found: FieldErrorList): void {
   if (!required(cidr, path, 'cidr', found)) return;
   const check = (range: string, at: Path): boolean => {
     const problem = cidrProblem(range);

@@ -6,7 +6,7 @@ import type {
 } from '../../api/core/v1.gen.ts';
 import { checkLabelSelector } from '../../api/validation/label-selector.ts';
 import { checkQuantity, isNative } from '../../api/validation/resources.ts';
-import { checkLabel1123, checkQualifiedName, checkSubdomain, type Found } from '../../api/validation/values.ts';
+import { checkLabel1123, checkQualifiedName, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { givenEmptyCopier } from '../../schema/given-empty.ts';
@@ -28,7 +28,7 @@ const resizeStatuses = [
 export function checkAccessModes(
   modes: readonly string[] | undefined,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
   missing = 'at least 1 access mode is required',
 ): void {
   const at = path.child('accessModes');
@@ -42,14 +42,14 @@ export function checkAccessModes(
   }
 }
 
-export function checkVolumeMode(mode: string | undefined, path: Path, found: Found): void {
+export function checkVolumeMode(mode: string | undefined, path: Path, found: FieldErrorList): void {
   const modes = ['Block', 'Filesystem'];
   if (mode !== undefined && !modes.includes(mode)) {
     found.push(fieldErrors.notSupported(path.child('volumeMode'), mode, modes));
   }
 }
 
-export function checkClaimSpec(spec: PersistentVolumeClaimSpec, path: Path, found: Found): void {
+export function checkClaimSpec(spec: PersistentVolumeClaimSpec, path: Path, found: FieldErrorList): void {
   if (!spec.accessModes?.length) checkAccessModes(undefined, path, found);
   checkLabelSelector(spec.selector, path.child('selector'), found);
   if (spec.accessModes?.length) checkAccessModes(spec.accessModes, path, found);
@@ -67,7 +67,7 @@ export function checkClaimSpec(spec: PersistentVolumeClaimSpec, path: Path, foun
   }
 }
 
-function checkDataSources({ dataSource, dataSourceRef }: PersistentVolumeClaimSpec, path: Path, found: Found): void {
+function checkDataSources({ dataSource, dataSourceRef }: PersistentVolumeClaimSpec, path: Path, found: FieldErrorList): void {
   if (dataSource) checkReference(dataSource, path.child('dataSource'), found);
   if (dataSourceRef) checkReference(dataSourceRef, path.child('dataSourceRef'), found);
   const { namespace } = dataSourceRef ?? {};
@@ -87,7 +87,7 @@ function checkDataSources({ dataSource, dataSourceRef }: PersistentVolumeClaimSp
 function checkReference(
   { apiGroup, kind, name }: TypedLocalObjectReference | TypedObjectReference,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (!name) found.push(fieldErrors.required(path.child('name')));
   if (!kind) found.push(fieldErrors.required(path.child('kind')));
@@ -99,8 +99,8 @@ function checkReference(
   } else checkSubdomain(apiGroup, path.child('apiGroup'), found);
 }
 
-export function validateClaim(claim: PersistentVolumeClaim): Found {
-  const found: Found = [];
+export function validateClaim(claim: PersistentVolumeClaim): FieldErrorList {
+  const found: FieldErrorList = [];
   checkClaimSpec(claim.spec, SPEC, found);
   return found;
 }
@@ -111,7 +111,7 @@ const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 type Changing = { -readonly [F in keyof PersistentVolumeClaimSpec]: PersistentVolumeClaimSpec[F] };
 
 /** A bound claim may grow and change its attributes class; everything else stays. */
-export function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): Found {
+export function validateClaimUpdate(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): FieldErrorList {
   const found = validateClaim(claim);
   const changed: Changing = { ...claim.spec };
   givenEmptyCopier(claim.spec)?.(changed);
@@ -156,7 +156,7 @@ function checkClassChange(
   claim: PersistentVolumeClaim,
   old: PersistentVolumeClaim,
   changed: Changing,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const annotated = old.metadata.annotations?.[CLASS_ANNOTATION];
   const annotation = claim.metadata.annotations?.[CLASS_ANNOTATION];
@@ -183,7 +183,7 @@ function assign<F extends 'storageClassName' | 'volumeAttributesClassName'>(
 }
 
 /** What a claim may have more or less of: storage, and what others define. */
-function checkClaimResource(name: string, path: Path, found: Found): boolean {
+function checkClaimResource(name: string, path: Path, found: FieldErrorList): boolean {
   const before = found.length;
   checkQualifiedName(name, path, found);
   if (found.length === before && isNative(name) && name !== 'storage') {
@@ -192,15 +192,15 @@ function checkClaimResource(name: string, path: Path, found: Found): boolean {
   return found.length === before;
 }
 
-export function checkAmount(amount: string, path: Path, found: Found): boolean {
+export function checkAmount(amount: string, path: Path, found: FieldErrorList): boolean {
   const value = quantityValue(amount);
   if (value < 0n) found.push(fieldErrors.invalid(path, Number(value), 'must be a valid resource quantity'));
   return value >= 0n;
 }
 
 /** https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims */
-export function validateClaimStatusUpdate({ spec, status }: PersistentVolumeClaim): Found {
-  const found: Found = [];
+export function validateClaimStatusUpdate({ spec, status }: PersistentVolumeClaim): FieldErrorList {
+  const found: FieldErrorList = [];
   const path = Path.of('status');
   if (!spec.accessModes?.length) found.push(fieldErrors.required(Path.of('Spec', 'accessModes')));
   for (const [name, amount] of Object.entries(status.capacity ?? {})) {

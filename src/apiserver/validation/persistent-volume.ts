@@ -9,7 +9,7 @@ import {
   checkLabel1123,
   checkNoBacksteps,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   IMMUTABLE,
   required,
 } from '../../api/validation/values.ts';
@@ -55,8 +55,8 @@ const sources = [
 const reclaimPolicies: readonly string[] = ['Delete', 'Recycle', 'Retain'];
 
 /** https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
-export function validatePersistentVolume({ metadata, spec }: PersistentVolume): Found {
-  const found: Found = [];
+export function validatePersistentVolume({ metadata, spec }: PersistentVolume): FieldErrorList {
+  const found: FieldErrorList = [];
   checkAccessModes(spec.accessModes, SPEC, found, '');
   checkCapacity(spec, found);
   const policy = spec.persistentVolumeReclaimPolicy;
@@ -86,7 +86,7 @@ export function validatePersistentVolume({ metadata, spec }: PersistentVolume): 
 }
 
 /** What a volume cannot have that stands within a VolumeAttachment, where neither claims nor the scheduler see it. */
-export function checkInlineVolume(spec: PersistentVolumeSpec, path: Path, found: Found): void {
+export function checkInlineVolume(spec: PersistentVolumeSpec, path: Path, found: FieldErrorList): void {
   const context = 'in the context of inline volumes';
   const forbid = (field: string, isSet: boolean, why = 'may not be specified') => {
     if (isSet) found.push(fieldErrors.forbidden(path.child(field), `${why} ${context}`));
@@ -106,14 +106,14 @@ export function checkInlineVolume(spec: PersistentVolumeSpec, path: Path, found:
 }
 
 /** Nobody is to wipe the node. */
-function checkRecycling(spec: PersistentVolumeSpec, path: Path, found: Found): void {
+function checkRecycling(spec: PersistentVolumeSpec, path: Path, found: FieldErrorList): void {
   if (spec.persistentVolumeReclaimPolicy !== 'Recycle') return;
   if (!spec.hostPath || !/^\/+(?:\.?\/*)*$/.test(spec.hostPath.path)) return;
   const why = "may not be 'recycle' for a hostPath mount of '/'";
   found.push(fieldErrors.forbidden(path.child('persistentVolumeReclaimPolicy'), why));
 }
 
-function checkCapacity(spec: PersistentVolumeSpec, found: Found): void {
+function checkCapacity(spec: PersistentVolumeSpec, found: FieldErrorList): void {
   const { capacity } = spec;
   const at = SPEC.child('capacity');
   const amounts = Object.entries(capacity ?? {});
@@ -128,7 +128,7 @@ function checkCapacity(spec: PersistentVolumeSpec, found: Found): void {
   }
 }
 
-function checkSource(spec: PersistentVolumeSpec, name: string, path: Path, found: Found): void {
+function checkSource(spec: PersistentVolumeSpec, name: string, path: Path, found: FieldErrorList): void {
   let any = false;
   for (const source of sources) {
     if (spec[source] === undefined) continue;
@@ -146,7 +146,7 @@ function checkOne(
   spec: PersistentVolumeSpec,
   name: string,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   checkSharedSource(spec, source, { persistent: true, name }, path, found);
   const { hostPath, glusterfs, azureFile, local, csi } = spec;
@@ -173,7 +173,7 @@ function checkOne(
   if (source === 'csi' && csi) checkCsi(csi, path.child('csi'), found);
 }
 
-function checkCsi(csi: CSIPersistentVolumeSource, path: Path, found: Found): void {
+function checkCsi(csi: CSIPersistentVolumeSource, path: Path, found: FieldErrorList): void {
   checkDriver(csi.driver, path, found);
   required(csi.volumeHandle, path, 'volumeHandle', found);
   for (const field of [
@@ -220,7 +220,7 @@ function onlyNewerLabels(affinity: PersistentVolumeSpec['nodeAffinity'], old: Pe
   );
 }
 
-export function validatePersistentVolumeUpdate(volume: PersistentVolume, old: PersistentVolume): Found {
+export function validatePersistentVolumeUpdate(volume: PersistentVolume, old: PersistentVolume): FieldErrorList {
   // Kubernetes looks twice, and says everything twice.
   const wrong = validatePersistentVolume(volume);
   const found = [...wrong, ...wrong];

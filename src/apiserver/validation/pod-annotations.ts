@@ -1,7 +1,7 @@
 import type { AppArmorProfile, Container, Pod, PodSpec, SeccompProfile, Toleration } from '../../api/core/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
-import { checkDescendingPath, type Found } from '../../api/validation/values.ts';
+import { checkDescendingPath, type FieldErrorList } from '../../api/validation/values.ts';
 import { DecodeError, decode } from '../../schema/decode.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { kindOf } from '../../schema/go-type-names.ts';
@@ -23,7 +23,7 @@ export const ANNOTATIONS = Path.of('metadata', 'annotations');
 const kinds = ['initContainers', 'containers', 'ephemeralContainers'] as const;
 
 /** Annotations of pods that mean something to Kubernetes, most of them from before there were fields for it. */
-export function checkPodAnnotations(annotations: Annotations, spec: PodSpec, path: Path, found: Found): void {
+export function checkPodAnnotations(annotations: Annotations, spec: PodSpec, path: Path, found: FieldErrorList): void {
   const mirror = annotations[MIRROR];
   if (mirror !== undefined && !spec.nodeName) {
     const why = 'must set spec.nodeName if mirror pod annotation is set';
@@ -66,13 +66,13 @@ function readTolerations(text: string): readonly Toleration[] | string {
 const isCost = (text: string): boolean =>
   /^(?:0|[1-9][0-9]*|-[0-9]+)$/.test(text) && Number(text) >= -(2 ** 31) && Number(text) < 2 ** 31;
 
-function checkSeccomp(value: string, path: Path, found: Found): void {
+function checkSeccomp(value: string, path: Path, found: FieldErrorList): void {
   if (value === 'runtime/default' || value === 'docker/default' || value === 'unconfined') return;
   if (value.startsWith(LOCALHOST)) checkDescendingPath(value.slice(LOCALHOST.length), path, found);
   else found.push(fieldErrors.invalid(path, value, 'must be a valid seccomp profile'));
 }
 
-function checkAppArmor(key: string, value: string, spec: PodSpec, path: Path, found: Found): void {
+function checkAppArmor(key: string, value: string, spec: PodSpec, path: Path, found: FieldErrorList): void {
   const name = key.slice(APPARMOR.length);
   if (!kinds.some((kind) => spec[kind]?.some((container) => container.name === name))) {
     found.push(fieldErrors.invalid(path, name, 'container not found'));
@@ -87,7 +87,7 @@ const namesProfile = (key: string): boolean =>
 type Secured = Pick<Container, 'name' | 'securityContext'>;
 
 /** Where annotation and field both name a profile, they name the same. */
-export function checkProfilesMatch(annotations: Annotations, spec: PodSpec, path: Path, found: Found): void {
+export function checkProfilesMatch(annotations: Annotations, spec: PodSpec, path: Path, found: FieldErrorList): void {
   if (spec.os?.name === 'windows' || !Object.keys(annotations).some(namesProfile)) return;
   checkSeccompMatch(annotations, spec, path, found);
   for (const kind of kinds) {
@@ -101,7 +101,7 @@ export function checkProfilesMatch(annotations: Annotations, spec: PodSpec, path
   }
 }
 
-function checkSeccompMatch(annotations: Annotations, spec: PodSpec, path: Path, found: Found): void {
+function checkSeccompMatch(annotations: Annotations, spec: PodSpec, path: Path, found: FieldErrorList): void {
   const defaults = ['runtime/default', 'docker/default'];
   const profile = spec.securityContext?.seccompProfile;
   const annotation = annotations[SECCOMP_POD];
@@ -125,7 +125,7 @@ function checkMatch(
   defaults: readonly string[],
   what: string,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const types = `${what} type in annotation and field must match`;
   const same =
@@ -142,7 +142,7 @@ function checkMatch(
 }
 
 /** What an update may not do to them. */
-export function checkAnnotationUpdates(pod: Pod, old: Pod, found: Found): void {
+export function checkAnnotationUpdates(pod: Pod, old: Pod, found: FieldErrorList): void {
   const now = pod.metadata.annotations ?? {};
   const before = old.metadata.annotations ?? {};
   for (const [key, value] of Object.entries(before)) {

@@ -12,7 +12,7 @@ import {
   checkDescendingPath,
   checkEnum,
   checkLabel1123,
-  type Found,
+  type FieldErrorList,
   portNameProblems,
   portProblems,
   required,
@@ -40,7 +40,7 @@ export function checkContainers(
   containers: readonly Container[] | undefined,
   scope: PodScope,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (!containers?.length) {
     found.push(fieldErrors.required(path));
@@ -63,7 +63,7 @@ export function checkInitContainers(
   regular: readonly Container[] | undefined,
   scope: PodScope,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (!containers?.length) return;
   const names = new Set((regular ?? []).map(({ name }) => name));
@@ -121,7 +121,7 @@ export function checkEphemeralContainers(
   others: readonly Container[],
   scope: PodScope,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (!containers?.length) return;
   const names = new Set(others.map(({ name }) => name));
@@ -147,7 +147,7 @@ export function checkEphemeralContainers(
 }
 
 /** Only of pods: templates may be padded, as old clients made them. */
-export function checkImagePadding(image: string | undefined, path: Path, found: Found): void {
+export function checkImagePadding(image: string | undefined, path: Path, found: FieldErrorList): void {
   if (image !== undefined && image.trim() !== image) {
     found.push(fieldErrors.invalid(path.child('image'), image, 'must not have leading or trailing whitespace'));
   }
@@ -157,7 +157,7 @@ const messagePolicies = ['File', 'FallbackToLogsOnError'];
 const pullPolicies = ['Always', 'IfNotPresent', 'Never'];
 const protocols = ['SCTP', 'TCP', 'UDP'];
 
-function checkCommon(container: Container, scope: PodScope, path: Path, found: Found): void {
+function checkCommon(container: Container, scope: PodScope, path: Path, found: FieldErrorList): void {
   if (required(container.name, path, 'name', found)) checkLabel1123(container.name, path.child('name'), found);
   required(container.image, path, 'image', found);
   checkEnum(container.terminationMessagePolicy, messagePolicies, path.child('terminationMessagePolicy'), found);
@@ -182,7 +182,7 @@ function checkCommon(container: Container, scope: PodScope, path: Path, found: F
   }
 }
 
-function checkPorts(ports: readonly ContainerPort[], path: Path, found: Found): void {
+function checkPorts(ports: readonly ContainerPort[], path: Path, found: FieldErrorList): void {
   const names = new Set<string>();
   ports.forEach(({ name, containerPort, hostPort, protocol }, i) => {
     const at = path.index(i);
@@ -199,7 +199,7 @@ function checkPorts(ports: readonly ContainerPort[], path: Path, found: Found): 
   });
 }
 
-function checkHostPorts(containers: readonly Container[], path: Path, found: Found): void {
+function checkHostPorts(containers: readonly Container[], path: Path, found: FieldErrorList): void {
   let taken: Set<string> | undefined;
   containers.forEach(({ ports }, i) => {
     ports?.forEach(({ protocol, hostIP = '', hostPort }, j) => {
@@ -226,7 +226,7 @@ function checkMounts(
   container: Container,
   volumes: ReadonlyMap<string, Volume>,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const points = new Set<string>();
   mounts.forEach((mount, i) => {
@@ -257,7 +257,7 @@ function checkMounts(
   });
 }
 
-function checkPropagation(propagation: string, container: Container, path: Path, found: Found): void {
+function checkPropagation(propagation: string, container: Container, path: Path, found: FieldErrorList): void {
   const at = path.child('mountPropagation');
   const all = ['Bidirectional', 'HostToContainer', 'None'];
   if (!all.includes(propagation)) found.push(fieldErrors.notSupported(at, propagation, all));
@@ -266,7 +266,7 @@ function checkPropagation(propagation: string, container: Container, path: Path,
   }
 }
 
-function checkRecursiveReadOnly(mount: VolumeMount, path: Path, found: Found): void {
+function checkRecursiveReadOnly(mount: VolumeMount, path: Path, found: FieldErrorList): void {
   const { recursiveReadOnly: mode, readOnly, mountPropagation } = mount;
   if (mode === undefined || mode === 'Disabled') return;
   if (mode !== 'Enabled' && mode !== 'IfPossible') {
@@ -284,7 +284,7 @@ function checkDevices(
   mounts: Places,
   volumes: ReadonlyMap<string, Volume>,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const names = new Set<string>();
   const points = new Set<string>();
@@ -312,7 +312,7 @@ function checkDevices(
   }
 }
 
-function checkResizePolicy(container: Container, restartPolicy: string, path: Path, found: Found): void {
+function checkResizePolicy(container: Container, restartPolicy: string, path: Path, found: FieldErrorList): void {
   const seen = new Set<string>();
   for (const [i, { resourceName, restartPolicy: policy }] of (container.resizePolicy ?? []).entries()) {
     if (seen.has(resourceName)) found.push(fieldErrors.duplicate(path.index(i), resourceName));
@@ -332,7 +332,7 @@ const exitCodeOperators: readonly string[] = ['In', 'NotIn'];
 const MAX_RULES = 20;
 const MAX_EXIT_CODES = 255;
 
-function checkRestartPolicy({ restartPolicy, restartPolicyRules }: Container, path: Path, found: Found): void {
+function checkRestartPolicy({ restartPolicy, restartPolicyRules }: Container, path: Path, found: FieldErrorList): void {
   if (restartPolicy === undefined) {
     if (!restartPolicyRules?.length) return;
     const why = 'must specify restartPolicy when restart rules are used';

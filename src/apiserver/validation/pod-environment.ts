@@ -6,7 +6,7 @@ import {
   checkSubdomain,
   configKeyProblems,
   environmentNameProblems,
-  type Found,
+  type FieldErrorList,
   required,
 } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
@@ -26,7 +26,7 @@ const environmentFields = [
 ];
 const ONE_FIELD = 'may not have more than one field specified at a time';
 
-export function checkEnvironment(variables: readonly EnvVar[], path: Path, found: Found): void {
+export function checkEnvironment(variables: readonly EnvVar[], path: Path, found: FieldErrorList): void {
   variables.forEach(({ name, value, valueFrom }, i) => {
     // As nearly all are.
     if (!valueFrom && name && environmentNameProblems(name).length === 0) return;
@@ -50,19 +50,19 @@ export function checkEnvironment(variables: readonly EnvVar[], path: Path, found
   });
 }
 
-function checkKeyRef({ name, key }: { name?: string; key: string }, path: Path, found: Found): void {
+function checkKeyRef({ name, key }: { name?: string; key: string }, path: Path, found: FieldErrorList): void {
   checkSubdomain(name ?? '', path.child('name'), found);
   if (required(key, path, 'key', found)) addAll(found, path.child('key'), key, configKeyProblems(key));
 }
 
-function checkFileKeyRef({ key, volumeName, path: file }: FileKeySelector, path: Path, found: Found): void {
+function checkFileKeyRef({ key, volumeName, path: file }: FileKeySelector, path: Path, found: FieldErrorList): void {
   if (required(key, path, 'key', found)) addAll(found, path.child('key'), key, environmentNameProblems(key));
   if (required(volumeName, path, 'volumeName', found)) checkLabel1123(volumeName, path.child('volumeName'), found);
   if (required(file, path, 'path', found)) checkNoBacksteps(file, path.child('path'), found);
 }
 
 /** Variables come from files of volumes that the pod has to itself; `path`: of its spec. */
-export function checkVolumesOfVariables(spec: PodSpec, path: Path, found: Found): void {
+export function checkVolumesOfVariables(spec: PodSpec, path: Path, found: FieldErrorList): void {
   for (const kind of ['initContainers', 'containers', 'ephemeralContainers'] as const) {
     spec[kind]?.forEach(({ env }: { readonly env?: readonly EnvVar[] }, i: number) => {
       env?.forEach(({ valueFrom }, j) => {
@@ -78,7 +78,7 @@ export function checkVolumesOfVariables(spec: PodSpec, path: Path, found: Found)
   }
 }
 
-export function checkEnvFrom(sources: readonly EnvFromSource[], path: Path, found: Found): void {
+export function checkEnvFrom(sources: readonly EnvFromSource[], path: Path, found: FieldErrorList): void {
   for (const [i, { prefix, configMapRef, secretRef }] of sources.entries()) {
     const at = path.index(i);
     if (prefix) addAll(found, at.child('prefix'), prefix, environmentNameProblems(prefix));

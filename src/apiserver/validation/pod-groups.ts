@@ -1,15 +1,15 @@
 import type { PodSchedulingGroup } from '../../api/core/v1.gen.ts';
 import type { PodGroup, PodGroupSchedulingPolicy, Workload } from '../../api/scheduling/v1alpha2.gen.ts';
-import { addAll, checkImmutable, checkLabel1123, checkSubdomain, type Found } from '../../api/validation/values.ts';
+import { addAll, checkImmutable, checkLabel1123, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { pathSegment } from '../metadata/names.ts';
 import { checkMetaConditions } from './conditions.ts';
 
 const SPEC = Path.of('spec');
-const MOST_TEMPLATES = 8;
+const MAX_TEMPLATES = 8;
 
-export function validateWorkload({ spec }: Workload): Found {
-  const found: Found = [];
+export function validateWorkload({ spec }: Workload): FieldErrorList {
+  const found: FieldErrorList = [];
   const { controllerRef, podGroupTemplates = [] } = spec;
   if (controllerRef) {
     const at = SPEC.child('controllerRef');
@@ -19,8 +19,8 @@ export function validateWorkload({ spec }: Workload): Found {
   }
   const templates = SPEC.child('podGroupTemplates');
   if (podGroupTemplates.length === 0) found.push(fieldErrors.required(templates));
-  if (podGroupTemplates.length > MOST_TEMPLATES) {
-    found.push(fieldErrors.tooMany(templates, podGroupTemplates.length, MOST_TEMPLATES));
+  if (podGroupTemplates.length > MAX_TEMPLATES) {
+    found.push(fieldErrors.tooMany(templates, podGroupTemplates.length, MAX_TEMPLATES));
     return found;
   }
   const names = new Set<string>();
@@ -35,15 +35,15 @@ export function validateWorkload({ spec }: Workload): Found {
   return found;
 }
 
-export function validateWorkloadUpdate({ spec }: Workload, old: Workload): Found {
-  const found: Found = [];
+export function validateWorkloadUpdate({ spec }: Workload, old: Workload): FieldErrorList {
+  const found: FieldErrorList = [];
   checkImmutable(spec.controllerRef, old.spec.controllerRef, SPEC.child('controllerRef'), found, null);
   checkImmutable(spec.podGroupTemplates, old.spec.podGroupTemplates, SPEC.child('podGroupTemplates'), found, null);
   return found;
 }
 
-export function validatePodGroup({ spec }: PodGroup): Found {
-  const found: Found = [];
+export function validatePodGroup({ spec }: PodGroup): FieldErrorList {
+  const found: FieldErrorList = [];
   const { podGroupTemplateRef } = spec;
   if (podGroupTemplateRef) {
     const at = SPEC.child('podGroupTemplateRef');
@@ -61,8 +61,8 @@ export function validatePodGroup({ spec }: PodGroup): Found {
   return found;
 }
 
-export function validatePodGroupUpdate({ spec }: PodGroup, old: PodGroup): Found {
-  const found: Found = [];
+export function validatePodGroupUpdate({ spec }: PodGroup, old: PodGroup): FieldErrorList {
+  const found: FieldErrorList = [];
   checkImmutable(
     spec.podGroupTemplateRef,
     old.spec.podGroupTemplateRef,
@@ -74,19 +74,19 @@ export function validatePodGroupUpdate({ spec }: PodGroup, old: PodGroup): Found
   return found;
 }
 
-export function validatePodGroupStatusUpdate({ status }: PodGroup): Found {
-  const found: Found = [];
+export function validatePodGroupStatusUpdate({ status }: PodGroup): FieldErrorList {
+  const found: FieldErrorList = [];
   checkMetaConditions(status.conditions, Path.of('status', 'conditions'), found);
   return found;
 }
 
 /** Of pods: which group they are of. */
-export function checkSchedulingGroup({ podGroupName }: PodSchedulingGroup, path: Path, found: Found): void {
+export function checkSchedulingGroup({ podGroupName }: PodSchedulingGroup, path: Path, found: FieldErrorList): void {
   if (podGroupName === undefined) found.push(fieldErrors.required(path, 'must specify one of: `podGroupName`'));
   else checkSubdomain(podGroupName, path.child('podGroupName'), found);
 }
 
-function checkPolicy({ basic, gang }: PodGroupSchedulingPolicy, path: Path, found: Found): void {
+function checkPolicy({ basic, gang }: PodGroupSchedulingPolicy, path: Path, found: FieldErrorList): void {
   if (!basic && !gang) found.push(fieldErrors.invalid(path, '', 'must specify one of: `basic`, `gang`'));
   if (basic && gang) {
     found.push(fieldErrors.invalid(path, '{basic, gang}', 'must specify exactly one of: `basic`, `gang`'));
@@ -99,7 +99,7 @@ function checkPolicy({ basic, gang }: PodGroupSchedulingPolicy, path: Path, foun
   }
 }
 
-function checkPathSegment(value: string, path: Path, found: Found): void {
+function checkPathSegment(value: string, path: Path, found: FieldErrorList): void {
   if (!value) found.push(fieldErrors.required(path));
   else addAll(found, path, value, pathSegment(value, false));
 }

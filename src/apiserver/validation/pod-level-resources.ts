@@ -10,12 +10,12 @@ export function checkPodLevelResources(spec: PodSpec, path: Path, found: FieldEr
   const { requests = {}, limits = {} } = spec.resources ?? {};
   const less = (whole: string | undefined, part: string): whole is string =>
     whole !== undefined && compareQuantities(part, whole) > 0;
-  const complain = (at: Path, value: string, what: string, bound: string) =>
+  const report = (at: Path, value: string, what: string, bound: string) =>
     found.push(fieldErrors.invalid(at, canonicalQuantity(value), `${what} ${canonicalQuantity(bound)}`));
   for (const [name, sum] of Object.entries(containerTotals(spec, 'requests'))) {
     const whole = quantityOf(requests, name);
     if (less(whole, sum))
-      complain(
+      report(
         path.child('requests').key(name),
         whole,
         'must be greater than or equal to aggregate container requests of',
@@ -25,7 +25,7 @@ export function checkPodLevelResources(spec: PodSpec, path: Path, found: FieldEr
   for (const [name, sum] of Object.entries(containerTotals(spec, 'limits'))) {
     const whole = quantityOf(limits, name);
     if (name.startsWith('hugepages-') && less(whole, sum))
-      complain(
+      report(
         path.child('limits').key(name),
         whole,
         'must be greater than or equal to aggregate container limits of',
@@ -36,7 +36,7 @@ export function checkPodLevelResources(spec: PodSpec, path: Path, found: FieldEr
     for (const [name, limit] of Object.entries(resources?.limits ?? {})) {
       const whole = quantityOf(limits, name);
       if (less(whole, limit))
-        complain(
+        report(
           path.child('containers').index(i).key(name).child('limits'),
           limit,
           'must be less than or equal to pod limits of',

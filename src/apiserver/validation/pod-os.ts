@@ -1,11 +1,11 @@
 import type { PodSpec, SecurityContext } from '../../api/core/v1.gen.ts';
-import type { Found } from '../../api/validation/values.ts';
+import type { FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { wasGivenEmpty } from '../../schema/given-empty.ts';
 
 const containerKinds = ['initContainers', 'containers', 'ephemeralContainers'] as const;
 
-export function checkHostUsers(spec: PodSpec, path: Path, found: Found): void {
+export function checkHostUsers(spec: PodSpec, path: Path, found: FieldErrorList): void {
   if (spec.hostUsers !== false) return;
   const why = 'when `hostUsers` is false';
   for (const [shared, field] of [
@@ -24,7 +24,7 @@ export function checkHostUsers(spec: PodSpec, path: Path, found: Found): void {
 }
 
 /** Containers that are processes of a Windows host are so together, and have its network. */
-export function checkHostProcess(spec: PodSpec, path: Path, found: Found): void {
+export function checkHostProcess(spec: PodSpec, path: Path, found: FieldErrorList): void {
   const whole = spec.securityContext?.windowsOptions?.hostProcess;
   let containers = 0;
   let processes = 0;
@@ -84,7 +84,7 @@ const containersNotOnWindows = [
   'runAsGroup',
 ] as const satisfies readonly (keyof SecurityContext)[];
 
-export function checkOs(spec: PodSpec, path: Path, found: Found): void {
+export function checkOs(spec: PodSpec, path: Path, found: FieldErrorList): void {
   const name: string = spec.os?.name ?? '';
   if (name === '') found.push(fieldErrors.required(path.child('os', 'name')));
   else if (name === 'linux') checkLinux(spec, path, found);
@@ -92,7 +92,7 @@ export function checkOs(spec: PodSpec, path: Path, found: Found): void {
   else found.push(fieldErrors.notSupported(path.child('os'), name, ['linux', 'windows']));
 }
 
-function checkLinux(spec: PodSpec, path: Path, found: Found): void {
+function checkLinux(spec: PodSpec, path: Path, found: FieldErrorList): void {
   const own: [PodSpec['securityContext'], Path] = [spec.securityContext, path.child('securityContext')];
   for (const [context, at] of [own, ...containerContexts(spec, path)]) {
     if (context?.windowsOptions === undefined) continue;
@@ -100,7 +100,7 @@ function checkLinux(spec: PodSpec, path: Path, found: Found): void {
   }
 }
 
-function checkWindows(spec: PodSpec, path: Path, found: Found): void {
+function checkWindows(spec: PodSpec, path: Path, found: FieldErrorList): void {
   const { securityContext: context = {} } = spec;
   for (const field of notOnWindows) {
     if (field === 'hostPID' || field === 'hostIPC') {

@@ -3,7 +3,7 @@ import {
   addAll,
   checkNonNegative,
   checkPortNumberOrName,
-  type Found,
+  type FieldErrorList,
   headerNameProblems,
   required,
 } from '../../api/validation/values.ts';
@@ -12,7 +12,7 @@ import { fieldErrors, type Path } from '../../schema/field-error.ts';
 const ONE_HANDLER = 'may not specify more than 1 handler type';
 
 /** Probes and lifecycle hooks; `graceSeconds` is how long the pod has to end. */
-export function checkProbes(container: Container, graceSeconds: number | undefined, path: Path, found: Found): void {
+export function checkProbes(container: Container, graceSeconds: number | undefined, path: Path, found: FieldErrorList): void {
   const { lifecycle, livenessProbe, readinessProbe, startupProbe } = container;
   if (lifecycle?.postStart)
     checkHandler(lifecycle.postStart, graceSeconds, path.child('lifecycle', 'postStart'), found);
@@ -31,14 +31,14 @@ export function checkProbes(container: Container, graceSeconds: number | undefin
 }
 
 /** One whose failure restarts the container. */
-function checkRestartingProbe(probe: Probe, graceSeconds: number | undefined, path: Path, found: Found): void {
+function checkRestartingProbe(probe: Probe, graceSeconds: number | undefined, path: Path, found: FieldErrorList): void {
   checkProbe(probe, graceSeconds, path, found);
   if (probe.successThreshold !== 1) {
     found.push(fieldErrors.invalid(path.child('successThreshold'), probe.successThreshold, 'must be 1'));
   }
 }
 
-function checkProbe(probe: Probe, graceSeconds: number | undefined, path: Path, found: Found): void {
+function checkProbe(probe: Probe, graceSeconds: number | undefined, path: Path, found: FieldErrorList): void {
   checkHandler(probe, graceSeconds, path, found);
   checkNonNegative(probe.initialDelaySeconds, path, 'initialDelaySeconds', found);
   checkNonNegative(probe.timeoutSeconds, path, 'timeoutSeconds', found);
@@ -56,7 +56,7 @@ const schemes = ['HTTP', 'HTTPS'];
 type Handler = Pick<Probe, 'exec' | 'httpGet' | 'tcpSocket' | 'grpc'> & Pick<LifecycleHandler, 'sleep'>;
 const handlers = ['exec', 'httpGet', 'tcpSocket', 'grpc', 'sleep'] as const;
 
-function checkHandler(handler: Handler, graceSeconds: number | undefined, path: Path, found: Found): void {
+function checkHandler(handler: Handler, graceSeconds: number | undefined, path: Path, found: FieldErrorList): void {
   const first = handlers.find((kind) => handler[kind] !== undefined);
   if (first === undefined) {
     found.push(fieldErrors.required(path, 'must specify a handler type'));
@@ -78,7 +78,7 @@ function checkHandler(handler: Handler, graceSeconds: number | undefined, path: 
   }
 }
 
-function checkHttpGet({ path: target, port, scheme, httpHeaders }: HTTPGetAction, path: Path, found: Found): void {
+function checkHttpGet({ path: target, port, scheme, httpHeaders }: HTTPGetAction, path: Path, found: FieldErrorList): void {
   required(target, path, 'path', found);
   checkPortNumberOrName(port, path.child('port'), found);
   if (!schemes.includes(scheme ?? ''))

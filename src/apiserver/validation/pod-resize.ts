@@ -1,6 +1,6 @@
 import type { Container, Pod, PodSpec, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import { qosClass } from '../../api/pod-qos.ts';
-import type { Found } from '../../api/validation/values.ts';
+import type { FieldErrorList } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkPod } from './pod.ts';
@@ -15,8 +15,8 @@ const ONLY = 'only cpu and memory resources are mutable';
  * What can be changed of a running pod's resources: amounts of CPU and memory, within its class of service.
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
-export function validatePodResize(pod: Pod, old: Pod): Found {
-  const found: Found = [];
+export function validatePodResize(pod: Pod, old: Pod): FieldErrorList {
+  const found: FieldErrorList = [];
   checkPod(pod, found);
   if (isMirror(old)) return [fieldErrors.forbiddenWhole('static pods cannot be resized')];
   if (old.spec.os?.name === 'windows') return [fieldErrors.forbiddenWhole('windows pods cannot be resized')];
@@ -83,7 +83,7 @@ function asBefore(
   };
 }
 
-function withoutPodResize(spec: PodSpec, old: PodSpec, found: Found): PodSpec {
+function withoutPodResize(spec: PodSpec, old: PodSpec, found: FieldErrorList): PodSpec {
   const at = SPEC.child('resources');
   if (old.resources && !spec.resources) {
     found.push(fieldErrors.forbidden(at, 'pod-level resources cannot be removed'));
@@ -104,7 +104,7 @@ function withoutPodResize(spec: PodSpec, old: PodSpec, found: Found): PodSpec {
 }
 
 /** False where containers came, went or changed places, so that the rest cannot be compared. */
-function checkOrder(spec: PodSpec, old: PodSpec, found: Found): boolean {
+function checkOrder(spec: PodSpec, old: PodSpec, found: FieldErrorList): boolean {
   const before = found.length;
   for (const kind of ['containers', 'initContainers'] as const) {
     const now = spec[kind] ?? [];
@@ -127,7 +127,7 @@ function withoutResizes(
   spec: PodSpec,
   old: PodSpec,
   kind: 'containers' | 'initContainers',
-  found: Found,
+  found: FieldErrorList,
 ): readonly Container[] | undefined {
   return spec[kind]?.map((container, i) => {
     const before = old[kind]?.[i];

@@ -8,7 +8,7 @@ import type {
 } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems } from '../../api/names.ts';
 import { dottedSysctl, ipcSysctl, netSysctl } from '../../api/sysctls.ts';
-import { addAll, checkDescendingPath, checkOptionalEnum, type Found, idProblems } from '../../api/validation/values.ts';
+import { addAll, checkDescendingPath, checkOptionalEnum, type FieldErrorList, idProblems } from '../../api/validation/values.ts';
 import { asJson, fieldErrors, type Path } from '../../schema/field-error.ts';
 import { goValue } from './go-value.ts';
 
@@ -19,12 +19,12 @@ const segment = '[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
 const sysctl = `^(${segment}[\\./])*${segment}$`;
 const sysctlPattern = new RegExp(sysctl);
 
-function checkId(id: number | undefined, path: Path, found: Found): void {
+function checkId(id: number | undefined, path: Path, found: FieldErrorList): void {
   if (id !== undefined) addAll(found, path, id, idProblems(id));
 }
 
 /** https://kubernetes.io/docs/tasks/configure-pod-container/security-context/ */
-export function checkSecurityContext(context: SecurityContext, hostUsers: boolean, path: Path, found: Found): void {
+export function checkSecurityContext(context: SecurityContext, hostUsers: boolean, path: Path, found: FieldErrorList): void {
   checkId(context.runAsUser, path.child('runAsUser'), found);
   checkId(context.runAsGroup, path.child('runAsGroup'), found);
   if (context.procMount !== undefined) checkProcMount(context.procMount, hostUsers, path.child('procMount'), found);
@@ -43,7 +43,7 @@ export function checkSecurityContext(context: SecurityContext, hostUsers: boolea
   if (context.appArmorProfile) checkAppArmor(context.appArmorProfile, path.child('appArmorProfile'), found);
 }
 
-function checkProcMount(mount: string, hostUsers: boolean, path: Path, found: Found): void {
+function checkProcMount(mount: string, hostUsers: boolean, path: Path, found: FieldErrorList): void {
   const all = ['Default', 'Unmasked'];
   if (!all.includes(mount)) found.push(fieldErrors.notSupported(path, mount, all));
   else if (mount === 'Unmasked' && hostUsers) {
@@ -51,7 +51,7 @@ function checkProcMount(mount: string, hostUsers: boolean, path: Path, found: Fo
   }
 }
 
-function checkSeccomp(profile: SeccompProfile, path: Path, found: Found): void {
+function checkSeccomp(profile: SeccompProfile, path: Path, found: FieldErrorList): void {
   const { type, localhostProfile } = profile;
   if (!type) found.push(fieldErrors.required(path.child('type'), 'type is required when seccompProfile is set'));
   else if (!profileTypes.includes(type)) found.push(fieldErrors.notSupported(path.child('type'), type, profileTypes));
@@ -67,7 +67,7 @@ function checkSeccomp(profile: SeccompProfile, path: Path, found: Found): void {
   }
 }
 
-function checkAppArmor({ type, localhostProfile }: AppArmorProfile, path: Path, found: Found): void {
+function checkAppArmor({ type, localhostProfile }: AppArmorProfile, path: Path, found: FieldErrorList): void {
   const at = path.child('localhostProfile');
   const missing = 'must be set when AppArmor type is Localhost';
   if (type === 'Localhost') {
@@ -120,7 +120,7 @@ function userNameProblems(name: string): readonly string[] {
   return found;
 }
 
-function checkWindows(options: WindowsSecurityContextOptions, path: Path, found: Found): void {
+function checkWindows(options: WindowsSecurityContextOptions, path: Path, found: FieldErrorList): void {
   const { gmsaCredentialSpecName, gmsaCredentialSpec, runAsUserName } = options;
   if (gmsaCredentialSpecName !== undefined) {
     const at = path.child('gmsaCredentialSpecName');
@@ -141,7 +141,7 @@ function checkWindows(options: WindowsSecurityContextOptions, path: Path, found:
 
 /** Whose namespace a kernel parameter is of; what has none cannot be set for a pod by itself. */
 
-export function checkPodSecurityContext(spec: PodSpec, path: Path, found: Found): void {
+export function checkPodSecurityContext(spec: PodSpec, path: Path, found: FieldErrorList): void {
   const context = spec.securityContext;
   if (!context) return;
   checkId(context.fsGroup, path.child('fsGroup'), found);
@@ -164,7 +164,7 @@ export function checkPodSecurityContext(spec: PodSpec, path: Path, found: Found)
   checkOptionalEnum(seLinuxChangePolicy, ['Recursive'], path.child('seLinuxChangePolicy'), found);
 }
 
-function checkSysctls(sysctls: readonly Sysctl[], spec: PodSpec, path: Path, found: Found): void {
+function checkSysctls(sysctls: readonly Sysctl[], spec: PodSpec, path: Path, found: FieldErrorList): void {
   const names = new Set<string>();
   for (const [i, { name }] of sysctls.entries()) {
     const at = path.index(i).child('name');

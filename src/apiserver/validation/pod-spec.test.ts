@@ -9,7 +9,7 @@ interface Given {
 }
 
 /** What Kubernetes' rules find in an object as a client sends it, in the order in which they find it. */
-function complaints(resource: 'pods' | 'podtemplates', { annotations, ...given }: Given): readonly string[] {
+function problems(resource: 'pods' | 'podtemplates', { annotations, ...given }: Given): readonly string[] {
   const served = table.find('', 'v1', resource);
   if (!served) throw new Error(`no ${resource}`);
   const spec = { containers: [{ name: 'a', image: 'i' }], serviceAccountName: 'default', ...given };
@@ -111,7 +111,7 @@ test.each<[string, Given, readonly string[]]>([
       `metadata.annotations: Invalid value: "scheduler.alpha.kubernetes.io/tolerations": invalid character 'a' looking for beginning of value`,
     ],
   ],
-])('pods: %s', (_, given, expected) => expect(complaints('pods', given)).toEqual(expected));
+])('pods: %s', (_, given, expected) => expect(problems('pods', given)).toEqual(expected));
 
 test('templates of pods have the annotations of pods', () => {
   const annotations = {
@@ -121,7 +121,7 @@ test('templates of pods have the annotations of pods', () => {
   };
   const given = { annotations, securityContext: { seccompProfile: { type: 'RuntimeDefault' } } };
   const at = 'template.annotations';
-  expect(complaints('podtemplates', given)).toEqual([
+  expect(problems('podtemplates', given)).toEqual([
     `${at}[controller.kubernetes.io/pod-deletion-cost]: Invalid value: "+1": must be a 32bit integer`,
     `${at}[container.apparmor.security.beta.kubernetes.io/b]: Invalid value: "b": container not found`,
     `${at}[container.apparmor.security.beta.kubernetes.io/b]: Invalid value: "mine": invalid AppArmor profile name: "mine"`,

@@ -14,7 +14,7 @@ import {
   checkLabel1123,
   checkQualifiedName,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   inclusiveRange,
   required,
   validateLabels,
@@ -47,7 +47,7 @@ const restartPolicies = ['Always', 'OnFailure', 'Never'];
 const dnsPolicies = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];
 
 /** What is wrong with a pod's spec: https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/ */
-export function checkPodSpec(spec: PodSpec, of: SpecOf, path: Path, found: Found): void {
+export function checkPodSpec(spec: PodSpec, of: SpecOf, path: Path, found: FieldErrorList): void {
   const graceSeconds = spec.terminationGracePeriodSeconds;
   const volumes = checkVolumes(spec.volumes, of.kind === 'pod' ? of.name : undefined, path.child('volumes'), found);
   const claims = spec.resourceClaims
@@ -118,7 +118,7 @@ function checkPodResources(
   resources: ResourceRequirements,
   claims: ReadonlySet<string>,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (spec.os?.name === 'windows') {
     found.push(fieldErrors.forbidden(path, 'may not be set for a windows pod'));
@@ -131,7 +131,7 @@ function checkPodResources(
   checkPodLevelResources(spec, path, found);
 }
 
-function checkHostnameOverride(spec: PodSpec, name: string, path: Path, found: Found): void {
+function checkHostnameOverride(spec: PodSpec, name: string, path: Path, found: FieldErrorList): void {
   if (spec.setHostnameAsFQDN) {
     found.push(fieldErrors.forbidden(path, 'may not be specified when setHostnameAsFQDN is true'));
   }
@@ -140,7 +140,7 @@ function checkHostnameOverride(spec: PodSpec, name: string, path: Path, found: F
   checkSubdomain(name, path, found);
 }
 
-function checkHostNetworkPorts(spec: PodSpec, of: SpecOf, path: Path, found: Found): void {
+function checkHostNetworkPorts(spec: PodSpec, of: SpecOf, path: Path, found: FieldErrorList): void {
   for (const [i, { ports }] of (spec.containers ?? []).entries()) {
     for (const [j, { hostPort = 0, containerPort }] of (ports ?? []).entries()) {
       // In templates the port may still be missing: pods made of them get it.
@@ -151,7 +151,7 @@ function checkHostNetworkPorts(spec: PodSpec, of: SpecOf, path: Path, found: Fou
   }
 }
 
-function checkSchedulingGates(gates: NonNullable<PodSpec['schedulingGates']>, path: Path, found: Found): void {
+function checkSchedulingGates(gates: NonNullable<PodSpec['schedulingGates']>, path: Path, found: FieldErrorList): void {
   const seen = new Set<string>();
   for (const [i, { name }] of gates.entries()) {
     checkQualifiedName(name, path.index(i), found);
@@ -160,7 +160,7 @@ function checkSchedulingGates(gates: NonNullable<PodSpec['schedulingGates']>, pa
   }
 }
 
-function checkResourceClaims(claims: readonly PodResourceClaim[], of: SpecOf, path: Path, found: Found): void {
+function checkResourceClaims(claims: readonly PodResourceClaim[], of: SpecOf, path: Path, found: FieldErrorList): void {
   const names = new Set<string>();
   for (const [i, { name, resourceClaimName, resourceClaimTemplateName }] of claims.entries()) {
     if (of.kind === 'pod' && of.isMirror) {
@@ -193,7 +193,7 @@ function checkResourceClaims(claims: readonly PodResourceClaim[], of: SpecOf, pa
   }
 }
 
-function checkDns(config: PodDNSConfig | undefined, policy: string | undefined, path: Path, found: Found): void {
+function checkDns(config: PodDNSConfig | undefined, policy: string | undefined, path: Path, found: FieldErrorList): void {
   if (!config && policy !== 'None') return;
   const { nameservers = [], searches = [], options = [] } = config ?? {};
   if (policy === 'None' && nameservers.length === 0) {
@@ -232,7 +232,7 @@ const searchPart = '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
 const pattern = `${searchPart}(\\.${searchPart})*`;
 const searchPattern = new RegExp(`^${pattern}$`);
 
-function checkSearch(search: string, path: Path, found: Found): void {
+function checkSearch(search: string, path: Path, found: FieldErrorList): void {
   if (search.length > 253) found.push(fieldErrors.invalid(path, search, 'must be no more than 253 characters'));
   if (searchPattern.test(search)) return;
   const why = `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '${pattern}')`;
@@ -240,7 +240,7 @@ function checkSearch(search: string, path: Path, found: Found): void {
 }
 
 /** Of labels and annotations, under paths that they do not have. */
-export function checkTemplateMetadata({ metadata, spec }: PodTemplateSpec, path: Path, found: Found): void {
+export function checkTemplateMetadata({ metadata, spec }: PodTemplateSpec, path: Path, found: FieldErrorList): void {
   const { labels, annotations } = metadata ?? {};
   if (labels) validateLabels(labels, path.child('labels'), found);
   if (!annotations) return;
@@ -249,7 +249,7 @@ export function checkTemplateMetadata({ metadata, spec }: PodTemplateSpec, path:
 }
 
 /** A template of pods, whoever's. */
-export function checkPodTemplate(template: PodTemplateSpec, path: Path, found: Found): void {
+export function checkPodTemplate(template: PodTemplateSpec, path: Path, found: FieldErrorList): void {
   checkTemplateMetadata(template, path, found);
   checkPodSpec(template.spec, { kind: 'template' }, path.child('spec'), found);
   const { annotations } = template.metadata ?? {};
@@ -261,12 +261,12 @@ export function checkPodTemplate(template: PodTemplateSpec, path: Path, found: F
 }
 
 /** A template of pods that run for ever; `kind` is whose. */
-export function checkEndlessPodTemplate(template: PodTemplateSpec, kind: string, path: Path, found: Found): void {
+export function checkRestartAlwaysTemplate(template: PodTemplateSpec, kind: string, path: Path, found: FieldErrorList): void {
   checkPodTemplate(template, path, found);
-  checkEndless(template, kind, path, found);
+  checkRestartAlways(template, kind, path, found);
 }
 
-export function checkEndless({ spec }: PodTemplateSpec, kind: string, path: Path, found: Found): void {
+export function checkRestartAlways({ spec }: PodTemplateSpec, kind: string, path: Path, found: FieldErrorList): void {
   const at = path.child('spec');
   const { restartPolicy } = spec;
   if (restartPolicy !== 'Always') {
@@ -278,8 +278,8 @@ export function checkEndless({ spec }: PodTemplateSpec, kind: string, path: Path
   }
 }
 
-export function validatePodTemplate({ template }: PodTemplate): Found {
-  const found: Found = [];
+export function validatePodTemplate({ template }: PodTemplate): FieldErrorList {
+  const found: FieldErrorList = [];
   checkPodTemplate(template, Path.of('template'), found);
   return found;
 }

@@ -4,7 +4,7 @@ import {
   checkLabel1123,
   checkQualifiedName,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   IMMUTABLE,
   idProblems,
   required,
@@ -18,8 +18,8 @@ const MAX_HEALTH_MESSAGE = 1024;
 const systemConditions: readonly string[] = ['PodScheduled', 'Ready', 'Initialized'];
 
 /** What whoever reports a pod's status may say. */
-export function validatePodStatusUpdate(pod: Pod, old: Pod): Found {
-  const found: Found = [];
+export function validatePodStatusUpdate(pod: Pod, old: Pod): FieldErrorList {
+  const found: FieldErrorList = [];
   const { status, spec } = pod;
   checkAnnotationUpdates(pod, old, found);
   for (const [i, { type, observedGeneration = 0 }] of (status.conditions ?? []).entries()) {
@@ -80,7 +80,7 @@ function restarts(container: Container, podPolicy: string | undefined, exitCode:
 }
 
 /** A container that ended for good does not come back. */
-function checkTransitions(status: PodStatus, { spec, status: before }: Pod, found: Found): void {
+function checkTransitions(status: PodStatus, { spec, status: before }: Pod, found: FieldErrorList): void {
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
   const anyRestartsAll = containers.some(({ restartPolicyRules }) =>
     restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
@@ -99,7 +99,7 @@ function checkTransitions(status: PodStatus, { spec, status: before }: Pod, foun
   }
 }
 
-function checkClaims(status: PodStatus, spec: PodSpec, found: Found): void {
+function checkClaims(status: PodStatus, spec: PodSpec, found: FieldErrorList): void {
   const seen = new Set<string>();
   for (const [i, { name, resourceClaimName }] of (status.resourceClaimStatuses ?? []).entries()) {
     const at = STATUS.child('resourceClaimStatuses').index(i);
@@ -154,7 +154,7 @@ type Addresses = readonly { readonly ip?: string }[] | undefined;
 const sloppyFamily = (ip: string): string | undefined => familyOf(looseAddress(ip) ?? '');
 
 /** One address of a family; those that were there may stay, however they are written. */
-function checkIps(now: Addresses, before: Addresses, field: 'podIPs' | 'hostIPs', found: Found): void {
+function checkIps(now: Addresses, before: Addresses, field: 'podIPs' | 'hostIPs', found: FieldErrorList): void {
   const at = STATUS.child(field);
   const ips = (now ?? []).map(({ ip = '' }) => ip);
   for (const [i, ip] of ips.entries()) {
@@ -172,7 +172,7 @@ function checkIps(now: Addresses, before: Addresses, field: 'podIPs' | 'hostIPs'
   }
 }
 
-function checkUsers(statuses: readonly ContainerStatus[], path: Path, os = 'linux', found: Found): void {
+function checkUsers(statuses: readonly ContainerStatus[], path: Path, os = 'linux', found: FieldErrorList): void {
   for (const [i, { user }] of statuses.entries()) {
     if (!user?.linux) continue;
     const at = path.index(i).child('user', 'linux');
@@ -192,7 +192,7 @@ function checkUsers(statuses: readonly ContainerStatus[], path: Path, os = 'linu
 
 const health: readonly string[] = ['Healthy', 'Unhealthy', 'Unknown'];
 
-function checkDevices(status: PodStatus, spec: PodSpec, found: Found): void {
+function checkDevices(status: PodStatus, spec: PodSpec, found: FieldErrorList): void {
   for (const list of lists) {
     for (const [i, { name, allocatedResourcesStatus }] of (status[list] ?? []).entries()) {
       if (!allocatedResourcesStatus?.length) continue;
@@ -223,7 +223,7 @@ function checkDevices(status: PodStatus, spec: PodSpec, found: Found): void {
   }
 }
 
-function checkDeviceName(name: string, { resources }: Container, path: Path, found: Found): void {
+function checkDeviceName(name: string, { resources }: Container, path: Path, found: FieldErrorList): void {
   if (name.startsWith('claim:')) {
     const names = (resources?.claims ?? []).map((c) => `claim:${c.name}${c.request ? `/${c.request}` : ''}`);
     if (names.includes(name)) return;

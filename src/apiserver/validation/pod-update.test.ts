@@ -28,13 +28,13 @@ const container = (more: Partial<Pod['spec']['containers'][number]>): Pod['spec'
 
 describe('what cannot be changed of a pod', () => {
   test('is shown as a diff in the names and order of Kubernetes\u2019 own types', () => {
-    const [complaint, ...more] = validatePodUpdate(
+    const [problem, ...more] = validatePodUpdate(
       pod({ containers: [container({ env: [{ name: 'A', value: 'B' }] })] }),
       pod({}),
     );
     expect(more).toEqual([]);
-    expect(complaint?.field).toBe('spec');
-    const [, diff] = complaint?.body.split('previously negative)\n') ?? [];
+    expect(problem?.field).toBe('spec');
+    const [, diff] = problem?.body.split('previously negative)\n') ?? [];
     expect(diff).toContain(
       [
         '    "Ports": null,',
@@ -104,8 +104,8 @@ describe('what cannot be changed of a pod', () => {
 
   test('debugging containers stay as they are', () => {
     const debug = (image: string): Pod => pod({ ephemeralContainers: [{ ...container({ name: 'dbg', image }) }] });
-    const [complaint] = validateEphemeralContainersUpdate(debug('changed'), debug('i'));
-    expect(complaint?.body).toBe(
+    const [problem] = validateEphemeralContainersUpdate(debug('changed'), debug('i'));
+    expect(problem?.body).toBe(
       'Forbidden: existing ephemeral containers "dbg" may not be changed\n' +
         '@@ -1,6 +1,6 @@\n {\n  "Name": "dbg",\n- "Image": "i",\n+ "Image": "changed",\n  "Command": null,\n  "Args": null,\n  "WorkingDir": "",\n',
     );

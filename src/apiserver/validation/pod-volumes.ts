@@ -13,7 +13,7 @@ import {
   checkNoBacksteps,
   checkNonReservedPath,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   required,
 } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
@@ -85,7 +85,7 @@ export function checkVolumes(
   volumes: readonly Volume[] | undefined,
   podName: string | undefined,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): ReadonlyMap<string, Volume> {
   const good = new Map<string, Volume>();
   if (!volumes) return good;
@@ -106,7 +106,7 @@ export function checkVolumes(
   return good;
 }
 
-function checkSource(volume: Volume, podName: string | undefined, path: Path, found: Found): void {
+function checkSource(volume: Volume, podName: string | undefined, path: Path, found: FieldErrorList): void {
   let any = false;
   for (const field of sources) {
     if (volume[field] === undefined) continue;
@@ -129,7 +129,7 @@ function checkOne(
   volume: Volume,
   podName: string | undefined,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const at = path.child(field);
   if (checkSharedSource(volume, field, IN_POD, path, found)) return;
@@ -189,7 +189,7 @@ function checkOne(
 }
 
 /** In pods and in persistent volumes. */
-export function checkHostPath({ path: host, type }: HostPathVolumeSource, path: Path, found: Found): void {
+export function checkHostPath({ path: host, type }: HostPathVolumeSource, path: Path, found: FieldErrorList): void {
   if (!required(host, path, 'path', found)) return;
   checkNoBacksteps(host, path.child('path'), found);
   if (type !== undefined && !hostPathTypes.includes(type)) {
@@ -197,7 +197,7 @@ export function checkHostPath({ path: host, type }: HostPathVolumeSource, path: 
   }
 }
 
-export function checkDriver(driver: string | undefined, path: Path, found: Found): void {
+export function checkDriver(driver: string | undefined, path: Path, found: FieldErrorList): void {
   const at = path.child('driver');
   if (!driver) {
     found.push(fieldErrors.required(at));
@@ -209,19 +209,19 @@ export function checkDriver(driver: string | undefined, path: Path, found: Found
   }
 }
 
-function checkPullPolicy(policy: string | undefined, path: Path, found: Found): void {
+function checkPullPolicy(policy: string | undefined, path: Path, found: FieldErrorList): void {
   const all = ['Always', 'IfNotPresent', 'Never'];
   if (policy && !all.includes(policy)) found.push(fieldErrors.notSupported(path.child('pullPolicy'), policy, all));
 }
 
-function checkMode(mode: number | undefined, path: Path, found: Found): void {
+function checkMode(mode: number | undefined, path: Path, found: FieldErrorList): void {
   if (mode !== undefined && (mode < 0 || mode > 0o777)) found.push(fieldErrors.invalid(path, mode, MODE));
 }
 
 /** Told of each file of a projected volume, after what is wrong with it. */
 type Placed = (file: string) => void;
 
-function checkItems(items: readonly KeyToPath[] | undefined, path: Path, found: Found, placed?: Placed): void {
+function checkItems(items: readonly KeyToPath[] | undefined, path: Path, found: FieldErrorList, placed?: Placed): void {
   items?.forEach(({ key, path: file, mode }, i) => {
     const at = path.child('items').index(i);
     required(key, at, 'key', found);
@@ -234,7 +234,7 @@ function checkItems(items: readonly KeyToPath[] | undefined, path: Path, found: 
 function checkDownwardFiles(
   files: readonly DownwardAPIVolumeFile[] | undefined,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
   placed?: Placed,
 ): void {
   if (!files) return;
@@ -258,7 +258,7 @@ const keyed = ['secret', 'configMap'] as const;
 const projections = [...keyed, 'downwardAPI', 'serviceAccountToken'] as const;
 
 /** Several sources in one directory: their files must not be in each other's way. */
-function checkProjected(projected: ProjectedVolumeSource, path: Path, found: Found): void {
+function checkProjected(projected: ProjectedVolumeSource, path: Path, found: FieldErrorList): void {
   checkMode(projected.defaultMode, path.child('defaultMode'), found);
   const taken = new Set<string>();
   const take = (file: string, shown = file): void => {
@@ -291,7 +291,7 @@ function checkToken(
   }: NonNullable<NonNullable<ProjectedVolumeSource['sources']>[number]['serviceAccountToken']>,
   path: Path,
   volumePath: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const at = path.child('expirationSeconds');
   if (expirationSeconds !== undefined && expirationSeconds < 600) {
@@ -304,7 +304,7 @@ function checkToken(
   if (required(file, volumePath, 'path', found)) checkNonReservedPath(file, volumePath.child('path'), found);
 }
 
-function checkEphemeral(volume: Volume, podName: string | undefined, path: Path, found: Found): void {
+function checkEphemeral(volume: Volume, podName: string | undefined, path: Path, found: FieldErrorList): void {
   const at = path.child('ephemeral', 'volumeClaimTemplate');
   const template = volume.ephemeral?.volumeClaimTemplate;
   if (!template) found.push(fieldErrors.required(at));

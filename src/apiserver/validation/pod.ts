@@ -1,6 +1,6 @@
 import type { Container, EphemeralContainer, NodeAffinity, Pod, PodSpec, Toleration } from '../../api/core/v1.gen.ts';
 import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
-import { type Found, inclusiveRange } from '../../api/validation/values.ts';
+import { type FieldErrorList, inclusiveRange } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
@@ -22,7 +22,7 @@ const MAX_INT32 = 2 ** 31 - 1;
 const lasting = ['containers', 'initContainers'] as const;
 
 /** Whatever is wrong with a pod, new or old. */
-export function checkPod(pod: Pod, found: Found): void {
+export function checkPod(pod: Pod, found: FieldErrorList): void {
   const { name, annotations } = pod.metadata;
   if (annotations) checkPodAnnotations(annotations, pod.spec, ANNOTATIONS, found);
   checkPodSpec(pod.spec, { kind: 'pod', name, isMirror: isMirror(pod) }, SPEC, found);
@@ -42,8 +42,8 @@ export function checkPod(pod: Pod, found: Found): void {
   }
 }
 
-export function validatePod(pod: Pod): Found {
-  const found: Found = [];
+export function validatePod(pod: Pod): FieldErrorList {
+  const found: FieldErrorList = [];
   checkPod(pod, found);
   if (pod.spec.ephemeralContainers?.length) {
     found.push(fieldErrors.forbidden(SPEC.child('ephemeralContainers'), 'cannot be set on create'));
@@ -65,8 +65,8 @@ const updatable = [
 ].join(',');
 
 /** Of a pod's spec little can be changed once it is there. */
-export function validatePodUpdate(pod: Pod, old: Pod): Found {
-  const found: Found = [];
+export function validatePodUpdate(pod: Pod, old: Pod): FieldErrorList {
+  const found: FieldErrorList = [];
   if (deepEqual(pod.spec, old.spec)) {
     // The spec was judged when it came. Annotations are judged twice, as they are with a new spec.
     checkPodAnnotations(pod.metadata.annotations ?? {}, pod.spec, ANNOTATIONS, found);
@@ -103,7 +103,7 @@ export function validatePodUpdate(pod: Pod, old: Pod): Found {
 }
 
 /** It may be set, and lowered. False when nothing else is worth looking at. */
-function checkDeadline(now: number | undefined, before: number | undefined, found: Found): boolean {
+function checkDeadline(now: number | undefined, before: number | undefined, found: FieldErrorList): boolean {
   const at = SPEC.child('activeDeadlineSeconds');
   if (now !== undefined) {
     if (now < 0 || now > MAX_INT32) {
@@ -120,7 +120,7 @@ function checkDeadline(now: number | undefined, before: number | undefined, foun
   return true;
 }
 
-function checkAddedTolerations(now: readonly Toleration[], before: readonly Toleration[], found: Found): void {
+function checkAddedTolerations(now: readonly Toleration[], before: readonly Toleration[], found: FieldErrorList): void {
   const at = SPEC.child('tolerations');
   const untimed = ({ tolerationSeconds: _, ...rest }: Toleration) => rest;
   if (!before.every((old) => now.some((toleration) => deepEqual(untimed(toleration), untimed(old))))) {
@@ -132,7 +132,7 @@ function checkAddedTolerations(now: readonly Toleration[], before: readonly Tole
 }
 
 /** The new spec with everything that may be changed put back. */
-function asBefore(spec: PodSpec, old: PodSpec, found: Found): PodSpec {
+function asBefore(spec: PodSpec, old: PodSpec, found: FieldErrorList): PodSpec {
   const images = (now: readonly Container[] | undefined, before: readonly Container[] | undefined) =>
     now?.map((container, i) => ({ ...container, image: before?.[i]?.image }));
   const grace = old.terminationGracePeriodSeconds;
@@ -150,7 +150,7 @@ function asBefore(spec: PodSpec, old: PodSpec, found: Found): PodSpec {
 }
 
 /** As long as a pod is gated, its choice of nodes can be narrowed. */
-function gatedAsBefore(spec: PodSpec, old: PodSpec, found: Found): PodSpec {
+function gatedAsBefore(spec: PodSpec, old: PodSpec, found: FieldErrorList): PodSpec {
   const kept = Object.entries(old.nodeSelector ?? {}).every(([key, value]) => spec.nodeSelector?.[key] === value);
   if (!kept) {
     const why = 'only additions to spec.nodeSelector are allowed (no mutations or deletions)';
@@ -166,7 +166,7 @@ function gatedAsBefore(spec: PodSpec, old: PodSpec, found: Found): PodSpec {
   return { ...munged, affinity: Object.keys(affinity).length > 0 || old.affinity ? affinity : undefined };
 }
 
-function checkNarrowed(now: NodeAffinity | undefined, before: NodeAffinity, found: Found): void {
+function checkNarrowed(now: NodeAffinity | undefined, before: NodeAffinity, found: FieldErrorList): void {
   const required = 'requiredDuringSchedulingIgnoredDuringExecution';
   const then = before[required]?.nodeSelectorTerms ?? [];
   const terms = now?.[required]?.nodeSelectorTerms ?? [];
@@ -193,8 +193,8 @@ function checkNarrowed(now: NodeAffinity | undefined, before: NodeAffinity, foun
 }
 
 /** Debugging containers can be added, and that is all. */
-export function validateEphemeralContainersUpdate(pod: Pod, old: Pod): Found {
-  const found: Found = [];
+export function validateEphemeralContainersUpdate(pod: Pod, old: Pod): FieldErrorList {
+  const found: FieldErrorList = [];
   const at = SPEC.child('ephemeralContainers');
   checkPod(pod, found);
   checkAnnotationUpdates(pod, old, found);

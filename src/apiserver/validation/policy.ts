@@ -8,7 +8,7 @@ import {
   checkOptionalEnum,
   checkPositiveIntOrPercent,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   required,
 } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -20,8 +20,8 @@ import { checkMetaConditions } from './conditions.ts';
 const SPEC = Path.of('spec');
 const RBAC = 'rbac.authorization.k8s.io';
 
-export function validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Found {
-  const found: Found = [];
+export function validatePodDisruptionBudget({ spec }: PodDisruptionBudget): FieldErrorList {
+  const found: FieldErrorList = [];
   const { minAvailable, maxUnavailable, selector, unhealthyPodEvictionPolicy } = spec;
   if (minAvailable !== undefined && maxUnavailable !== undefined) {
     const shown = {
@@ -46,8 +46,8 @@ export function validatePodDisruptionBudget({ spec }: PodDisruptionBudget): Foun
   return found;
 }
 
-export function validateBudgetStatusUpdate({ status }: PodDisruptionBudget): Found {
-  const found: Found = [];
+export function validateBudgetStatusUpdate({ status }: PodDisruptionBudget): FieldErrorList {
+  const found: FieldErrorList = [];
   const at = Path.of('status');
   checkMetaConditions(status.conditions, at.child('conditions'), found);
   for (const name of ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const) {
@@ -57,14 +57,14 @@ export function validateBudgetStatusUpdate({ status }: PodDisruptionBudget): Fou
 }
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/rbac/ */
-export function validateRole({ rules }: Role): Found {
-  const found: Found = [];
+export function validateRole({ rules }: Role): FieldErrorList {
+  const found: FieldErrorList = [];
   for (const [i, rule] of (rules ?? []).entries()) checkRule(rule, true, Path.of('rules').index(i), found);
   return found;
 }
 
-export function validateClusterRole({ rules, aggregationRule }: ClusterRole): Found {
-  const found: Found = [];
+export function validateClusterRole({ rules, aggregationRule }: ClusterRole): FieldErrorList {
+  const found: FieldErrorList = [];
   for (const [i, rule] of (rules ?? []).entries()) checkRule(rule, false, Path.of('rules').index(i), found);
   if (!aggregationRule) return found;
   const at = Path.of('aggregationRule', 'clusterRoleSelectors');
@@ -78,7 +78,7 @@ export function validateClusterRole({ rules, aggregationRule }: ClusterRole): Fo
   return found;
 }
 
-function checkRule(rule: PolicyRule, namespaced: boolean, path: Path, found: Found): void {
+function checkRule(rule: PolicyRule, namespaced: boolean, path: Path, found: FieldErrorList): void {
   const { verbs, apiGroups, resources, nonResourceURLs } = rule;
   if (!verbs?.length) found.push(fieldErrors.required(path.child('verbs'), 'verbs must contain at least one value'));
   if (nonResourceURLs?.length) {
@@ -102,7 +102,7 @@ function checkRule(rule: PolicyRule, namespaced: boolean, path: Path, found: Fou
 
 type Binding = RoleBinding | ClusterRoleBinding;
 
-function checkBinding({ roleRef, subjects }: Binding, kinds: readonly string[], found: Found): void {
+function checkBinding({ roleRef, subjects }: Binding, kinds: readonly string[], found: FieldErrorList): void {
   const ref = Path.of('roleRef');
   if (roleRef.apiGroup !== RBAC) {
     found.push(fieldErrors.notSupported(ref.child('apiGroup'), roleRef.apiGroup, [RBAC]));
@@ -129,20 +129,20 @@ function checkBinding({ roleRef, subjects }: Binding, kinds: readonly string[], 
   }
 }
 
-export function validateRoleBinding(binding: RoleBinding): Found {
-  const found: Found = [];
+export function validateRoleBinding(binding: RoleBinding): FieldErrorList {
+  const found: FieldErrorList = [];
   checkBinding(binding, ['Role', 'ClusterRole'], found);
   return found;
 }
 
-export function validateClusterRoleBinding(binding: ClusterRoleBinding): Found {
-  const found: Found = [];
+export function validateClusterRoleBinding(binding: ClusterRoleBinding): FieldErrorList {
+  const found: FieldErrorList = [];
   checkBinding(binding, ['ClusterRole'], found);
   return found;
 }
 
 /** A binding is to one role for ever. */
-function checkRoleRef(binding: Binding, old: Binding, found: Found): Found {
+function checkRoleRef(binding: Binding, old: Binding, found: FieldErrorList): FieldErrorList {
   if (!deepEqual(binding.roleRef, old.roleRef)) {
     const { apiGroup, kind, name } = binding.roleRef;
     const shown = { APIGroup: apiGroup, Kind: kind, Name: name };
@@ -151,7 +151,7 @@ function checkRoleRef(binding: Binding, old: Binding, found: Found): Found {
   return found;
 }
 
-export const validateRoleBindingUpdate = (binding: RoleBinding, old: RoleBinding): Found =>
+export const validateRoleBindingUpdate = (binding: RoleBinding, old: RoleBinding): FieldErrorList =>
   checkRoleRef(binding, old, validateRoleBinding(binding));
-export const validateClusterRoleBindingUpdate = (binding: ClusterRoleBinding, old: ClusterRoleBinding): Found =>
+export const validateClusterRoleBindingUpdate = (binding: ClusterRoleBinding, old: ClusterRoleBinding): FieldErrorList =>
   checkRoleRef(binding, old, validateClusterRoleBinding(binding));

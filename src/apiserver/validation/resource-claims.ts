@@ -19,7 +19,7 @@ import {
   checkOptionalEnum,
   checkQualifiedName,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
 } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
@@ -65,7 +65,7 @@ const requestNames = ({ requests }: DeviceClaim): RequestNames =>
 
 const checkRequestReference =
   (names: RequestNames) =>
-  (name: string, path: Path, found: Found): void => {
+  (name: string, path: Path, found: FieldErrorList): void => {
     const why = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
     const segments = name.split('/');
     const [request = '', alternative] = segments;
@@ -76,7 +76,7 @@ const checkRequestReference =
     if (segments.length > 2 || !named) found.push(fieldErrors.invalid(path, name, why));
   };
 
-function checkToleration({ key, operator, value = '', effect }: DeviceToleration, path: Path, found: Found): void {
+function checkToleration({ key, operator, value = '', effect }: DeviceToleration, path: Path, found: FieldErrorList): void {
   if (key) checkQualifiedName(key, path.child('key'), found);
   if (operator === 'Exists') {
     if (value) found.push(fieldErrors.invalid(path.child('value'), value, 'must be empty for operator `Exists`'));
@@ -86,7 +86,7 @@ function checkToleration({ key, operator, value = '', effect }: DeviceToleration
   if (effect) checkOptionalEnum(effect, effects, path.child('effect'), found);
 }
 
-function checkWanted(request: ExactDeviceRequest | DeviceSubRequest, path: Path, found: Found): void {
+function checkWanted(request: ExactDeviceRequest | DeviceSubRequest, path: Path, found: FieldErrorList): void {
   const { deviceClassName, selectors, allocationMode = '', count = 0, tolerations } = request;
   const at = path.child('deviceClassName');
   if (!deviceClassName) found.push(fieldErrors.required(at));
@@ -102,7 +102,7 @@ function checkWanted(request: ExactDeviceRequest | DeviceSubRequest, path: Path,
   checkList(tolerations, undefined, checkToleration, path.child('tolerations'), found);
 }
 
-function checkRequest({ name, exactly, firstAvailable }: DeviceRequest, path: Path, found: Found): void {
+function checkRequest({ name, exactly, firstAvailable }: DeviceRequest, path: Path, found: FieldErrorList): void {
   addAll(found, path.child('name'), name ?? '', dns1123LabelProblems(name ?? ''));
   const why = 'exactly one of `exactly` or `firstAvailable` is required';
   const alternatives = (firstAvailable?.length ?? 0) > 0;
@@ -118,7 +118,7 @@ function checkRequest({ name, exactly, firstAvailable }: DeviceRequest, path: Pa
   }
 }
 
-function checkClaim(devices: DeviceClaim, path: Path, found: Found): void {
+function checkClaim(devices: DeviceClaim, path: Path, found: FieldErrorList): void {
   const names = requestNames(devices);
   const reference = checkRequestReference(names);
   checkSet(devices.requests, MAX_REQUESTS, checkRequest, ({ name }) => name, path.child('requests'), found);
@@ -144,18 +144,18 @@ function checkClaim(devices: DeviceClaim, path: Path, found: Found): void {
   );
 }
 
-export function validateResourceClaim({ spec }: ResourceClaim): Found {
-  const found: Found = [];
+export function validateResourceClaim({ spec }: ResourceClaim): FieldErrorList {
+  const found: FieldErrorList = [];
   checkClaim(spec?.devices ?? {}, SPEC.child('devices'), found);
   return found;
 }
 
-export function validateResourceClaimUpdate({ spec }: ResourceClaim, old: ResourceClaim): Found {
+export function validateResourceClaimUpdate({ spec }: ResourceClaim, old: ResourceClaim): FieldErrorList {
   return deepEqual(spec, old.spec) ? [] : [fieldErrors.invalid(SPEC, goValue('ResourceClaimSpec', spec), IMMUTABLE)];
 }
 
-export function validateResourceClaimTemplate({ spec }: ResourceClaimTemplate): Found {
-  const found: Found = [];
+export function validateResourceClaimTemplate({ spec }: ResourceClaimTemplate): FieldErrorList {
+  const found: FieldErrorList = [];
   checkTemplateMetadata(spec.metadata ?? {}, SPEC, found);
   checkClaim(spec.spec?.devices ?? {}, SPEC.child('spec', 'devices'), found);
   return found;
@@ -164,7 +164,7 @@ export function validateResourceClaimTemplate({ spec }: ResourceClaimTemplate): 
 export function validateResourceClaimTemplateUpdate(
   template: ResourceClaimTemplate,
   old: ResourceClaimTemplate,
-): Found {
+): FieldErrorList {
   const found = validateResourceClaimTemplate(template);
   if (!deepEqual(template.spec, old.spec)) {
     found.push(fieldErrors.invalid(SPEC, goValue('ResourceClaimTemplateSpec', template.spec), IMMUTABLE));
@@ -178,8 +178,8 @@ const isExtended = (name: string): boolean =>
   !name.startsWith('requests.') &&
   qualifiedNameProblems(`requests.${name}`).length === 0;
 
-export function validateDeviceClass({ spec }: DeviceClass): Found {
-  const found: Found = [];
+export function validateDeviceClass({ spec }: DeviceClass): FieldErrorList {
+  const found: FieldErrorList = [];
   const { selectors, config, extendedResourceName: name } = spec ?? {};
   checkSelectors(selectors, SPEC.child('selectors'), found);
   checkList(config, MAX_CONFIG, checkConfiguration, SPEC.child('config'), found);
@@ -205,7 +205,7 @@ function uuidProblem(text: string): string | undefined {
   return lower.startsWith('urn:uuid:') ? plain(lower.slice(9)) : `invalid urn prefix: ${quote(text.slice(0, 9))}`;
 }
 
-function checkShareId(id: string | undefined, path: Path, found: Found): void {
+function checkShareId(id: string | undefined, path: Path, found: FieldErrorList): void {
   if (id === undefined || uuid.test(id)) return;
   const problem = uuidProblem(id);
   const normal = '`xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx` with lowercase hexadecimal characters';
@@ -213,7 +213,7 @@ function checkShareId(id: string | undefined, path: Path, found: Found): void {
   found.push(fieldErrors.invalid(path, id, why));
 }
 
-function checkAllocation({ spec, status }: ResourceClaim, found: Found): void {
+function checkAllocation({ spec, status }: ResourceClaim, found: FieldErrorList): void {
   const { allocation } = status;
   if (!allocation) return;
   const at = STATUS.child('allocation');
@@ -268,7 +268,7 @@ function checkDeviceStatus(
   device: AllocatedDeviceStatus,
   allocated: ReadonlySet<string>,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   checkDriver(device.driver ?? '', path.child('driver'), found);
   checkPool(device.pool ?? '', path.child('pool'), found);
@@ -294,8 +294,8 @@ function checkDeviceStatus(
   checkSet(networkData.ips, MAX_IPS, checkInterfaceAddress, (ip) => ip, at.child('ips'), found);
 }
 
-export function validateResourceClaimStatus(claim: ResourceClaim, old: ResourceClaim): Found {
-  const found: Found = [];
+export function validateResourceClaimStatus(claim: ResourceClaim, old: ResourceClaim): FieldErrorList {
+  const found: FieldErrorList = [];
   const { status } = claim;
   const reserved = STATUS.child('reservedFor');
   checkSet(

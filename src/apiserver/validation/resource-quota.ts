@@ -1,6 +1,6 @@
 import type { ResourceQuota } from '../../api/core/v1.gen.ts';
 import { checkQuantity, checkQuotaResourceName, isStandardQuota } from '../../api/validation/resources.ts';
-import type { Found } from '../../api/validation/values.ts';
+import type { FieldErrorList } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
@@ -43,8 +43,8 @@ const goScopes = (selector: ResourceQuota['spec']['scopeSelector']): object => (
   })),
 });
 
-export function validateResourceQuota({ spec }: ResourceQuota): Found {
-  const found: Found = [];
+export function validateResourceQuota({ spec }: ResourceQuota): FieldErrorList {
+  const found: FieldErrorList = [];
   for (const [name, amount] of Object.entries(spec.hard ?? {})) {
     const at = SPEC.child('hard').key(name);
     checkQuotaResourceName(name, at, found);
@@ -93,8 +93,8 @@ export function validateResourceQuota({ spec }: ResourceQuota): Found {
   return found;
 }
 
-export function validateResourceQuotaStatusUpdate({ status }: ResourceQuota): Found {
-  const found: Found = [];
+export function validateResourceQuotaStatusUpdate({ status }: ResourceQuota): FieldErrorList {
+  const found: FieldErrorList = [];
   for (const list of ['hard', 'used'] as const) {
     for (const [name, amount] of Object.entries(status?.[list] ?? {})) {
       const at = Path.of('status', list).key(name);
@@ -105,7 +105,7 @@ export function validateResourceQuotaStatusUpdate({ status }: ResourceQuota): Fo
   return found;
 }
 
-export function validateResourceQuotaUpdate(quota: ResourceQuota, old: ResourceQuota): Found {
+export function validateResourceQuotaUpdate(quota: ResourceQuota, old: ResourceQuota): FieldErrorList {
   const found = validateResourceQuota(quota);
   const set = (list: readonly string[] | undefined): string[] => [...new Set(list ?? [])].sort();
   if (!deepEqual(set(quota.spec.scopes), set(old.spec.scopes))) {

@@ -17,7 +17,7 @@ import {
   checkImmutable,
   checkOptionalEnum,
   checkQualifiedName,
-  type Found,
+  type FieldErrorList,
 } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
@@ -53,24 +53,24 @@ const MAX_ATTRIBUTE_VALUES = 48;
 const MAX_VALUE = 64;
 const MAX_TAINTS = 16;
 const MAX_OPTIONS = 10;
-const LONGEST_LABEL = 63;
-const LONGEST_NAME = 96;
+const MAX_LABEL_LENGTH = 63;
+const MAX_NAME_LENGTH = 96;
 
 const semver =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(\.(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?(\+[0-9a-zA-Z-]+(\.[0-9a-zA-Z-]+)*)?$/;
 
-function checkText(value: string, path: Path, found: Found): void {
+function checkText(value: string, path: Path, found: FieldErrorList): void {
   if (Buffer.byteLength(value) > MAX_VALUE) found.push(fieldErrors.tooLong(path, MAX_VALUE));
 }
 
-function checkVersion(value: string, path: Path, found: Found): void {
+function checkVersion(value: string, path: Path, found: FieldErrorList): void {
   if (!semver.test(value)) {
     found.push(fieldErrors.invalid(path, value, 'must be a string compatible with semver.org spec 2.0.0'));
   }
   checkText(value, path, found);
 }
 
-function checkAttribute(attribute: DeviceAttribute, path: Path, found: Found): void {
+function checkAttribute(attribute: DeviceAttribute, path: Path, found: FieldErrorList): void {
   const { int, bool, string, version } = attribute;
   const set = [int, bool, string, version].filter((value) => value !== undefined).length;
   if (string !== undefined) checkText(string, path.child('string'), found);
@@ -96,7 +96,7 @@ function checkOptions(
   most: string,
   options: readonly string[],
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ) {
   const at = path.child('validValues');
   const { default: chosen } = policy;
@@ -124,7 +124,7 @@ function checkOptions(
   found.push(fieldErrors.invalid(at, canonicalQuantity(chosen), why));
 }
 
-function checkRange(chosen: string, most: string, range: CapacityRequestPolicyRange, path: Path, found: Found): void {
+function checkRange(chosen: string, most: string, range: CapacityRequestPolicyRange, path: Path, found: FieldErrorList): void {
   const { min, max, step } = range;
   const show = canonicalQuantity;
   const bad = (field: string, value: string, why: string) =>
@@ -154,7 +154,7 @@ function checkRange(chosen: string, most: string, range: CapacityRequestPolicyRa
 
 const checkCapacity =
   (shared: boolean) =>
-  ({ value, requestPolicy: policy }: DeviceCapacity, path: Path, found: Found): void => {
+  ({ value, requestPolicy: policy }: DeviceCapacity, path: Path, found: FieldErrorList): void => {
     if (!policy) return;
     const at = path.child('requestPolicy');
     if (!shared) found.push(fieldErrors.forbidden(at, 'allowMultipleAllocations must be true'));
@@ -169,7 +169,7 @@ const checkCapacity =
     }
   };
 
-function checkTaint({ key, value, effect }: DeviceTaint, path: Path, found: Found): void {
+function checkTaint({ key, value, effect }: DeviceTaint, path: Path, found: FieldErrorList): void {
   checkQualifiedName(key ?? '', path.child('key'), found);
   if (value) checkLabelValue(value, path.child('value'), found);
   if (!effect) found.push(fieldErrors.required(path.child('effect')));
@@ -181,17 +181,17 @@ function checkCounters(
   field: string,
   counters: Readonly<Record<string, Counter>> | undefined,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   if (!name) found.push(fieldErrors.required(path.child(field)));
   else checkLabel(name, path.child(field), found);
   const at = path.child('counters');
   if (Object.keys(counters ?? {}).length === 0) found.push(fieldErrors.required(at));
-  else checkMap(counters, { max: MAX_COUNTERS, shownKey: LONGEST_LABEL }, checkLabel, () => {}, at, found);
+  else checkMap(counters, { max: MAX_COUNTERS, shownKey: MAX_LABEL_LENGTH }, checkLabel, () => {}, at, found);
 }
 
 /** Where the devices are: which of the fields say it. */
-function checkPlace(at: ResourceSliceSpec | Device, path: Path, emptyName: string, found: Found): string[] {
+function checkPlace(at: ResourceSliceSpec | Device, path: Path, emptyName: string, found: FieldErrorList): string[] {
   const set: string[] = [];
   if (at.nodeName !== undefined) {
     const name = path.child('nodeName');
@@ -208,14 +208,14 @@ function checkPlace(at: ResourceSliceSpec | Device, path: Path, emptyName: strin
   return set;
 }
 
-function checkFlag(value: boolean | undefined, field: string, path: Path, set: string[], found: Found): void {
+function checkFlag(value: boolean | undefined, field: string, path: Path, set: string[], found: FieldErrorList): void {
   if (value) set.push(`\`${field}\``);
   else if (value === false) {
     found.push(fieldErrors.invalid(path.child(field), false, 'must be either unset or set to true'));
   }
 }
 
-function checkDevicePlace(device: Device, perDevice: boolean, path: Path, found: Found): void {
+function checkDevicePlace(device: Device, perDevice: boolean, path: Path, found: FieldErrorList): void {
   if (!perDevice) {
     if (device.nodeName === undefined && !device.nodeSelector && device.allNodes === undefined) return;
     const why =
@@ -231,7 +231,7 @@ function checkDevicePlace(device: Device, perDevice: boolean, path: Path, found:
   else if (set.length > 1) found.push(fieldErrors.invalid(path, `{${set.join(', ')}}`, why));
 }
 
-function checkDevice(device: Device, old: Device | undefined, perDevice: boolean, path: Path, found: Found): void {
+function checkDevice(device: Device, old: Device | undefined, perDevice: boolean, path: Path, found: FieldErrorList): void {
   const { attributes, capacity } = device;
   checkLabel(device.name ?? '', path.child('name'), found);
   const values = Object.keys(attributes ?? {}).length;
@@ -244,7 +244,7 @@ function checkDevice(device: Device, old: Device | undefined, perDevice: boolean
     const why = `the total number of attribute values must not exceed ${MAX_ATTRIBUTE_VALUES}`;
     found.push(fieldErrors.invalid(path, values, why));
   }
-  const limits = { shownKey: LONGEST_NAME };
+  const limits = { shownKey: MAX_NAME_LENGTH };
   checkMap(attributes, limits, checkDeviceName, checkAttribute, path.child('attributes'), found);
   const shared = device.allowMultipleAllocations === true;
   checkMap(capacity, limits, checkDeviceName, checkCapacity(shared), path.child('capacity'), found);
@@ -270,8 +270,8 @@ const isGiven = (spec: ResourceSliceSpec, field: 'sharedCounters' | 'devices'): 
 const advanced = ({ devices }: ResourceSliceSpec): boolean =>
   devices?.some(({ taints, consumesCounters }) => taints?.length || consumesCounters?.length) === true;
 
-export function validateResourceSlice({ spec }: ResourceSlice, old?: ResourceSlice): Found {
-  const found: Found = [];
+export function validateResourceSlice({ spec }: ResourceSlice, old?: ResourceSlice): FieldErrorList {
+  const found: FieldErrorList = [];
   const { pool } = spec;
   checkDriver(spec.driver ?? '', SPEC.child('driver'), found);
   const at = SPEC.child('pool');

@@ -1,5 +1,5 @@
 import type { Service } from '../../api/core/v1.gen.ts';
-import { checkIp, type Found, IMMUTABLE } from '../../api/validation/values.ts';
+import { checkIp, type FieldErrorList, IMMUTABLE } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkIngressHost } from './networking.ts';
 import { checkLoadBalancerClass, isHeadless, needsHealthCheck, type ServiceSpec, validateService } from './service.ts';
@@ -8,8 +8,8 @@ const SPEC = Path.of('spec');
 const FIXED = 'may not change once set';
 
 /** The first address and family of a Service are for ever; a second one may come, and go where the policy says so. */
-export function validateServiceUpdate(service: Service, old: Service): Found {
-  const found: Found = [];
+export function validateServiceUpdate(service: Service, old: Service): FieldErrorList {
+  const found: FieldErrorList = [];
   const { spec } = service;
   if (spec.type !== 'ExternalName' && old.spec.type !== 'ExternalName') {
     if (!isHeadless(spec) || !isHeadless(old.spec)) checkList(spec, old.spec, 'clusterIPs', found);
@@ -29,7 +29,7 @@ export function validateServiceUpdate(service: Service, old: Service): Found {
 }
 
 /** Oddities are Kubernetes': families complain at their first item, and in place of some of them addresses are shown. */
-function checkList(spec: ServiceSpec, old: ServiceSpec, field: 'clusterIPs' | 'ipFamilies', found: Found): void {
+function checkList(spec: ServiceSpec, old: ServiceSpec, field: 'clusterIPs' | 'ipFamilies', found: FieldErrorList): void {
   const now: readonly string[] = spec[field] ?? [];
   const before: readonly string[] = old[field] ?? [];
   const path = SPEC.child(field);
@@ -55,8 +55,8 @@ function checkList(spec: ServiceSpec, old: ServiceSpec, field: 'clusterIPs' | 'i
 }
 
 /** Where a load balancer serves a Service, as whoever runs it tells. */
-export function validateServiceStatusUpdate({ spec, status }: Service, old: Service): Found {
-  const found: Found = [];
+export function validateServiceStatusUpdate({ spec, status }: Service, old: Service): FieldErrorList {
+  const found: FieldErrorList = [];
   const path = Path.of('status', 'loadBalancer', 'ingress');
   const ingress = status.loadBalancer?.ingress ?? [];
   if (spec.type !== 'LoadBalancer' && ingress.length > 0) {

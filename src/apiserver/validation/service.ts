@@ -8,7 +8,7 @@ import {
   checkPortNumberOrName,
   checkQualifiedName,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   portProblems,
   validateLabels,
 } from '../../api/validation/values.ts';
@@ -44,9 +44,9 @@ export const needsHealthCheck = ({ type, externalTrafficPolicy }: ServiceSpec): 
  * that `old` has may stay as they are written.
  * https://kubernetes.io/docs/concepts/services-networking/service/
  */
-export function validateService(service: Service, old?: Service): Found {
+export function validateService(service: Service, old?: Service): FieldErrorList {
   const { metadata, spec } = service;
-  const found: Found = [];
+  const found: FieldErrorList = [];
   const { [HINTS]: hints, [TOPOLOGY_MODE]: mode } = metadata.annotations ?? {};
   if (hints !== undefined && mode !== undefined && hints !== mode) {
     const why = `must match annotations[${HINTS}] when both are specified`;
@@ -81,7 +81,7 @@ export function validateService(service: Service, old?: Service): Found {
   return found;
 }
 
-function checkExternalName(spec: ServiceSpec, found: Found): void {
+function checkExternalName(spec: ServiceSpec, found: FieldErrorList): void {
   for (const field of ['clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const) {
     if (spec[field] === undefined) continue;
     found.push(fieldErrors.forbidden(SPEC.child(field), 'may not be set for ExternalName services'));
@@ -91,7 +91,7 @@ function checkExternalName(spec: ServiceSpec, found: Found): void {
   else checkSubdomain(name, SPEC.child('externalName'), found);
 }
 
-function checkPort(port: ServicePort, needsName: boolean, names: Set<string>, path: Path, found: Found): void {
+function checkPort(port: ServicePort, needsName: boolean, names: Set<string>, path: Path, found: FieldErrorList): void {
   const { name, protocol, appProtocol } = port;
   if (name) {
     checkLabel1123(name, path.child('name'), found);
@@ -104,7 +104,7 @@ function checkPort(port: ServicePort, needsName: boolean, names: Set<string>, pa
   if (appProtocol !== undefined) checkQualifiedName(appProtocol, path.child('appProtocol'), found);
 }
 
-function checkAffinity({ sessionAffinity, sessionAffinityConfig }: ServiceSpec, found: Found): void {
+function checkAffinity({ sessionAffinity, sessionAffinityConfig }: ServiceSpec, found: FieldErrorList): void {
   checkEnum(sessionAffinity, ['ClientIP', 'None'], SPEC.child('sessionAffinity'), found);
   const config = SPEC.child('sessionAffinityConfig');
   if (sessionAffinity === 'ClientIP') {
@@ -119,7 +119,7 @@ function checkAffinity({ sessionAffinity, sessionAffinityConfig }: ServiceSpec, 
 }
 
 /** Of a protocol each port, and each node port, is there once. */
-function checkRepeated({ type, ports = [] }: ServiceSpec, found: Found): void {
+function checkRepeated({ type, ports = [] }: ServiceSpec, found: FieldErrorList): void {
   for (const [i, { nodePort }] of ports.entries()) {
     if (type !== 'ClusterIP' || !nodePort) continue;
     const why = "may not be used when `type` is 'ClusterIP'";
@@ -145,7 +145,7 @@ function checkRepeated({ type, ports = [] }: ServiceSpec, found: Found): void {
 }
 
 /** Ranges of the annotation count where the field has none. Blanks around each have always been allowed. */
-function checkSourceRanges({ metadata, spec }: Service, old: Service | undefined, found: Found): void {
+function checkSourceRanges({ metadata, spec }: Service, old: Service | undefined, found: FieldErrorList): void {
   const ranges = spec.loadBalancerSourceRanges ?? [];
   const annotation = metadata.annotations?.[SOURCE_RANGES];
   const fromField = ranges.length > 0;
@@ -161,14 +161,14 @@ function checkSourceRanges({ metadata, spec }: Service, old: Service | undefined
   }
 }
 
-export function checkLoadBalancerClass({ type, loadBalancerClass }: ServiceSpec, found: Found): void {
+export function checkLoadBalancerClass({ type, loadBalancerClass }: ServiceSpec, found: FieldErrorList): void {
   if (loadBalancerClass === undefined) return;
   const path = SPEC.child('loadBalancerClass');
   if (type === 'LoadBalancer') checkQualifiedName(loadBalancerClass, path, found);
   else found.push(fieldErrors.forbidden(path, ONLY_BALANCED));
 }
 
-function checkTraffic(spec: ServiceSpec, found: Found): void {
+function checkTraffic(spec: ServiceSpec, found: FieldErrorList): void {
   const policies = ['Cluster', 'Local'];
   const { externalTrafficPolicy: external, healthCheckNodePort = 0 } = spec;
   const at = SPEC.child('externalTrafficPolicy');

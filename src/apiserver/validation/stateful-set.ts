@@ -5,27 +5,27 @@ import {
   checkNonNegative,
   checkNotMoreThan100Percent,
   checkPositiveIntOrPercent,
-  type Found,
+  type FieldErrorList,
 } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { checkCollisions, checkCounts, checkMatches, checkParts, checkSelector, isZero } from './apps.ts';
+import { checkCollisions, checkCounts, checkMatches, checkReplicaSubcounts, checkSelector, isZero } from './apps.ts';
 import { checkClaimSpec } from './persistent-volume-claim.ts';
-import { checkEndless, checkPodTemplate, checkTemplateMetadata } from './pod-spec.ts';
+import { checkRestartAlways, checkPodTemplate, checkTemplateMetadata } from './pod-spec.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');
 const TEMPLATE = SPEC.child('template');
 const SELECTOR = SPEC.child('selector');
 
-export function validateStatefulSet({ spec }: StatefulSet): Found {
-  const found: Found = [];
+export function validateStatefulSet({ spec }: StatefulSet): FieldErrorList {
+  const found: FieldErrorList = [];
   checkStatefulSet(spec, true, found);
   return found;
 }
 
 /** `whole`: also what cannot change later on. */
-function checkStatefulSet(spec: StatefulSet['spec'], whole: boolean, found: Found): void {
+function checkStatefulSet(spec: StatefulSet['spec'], whole: boolean, found: FieldErrorList): void {
   const management: string = spec.podManagementPolicy ?? '';
   if (management === '') found.push(fieldErrors.required(SPEC.child('podManagementPolicy')));
   else if (management !== 'OrderedReady' && management !== 'Parallel') {
@@ -55,7 +55,7 @@ function checkStatefulSet(spec: StatefulSet['spec'], whole: boolean, found: Foun
     // Its metadata is looked at twice.
     checkTemplateMetadata(template, TEMPLATE, found);
   }
-  checkEndless(spec.template, 'StatefulSet', TEMPLATE, found);
+  checkRestartAlways(spec.template, 'StatefulSet', TEMPLATE, found);
 }
 
 /** The template as pods are made from it: they have their own host names, and volumes for the claims. */
@@ -71,7 +71,7 @@ function asMade({ template, volumeClaimTemplates }: StatefulSet['spec']): PodTem
   return { ...template, spec: { ...spec, volumes: [...claims.values(), ...others] } };
 }
 
-function checkUpdateStrategy(strategy: StatefulSet['spec']['updateStrategy'], found: Found): void {
+function checkUpdateStrategy(strategy: StatefulSet['spec']['updateStrategy'], found: FieldErrorList): void {
   const path = SPEC.child('updateStrategy');
   const { rollingUpdate } = strategy;
   const type: string = strategy.type ?? '';
@@ -100,8 +100,8 @@ function checkUpdateStrategy(strategy: StatefulSet['spec']['updateStrategy'], fo
 }
 
 /** The fields of a StatefulSet that follow its pods around for life are fixed. */
-export function validateStatefulSetUpdate(statefulSet: StatefulSet, old: StatefulSet): Found {
-  const found: Found = [];
+export function validateStatefulSetUpdate(statefulSet: StatefulSet, old: StatefulSet): FieldErrorList {
+  const found: FieldErrorList = [];
   checkStatefulSet(statefulSet.spec, false, found);
   const changeable = {
     replicas: undefined,
@@ -120,13 +120,13 @@ export function validateStatefulSetUpdate(statefulSet: StatefulSet, old: Statefu
   return found;
 }
 
-export function validateStatefulSetStatusUpdate({ status }: StatefulSet, { status: old }: StatefulSet): Found {
-  const found: Found = [];
+export function validateStatefulSetStatusUpdate({ status }: StatefulSet, { status: old }: StatefulSet): FieldErrorList {
+  const found: FieldErrorList = [];
   const parts = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
   for (const name of ['replicas', ...parts, 'observedGeneration', 'collisionCount'] as const) {
     checkNonNegative(status[name], STATUS, name, found);
   }
-  checkParts(status, parts, 'status.readyReplicas', found);
+  checkReplicaSubcounts(status, parts, 'status.readyReplicas', found);
   checkCollisions(status.collisionCount, old.collisionCount, found);
   return found;
 }

@@ -1,18 +1,18 @@
 import { migrationIs } from '../../api/storage-version-migrations.ts';
 import type { StorageVersionMigration } from '../../api/storagemigration/v1beta1.gen.ts';
-import { checkImmutable, type Found } from '../../api/validation/values.ts';
+import { checkImmutable, type FieldErrorList } from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkMetaConditions } from './conditions.ts';
 
 const CONDITIONS = Path.of('status', 'conditions');
 const VERSION = Path.of('status', 'resourceVersion');
 
-export function validateMigration({ spec }: StorageVersionMigration): Found {
+export function validateMigration({ spec }: StorageVersionMigration): FieldErrorList {
   if (spec.resource.resource) return [];
   return [fieldErrors.required(Path.of('spec', 'resource', 'resource'), 'resource is required')];
 }
 
-export function validateMigrationUpdate(migration: StorageVersionMigration, old: StorageVersionMigration): Found {
+export function validateMigrationUpdate(migration: StorageVersionMigration, old: StorageVersionMigration): FieldErrorList {
   const found = validateMigration(migration);
   for (const name of ['group', 'resource'] as const) {
     checkImmutable(migration.spec.resource[name], old.spec.resource[name], Path.of(name), found);
@@ -20,8 +20,8 @@ export function validateMigrationUpdate(migration: StorageVersionMigration, old:
   return found;
 }
 
-export function validateMigrationStatusUpdate(migration: StorageVersionMigration, old: StorageVersionMigration): Found {
-  const found: Found = [];
+export function validateMigrationStatusUpdate(migration: StorageVersionMigration, old: StorageVersionMigration): FieldErrorList {
+  const found: FieldErrorList = [];
   const { conditions = [], resourceVersion = '' } = migration.status;
   if (!/^\d*$/.test(resourceVersion)) {
     found.push(

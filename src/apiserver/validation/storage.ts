@@ -16,7 +16,7 @@ import {
   checkOptionalEnum,
   checkQualifiedName,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   IMMUTABLE,
   idProblems,
   required,
@@ -31,7 +31,7 @@ const SPEC = Path.of('spec');
 const MAX_PARAMETERS = 512;
 const MAX_PARAMETERS_SIZE = 256 * 1024;
 
-function checkDriverName(name: string, path: Path, found: Found): void {
+function checkDriverName(name: string, path: Path, found: FieldErrorList): void {
   if (name === '') {
     found.push(fieldErrors.required(path));
     return;
@@ -40,7 +40,7 @@ function checkDriverName(name: string, path: Path, found: Found): void {
   addAll(found, path, name, dns1123SubdomainProblems(name.toLowerCase()));
 }
 
-function checkParameters(parameters: Readonly<Record<string, string>> | undefined, path: Path, found: Found): void {
+function checkParameters(parameters: Readonly<Record<string, string>> | undefined, path: Path, found: FieldErrorList): void {
   const entries = Object.entries(parameters ?? {});
   if (entries.length > MAX_PARAMETERS) {
     found.push(fieldErrors.tooLong(path, MAX_PARAMETERS));
@@ -55,13 +55,13 @@ function checkParameters(parameters: Readonly<Record<string, string>> | undefine
 }
 
 /** A driver or provisioner by name. */
-function checkProvisioner(name: string | undefined, field: string, found: Found): void {
+function checkProvisioner(name: string | undefined, field: string, found: FieldErrorList): void {
   if (!name) found.push(fieldErrors.required(Path.of(field)));
   else checkQualifiedName(name.toLowerCase(), Path.of(field), found);
 }
 
-export function validateStorageClass(storageClass: StorageClass): Found {
-  const found: Found = [];
+export function validateStorageClass(storageClass: StorageClass): FieldErrorList {
+  const found: FieldErrorList = [];
   const { provisioner, parameters, reclaimPolicy, volumeBindingMode, allowedTopologies } = storageClass;
   checkProvisioner(provisioner, 'provisioner', found);
   checkParameters(parameters, Path.of('parameters'), found);
@@ -73,7 +73,7 @@ export function validateStorageClass(storageClass: StorageClass): Found {
 
 type Topologies = NonNullable<StorageClass['allowedTopologies']>;
 
-function checkTopologies(topologies: Topologies, path: Path, found: Found): void {
+function checkTopologies(topologies: Topologies, path: Path, found: FieldErrorList): void {
   const seen: Record<string, string[]>[] = [];
   for (const [i, { matchLabelExpressions }] of topologies.entries()) {
     const at = path.index(i).child('matchLabelExpressions');
@@ -100,7 +100,7 @@ function checkTopologies(topologies: Topologies, path: Path, found: Found): void
 }
 
 /** What volumes were made by a class must stay true of it. */
-export function validateStorageClassUpdate(storageClass: StorageClass, old: StorageClass): Found {
+export function validateStorageClassUpdate(storageClass: StorageClass, old: StorageClass): FieldErrorList {
   const found = validateStorageClass(storageClass);
   const { parameters, provisioner, reclaimPolicy, volumeBindingMode } = storageClass;
   if (!deepEqual(parameters ?? {}, old.parameters ?? {})) {
@@ -112,8 +112,8 @@ export function validateStorageClassUpdate(storageClass: StorageClass, old: Stor
   return found;
 }
 
-export function validateVolumeAttributesClass({ driverName, parameters }: VolumeAttributesClass): Found {
-  const found: Found = [];
+export function validateVolumeAttributesClass({ driverName, parameters }: VolumeAttributesClass): FieldErrorList {
+  const found: FieldErrorList = [];
   checkProvisioner(driverName, 'driverName', found);
   if (!parameters || Object.keys(parameters).length === 0) {
     found.push(fieldErrors.required(Path.of('parameters'), 'must contain at least one key/value pair'));
@@ -121,8 +121,8 @@ export function validateVolumeAttributesClass({ driverName, parameters }: Volume
   return found;
 }
 
-export function validateVolumeAttributesClassUpdate(now: VolumeAttributesClass, old: VolumeAttributesClass): Found {
-  const found: Found = [];
+export function validateVolumeAttributesClassUpdate(now: VolumeAttributesClass, old: VolumeAttributesClass): FieldErrorList {
+  const found: FieldErrorList = [];
   if (now.driverName !== old.driverName) {
     found.push(fieldErrors.forbidden(Path.of('driverName'), 'updates to driverName are forbidden.'));
   }
@@ -134,8 +134,8 @@ export function validateVolumeAttributesClassUpdate(now: VolumeAttributesClass, 
 
 const TEN_MINUTES = 600;
 
-export function validateCsiDriver({ spec }: CSIDriver): Found {
-  const found: Found = [];
+export function validateCsiDriver({ spec }: CSIDriver): FieldErrorList {
+  const found: FieldErrorList = [];
   checkOptionalEnum(
     spec.fsGroupPolicy,
     ['File', 'None', 'ReadWriteOnceWithFSType'],
@@ -175,7 +175,7 @@ export function validateCsiDriver({ spec }: CSIDriver): Found {
   return found;
 }
 
-export function validateCsiDriverUpdate(driver: CSIDriver, old: CSIDriver): Found {
+export function validateCsiDriverUpdate(driver: CSIDriver, old: CSIDriver): FieldErrorList {
   const found = validateCsiDriver(driver);
   checkImmutable(driver.spec.attachRequired, old.spec.attachRequired, SPEC.child('attachedRequired'), found);
   checkImmutable(
@@ -189,8 +189,8 @@ export function validateCsiDriverUpdate(driver: CSIDriver, old: CSIDriver): Foun
 
 const MAX_NODE_ID = 256;
 
-export function validateCsiNode({ spec }: CSINode): Found {
-  const found: Found = [];
+export function validateCsiNode({ spec }: CSINode): FieldErrorList {
+  const found: FieldErrorList = [];
   const names = new Set<string>();
   for (const [i, { name = '', nodeID = '', topologyKeys, allocatable }] of (spec.drivers ?? []).entries()) {
     const at = SPEC.child('drivers').index(i);
@@ -214,7 +214,7 @@ export function validateCsiNode({ spec }: CSINode): Found {
 }
 
 /** A driver may come and go, and count anew what a node has room for; all else of it stays. */
-export function validateCsiNodeUpdate(node: CSINode, old: CSINode): Found {
+export function validateCsiNodeUpdate(node: CSINode, old: CSINode): FieldErrorList {
   const found = validateCsiNode(node);
   for (const before of old.spec.drivers ?? []) {
     for (const now of node.spec.drivers ?? []) {
@@ -235,15 +235,15 @@ export function validateCsiNodeUpdate(node: CSINode, old: CSINode): Found {
   return found;
 }
 
-export function validateCsiStorageCapacity(storage: CSIStorageCapacity): Found {
-  const found: Found = [];
+export function validateCsiStorageCapacity(storage: CSIStorageCapacity): FieldErrorList {
+  const found: FieldErrorList = [];
   checkLabelSelector(storage.nodeTopology, Path.of('nodeTopology'), found);
   checkSubdomain(storage.storageClassName ?? '', Path.of('storageClassName'), found);
   if (storage.capacity !== undefined) checkNonNegativeQuantity(storage.capacity, Path.of('capacity'), found);
   return found;
 }
 
-export function validateCsiStorageCapacityUpdate(storage: CSIStorageCapacity, old: CSIStorageCapacity): Found {
+export function validateCsiStorageCapacityUpdate(storage: CSIStorageCapacity, old: CSIStorageCapacity): FieldErrorList {
   const found = validateCsiStorageCapacity(storage);
   checkImmutable(storage.nodeTopology, old.nodeTopology, Path.of('nodeTopology'), found);
   checkImmutable(storage.storageClassName, old.storageClassName, Path.of('storageClassName'), found);
@@ -253,8 +253,8 @@ export function validateCsiStorageCapacityUpdate(storage: CSIStorageCapacity, ol
 const MAX_ERROR_MESSAGE = 1024;
 const MAX_METADATA = 256 * 1024;
 
-export function validateVolumeAttachment({ spec, status }: VolumeAttachment): Found {
-  const found: Found = [];
+export function validateVolumeAttachment({ spec, status }: VolumeAttachment): FieldErrorList {
+  const found: FieldErrorList = [];
   checkDriverName(spec.attacher ?? '', SPEC.child('attacher'), found);
   const { persistentVolumeName, inlineVolumeSpec } = spec.source ?? {};
   const source = SPEC.child('source');
@@ -274,7 +274,7 @@ export function validateVolumeAttachment({ spec, status }: VolumeAttachment): Fo
   return found;
 }
 
-function checkAttachmentStatus(status: VolumeAttachment['status'] | undefined, found: Found): void {
+function checkAttachmentStatus(status: VolumeAttachment['status'] | undefined, found: FieldErrorList): void {
   if (!status) return;
   const at = Path.of('status');
   let size = 0;
@@ -294,7 +294,7 @@ function checkAttachmentStatus(status: VolumeAttachment['status'] | undefined, f
   }
 }
 
-export function validateVolumeAttachmentUpdate(attachment: VolumeAttachment, old: VolumeAttachment): Found {
+export function validateVolumeAttachmentUpdate(attachment: VolumeAttachment, old: VolumeAttachment): FieldErrorList {
   const found = validateVolumeAttachment(attachment);
   if (!deepEqual(attachment.spec, old.spec))
     found.push(fieldErrors.invalid(SPEC, goValue('VolumeAttachmentSpec', attachment.spec), IMMUTABLE));

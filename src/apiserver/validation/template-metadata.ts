@@ -1,12 +1,12 @@
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
-import type { Found } from '../../api/validation/values.ts';
+import type { FieldErrorList } from '../../api/validation/values.ts';
 import { validateLabels } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { wasGivenEmpty } from '../../schema/given-empty.ts';
 import { metadataFields, validateAnnotations } from '../metadata/object-meta.ts';
 
 /** Of a claim that is yet to be made, for a volume or a device, only labels and annotations can be told. */
-export function checkTemplateMetadata(meta: Partial<ObjectMeta>, path: Path, found: Found): void {
+export function checkTemplateMetadata(meta: Partial<ObjectMeta>, path: Path, found: FieldErrorList): void {
   const { annotations, labels } = meta;
   if (annotations) validateAnnotations(annotations, path.child('metadata', 'annotations'), found);
   if (labels) validateLabels(labels, path.child('metadata', 'labels'), found);

@@ -13,7 +13,7 @@ import type {
   StorageOSVolumeSource,
   Volume,
 } from '../../api/core/v1.gen.ts';
-import { checkLabel1123, type Found, inclusiveRange, required } from '../../api/validation/values.ts';
+import { checkLabel1123, type FieldErrorList, inclusiveRange, required } from '../../api/validation/values.ts';
 import { fieldErrors, type Path } from '../../schema/field-error.ts';
 
 /** Kinds of volumes that pods and persistent volumes both know, many of them of drivers that are gone. */
@@ -32,7 +32,7 @@ const iqn = /iqn\.[0-9]{4}-[0-9]{2}\.([A-Za-z0-9.-]+)(:[^,;*&$|\s]+)$/;
 const eui = /^eui.[A-Za-z0-9]{16}$/;
 const naa = /^naa.[A-Za-z0-9]{32}$/;
 
-function checkInitiator(value: string, path: Path, found: Found, unknown: string): void {
+function checkInitiator(value: string, path: Path, found: FieldErrorList, unknown: string): void {
   const form = value.startsWith('iqn')
     ? iqn
     : value.startsWith('eui')
@@ -44,13 +44,13 @@ function checkInitiator(value: string, path: Path, found: Found, unknown: string
   else if (!form.test(value)) found.push(fieldErrors.invalid(path, value, 'must be valid format'));
 }
 
-function checkRange(value: number | undefined, most: number, path: Path, found: Found): void {
+function checkRange(value: number | undefined, most: number, path: Path, found: FieldErrorList): void {
   if (value !== undefined && (value < 0 || value > most)) {
     found.push(fieldErrors.invalid(path, value, inclusiveRange(0, most)));
   }
 }
 
-function checkPartition(value: number | undefined, path: Path, found: Found): void {
+function checkPartition(value: number | undefined, path: Path, found: FieldErrorList): void {
   // Zero is allowed, whatever the message says.
   if (value !== undefined && (value < 0 || value > PARTITION)) {
     found.push(fieldErrors.invalid(path, value, inclusiveRange(1, PARTITION)));
@@ -62,7 +62,7 @@ interface Reference {
   readonly namespace?: string;
 }
 
-function checkSecret(secret: Reference | undefined, namespaced: boolean, path: Path, found: Found): void {
+function checkSecret(secret: Reference | undefined, namespaced: boolean, path: Path, found: FieldErrorList): void {
   if (!secret) return;
   required(secret.name, path.child('secretRef'), 'name', found);
   if (namespaced) required(secret.namespace, path.child('secretRef'), 'namespace', found);
@@ -72,7 +72,7 @@ function checkIscsi(
   iscsi: ISCSIVolumeSource | ISCSIPersistentVolumeSource,
   place: Place,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const unknown = place.persistent ? 'must be valid format' : 'must be valid format starting with iqn, eui, or naa';
   required(iscsi.targetPortal, path, 'targetPortal', found);
@@ -91,7 +91,7 @@ function checkIscsi(
   if (initiatorName !== undefined) checkInitiator(initiatorName, path.child('initiatorname'), found, unknown);
 }
 
-function checkFc({ targetWWNs = [], wwids = [], lun }: FCVolumeSource, path: Path, found: Found): void {
+function checkFc({ targetWWNs = [], wwids = [], lun }: FCVolumeSource, path: Path, found: FieldErrorList): void {
   const at = path.child('targetWWNs');
   if (targetWWNs.length === 0 && wwids.length === 0) {
     found.push(fieldErrors.required(at, 'must specify either targetWWNs or wwids, but not both'));
@@ -105,7 +105,7 @@ function checkFc({ targetWWNs = [], wwids = [], lun }: FCVolumeSource, path: Pat
   else checkRange(lun, 255, path.child('lun'), found);
 }
 
-function checkNfs(nfs: NFSVolumeSource, path: Path, found: Found): void {
+function checkNfs(nfs: NFSVolumeSource, path: Path, found: FieldErrorList): void {
   required(nfs.server, path, 'server', found);
   required(nfs.path, path, 'path', found);
   if (!nfs.path?.startsWith('/')) {
@@ -116,7 +116,7 @@ function checkNfs(nfs: NFSVolumeSource, path: Path, found: Found): void {
 /** As net.SplitHostPort has it: one colon, or brackets around what has more. */
 const hostPort = /^(?:\[[^[\]]*\]|[^:[\]]*):[^:[\]]*$/;
 
-function checkQuobyte({ registry, tenant, volume }: QuobyteVolumeSource, path: Path, found: Found): void {
+function checkQuobyte({ registry, tenant, volume }: QuobyteVolumeSource, path: Path, found: FieldErrorList): void {
   const why = 'must be a host:port pair or multiple pairs separated by commas';
   if (!registry) found.push(fieldErrors.required(path.child('registry'), why));
   else if ((tenant?.length ?? 0) >= 65) {
@@ -130,7 +130,7 @@ function checkQuobyte({ registry, tenant, volume }: QuobyteVolumeSource, path: P
   required(volume, path, 'volume', found);
 }
 
-function checkFlocker({ datasetName, datasetUUID }: FlockerVolumeSource, path: Path, found: Found): void {
+function checkFlocker({ datasetName, datasetUUID }: FlockerVolumeSource, path: Path, found: FieldErrorList): void {
   if (!datasetName && !datasetUUID) {
     found.push(fieldErrors.required(path, 'one of datasetName and datasetUUID is required'));
   }
@@ -143,7 +143,7 @@ function checkFlocker({ datasetName, datasetUUID }: FlockerVolumeSource, path: P
   }
 }
 
-function checkFlex({ driver, options }: FlexVolumeSource | FlexPersistentVolumeSource, path: Path, found: Found): void {
+function checkFlex({ driver, options }: FlexVolumeSource | FlexPersistentVolumeSource, path: Path, found: FieldErrorList): void {
   required(driver, path, 'driver', found);
   for (const key of Object.keys(options ?? {})) {
     const [namespace = ''] = key.split('/');
@@ -158,7 +158,7 @@ const diskKinds: readonly string[] = ['Dedicated', 'Managed', 'Shared'];
 const MANAGED = '/subscriptions/{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/disks/{disk-id}';
 const BLOB = 'https://{account-name}.blob.core.windows.net/{container-name}/{disk-name}.vhd';
 
-function checkAzureDisk(disk: AzureDiskVolumeSource, path: Path, found: Found): void {
+function checkAzureDisk(disk: AzureDiskVolumeSource, path: Path, found: FieldErrorList): void {
   const { diskName, diskURI = '', cachingMode, kind } = disk;
   required(diskName, path, 'diskName', found);
   required(diskURI, path, 'diskURI', found);
@@ -176,7 +176,7 @@ function checkStorageOs(
   storage: StorageOSVolumeSource | StorageOSPersistentVolumeSource,
   { persistent }: Place,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): void {
   const { volumeName, volumeNamespace, secretRef } = storage;
   if (required(volumeName, path, 'volumeName', found)) {
@@ -187,7 +187,7 @@ function checkStorageOs(
 }
 
 /** Whether something is wrong with the one source that `field` names; false where it is not one of those shared. */
-export function checkSharedSource(spec: Sources, field: string, place: Place, spot: Path, found: Found): boolean {
+export function checkSharedSource(spec: Sources, field: string, place: Place, spot: Path, found: FieldErrorList): boolean {
   const path = spot.child(field === 'gcePersistentDisk' ? 'persistentDisk' : field);
   const need = (source: object | undefined, ...names: readonly string[]): void => {
     const values = (source ?? {}) as Readonly<Record<string, unknown>>;

@@ -8,10 +8,10 @@ import { quote } from '../../schema/quote.ts';
 import type { Attributes } from '../policies/attributes.ts';
 import type { Hook } from './hooks.ts';
 import type { Invocation } from './invocation.ts';
-import { type Answer, BadAnswer, dryRunUnsupported, readReview, rejection, reviewFor } from './review.ts';
+import { type WebhookResponse, InvalidResponseError, dryRunUnsupported, readReview, rejection, reviewFor } from './review.ts';
 
 /** A webhook could not be asked, or did not answer what can be understood: its failure policy decides. */
-export class CallFailed extends Error {
+export class WebhookCallFailed extends Error {
   /** For the metrics. */
   readonly code: number;
 
@@ -25,13 +25,13 @@ const DEFAULT_TIMEOUT_SECONDS = 10;
 const withoutSideEffects: ReadonlySet<string> = new Set(['None', 'NoneOnDryRun']);
 
 /** The answer of a webhook that allows the request. Rejects with CallFailed, or with ApiError where it refuses. */
-export async function ask(
+export async function callWebhook(
   client: WebhookClient,
   { webhook }: Hook,
   attributes: Attributes,
   invocation: Invocation,
   mutating: boolean,
-): Promise<Answer> {
+): Promise<WebhookResponse> {
   const { context, dryRun } = attributes.request;
   if (dryRun && !withoutSideEffects.has(webhook.sideEffects)) throw dryRunUnsupported(webhook.name);
   const answer = await answerOf(client, webhook, attributes, invocation, mutating);
@@ -48,32 +48,32 @@ async function answerOf(
   attributes: Attributes,
   invocation: Invocation,
   mutating: boolean,
-): Promise<Answer> {
+): Promise<WebhookResponse> {
   const { name, clientConfig, admissionReviewVersions, timeoutSeconds = DEFAULT_TIMEOUT_SECONDS } = webhook;
   const review = reviewFor(admissionReviewVersions, attributes, invocation);
   if (!review) {
     const why = 'webhook does not accept known AdmissionReview versions (v1, v1beta1)';
-    throw new CallFailed(name, `could not create admission objects: ${why}`, 400);
+    throw new WebhookCallFailed(name, `could not create admission objects: ${why}`, 400);
   }
   try {
     const { signal } = attributes.request.context;
     const value = await client.call(clientConfig, review.body, { timeoutMs: timeoutSeconds * 1000, signal });
     return readReview(review, mutating, value);
   } catch (error) {
-    if (error instanceof BadAnswer)
-      throw new CallFailed(name, `received invalid webhook response: ${error.message}`, 503);
-    if (error instanceof DecodeError) throw new CallFailed(name, `failed to call webhook: ${error.message}`, 503);
+    if (error instanceof InvalidResponseError)
+      throw new WebhookCallFailed(name, `received invalid webhook response: ${error.message}`, 503);
+    if (error instanceof DecodeError) throw new WebhookCallFailed(name, `failed to call webhook: ${error.message}`, 503);
     if (error instanceof WebhookCallError) {
-      throw new CallFailed(name, `failed to call webhook: ${error.message}`, error.code);
+      throw new WebhookCallFailed(name, `failed to call webhook: ${error.message}`, error.code);
     }
     throw error;
   }
 }
 
 /** What is thrown where a failure policy lets nothing through. */
-export const failedClosed = (failure: CallFailed) => errors.internal(failure.message);
+export const failedClosed = (failure: WebhookCallFailed) => errors.internal(failure.message);
 
 /** Whoever waits for the request is gone: nothing more is asked on its behalf. */
-export function refuseAbandoned({ request }: Attributes): void {
+export function throwIfAbandoned({ request }: Attributes): void {
   if (request.context.signal?.aborted) throw errors.timeout('request did not complete within requested timeout', 0);
 }

@@ -7,10 +7,10 @@ import type { Authorizer } from '../interfaces/authorizer.ts';
 import { Activation, CONDITIONS_BUDGET } from '../policies/activation.ts';
 import { admissionRequest } from '../policies/admission-request.ts';
 import type { Attributes, Matched } from '../policies/attributes.ts';
-import { conditionsHold } from '../policies/conditions.ts';
+import { conditionsMatch } from '../policies/conditions.ts';
 import { namespaceSelected, objectSelected, ruleMatches } from '../policies/matching.ts';
 import { RequestAuthorizer } from '../policies/request-authorizer.ts';
-import { viewIn } from '../policies/views.ts';
+import { toMatchedVersion } from '../policies/views.ts';
 import type { Hook } from './hooks.ts';
 
 export interface Invocation {
@@ -42,8 +42,8 @@ export async function invocationOf(
   const { request } = attributes;
   const invocation = {
     matched,
-    object: await viewIn(attributes, request.object, matched, convert),
-    oldObject: await viewIn(attributes, request.oldObject, matched, convert),
+    object: await toMatchedVersion(attributes, request.object, matched, convert),
+    oldObject: await toMatchedVersion(attributes, request.oldObject, matched, convert),
   };
   return (await conditionsAllow(hook, attributes, invocation, authorizer)) ? invocation : undefined;
 }
@@ -80,7 +80,7 @@ async function conditionsAllow(
     namespaceObject: undefined,
     authorizer: new RequestAuthorizer(authorizer, context.user),
   };
-  const verdict = await conditionsHold(conditions, new Activation(inputs, new Map(), CONDITIONS_BUDGET));
+  const verdict = await conditionsMatch(conditions, new Activation(inputs, new Map(), CONDITIONS_BUDGET));
   if (typeof verdict === 'boolean') return verdict;
   if (webhook.failurePolicy === 'Ignore') return false;
   const { group, data } = target.resource;

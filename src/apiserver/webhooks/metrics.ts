@@ -1,7 +1,7 @@
 import { ApiError } from '../../api/errors.ts';
 import { Histogram, labelText, Values } from '../../utils/metrics.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
-import { CallFailed } from './caller.ts';
+import { WebhookCallFailed } from './caller.ts';
 
 /** From 5 ms to the longest that a webhook may take. */
 const bounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
@@ -55,10 +55,10 @@ export class WebhookMetrics {
 
 function codeOf(error: unknown): number {
   if (error === undefined) return 200;
-  return error instanceof CallFailed || error instanceof ApiError ? Math.min(error.code, MAX_CODE) : 0;
+  return error instanceof WebhookCallFailed || error instanceof ApiError ? Math.min(error.code, MAX_CODE) : 0;
 }
 
 function errorType(error: unknown): string {
-  if (error instanceof CallFailed) return 'calling_webhook_error';
+  if (error instanceof WebhookCallFailed) return 'calling_webhook_error';
   return error instanceof ApiError ? 'no_error' : 'apiserver_internal_error';
 }

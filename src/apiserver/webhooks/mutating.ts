@@ -8,14 +8,14 @@ import { goJsonKind } from '../../schema/patch-error.ts';
 import { quote } from '../../schema/quote.ts';
 import type { AdmissionPlugin, AdmissionRequest, Reinvocation } from '../interfaces/admission.ts';
 import { Attributes } from '../policies/attributes.ts';
-import { replaceContents, unviewed } from '../policies/views.ts';
+import { replaceContents, toRequestVersion } from '../policies/views.ts';
 import { WebhookAudit } from './audit.ts';
-import { ask, CallFailed, failedClosed, refuseAbandoned } from './caller.ts';
+import { callWebhook, WebhookCallFailed, failedClosed, throwIfAbandoned } from './caller.ts';
 import { type Hook, HookSource } from './hooks.ts';
 import { type Invocation, invocationOf } from './invocation.ts';
 import { patchedBy } from './patch.ts';
 import { handlesWebhooks, type WebhookOptions } from './plugins.ts';
-import type { Answer } from './review.ts';
+import type { WebhookResponse } from './review.ts';
 
 type Changeable = AdmissionRequest & { readonly object: Mutable<KubeObject> | undefined };
 
@@ -51,7 +51,7 @@ export function mutatingAdmissionWebhook(options: WebhookOptions): AdmissionPlug
         const invocation = await invocationOf(hook, attributes, options);
         // A webhook that was not asked the first time is not asked the second time either.
         if (!invocation || (reinvocation.again && !rounds.due.has(hook.id))) continue;
-        refuseAbandoned(attributes);
+        throwIfAbandoned(attributes);
         const audit = new WebhookAudit(request.context.audit, hook, reinvocation.again ? 1 : 0, index);
         if (await askOne(options, hook, attributes, invocation, request, audit)) {
           changed(rounds);
@@ -94,27 +94,27 @@ async function askOne(
   const observe = (error: unknown, ignored: boolean) =>
     options.metrics.observe(name, 'admit', request.operation, (performance.now() - began) / 1000, error, ignored);
   try {
-    const answer = await ask(options.client, hook, attributes, invocation, true);
+    const answer = await callWebhook(options.client, hook, attributes, invocation, true);
     const isChanged = await apply(options, hook, answer, attributes, invocation, request, audit);
     observe(undefined, false);
     audit.asked(isChanged);
     return isChanged;
   } catch (error) {
-    const ignored = error instanceof CallFailed && failurePolicy === 'Ignore';
+    const ignored = error instanceof WebhookCallFailed && failurePolicy === 'Ignore';
     observe(error, ignored);
     audit.asked(false);
     if (ignored) {
       audit.failedOpen();
       return false;
     }
-    throw error instanceof CallFailed ? failedClosed(error) : error;
+    throw error instanceof WebhookCallFailed ? failedClosed(error) : error;
   }
 }
 
 async function apply(
   { model, convert }: WebhookOptions,
   { webhook }: Hook,
-  answer: Answer,
+  answer: WebhookResponse,
   attributes: Attributes,
   { matched, object }: Invocation,
   request: Changeable,
@@ -127,19 +127,19 @@ async function apply(
     throw errors.internal(what);
   }
   if (answer.patchType !== 'JSONPatch') {
-    throw new CallFailed(webhook.name, `unsupported patch type ${quote(answer.patchType)}`, 400);
+    throw new WebhookCallFailed(webhook.name, `unsupported patch type ${quote(answer.patchType)}`, 400);
   }
   const result = patchedBy(operations, object, model, { ...request.target, resource: matched.resource });
   audit.patched(operations);
   if (deepEqual(result, object)) return false;
-  replaceContents(request.object, await unviewed(attributes, result, request.object, matched, convert));
+  replaceContents(request.object, await toRequestVersion(attributes, result, request.object, matched, convert));
   return true;
 }
 
 /** The operations of a patch as far as they can be read. */
-function operationsOf(webhook: string, { patch }: Answer): readonly unknown[] {
+function operationsOf(webhook: string, { patch }: WebhookResponse): readonly unknown[] {
   const undecodable = (why: string) =>
-    new CallFailed(webhook, `received undecodable patch in webhook response: ${why}`, 503);
+    new WebhookCallFailed(webhook, `received undecodable patch in webhook response: ${why}`, 503);
   let value: unknown;
   try {
     value = parseExactJson(patch);

@@ -1,12 +1,12 @@
 import type { WebhookClient } from '../../component-base/webhook/client.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
-import type { Surroundings } from '../policies/attributes.ts';
+import type { MatchContext } from '../policies/attributes.ts';
 import type { InvocationOptions } from './invocation.ts';
 import type { WebhookMetrics } from './metrics.ts';
 
 /** What both plugins of webhooks need. */
-export interface WebhookOptions extends Surroundings, InvocationOptions {
+export interface WebhookOptions extends MatchContext, InvocationOptions {
   readonly objects: ObjectReader;
   readonly client: WebhookClient;
   readonly metrics: WebhookMetrics;

@@ -40,7 +40,7 @@ export function reviewFor(
 }
 
 /** What a webhook answered, looked over. `patch` is text, empty where there is none. */
-export interface Answer {
+export interface WebhookResponse {
   readonly allowed: boolean;
   readonly status: Status | undefined;
   readonly patch: string;
@@ -50,12 +50,12 @@ export interface Answer {
 }
 
 /** An answer that is none, in Kubernetes' words. */
-export class BadAnswer extends Error {}
+export class InvalidResponseError extends Error {}
 
 /** Throws BadAnswer, or DecodeError where the answer is no AdmissionReview. */
-export function readReview({ version, uid }: Review, mutating: boolean, value: unknown): Answer {
+export function readReview({ version, uid }: Review, mutating: boolean, value: unknown): WebhookResponse {
   const response = responseOf(value, version);
-  if (!response) throw new BadAnswer('webhook response was absent');
+  if (!response) throw new InvalidResponseError('webhook response was absent');
   const patch = response.patch ? Buffer.from(response.patch, 'base64').toString() : '';
   const answer = {
     allowed: response.allowed ?? false,
@@ -68,24 +68,24 @@ export function readReview({ version, uid }: Review, mutating: boolean, value: u
   // Nothing was checked in v1beta1.
   if (version !== 'v1') return mutating ? { ...answer, patch, patchType: 'JSONPatch' } : answer;
   if (response.uid !== uid) {
-    throw new BadAnswer(`expected response.uid=${quote(uid)}, got ${quote(response.uid ?? '')}`);
+    throw new InvalidResponseError(`expected response.uid=${quote(uid)}, got ${quote(response.uid ?? '')}`);
   }
   const said = kindText(value);
   const wanted = `${GROUP}/v1, Kind=AdmissionReview`;
-  if (said !== wanted) throw new BadAnswer(`expected webhook response of ${wanted}, got ${said}`);
+  if (said !== wanted) throw new InvalidResponseError(`expected webhook response of ${wanted}, got ${said}`);
   const { patchType } = response;
   if (!mutating) {
-    if (patch !== '') throw new BadAnswer('validating webhook may not return response.patch');
-    if (patchType !== undefined) throw new BadAnswer('validating webhook may not return response.patchType');
+    if (patch !== '') throw new InvalidResponseError('validating webhook may not return response.patch');
+    if (patchType !== undefined) throw new InvalidResponseError('validating webhook may not return response.patchType');
     return answer;
   }
   if (patch !== '' && patchType === undefined) {
-    throw new BadAnswer('webhook returned response.patch but not response.patchType');
+    throw new InvalidResponseError('webhook returned response.patch but not response.patchType');
   }
   if (patch === '' && patchType !== undefined) {
-    throw new BadAnswer('webhook returned response.patchType but not response.patch');
+    throw new InvalidResponseError('webhook returned response.patchType but not response.patch');
   }
-  if (patchType === '') throw new BadAnswer('webhook returned invalid response.patchType of ""');
+  if (patchType === '') throw new InvalidResponseError('webhook returned invalid response.patchType of ""');
   return { ...answer, patch, patchType: patchType ?? '' };
 }
 

@@ -1,7 +1,7 @@
 import type { ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import { Attributes } from '../policies/attributes.ts';
-import { ask, CallFailed, failedClosed, refuseAbandoned } from './caller.ts';
+import { callWebhook, WebhookCallFailed, failedClosed, throwIfAbandoned } from './caller.ts';
 import { type Hook, HookSource } from './hooks.ts';
 import { type Invocation, invocationOf } from './invocation.ts';
 import { handlesWebhooks, type WebhookOptions } from './plugins.ts';
@@ -27,7 +27,7 @@ export function validatingAdmissionWebhook(options: WebhookOptions): AdmissionPl
         if (invocation) invocations.push({ hook, invocation });
       }
       if (invocations.length === 0) return;
-      refuseAbandoned(attributes);
+      throwIfAbandoned(attributes);
       // The first refusal counts, once all have answered.
       let first: { readonly error: unknown } | undefined;
       for (const [index, { hook, invocation }] of invocations.entries()) {
@@ -55,12 +55,12 @@ async function askOne(
   const observe = (error: unknown, ignored: boolean) =>
     metrics.observe(name, 'validating', operation, (performance.now() - began) / 1000, error, ignored);
   try {
-    await ask(client, hook, attributes, invocation, false);
+    await callWebhook(client, hook, attributes, invocation, false);
     observe(undefined, false);
   } catch (error) {
-    const ignored = error instanceof CallFailed && failurePolicy === 'Ignore';
+    const ignored = error instanceof WebhookCallFailed && failurePolicy === 'Ignore';
     observe(error, ignored);
-    if (!ignored) throw error instanceof CallFailed ? failedClosed(error) : error;
+    if (!ignored) throw error instanceof WebhookCallFailed ? failedClosed(error) : error;
     context.audit?.add(`failed-open.validating.webhook.admission.k8s.io/round_0_index_${index}`, name);
   }
 }

@@ -79,7 +79,7 @@ describe('parseApiServerFlags', () => {
       serviceClusterIpRange: '10.101.0.0/16,fd00:96::/112',
     });
     // Whatever a test may miss is told.
-    expect([...flags.ignored, ...flags.features.unheeded]).toEqual(['admission-control', 'api/all=true']);
+    expect([...flags.ignored, ...flags.features.unsupported]).toEqual(['admission-control', 'api/all=true']);
   });
 
   it.each([

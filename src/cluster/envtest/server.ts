@@ -56,7 +56,7 @@ async function start(options: TestApiServerOptions, manager: ComponentManager): 
   const { flags, log } = options;
   const clock = realClock;
   for (const flag of flags.ignored) log.warn(`--${flag} has no effect in Skiff`);
-  warnOfUnheeded(flags.features.unheeded, log);
+  warnOfUnsupportedGates(flags.features.unsupported, log);
   const known = controllers.filter(({ name }) => options.controllers.includes(name));
   const unknown = options.controllers.find((name) => !known.some((one) => one.name === name));
   if (unknown !== undefined) throw new FlagError(`"${unknown}" is not in the list of known controllers`);

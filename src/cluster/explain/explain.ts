@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { type Validation, validatingadmissionpolicies } from '../../api/admissionregistration/v1.gen.ts';
-import { refusalAnnotations as annotation } from '../../apiserver/audit/denial-log.ts';
+import { denialAnnotations as annotation } from '../../apiserver/audit/denial-log.ts';
 import type { Client } from '../../client/client.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { clusterPaths } from '../data-dir/paths.ts';

@@ -3,11 +3,11 @@ import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from '../../utils/replace-file.ts';
 import {
-  type Authority,
+  type CertificateAuthority,
   createCertificate,
   generateKey,
   type KeyPair,
-  loadAuthority,
+  loadCa,
   privateKeyPem,
 } from '../../utils/x509.ts';
 import { backdate, pkiReader, read, write } from './key-pairs.ts';
@@ -24,7 +24,7 @@ export interface Signer {
   /** PEM: itself, signed by the one before it, for those who know no other; "" where there is none. */
   readonly chain: string;
   /** Parsed when something is to be signed: at most starts nothing is. */
-  readonly authority: () => Authority;
+  readonly authority: () => CertificateAuthority;
 }
 
 /*
@@ -84,14 +84,14 @@ export function loadSigner(dir: string, file: string, commonName: string, now: n
   rmSync(asked, { force: true });
   const { cert: ownCert } = pair;
   const own = pair;
-  let authority: Authority | undefined;
+  let authority: CertificateAuthority | undefined;
   return {
     pair,
     certificate: new X509Certificate(ownCert),
     bundle: [ownCert, read(previous) ?? ''].filter((text) => text !== '' && !hasEnded(text, now)).join(''),
     chain: chainFor(ownCert, read(cross), now),
     authority: () => {
-      authority ??= loadAuthority(own);
+      authority ??= loadCa(own);
       return authority;
     },
   };
@@ -155,7 +155,7 @@ export function createAuthority(dir: string, file: string, commonName: string, n
 }
 
 function crossSigned(next: KeyPair, by: KeyPair, now: number): string {
-  const authority = loadAuthority(by);
+  const authority = loadCa(by);
   const [, commonName = ''] = /^CN=(.*)$/m.exec(new X509Certificate(next.cert).subject) ?? [];
   return createCertificate({
     subject: { commonName, organizations: [] },

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { InformerFactory } from '../../client/informer.ts';
 import { runWhileLeading } from '../../client/leadership.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
-import { type FeatureFlags, readFeatureFlags, warnOfUnheeded } from '../../component-base/features.ts';
+import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import { readLeaderElection } from '../../scheduler/config/leader-election.ts';
 import { defaultConfiguration, readSchedulerConfiguration, warnOfIgnored } from '../../scheduler/config/read.ts';
 import { type RunningScheduler, type SchedulerOptions, startScheduler } from '../../scheduler/scheduler.ts';
@@ -35,7 +35,7 @@ export async function startStandaloneScheduler(
 ): Promise<RunningScheduler> {
   const file = options.config === undefined ? undefined : readSchedulerConfiguration(options.config, '--config');
   const { gates, unheeded } = readFeatureFlags(options);
-  warnOfUnheeded(unheeded, log);
+  warnOfUnsupportedGates(unheeded, log);
   warnOfIgnored(file?.ignored ?? [], log);
   const client = connectOrRefuse(
     options.kubeconfig ?? file?.kubeconfig ?? clusterPaths(options.dataDir).adminKubeconfig,

@@ -1,7 +1,7 @@
 import { model } from '../../api/model.ts';
 import type { AdmissionSettings } from '../../apiserver/admission-plugins/flags.ts';
 import { Aggregator } from '../../apiserver/aggregation/aggregator.ts';
-import { keepAuthenticationConfig } from '../../apiserver/aggregation/authentication-config.ts';
+import { syncAuthenticationConfig } from '../../apiserver/aggregation/authentication-config.ts';
 import { registerCustomApiServices } from '../../apiserver/aggregation/custom-api-services.ts';
 import type { Authenticate } from '../../apiserver/authentication/authenticator.ts';
 import type { ClientTrust } from '../../apiserver/authentication/client-trust.ts';
@@ -11,10 +11,10 @@ import type { AuthorizationSettings } from '../../apiserver/authorization/author
 import { authorizationOfModes } from '../../apiserver/authorization/flags.ts';
 import { ensureDefaultServiceCidr } from '../../apiserver/bootstrap/default-service-cidr.ts';
 import { ensureBootstrap } from '../../apiserver/bootstrap/ensure.ts';
-import { keepFlowControl } from '../../apiserver/bootstrap/flow-control.ts';
+import { syncFlowControl } from '../../apiserver/bootstrap/flow-control.ts';
 import type { ObjectReader } from '../../apiserver/cache/object-reader.ts';
 import { componentStatuses } from '../../apiserver/component-statuses.ts';
-import { Definitions } from '../../apiserver/custom/crd-controller.ts';
+import { CrdController } from '../../apiserver/custom/crd-controller.ts';
 import { webhookConversion } from '../../apiserver/custom/webhook-conversion.ts';
 import { EncryptedStore } from '../../apiserver/encryption/encrypted-store.ts';
 import type { Encryption } from '../../apiserver/encryption/encryption.ts';
@@ -154,7 +154,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
       return served;
     }),
   );
-  const definitions = new Definitions({ core, clock, log });
+  const definitions = new CrdController({ core, clock, log });
   const aggregator = new Aggregator({
     core,
     clock,
@@ -173,7 +173,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     aggregator.ready,
     ensureBootstrap(client('kube-apiserver'), features.gates).then(() => {
       if (!trust) return undefined;
-      const kept = keepAuthenticationConfig(client('kube-apiserver'), trust, { clock, log, shared: options.shared });
+      const kept = syncAuthenticationConfig(client('kube-apiserver'), trust, { clock, log, shared: options.shared });
       keepsTrust = kept;
       return kept.ready;
     }),
@@ -181,7 +181,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   ]);
   registry?.add(security.webhookMetrics);
   const registration = registerCustomApiServices({ core, clock, log });
-  const keepsFlowControl = keepFlowControl(client('kube-apiserver'), clock, log);
+  const keepsFlowControl = syncFlowControl(client('kube-apiserver'), clock, log);
   return {
     core,
     aggregator,

@@ -1,6 +1,6 @@
 import { ApiError } from '../../api/errors.ts';
 import { groupResourceName } from '../../api/resource.ts';
-import { statusWords } from '../../api/status-messages.ts';
+import { genericStatusMessage } from '../../api/status-messages.ts';
 import type { Aggregator, RemoteVersion } from '../../apiserver/aggregation/aggregator.ts';
 import { RemoteError } from '../../apiserver/aggregation/remote-server.ts';
 import { parseRequestInfo } from '../../apiserver/http/transport/request-info.ts';
@@ -45,7 +45,7 @@ export function extensionResources(aggregator: Aggregator): ExtensionResources {
         status: 'Failure',
         code: status,
         reason,
-        message: messageOf(value) ?? `${statusWords(status, String(value))} (${asked(method, path)})`,
+        message: messageOf(value) ?? `${genericStatusMessage(status, String(value))} (${asked(method, path)})`,
       });
     },
   };

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate } from './credentials.ts';
 
 /** Who signs the certificates of clients, or of front proxies. They may be replaced while connections stand. */
-export class Authorities {
+export class CaBundle {
   #certificates: readonly X509Certificate[];
   #since = Number.NEGATIVE_INFINITY;
   /** Signatures are checked once a connection. */

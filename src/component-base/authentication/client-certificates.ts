@@ -1,5 +1,5 @@
 import type { Clock } from '../../utils/clock.ts';
-import type { Authorities } from './ca-bundle.ts';
+import type { CaBundle } from './ca-bundle.ts';
 import type { Credentials, PeerCertificate } from './credentials.ts';
 import type { FrontProxies } from './front-proxy.ts';
 import type { UserInfo } from './user.ts';
@@ -8,7 +8,7 @@ import { extraKeys } from './users.ts';
 export interface ClientCertificatesOptions {
   readonly clock: Pick<Clock, 'now'>;
   /** --client-ca-file; absent: whoever TLS trusts. */
-  readonly clients?: Authorities;
+  readonly clients?: CaBundle;
   readonly frontProxies?: FrontProxies;
 }
 

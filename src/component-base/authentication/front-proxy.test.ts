@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type TestAuthority, testAuthority } from '../../../test/support/x509-testing.ts';
 import { createAuthenticator } from '../../apiserver/authentication/authenticator.ts';
 import { realClock } from '../../utils/clock.ts';
-import { Authorities } from './ca-bundle.ts';
+import { CaBundle } from './ca-bundle.ts';
 import { ClientCertificates } from './client-certificates.ts';
 import type { Headers, PeerCertificate } from './credentials.ts';
 import { FrontProxies, type FrontProxyOptions, standardRequestHeaders } from './front-proxy.ts';
@@ -20,9 +20,9 @@ describe('FrontProxies', () => {
       audiences: [],
       certificates: new ClientCertificates({
         clock: realClock,
-        clients: new Authorities(clients.cert),
+        clients: new CaBundle(clients.cert),
         frontProxies: new FrontProxies({
-          authorities: new Authorities(proxies.cert),
+          authorities: new CaBundle(proxies.cert),
           hasOthers: false,
           allowedNames: ['front-proxy-client'],
           headers: standardRequestHeaders,

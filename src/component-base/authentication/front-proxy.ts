@@ -1,4 +1,4 @@
-import type { Authorities } from './ca-bundle.ts';
+import type { CaBundle } from './ca-bundle.ts';
 import type { Headers, PeerCertificate } from './credentials.ts';
 import type { UserInfo } from './user.ts';
 
@@ -21,7 +21,7 @@ export const standardRequestHeaders: RequestHeaders = {
 
 export interface FrontProxyOptions {
   /** Who signs the certificates of front proxies (--requestheader-client-ca-file). */
-  readonly authorities: Authorities;
+  readonly authorities: CaBundle;
   /** Whether others than this server sign with them: certificates may then come through authorities in between. */
   readonly hasOthers: boolean;
   /** Common names that count (--requestheader-allowed-names); empty: all. */
@@ -35,7 +35,7 @@ export interface FrontProxyOptions {
  * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#authenticating-proxy
  */
 export class FrontProxies {
-  readonly #authorities: Authorities;
+  readonly #authorities: CaBundle;
   readonly #allowedNames: ReadonlySet<string>;
   /** In lower case, as requests have them. */
   readonly #headers: RequestHeaders;

@@ -8,8 +8,8 @@ import { isIP } from 'node:net';
 import { posix } from 'node:path';
 import type { Clock } from '../../utils/clock.ts';
 import type { KubeconfigUser } from './kubeconfig.ts';
-import { posted } from './post.ts';
-import { readAnswer, WebhookCallError } from './response.ts';
+import { postRequest } from './post.ts';
+import { readWebhookResponse, WebhookCallError } from './response.ts';
 import { plainHttp, transportProblem } from './transport-problem.ts';
 
 export interface WebhookTarget {
@@ -80,8 +80,8 @@ export class WebhookClient {
       where = { ...where, path: `${where.path}${query}`, agent: client.agent, signal };
       const authorization = client.user?.authorization?.();
       if (authorization !== undefined) where.headers = { ...where.headers, authorization };
-      const answer = await posted(where, bytes, options.maxBytes ?? MAX_BYTES);
-      return readAnswer(answer);
+      const answer = await postRequest(where, bytes, options.maxBytes ?? MAX_BYTES);
+      return readWebhookResponse(answer);
     } catch (error) {
       if (error instanceof WebhookCallError) throw error;
       if (options.signal?.aborted) throw failed('context canceled');

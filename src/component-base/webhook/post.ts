@@ -1,9 +1,9 @@
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
-import { type HttpAnswer, WebhookCallError } from './response.ts';
+import { type HttpResponse, WebhookCallError } from './response.ts';
 
 /** Once more where a kept connection turns out to be closed: nobody has read the request. */
-export async function posted(options: RequestOptions, body: Buffer, maxBytes: number): Promise<HttpAnswer> {
+export async function postRequest(options: RequestOptions, body: Buffer, maxBytes: number): Promise<HttpResponse> {
   try {
     return await post(options, body, maxBytes);
   } catch (error) {
@@ -16,7 +16,7 @@ class StaleConnection extends Error {}
 
 const closed = new Set(['ECONNRESET', 'EPIPE']);
 
-function post(options: RequestOptions, body: Buffer, maxBytes: number): Promise<HttpAnswer> {
+function post(options: RequestOptions, body: Buffer, maxBytes: number): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const headers = {
       'user-agent': 'kube-apiserver-admission',
@@ -39,7 +39,7 @@ function post(options: RequestOptions, body: Buffer, maxBytes: number): Promise<
   });
 }
 
-async function collect(answer: IncomingMessage, maxBytes: number): Promise<HttpAnswer> {
+async function collect(answer: IncomingMessage, maxBytes: number): Promise<HttpResponse> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of answer) {

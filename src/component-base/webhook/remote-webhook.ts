@@ -4,8 +4,8 @@ import { isIP } from 'node:net';
 import { formatDuration } from '../../schema/duration.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { WebhookKubeconfig } from './kubeconfig.ts';
-import { posted } from './post.ts';
-import { type HttpAnswer, readAnswer, WebhookCallError } from './response.ts';
+import { postRequest } from './post.ts';
+import { type HttpResponse, readWebhookResponse, WebhookCallError } from './response.ts';
 import { plainHttp, transportProblem } from './transport-problem.ts';
 
 export interface RemoteWebhookOptions {
@@ -67,15 +67,15 @@ export class RemoteWebhook {
    * that was reset) is tried again. Rejects with WebhookCallError, in the words of Go's client.
    */
   post(body: object): Promise<unknown> {
-    return this.#attempts(Buffer.from(JSON.stringify(body)), readAnswer, mayPass);
+    return this.#attempts(Buffer.from(JSON.stringify(body)), readWebhookResponse, mayPass);
   }
 
   /** Posts JSON of which nothing but the status of the answer counts; tried again whatever went wrong. */
   async send(json: string): Promise<void> {
-    await this.#attempts(Buffer.from(json), (answer) => answer.status >= 300 && readAnswer(answer), always);
+    await this.#attempts(Buffer.from(json), (answer) => answer.status >= 300 && readWebhookResponse(answer), always);
   }
 
-  async #attempts(bytes: Buffer, read: Read, again: (answer?: HttpAnswer) => boolean): Promise<unknown> {
+  async #attempts(bytes: Buffer, read: Read, again: (answer?: HttpResponse) => boolean): Promise<unknown> {
     const { clock, random, retryMs = 500 } = this.#options;
     let wait = retryMs;
     for (let attempt = 1; ; attempt++) {
@@ -94,7 +94,7 @@ export class RemoteWebhook {
   async #try(
     bytes: Buffer,
     read: Read,
-    again: (answer?: HttpAnswer) => boolean,
+    again: (answer?: HttpResponse) => boolean,
   ): Promise<{ readonly value: unknown } | { readonly error: WebhookCallError; readonly again: boolean }> {
     const began = performance.now();
     const observe = (code: string) => this.#options.observe?.(code, (performance.now() - began) / 1000);
@@ -103,10 +103,10 @@ export class RemoteWebhook {
     const deadline = new AbortController();
     const { signal } = deadline;
     const timer = clock.after(timeoutMs, () => deadline.abort());
-    let answer: HttpAnswer;
+    let answer: HttpResponse;
     try {
       const headers = authorization === undefined ? {} : { authorization };
-      answer = await posted({ ...this.#where, headers, signal }, bytes, MAX_BYTES);
+      answer = await postRequest({ ...this.#where, headers, signal }, bytes, MAX_BYTES);
     } catch (error) {
       observe('<error>');
       if (error instanceof WebhookCallError) return { error, again: false };
@@ -130,11 +130,11 @@ export class RemoteWebhook {
   }
 }
 
-type Read = (answer: HttpAnswer) => unknown;
+type Read = (answer: HttpResponse) => unknown;
 
 const always = (): boolean => true;
 
-const mayPass = (answer?: HttpAnswer): boolean => {
+const mayPass = (answer?: HttpResponse): boolean => {
   const { status = 0, headers } = answer ?? {};
   return (
     status === 500 || status === 504 || status === 429 || (status >= 400 && headers?.['retry-after'] !== undefined)

@@ -1,7 +1,7 @@
 /** What a webhook's HTTP answer means: JSON, or an error in the words of client-go. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { statusWords } from '../../api/status-messages.ts';
-import { metaComplaint, parseComplaint } from '../../api/unrecognized.ts';
+import { genericStatusMessage } from '../../api/status-messages.ts';
+import { typeMetaError, parseErrorMessage } from '../../api/unrecognized.ts';
 import { isJsonObject, parseJson } from '../../schema/json.ts';
 
 /** A call that gave no answer, or none that can be used. */
@@ -19,7 +19,7 @@ export class WebhookCallError extends Error {
 /** Of an answer that says nothing else, at most. */
 const MAX_TEXT = 2048;
 
-export function readAnswer({ status, headers, body }: HttpAnswer): unknown {
+export function readWebhookResponse({ status, headers, body }: HttpResponse): unknown {
   const type = headers['content-type'] ?? '';
   if (type.startsWith(';')) throw new WebhookCallError('Internal error occurred: mime: no media type', 500);
   if (status < 200 || status > 206) throw new WebhookCallError(refusal(status, type, body), status);
@@ -28,8 +28,8 @@ export function readAnswer({ status, headers, body }: HttpAnswer): unknown {
     throw new WebhookCallError(`0-length response with status code: ${status} and content type: ${named}`);
   }
   const value = parsed(body);
-  const complaint = metaComplaint(value);
-  if (complaint) throw new WebhookCallError(complaint);
+  const problem = typeMetaError(value);
+  if (problem) throw new WebhookCallError(problem);
   return value;
 }
 
@@ -39,7 +39,7 @@ function parsed(body: Buffer): unknown {
   } catch (error) {
     // Kubernetes reads what does not begin as an object as YAML, and finds a string.
     if (!/^\s*\{/.test(body.toString())) return body.toString();
-    throw new WebhookCallError(parseComplaint(error, body));
+    throw new WebhookCallError(parseErrorMessage(error, body));
   }
 }
 
@@ -65,10 +65,10 @@ function refusal(status: number, type: string, body: Buffer): string {
   if (told) return told.message;
   const isText = type === '' || type.trim().toLowerCase().startsWith('text/');
   const text = isText ? body.subarray(0, MAX_TEXT).toString().trim() : 'unknown';
-  return statusWords(status, text);
+  return genericStatusMessage(status, text);
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;

@@ -1,4 +1,4 @@
-import { type CertificateRequest, createCertificate, type KeyPair, loadAuthority } from '../../utils/x509.ts';
+import { type CertificateRequest, createCertificate, type KeyPair, loadCa } from '../../utils/x509.ts';
 import { sortUsages } from '../../utils/x509-usages.ts';
 
 const minute = 60_000;
@@ -26,7 +26,7 @@ export interface SigningOptions {
 export function signRequest(request: CertificateRequest, ca: KeyPair, options: SigningOptions): string {
   const { duration, now, expirationSeconds } = options;
   const { usages, extendedUsages } = sortUsages(options.usages);
-  const authority = loadAuthority(ca);
+  const authority = loadCa(ca);
   if (now >= authority.notAfter) {
     throw new Error(
       `refusing to sign a certificate that expired in the past: NotAfter=${new Date(authority.notAfter).toISOString()}`,

@@ -1,6 +1,6 @@
 import { type Pod, persistentvolumeclaims, pods, type Volume } from '../../api/core/v1.gen.ts';
 import { newControllerRef } from '../../api/owner-references.ts';
-import { claimNameOf, notMadeFor } from '../../api/persistent-volumes.ts';
+import { claimNameOf, ephemeralClaimProblem } from '../../api/persistent-volumes.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
@@ -27,7 +27,7 @@ export function startEphemeralVolumeController(context: ControllerContext): Cont
     const { namespace = '' } = pod.metadata;
     const existing = claims.store.get(namespace, name);
     if (existing) {
-      const why = notMadeFor(pod, existing);
+      const why = ephemeralClaimProblem(pod, existing);
       if (why) throw new Error(why);
       return;
     }

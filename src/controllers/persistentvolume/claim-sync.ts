@@ -3,7 +3,7 @@ import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes } 
 import { defaultClass } from '../../api/default-class.ts';
 import { isNotFound } from '../../api/errors.ts';
 import { provisionerFor, withMigratedTo } from '../../api/migrated-provisioners.ts';
-import { findVolume, isReservedFor, unsuitable, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { findVolume, isReservedFor, volumeMismatch, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
@@ -114,7 +114,7 @@ export class ClaimSync {
     const { bindings, recorder } = this.#context;
     const volume = bindings.volumes.get('', volumeName);
     const isFree = volume?.spec.claimRef === undefined;
-    const why = volume && isFree ? unsuitable(volume, claim) : undefined;
+    const why = volume && isFree ? volumeMismatch(volume, claim) : undefined;
     if (volume && !why && (isFree || isReservedFor(volume, claim))) {
       await bindings.bind(volume, claim);
       return false;

@@ -8,7 +8,7 @@ import {
   pods,
 } from '../../api/core/v1.gen.ts';
 import { isDefaultClass } from '../../api/default-class.ts';
-import { claimNamesOf, unsuitable, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { claimNamesOf, volumeMismatch, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';
@@ -67,7 +67,7 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
         if (claim && !isBound(claim)) queue.add(keyOf(claim));
       } else if (status.phase === 'Available') {
         const waiting = claims.store.byIndex(UNBOUND, ofClass(storageClassOf(volume) ?? ''));
-        addAll(waiting.filter((claim) => !unsuitable(volume, claim)));
+        addAll(waiting.filter((claim) => !volumeMismatch(volume, claim)));
       }
     };
     const onClass = (found: StorageClass) => {

@@ -7,7 +7,7 @@ import {
   resourceclaims,
   resourceclaimtemplates,
 } from '../../api/resource/v1.gen.ts';
-import { isMadeFor, isReservedForPod, podClaimNameAnnotation, resourceClaimNameOf } from '../../api/resource-claims.ts';
+import { isClaimForPod, isReservedForPod, podClaimNameAnnotation, resourceClaimNameOf } from '../../api/resource-claims.ts';
 import type { Client } from '../../client/client.ts';
 import { controlledBy } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
@@ -81,7 +81,7 @@ export class PodClaims {
   async #find(pod: Pod, entry: PodResourceClaim): Promise<ResourceClaim | undefined> {
     const known = resourceClaimNameOf(pod, entry);
     const isIt = (claim: ResourceClaim) =>
-      isMadeFor(claim, pod) &&
+      isClaimForPod(claim, pod) &&
       (claim.metadata.name === known || claim.metadata.annotations?.[podClaimNameAnnotation] === entry.name);
     const own = controlledBy(this.#options.claims, pod).filter(isIt);
     const found = own.find(({ metadata }) => metadata.name === known) ?? own[0];
@@ -127,7 +127,7 @@ export class PodClaims {
     for (const entry of pod.spec.resourceClaims ?? []) {
       const claim = this.#options.claims.store.get(namespace, resourceClaimNameOf(pod, entry) ?? '');
       if (!claim?.status.allocation || isReservedForPod(claim, pod)) continue;
-      if (entry.resourceClaimTemplateName !== undefined && !isMadeFor(claim, pod)) continue;
+      if (entry.resourceClaimTemplateName !== undefined && !isClaimForPod(claim, pod)) continue;
       const reservedFor = [...(claim.status.reservedFor ?? []), { resource: 'pods', name, uid }];
       const status = { ...claim.status, reservedFor };
       await this.#options.client.resource(resourceclaims).updateStatus({ ...claim, status });

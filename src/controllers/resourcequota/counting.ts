@@ -1,6 +1,6 @@
 import type { Pod, ResourceQuotaSpec } from '../../api/core/v1.gen.ts';
 import type { ResourceList } from '../../api/pod-resources.ts';
-import { isAbout, quotaCounts, usageOf } from '../../api/quota/usage.ts';
+import { quotaNameMatches, quotaCounts, usageOf } from '../../api/quota/usage.ts';
 import type { GroupResource, KubeObject } from '../../api/resource.ts';
 import {
   addQuantities,
@@ -26,7 +26,7 @@ export function countedResource(name: string): GroupResource | undefined {
     const [resource = '', ...group] = name.slice(COUNT.length).split('.');
     return { group: group.join('.'), resource };
   }
-  return named.find((resource) => isAbout(name, resource));
+  return named.find((resource) => quotaNameMatches(name, resource));
 }
 
 /** A pod that should be gone by now, as on a node that is lost, holds nothing but its place in the store. */

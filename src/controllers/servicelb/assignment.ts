@@ -1,6 +1,6 @@
 import type { LoadBalancerIngress, Node, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointPort } from '../../api/discovery/v1.gen.ts';
-import { HOLDER } from '../../api/load-balancer.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
 import { familyOf } from '../../utils/ip.ts';
 import { isNodeReady } from '../shared/nodes.ts';
 import { type AddressRange, firstFree, rangesContain } from './address-ranges.ts';
@@ -77,7 +77,7 @@ function ofNodes(service: Service, nodes: readonly BalancerNode[], around: Surro
   if (wish && chosen.length === 0) return `${wish} is not the address of a node`;
   const taken = new Map(around.reserved);
   for (const other of around.others) {
-    if (other.metadata.annotations?.[HOLDER] !== '') continue;
+    if (other.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== '') continue;
     for (const port of other.spec.ports ?? []) taken.set(`${port.protocol} ${port.port}`, nameOf(other));
   }
   for (const { protocol, port } of service.spec.ports ?? []) {
@@ -102,8 +102,8 @@ function ofRange(service: Service, nodes: readonly BalancerNode[], around: Surro
     firstFree(ranges, (address) => taken.has(address));
   if (!ip) return 'all addresses for load balancers are taken';
 
-  const before = service.metadata.annotations?.[HOLDER];
-  const held = (name: string) => others.filter((other) => other.metadata.annotations?.[HOLDER] === name).length;
+  const before = service.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION];
+  const held = (name: string) => others.filter((other) => other.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] === name).length;
   const holder =
     nodes.find(({ name }) => name === before) ??
     nodes.toSorted((a, b) => held(a.name) - held(b.name) || (a.name < b.name ? -1 : 1))[0];

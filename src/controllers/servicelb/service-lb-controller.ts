@@ -1,7 +1,7 @@
 import { type Node, nodes, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
-import { HOLDER } from '../../api/load-balancer.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -136,7 +136,7 @@ class ServiceLbController {
   async #ensure(service: Service, { ingress, holder }: Assignment): Promise<void> {
     const { annotations = {}, finalizers = [] } = service.metadata;
     const before = service.status.loadBalancer.ingress;
-    if (annotations[HOLDER] === holder && hasFinalizer(service) && deepEqual(before, ingress)) return;
+    if (annotations[LOAD_BALANCER_NODE_ANNOTATION] === holder && hasFinalizer(service) && deepEqual(before, ingress)) return;
     const tell = (reason: string, message: string) => this.#recorder.event(service, 'Normal', reason, message);
     // Only who answers has changed: nodes came or went.
     const moved = isMarked(service) && before !== undefined && (holder === '' || deepEqual(before, ingress));
@@ -168,7 +168,7 @@ class ServiceLbController {
     },
   ): Promise<void> {
     const { namespace = '', name, uid, resourceVersion } = service.metadata;
-    const metadata = { uid, resourceVersion, finalizers: to.finalizers, annotations: { [HOLDER]: to.holder } };
+    const metadata = { uid, resourceVersion, finalizers: to.finalizers, annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: to.holder } };
     const body = { metadata, status: { loadBalancer: { ingress: to.ingress } } };
     try {
       const written = await this.#client
@@ -218,6 +218,6 @@ const isBalancer = ({ spec }: Service): boolean =>
   spec.type === 'LoadBalancer' && (spec.loadBalancerClass ?? CLASS) === CLASS;
 
 /** Has addresses of this controller's. */
-const isMarked = ({ metadata }: Service): boolean => metadata.annotations?.[HOLDER] !== undefined;
+const isMarked = ({ metadata }: Service): boolean => metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== undefined;
 
 const hasFinalizer = ({ metadata }: Service): boolean => metadata.finalizers?.includes(FINALIZER) ?? false;

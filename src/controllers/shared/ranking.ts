@@ -1,7 +1,7 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodReady, readySince } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
-import { getOrMake } from '../../utils/get-or-make.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const phases: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 };
@@ -25,7 +25,7 @@ interface Candidate {
 /** A rolling update ranks the same pods at each of its steps. */
 const candidates = new WeakMap<Pod, Candidate>();
 
-const candidate = (pod: Pod): Candidate => getOrMake(candidates, pod, readCandidate);
+const candidate = (pod: Pod): Candidate => getOrCreate(candidates, pod, readCandidate);
 
 function readCandidate(pod: Pod): Candidate {
   const ready = isPodReady(pod);

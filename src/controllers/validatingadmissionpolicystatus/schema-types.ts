@@ -1,5 +1,5 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
-import { asWritten, structuralOf } from '../../api/crd/structural.ts';
+import { toJsonSchema, structuralOf } from '../../api/crd/structural.ts';
 import { model } from '../../api/model.ts';
 import { declarationOf, ScopeTypes } from '../../cel/crd-declarations.ts';
 import type { ObjectType } from '../../cel/environment.ts';
@@ -39,7 +39,7 @@ export function typesOfKind(kind: Kind, definitions: readonly CustomResourceDefi
     if (spec.group !== kind.group || spec.names.kind !== kind.kind) continue;
     const version = spec.versions.find(({ name }) => name === kind.version);
     const written = version?.schema?.openAPIV3Schema;
-    const declared = written && declarationOf(structuralOf(asWritten(written)), true);
+    const declared = written && declarationOf(structuralOf(toJsonSchema(written)), true);
     if (!declared) return undefined;
     return withObjectMeta(new ScopeTypes(declared));
   }

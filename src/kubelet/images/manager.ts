@@ -1,7 +1,7 @@
 import type { Pod, Secret } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { getOrMake } from '../../utils/get-or-make.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import { KeyedBackoff } from '../backoff.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Image, PodSandboxConfig } from '../cri/types.ts';
@@ -71,7 +71,7 @@ export class ImageManager {
   /** Pulls the image if the policy says so. Rejects with ImageError; tells events as it goes. */
   async ensure(pod: Pod, container: ImageUser, sandbox?: PodSandboxConfig): Promise<Image> {
     const { cri, clock, pullRecords, pullSecrets } = this.#options;
-    const allowed = getOrMake(this.#allowed, podUid(pod), () => new Set<string>());
+    const allowed = getOrCreate(this.#allowed, podUid(pod), () => new Set<string>());
     const name = container.image ?? '';
     const tell = (type: 'Normal' | 'Warning', reason: string, message: string) =>
       this.#tell(pod, container, type, reason, message);

@@ -3,7 +3,7 @@ import { ApiError, isConflict, isNotFound } from '../../api/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { getOrMake } from '../../utils/get-or-make.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import type { Logger } from '../../utils/log.ts';
 import { isTerminal, podUid } from './pod.ts';
 
@@ -66,7 +66,7 @@ export class StatusManager {
 
   set(pod: Pod, status: PodStatus): void {
     const uid = podUid(pod);
-    getOrMake(this.#entries, uid, () => ({ pod, status })).status = status;
+    getOrCreate(this.#entries, uid, () => ({ pod, status })).status = status;
     this.observe(pod);
   }
 

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { getOrMake } from '../../utils/get-or-make.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
 import type { ContainerToKill } from '../pods/actions.ts';
@@ -99,7 +99,7 @@ export class Terminator {
   }
 
   async #stopSandbox(uid: string, id: string): Promise<void> {
-    const stopped = getOrMake(this.#stopped, uid, () => new Set<string>());
+    const stopped = getOrCreate(this.#stopped, uid, () => new Set<string>());
     if (!stopped.has(id)) await this.#options.cri.stopPodSandbox(id).catch(ignoreNotFound);
     stopped.add(id);
   }

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { type TestKubelet, testKubelet } from '../../../test/support/test-kubelet.ts';
 import type { Client } from '../../client/client.ts';
-import { Authorities } from '../../component-base/authentication/ca-bundle.ts';
+import { CaBundle } from '../../component-base/authentication/ca-bundle.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import { realClock } from '../../utils/clock.ts';
 import { ServerAuth } from './auth.ts';
@@ -111,7 +111,7 @@ test('strangers cannot have the node ask the API server without end', async () =
   let asked = 0;
   const resource = () => ({ create: () => new Promise(() => asked++) });
   const auth = new ServerAuth({
-    certificates: new ClientCertificates({ clock: realClock, clients: new Authorities('') }),
+    certificates: new ClientCertificates({ clock: realClock, clients: new CaBundle('') }),
     // Nothing else is called.
     client: { resource } as unknown as Client,
     nodeName: 'node-1',

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Client } from '../../client/client.ts';
-import { Authorities } from '../../component-base/authentication/ca-bundle.ts';
+import { CaBundle } from '../../component-base/authentication/ca-bundle.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
 import { secureOptions } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';
@@ -48,7 +48,7 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
     const { tls, clock } = options;
     const log = options.log.child({ component: 'kubelet-server' });
     const limits = { ...defaultServerLimits, ...options.limits };
-    const clients = new Authorities(tls?.clientCa ?? '');
+    const clients = new CaBundle(tls?.clientCa ?? '');
     const certificates = new ClientCertificates({ clock, clients });
     const auth = new ServerAuth({ certificates, client: options.client, nodeName: backend.nodeName, clock });
     const summary = new StatsSummary(backend, clock);

@@ -7,7 +7,7 @@ import {
   checkNonNegativeQuantity,
   checkQualifiedName,
   checkSubdomain,
-  type Found,
+  type FieldErrorList,
   inclusiveRange,
   required,
   validateLabels,
@@ -87,8 +87,8 @@ export function readSimulation(source: string | Simulation, flag: string): Simul
   }
 }
 
-function validate({ nodeGroups = [], podStages = [], nodeStages = [], pods = [] }: Simulation): Found {
-  const found: Found = [];
+function validate({ nodeGroups = [], podStages = [], nodeStages = [], pods = [] }: Simulation): FieldErrorList {
+  const found: FieldErrorList = [];
   checkNumbered(nodeGroups, MAX_NODES, Path.of('nodeGroups'), found);
   for (const [i, group] of nodeGroups.entries()) checkNodeGroup(group, Path.of('nodeGroups').index(i), found);
   for (const [i, stages] of podStages.entries()) checkPodStages(stages, Path.of('podStages').index(i), found);
@@ -97,7 +97,7 @@ function validate({ nodeGroups = [], podStages = [], nodeStages = [], pods = [] 
   return found;
 }
 
-function checkNumbered(sets: readonly Omit<PodSet, 'template'>[], most: number, path: Path, found: Found): void {
+function checkNumbered(sets: readonly Omit<PodSet, 'template'>[], most: number, path: Path, found: FieldErrorList): void {
   const names = new Set<string>();
   let left = most;
   for (const [i, { name, namespace = 'default', count }] of sets.entries()) {
@@ -111,7 +111,7 @@ function checkNumbered(sets: readonly Omit<PodSet, 'template'>[], most: number, 
   }
 }
 
-function checkNodeGroup(group: NodeGroup, path: Path, found: Found): void {
+function checkNodeGroup(group: NodeGroup, path: Path, found: FieldErrorList): void {
   const { capacity = {}, labels = {}, zones = [], taints = [], conditions = [] } = group;
   for (const [name, amount] of Object.entries(capacity))
     checkNonNegativeQuantity(amount, path.child('capacity', name), found);
@@ -131,7 +131,7 @@ function checkNodeGroup(group: NodeGroup, path: Path, found: Found): void {
   }
 }
 
-function checkPodStages(stages: PodStages, path: Path, found: Found): void {
+function checkPodStages(stages: PodStages, path: Path, found: FieldErrorList): void {
   for (const name of ['selector', 'nodeSelector'] as const) checkSelector(stages[name], path.child(name), found);
   for (const name of ['startup', 'run', 'failAfter', 'termination'] as const)
     checkDelay(stages[name], path.child(name), found);
@@ -139,7 +139,7 @@ function checkPodStages(stages: PodStages, path: Path, found: Found): void {
   checkRange(stages.exitCode, 1, 255, path.child('exitCode'), found);
 }
 
-function checkNodeStages(stages: NodeStages, path: Path, found: Found): void {
+function checkNodeStages(stages: NodeStages, path: Path, found: FieldErrorList): void {
   checkSelector(stages.selector, path.child('selector'), found);
   checkRange(stages.lossRate, 0, 1, path.child('lossRate'), found);
   required(stages.lostAfter, path, 'lostAfter', found);
@@ -149,16 +149,16 @@ function checkNodeStages(stages: NodeStages, path: Path, found: Found): void {
   }
 }
 
-function checkDelay(delay: string | undefined, path: Path, found: Found): void {
+function checkDelay(delay: string | undefined, path: Path, found: FieldErrorList): void {
   if (delay !== undefined && !parseDelay(delay)) found.push(fieldErrors.invalid(path, delay, DELAY_FORM));
 }
 
-function checkRange(value: number | undefined, low: number, high: number, path: Path, found: Found): void {
+function checkRange(value: number | undefined, low: number, high: number, path: Path, found: FieldErrorList): void {
   if (value !== undefined && !(value >= low && value <= high))
     found.push(fieldErrors.invalid(path, value, inclusiveRange(low, high)));
 }
 
-function checkSelector(selector: string | undefined, path: Path, found: Found): void {
+function checkSelector(selector: string | undefined, path: Path, found: FieldErrorList): void {
   try {
     parseLabelSelector(selector ?? '');
   } catch (error) {

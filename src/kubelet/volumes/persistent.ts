@@ -6,7 +6,7 @@ import {
   persistentvolumes,
   type Volume,
 } from '../../api/core/v1.gen.ts';
-import { claimNameOf, notMadeFor } from '../../api/persistent-volumes.ts';
+import { claimNameOf, ephemeralClaimProblem } from '../../api/persistent-volumes.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/quote.ts';
 import { UnresolvedVolumeError } from './errors.ts';
@@ -32,7 +32,7 @@ export async function boundVolume(
   function fail(why: string): UnresolvedVolumeError {
     return new UnresolvedVolumeError(volume.name, `error processing PVC ${namespace}/${claimName}: ${why}`);
   }
-  const foreign = volume.ephemeral && notMadeFor(pod, claim);
+  const foreign = volume.ephemeral && ephemeralClaimProblem(pod, claim);
   if (foreign) throw fail(foreign);
   if (claim.metadata.deletionTimestamp && !isMounted) throw fail('PVC is being deleted');
   const bound = claim.spec.volumeName;

@@ -1,7 +1,7 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import type { Labels } from '../../api/labels.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { getOrMake } from '../../utils/get-or-make.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import type { AffinityTerm } from '../framework/affinity-terms.ts';
 import type { PodInfo } from '../framework/pod-info.ts';
@@ -137,8 +137,8 @@ export class PodCounts {
     const last = this.#lastGroup;
     // One without pods has been forgotten.
     if (last && last.nodes.size > 0 && isSame(last, found)) return last;
-    const groups = getOrMake(this.#groups, found.namespace, () => new Map<string, PodGroup>());
-    return getOrMake(groups, keyOf(found), () => {
+    const groups = getOrCreate(this.#groups, found.namespace, () => new Map<string, PodGroup>());
+    return getOrCreate(groups, keyOf(found), () => {
       const tallies = new Set<PodTally>();
       for (const { selectors, tally } of this.#bySelector.candidates(found))
         if (selectors.every((selector) => this.#chooses(selector, found))) tallies.add(tally);

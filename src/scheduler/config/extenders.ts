@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
 import { isExtended } from '../../api/validation/resources.ts';
-import { checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { ConfigError } from '../../component-base/config-file/read.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -31,7 +31,7 @@ const DEFAULT_TIMEOUT_MS = 5000;
 export function readExtenders(
   extenders: readonly Extender[],
   directory: string,
-  found: Found,
+  found: FieldErrorList,
 ): readonly ExtenderConfiguration[] {
   const root = Path.of('extenders');
   const managed = new Set<string>();
@@ -67,7 +67,7 @@ export const ignoredResources = (extenders: readonly Extender[]): readonly strin
     .flatMap(({ managedResources = [] }) => managedResources)
     .flatMap(({ name = '', ignoredByScheduler }) => (ignoredByScheduler && isExtended(name) ? name : []));
 
-function checkExtendedResource(name: string, path: Path, found: Found): void {
+function checkExtendedResource(name: string, path: Path, found: FieldErrorList): void {
   const before = found.length;
   checkQualifiedName(name, path, found);
   if (found.length === before && !isExtended(name))

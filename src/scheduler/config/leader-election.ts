@@ -1,4 +1,4 @@
-import type { Found } from '../../api/validation/values.ts';
+import type { FieldErrorList } from '../../api/validation/values.ts';
 import { JITTER, type LeaderElectionOptions } from '../../client/lease.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import type { LeaderElectionConfiguration } from './configuration.ts';
@@ -10,7 +10,7 @@ export type LeaderElection = Required<
 > & { readonly leaderElect: boolean };
 
 /** Adds what is wrong to `found`, in kube-scheduler's words. */
-export function readLeaderElection(given: LeaderElectionConfiguration, found: Found): LeaderElection {
+export function readLeaderElection(given: LeaderElectionConfiguration, found: FieldErrorList): LeaderElection {
   const invalid = (field: string, value: unknown, why: string) =>
     found.push(fieldErrors.invalid(Path.of('leaderElection').child(field), value, why));
   const duration = (field: 'leaseDuration' | 'renewDeadline' | 'retryPeriod', otherwise: string) => {

@@ -1,6 +1,6 @@
 import type { TopologySpreadConstraint } from '../../api/core/v1.gen.ts';
 import { checkAffinity } from '../../api/validation/pod-scheduling.ts';
-import { addAll, checkQualifiedName, type Found } from '../../api/validation/values.ts';
+import { addAll, checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
 import { type ConfigField, type ConfigTypes, configKind } from '../../component-base/config-file/kinds.ts';
 import { ConfigError, decodeConfigValue } from '../../component-base/config-file/read.ts';
 import { parseDuration } from '../../schema/duration.ts';
@@ -22,12 +22,12 @@ import { apiVersion } from './configuration.ts';
  * for what is not of its kind. Undefined means the defaults.
  * https://kubernetes.io/docs/reference/config-api/kube-scheduler-config.v1/
  */
-export type ArgsReader<Args> = (value: unknown, path: Path, found: Found) => Args;
+export type ArgsReader<Args> = (value: unknown, path: Path, found: FieldErrorList) => Args;
 
 function argsOf<Raw extends object, Args>(
   plugin: string,
   types: ConfigTypes,
-  read: (raw: Partial<Raw>, path: Path, found: Found) => Args,
+  read: (raw: Partial<Raw>, path: Path, found: FieldErrorList) => Args,
 ): ArgsReader<Args> {
   const name = `${plugin}Args`;
   return (value, path, found) => {
@@ -45,7 +45,7 @@ export const nodeAffinityArgs = argsOf<NodeAffinityArgs, NodeAffinityArgs>(
   { NodeAffinityArgs: { addedAffinity: { type: 'core/v1.NodeAffinity', pointer: true } } },
   ({ addedAffinity: nodeAffinity }, path, found) => {
     if (!nodeAffinity) return {};
-    const problems: Found = [];
+    const problems: FieldErrorList = [];
     checkAffinity({ nodeAffinity }, path, problems);
     const [from, to] = [path.child('nodeAffinity').toString(), path.child('addedAffinity').toString()];
     found.push(...problems.map((problem) => ({ ...problem, field: problem.field.replace(from, to) })));
@@ -108,7 +108,7 @@ export const nodeResourcesFitArgs = argsOf<
 function readStrategy(
   { type = '', resources, requestedToCapacityRatio: ratio }: RawScoringStrategy = { type: 'LeastAllocated' },
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): ScoringStrategy {
   const known = scoringStrategies.find((name) => name === type);
   if (!known) found.push(fieldErrors.notSupported(path.child('type'), type, scoringStrategies));
@@ -129,7 +129,7 @@ function readStrategy(
   return { type: known, resources: all, shape };
 }
 
-function checkShape(shape: readonly UtilizationPoint[], path: Path, found: Found): void {
+function checkShape(shape: readonly UtilizationPoint[], path: Path, found: FieldErrorList): void {
   if (shape.length === 0) found.push(fieldErrors.required(path, 'at least one point must be specified'));
   const unsorted = shape.findIndex(({ utilization }, i) => i > 0 && (shape[i - 1]?.utilization ?? 0) >= utilization);
   if (unsorted > 0) {
@@ -142,7 +142,7 @@ function checkShape(shape: readonly UtilizationPoint[], path: Path, found: Found
   }
 }
 
-function checkRange(value: number, least: number, most: number, path: Path, found: Found): void {
+function checkRange(value: number, least: number, most: number, path: Path, found: FieldErrorList): void {
   if (value < least || value > most)
     found.push(fieldErrors.invalid(path, value, `not in valid range [${least}, ${most}]`));
 }
@@ -201,7 +201,7 @@ function readConstraint(
   constraint: Partial<TopologySpreadConstraint>,
   before: readonly Partial<TopologySpreadConstraint>[],
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): readonly TopologySpreadConstraint[] {
   const { maxSkew = 0, topologyKey = '', whenUnsatisfiable, labelSelector } = constraint;
   if (maxSkew <= 0) found.push(fieldErrors.invalid(path.child('maxSkew'), maxSkew, 'not in valid range (0, inf)'));

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import type { Found } from '../../api/validation/values.ts';
+import type { FieldErrorList } from '../../api/validation/values.ts';
 import { ConfigError, decodeConfig } from '../../component-base/config-file/read.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
@@ -73,7 +73,7 @@ export function readSchedulerConfiguration(path: string, flag: string): Schedule
 export function parseSchedulerConfiguration(text: string, directory = '.'): SchedulerConfigurationFile {
   const file = decodeConfig(text, schedulerConfigurationKind).object;
   const { kubeconfig, ...connection } = file.clientConnection ?? {};
-  const found: Found = [];
+  const found: FieldErrorList = [];
   const leaderElection = readLeaderElection(file.leaderElection ?? {}, found);
   const configuration = configure(file, directory, found);
   if (found.length > 0) throw new ConfigError(aggregate(found));
@@ -94,7 +94,7 @@ export function warnOfIgnored(fields: readonly string[], log: Logger): void {
     log.warn(`ignored in the scheduler's configuration, as they mean nothing here: ${fields.join(', ')}`);
 }
 
-function configure(file: KubeSchedulerConfiguration, directory: string, found: Found): SchedulerConfiguration {
+function configure(file: KubeSchedulerConfiguration, directory: string, found: FieldErrorList): SchedulerConfiguration {
   const { extenders = [], parallelism = 16, percentageOfNodesToScore = 0 } = file;
   const profiles = file.profiles?.length ? file.profiles : [{}];
   const { podInitialBackoffSeconds, podMaxBackoffSeconds } = { ...defaultConfiguration, ...file };
@@ -138,7 +138,7 @@ function readProfile(
   generalPercentage: number,
   directory: string,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): ProfileConfiguration {
   const { schedulerName = '', percentageOfNodesToScore = generalPercentage } = profile;
   if (!schedulerName) found.push(fieldErrors.required(path.child('schedulerName')));
@@ -149,7 +149,7 @@ function readProfile(
 }
 
 /** Each profile has a name of its own, and all have the same order of pods: there is one queue. */
-function checkTogether(profiles: readonly KubeSchedulerProfile[], found: Found): void {
+function checkTogether(profiles: readonly KubeSchedulerProfile[], found: FieldErrorList): void {
   const root = Path.of('profiles');
   const sorts = profiles.map(({ plugins }) => plugins?.queueSort ?? {});
   for (const [i, { schedulerName }] of profiles.entries()) {
@@ -168,7 +168,7 @@ function readPluginConfig(
   enabled: ReadonlySet<string>,
   directory: string,
   path: Path,
-  found: Found,
+  found: FieldErrorList,
 ): ReadonlyMap<string, PluginFactory> {
   const factories = new Map<string, PluginFactory>();
   for (const [i, { name = '', args, module }] of pluginConfig.entries()) {
@@ -202,7 +202,7 @@ function readPluginConfig(
   return factories;
 }
 
-function checkPercentage(percentage: number, path: Path, found: Found): void {
+function checkPercentage(percentage: number, path: Path, found: FieldErrorList): void {
   if (percentage >= 0 && percentage <= 100) return;
   found.push(fieldErrors.invalid(path.child('percentageOfNodesToScore'), percentage, 'not in valid range [0-100]'));
 }

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { ResourceClaim } from '../../api/resource/v1.gen.ts';
-import { isMadeFor, resourceClaimNameOf } from '../../api/resource-claims.ts';
+import { isClaimForPod, resourceClaimNameOf } from '../../api/resource-claims.ts';
 import { quote } from '../../schema/quote.ts';
 
 export type ClaimGetter = (namespace: string, name: string) => ResourceClaim | undefined;
@@ -21,7 +21,7 @@ export function claimsOf(pod: Pod, claimNamed: ClaimGetter): readonly ResourceCl
     const claim = claimNamed(namespace, name);
     if (!claim) return `could not find ResourceClaim ${quote(`${namespace}/${name}`)}`;
     if (claim.metadata.deletionTimestamp) return `resourceclaim ${quote(name)} is being deleted`;
-    if (entry.resourceClaimName === undefined && !isMadeFor(claim, pod)) {
+    if (entry.resourceClaimName === undefined && !isClaimForPod(claim, pod)) {
       return `ResourceClaim ${namespace}/${name} was not created for Pod ${namespace}/${podName} (Pod is not owner)`;
     }
     claims.add(claim);

@@ -2,7 +2,7 @@ import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import { urlToHttpOptions } from 'node:url';
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
-import { posted } from '../../component-base/webhook/post.ts';
+import { postRequest } from '../../component-base/webhook/post.ts';
 import { WebhookCallError } from '../../component-base/webhook/response.ts';
 import { plainHttp, transportProblem } from '../../component-base/webhook/transport-problem.ts';
 import { parseJson } from '../../schema/json.ts';
@@ -140,7 +140,7 @@ export class HttpExtender {
     const request = Buffer.from(JSON.stringify(args));
     const timer = this.#clock.after(timeoutMs, () => call.abort('context deadline exceeded'));
     this.#calls.add(call);
-    const { status, body } = await posted(where, request, 2 * request.length + SPARE_BYTES)
+    const { status, body } = await postRequest(where, request, 2 * request.length + SPARE_BYTES)
       .catch((error: unknown) => {
         if (error instanceof WebhookCallError) throw new Error(`Post ${quote(url)}: ${error.message}`);
         const why = signal.aborted ? signal.reason : (plainHttp(error) ?? transportProblem(error, where));

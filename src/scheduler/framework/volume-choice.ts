@@ -5,7 +5,7 @@ import {
   findVolume,
   isFullyBound,
   isReachableFrom,
-  notMadeFor,
+  ephemeralClaimProblem,
   storageOf,
   volumeAnnotations,
 } from '../../api/persistent-volumes.ts';
@@ -72,7 +72,7 @@ function unusable(
   if (claim.status.phase === 'Lost')
     return `${called} bound to non-existent persistentvolume ${quote(claim.spec.volumeName ?? '')}`;
   if (claim.metadata.deletionTimestamp) return `${called} is being deleted`;
-  return ephemeral && notMadeFor(pod, claim);
+  return ephemeral && ephemeralClaimProblem(pod, claim);
 }
 
 /** How the claims of a pod get their volumes on a node. */

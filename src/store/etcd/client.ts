@@ -5,7 +5,7 @@ import { hedge, within } from '../../utils/hedge.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { StoreUnavailableError } from '../store.ts';
-import { NotProcessedError, UnansweredError } from './errors.ts';
+import { NotProcessedError, OutcomeUnknownError } from './errors.ts';
 import { type EtcdTls, MemberConnection } from './member.ts';
 import {
   type Method,
@@ -29,7 +29,7 @@ const FAILOVER_WAIT_MS = 5_000;
 /** At boot etcd may be starting, too. */
 const STARTUP_WAIT_MS = 15_000;
 
-export const pauseBeforeRetry = (): Promise<void> => sleep(100);
+export const retryBackoff = (): Promise<void> => sleep(100);
 
 export interface EtcdConnection extends EtcdTls {
   /** "https://10.0.0.1:2379", as in --etcd-servers. */
@@ -100,7 +100,7 @@ export class EtcdClient {
     if (this.#outage) await this.#outage;
     this.#closed.signal.throwIfAborted();
     if (this.#member && !this.#outage) return this.#member;
-    await pauseBeforeRetry();
+    await retryBackoff();
     throw this.#unavailable();
   }
 
@@ -133,12 +133,12 @@ export class EtcdClient {
         this.#highestRevision = Math.max(this.#highestRevision, Number(response.header.revision));
         return response;
       } catch (error) {
-        const unanswered = error instanceof UnansweredError;
+        const unanswered = error instanceof OutcomeUnknownError;
         if (unanswered && !idempotent) {
           throw new StoreUnavailableError(`${error.message}; the write may or may not have been applied`);
         }
         if (!(unanswered || error instanceof NotProcessedError) || performance.now() > deadline) throw error;
-        await pauseBeforeRetry();
+        await retryBackoff();
       }
     }
   }
@@ -192,7 +192,7 @@ export class EtcdClient {
         if (error instanceof ConfigurationError && !this.#member) throw error;
         if (round === 0) log.warn({ cause: messageOf(error) }, 'no healthy etcd member; retrying');
         this.#lastError = error;
-        await pauseBeforeRetry();
+        await retryBackoff();
       }
     }
   }

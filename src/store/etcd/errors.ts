@@ -6,7 +6,7 @@ import { CompactedError, FutureRevisionError, StoreUnavailableError } from '../s
 export class NotProcessedError extends StoreUnavailableError {}
 
 /** The member gave no answer. A write may have been applied, or may still be. */
-export class UnansweredError extends StoreUnavailableError {}
+export class OutcomeUnknownError extends StoreUnavailableError {}
 
 /** A request or response exceeds a gRPC or etcd size limit. */
 export class MessageTooLargeError extends Error {}
@@ -35,5 +35,5 @@ export function toStoreError({ code, details }: Pick<ServiceError, 'code' | 'det
   // The `hasleader` check runs before the request is proposed.
   if (details === 'etcdserver: no leader') return new NotProcessedError(details);
   if (code === status.RESOURCE_EXHAUSTED || code === status.NOT_FOUND) return new StoreUnavailableError(details);
-  return new UnansweredError(code === status.CANCELLED ? 'etcd member or leader changed' : `etcd: ${details}`);
+  return new OutcomeUnknownError(code === status.CANCELLED ? 'etcd member or leader changed' : `etcd: ${details}`);
 }

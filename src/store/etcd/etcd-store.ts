@@ -15,7 +15,7 @@ import {
   type WatchHandle,
   type WatchSink,
 } from '../store.ts';
-import { EtcdClient, type EtcdConnection, pauseBeforeRetry } from './client.ts';
+import { EtcdClient, type EtcdConnection, retryBackoff } from './client.ts';
 import { EtcdCodec } from './codec.ts';
 import { EtcdCompactor } from './compactor.ts';
 import { checkContinuity } from './continuity.ts';
@@ -256,7 +256,7 @@ export class EtcdStore implements Store {
         break;
       } catch (error) {
         this.#options.log.warn({ err: error }, 'failed to raise the revision of the restored etcd; retrying');
-        await pauseBeforeRetry();
+        await retryBackoff();
       }
     }
     this.#invalidated.resolve(cause);

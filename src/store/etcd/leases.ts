@@ -4,7 +4,7 @@ import type { EtcdClient } from './client.ts';
 /** A lease costs etcd more than a key: writes of about the same time share one, as those of kube-apiserver do. */
 const SHARED_MS = 60_000;
 const SHARED_PART = 0.05;
-const MOST_KEYS = 1_000;
+const MAX_KEYS = 1_000;
 
 interface Lease {
   readonly id: Promise<string>;
@@ -28,7 +28,7 @@ export class EtcdLeases {
   of(ttlSeconds: number): Promise<string> {
     const now = this.#clock.now();
     const known = this.#newest.get(ttlSeconds);
-    if (known && now < known.until && known.keys < MOST_KEYS) {
+    if (known && now < known.until && known.keys < MAX_KEYS) {
       known.keys++;
       return known.id;
     }

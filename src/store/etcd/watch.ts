@@ -1,5 +1,5 @@
 import { CompactedError, StoreUnavailableError } from '../store.ts';
-import { type EtcdClient, pauseBeforeRetry } from './client.ts';
+import { type EtcdClient, retryBackoff } from './client.ts';
 import type { MemberConnection } from './member.ts';
 import type { EtcdEvent, WatchResponse } from './proto.ts';
 
@@ -44,7 +44,7 @@ export class EtcdWatch {
       // The client logs outages.
       const member = await client.member().catch(() => undefined);
       if (member && !member.closed.aborted && !this.#stopped) await this.#follow(member);
-      if (!this.#stopped) await pauseBeforeRetry();
+      if (!this.#stopped) await retryBackoff();
     }
   }
 

@@ -71,8 +71,8 @@ describe('LmdbStore', () => {
     const size = () => statSync(join(path, 'data.mdb')).size;
     const before = size();
     const writes = Array.from({ length: 64 }, (_, i) => store.txn([put(`/${i}`, Buffer.alloc(10_000))]));
-    const patience = performance.now() + 20_000;
-    while (size() === before && performance.now() < patience);
+    const resetLimiter = performance.now() + 20_000;
+    while (size() === before && performance.now() < resetLimiter);
     expect(size()).toBeGreaterThan(before);
     expect((await Promise.all(writes)).every(({ ok }) => ok)).toBe(true);
   });
@@ -291,9 +291,9 @@ function crashWriter(path: string, round: number): Writer {
 /** A process that prints lines; it does not outlive the test. */
 function started(child: ChildProcessWithoutNullStreams): Writer {
   onTestFinished(() => void child.kill('SIGKILL'));
-  let complaints = '';
+  let problems = '';
   child.stderr.on('data', (data) => {
-    complaints += data;
+    problems += data;
   });
   const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()));
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
@@ -302,7 +302,7 @@ function started(child: ChildProcessWithoutNullStreams): Writer {
     exited,
     line: async () => {
       const next = await lines.next();
-      if (next.done) throw new Error(`the process ended by itself: ${complaints}`);
+      if (next.done) throw new Error(`the process ended by itself: ${problems}`);
       return next.value;
     },
     rest: async () => {

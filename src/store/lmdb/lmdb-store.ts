@@ -38,8 +38,8 @@ import { Tables } from './tables.ts';
 
 const EMPTY = Buffer.alloc(0);
 /** Writes that wait for the disk, at most. */
-const MOST_WAITING = 20_000;
-const MOST_WAITING_BYTES = 256 * 1024 * 1024;
+const MAX_WAITING = 20_000;
+const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 /** Writes that are not kept until the turn ends. */
 const WORTH_A_COMMIT = 16;
 /** A watch that catches up is handed so many changes at a time. */
@@ -277,7 +277,7 @@ export class LmdbStore implements Store {
   #write(operations: readonly Operation[], records: readonly (IndexRecord | undefined)[]): Promise<TxnResult> {
     this.#collecting ??= new Batch();
     const batch = this.#collecting;
-    if (batch.waiting >= MOST_WAITING || batch.bytes >= MOST_WAITING_BYTES) {
+    if (batch.waiting >= MAX_WAITING || batch.bytes >= MAX_WAITING_BYTES) {
       throw new StoreUnavailableError('too many writes wait for the disk');
     }
     const state = this.#next;

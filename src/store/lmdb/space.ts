@@ -9,7 +9,7 @@ export const cannotWrite = (path: string, why: string): StoreUnavailableError =>
 
 /** What others may take while a commit goes to disk. */
 const SPARE_BYTES = 2 ** 20;
-const MOST_SPACE = 2 ** 26;
+const MAX_SPACE = 2 ** 26;
 /** A change copies a page in each of a few trees, and a page above. */
 const BYTES_A_CHANGE = 6 * 4096;
 
@@ -18,7 +18,7 @@ const BYTES_A_CHANGE = 6 * 4096;
  * failed write into a buffer that is too short (mdb_page_flush), which can crash the process.
  */
 export function requireSpace(path: string, changes: number, bytes: number): void {
-  const needed = Math.min(SPARE_BYTES + BYTES_A_CHANGE * changes + bytes, MOST_SPACE);
+  const needed = Math.min(SPARE_BYTES + BYTES_A_CHANGE * changes + bytes, MAX_SPACE);
   if (freeBytes(path) < needed) throw cannotWrite(path, NO_SPACE);
 }
 

@@ -4,11 +4,11 @@ import { describeReasons, type LevelVersion, violations } from './levels.ts';
 import { describe } from './policy.ts';
 
 /** So many pods of a namespace are looked at, for so long. Milliseconds. */
-const MOST_PODS = 3000;
-const MOST_TIME = 1000;
+const MAX_PODS = 3000;
+const MAX_TIME = 1000;
 
 /** What the owner of a namespace is told of pods that a new level would not have let in. */
-export function podsBreaking(
+export function existingPodViolations(
   namespace: string,
   enforce: LevelVersion,
   pods: readonly Pod[],
@@ -17,7 +17,7 @@ export function podsBreaking(
   const began = clock.now();
   const reasons = new Map<string, { first: string; pods: number }>();
   let checked = 0;
-  for (const { metadata, spec } of onePerControllerFirst(pods).slice(0, MOST_PODS)) {
+  for (const { metadata, spec } of onePerControllerFirst(pods).slice(0, MAX_PODS)) {
     checked++;
     const broken = violations(enforce, spec, metadata.annotations);
     if (broken.length > 0) {
@@ -29,7 +29,7 @@ export function podsBreaking(
         if (metadata.name < seen.first) seen.first = metadata.name;
       }
     }
-    if (clock.now() - began >= MOST_TIME) break;
+    if (clock.now() - began >= MAX_TIME) break;
   }
   const warnings: string[] = [];
   if (checked < pods.length)

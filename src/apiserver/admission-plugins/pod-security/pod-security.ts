@@ -4,10 +4,10 @@ import { errors } from '../../../api/errors.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { aggregate, type FieldError } from '../../../schema/field-error.ts';
 import type { Clock } from '../../../utils/clock.ts';
-import { type AdmissionReaders, objectOf, oldObjectOf, refusal } from '../../admission/readers.ts';
+import { type AdmissionReaders, objectOf, oldObjectOf, admissionForbidden } from '../../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../interfaces/admission.ts';
 import type { PodSecuritySettings } from './configuration.ts';
-import { podsBreaking } from './existing-pods.ts';
+import { existingPodViolations } from './existing-pods.ts';
 import { describeViolations, type LevelVersion, violations } from './levels.ts';
 import { PodSecurityMetrics } from './metrics.ts';
 import {
@@ -166,7 +166,7 @@ export function podSecurity(options: PodSecurityOptions): AdmissionPlugin {
       annotate(request, 'audit-violations', `would violate PodSecurity "${describe(policy.audit)}": ${audited}`);
       metrics.evaluation('deny', policy.audit, 'audit', request);
     }
-    if (refused !== undefined) throw refusal(request, refused);
+    if (refused !== undefined) throw admissionForbidden(request, refused);
     const warned = broken(policy.warn);
     if (warned) {
       request.context.warn(`would violate PodSecurity "${describe(policy.warn)}": ${warned}`);
@@ -209,7 +209,7 @@ export function podSecurity(options: PodSecurityOptions): AdmissionPlugin {
     const pods = [...readers.pods(metadata.name)].filter(
       ({ spec }) => !spec.runtimeClassName || !exempt.runtimeClasses.has(spec.runtimeClassName),
     );
-    for (const warning of podsBreaking(metadata.name, now, pods, clock)) request.context.warn(warning);
+    for (const warning of existingPodViolations(metadata.name, now, pods, clock)) request.context.warn(warning);
   }
 
   function warnOfExemption(request: AdmissionRequest, { metadata }: Namespace, policy: Policy): void {

@@ -47,7 +47,7 @@ export function policyOf(
   const problems: FieldError[] = [];
   const label = (name: string) =>
     labels && Object.hasOwn(labels, labelPrefix + name) ? labels[labelPrefix + name] : undefined;
-  const complain = (name: string, value: string, why: string) =>
+  const report = (name: string, value: string, why: string) =>
     problems.push(fieldErrors.invalid(Path.of('metadata', 'labels').key(labelPrefix + name), value, why));
   const read = (mode: Mode): LevelVersion => {
     let { level, version } = defaults[mode];
@@ -55,13 +55,13 @@ export function policyOf(
     if (levelText !== undefined) {
       if (isLevel(levelText)) level = levelText;
       else {
-        complain(mode, levelText, levelProblem);
+        report(mode, levelText, levelProblem);
         level = mode === 'enforce' ? 'restricted' : 'privileged';
       }
     }
     if (versionText !== undefined) {
       const parsed = parseVersion(versionText);
-      if (parsed === undefined) complain(`${mode}-version`, versionText, versionProblem);
+      if (parsed === undefined) report(`${mode}-version`, versionText, versionProblem);
       version = parsed ?? 'latest';
     }
     return { level, version };

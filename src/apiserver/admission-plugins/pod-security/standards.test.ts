@@ -261,20 +261,20 @@ describe.each<[Level, readonly Control[]]>([
     for (const path of fields.flatMap(expanded)) {
       for (const version of everyVersion) {
         const minor = minorOf(version);
-        const judge = (value: Value, isAllowed: boolean, more: object = {}) => {
+        const expectAllowed = (value: Value, isAllowed: boolean, more: object = {}) => {
           const found = breaks(level, version, { ...put(good(), path, value), ...more });
           const what = `v1.${version}: ${path}=${JSON.stringify(value)} ${JSON.stringify(more)}: ${found}`;
           expect(found === '', what).toBe(isAllowed);
         };
         for (const one of allowed) {
           const [value, from] = Array.isArray(one) && typeof one[1] === 'number' ? one : [one, 0];
-          judge(value, minor >= from);
+          expectAllowed(value, minor >= from);
         }
         for (const value of forbidden) {
-          judge(value, minor < since);
+          expectAllowed(value, minor < since);
           const { notWindowsSince: windows = Infinity, notUserNamespacesSince: users = Infinity } = control;
-          judge(value, minor < since || minor >= windows, { os: { name: 'windows' } });
-          judge(value, minor < since || minor >= users, { hostUsers: false });
+          expectAllowed(value, minor < since || minor >= windows, { os: { name: 'windows' } });
+          expectAllowed(value, minor < since || minor >= users, { hostUsers: false });
         }
       }
     }

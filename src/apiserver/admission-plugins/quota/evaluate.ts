@@ -2,10 +2,10 @@ import type { Pod, ResourceQuota } from '../../../api/core/v1.gen.ts';
 import { errors } from '../../../api/errors.ts';
 import { quantityOf, type ResourceList } from '../../../api/pod-resources.ts';
 import { isInScope, isTerminating, requirementsOf, type ScopeRequirement } from '../../../api/quota/scopes.ts';
-import { describeResources, isAbout, missingRequests, quotaCounts, usageOf } from '../../../api/quota/usage.ts';
+import { describeResources, quotaNameMatches, missingRequests, quotaCounts, usageOf } from '../../../api/quota/usage.ts';
 import type { GroupResource } from '../../../api/resource.ts';
 import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../../../schema/quantity.ts';
-import { objectOf, oldObjectOf, refusal } from '../../admission/readers.ts';
+import { objectOf, oldObjectOf, admissionForbidden } from '../../admission/readers.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
 import type { LimitedResource } from './configuration.ts';
 
@@ -37,12 +37,12 @@ export function evaluate(
   const concerned: Concerned[] = [];
   quotas.forEach((quota, index) => {
     const hard = quota.status?.hard ?? {};
-    const names = Object.keys(hard).filter((name) => isAbout(name, resource));
+    const names = Object.keys(hard).filter((name) => quotaNameMatches(name, resource));
     if (names.length === 0 || !quotaCounts(quota.spec, resource, object)) return;
     const why = isPod ? missingRequests(objectOf<Pod>(request), hard) : undefined;
-    if (why) throw refusal(request, `failed quota: ${quota.metadata.name}: ${why}`);
+    if (why) throw admissionForbidden(request, `failed quota: ${quota.metadata.name}: ${why}`);
     if (names.some((name) => quantityOf(quota.status?.used ?? {}, name) === undefined))
-      throw refusal(
+      throw admissionForbidden(
         request,
         `status unknown for quota: ${quota.metadata.name}, resources: ${[...names].sort().join(',')}`,
       );
@@ -53,7 +53,7 @@ export function evaluate(
   const usage = usageOf(resource, object);
   const negative = Object.keys(usage).filter((name) => compareQuantities(usage[name] ?? '0', '0') < 0);
   if (negative.length > 0)
-    throw refusal(request, `quota usage is negative for resource(s): ${negative.sort().join(',')}`);
+    throw admissionForbidden(request, `quota usage is negative for resource(s): ${negative.sort().join(',')}`);
   const old = request.operation === 'UPDATE' ? oldObjectOf(request) : undefined;
   const growth = old ? growthOf(usage, usageOf(resource, old)) : positive(usage);
   const charges = concerned.flatMap(({ index, quota }) => {
@@ -125,7 +125,7 @@ function usedWith(request: AdmissionRequest, quota: ResourceQuota, more: Resourc
     describeResources(
       Object.fromEntries(exceeded.flatMap((name) => (Object.hasOwn(list, name) ? [[name, list[name] ?? '0']] : []))),
     );
-  throw refusal(
+  throw admissionForbidden(
     request,
     `exceeded quota: ${quota.metadata.name}, requested: ${only(more)}, used: ${only(before)}, limited: ${only(hard)}`,
   );
@@ -150,7 +150,7 @@ function checkCovered(
       ),
     );
   const uncovered = [...new Set(asked)].filter((name) => !covered.has(name)).sort();
-  if (uncovered.length > 0) throw refusal(request, `insufficient quota to consume: ${uncovered.join(',')}`);
+  if (uncovered.length > 0) throw admissionForbidden(request, `insufficient quota to consume: ${uncovered.join(',')}`);
 
   const inScope = (scope: ScopeRequirement) => isInScope(resource, object, scope);
   const scopes = limited.flatMap(({ matchScopes = [] }) => matchScopes.filter(inScope));

@@ -16,7 +16,7 @@ export interface QuotaWriter {
 /** After so many conflicts in a row with other API servers a client is told to come again. */
 const ATTEMPTS = 5;
 /** Quotas whose last status is kept until the cache has it too. */
-const MOST_WRITTEN = 1000;
+const MAX_WRITTEN = 1000;
 
 interface Waiter {
   readonly request: AdmissionRequest;
@@ -52,7 +52,7 @@ export function resourceQuota(
     const next = await writer.updateStatus(quota);
     written.delete(next.metadata.uid);
     written.set(next.metadata.uid, next);
-    if (written.size > MOST_WRITTEN) {
+    if (written.size > MAX_WRITTEN) {
       const [oldest = ''] = written.keys();
       written.delete(oldest);
     }

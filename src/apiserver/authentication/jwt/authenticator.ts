@@ -20,7 +20,7 @@ export interface JwtAuthenticatorOptions {
 }
 
 /** Issuers of distributed claims; a token's claims name them. */
-const MOST_SOURCES = 16;
+const MAX_SOURCES = 16;
 
 /** Knows the tokens of one issuer. */
 export class JwtAuthenticator {
@@ -112,7 +112,7 @@ export class JwtAuthenticator {
   #source(issuer: string): Verifier {
     let source = this.#sources.get(issuer);
     if (!source) {
-      if (this.#sources.size >= MOST_SOURCES) throw new TokenError('too many issuers of distributed claims');
+      if (this.#sources.size >= MAX_SOURCES) throw new TokenError('too many issuers of distributed claims');
       source = this.#verifierOf(issuer, undefined, undefined);
       this.#sources.set(issuer, source);
     }

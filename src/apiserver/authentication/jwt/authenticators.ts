@@ -40,7 +40,7 @@ export interface JwtAuthenticatorsOptions extends JwtSettings {
 
 /** A user that was found stays found for so long, as in Kubernetes. Milliseconds. */
 const REMEMBER = 10_000;
-const MOST_REMEMBERED = 4_096;
+const MAX_CACHED = 4_096;
 /** A new configuration is in force when all its issuers have answered, or given up after so long. Milliseconds. */
 const HEALTHY_BY = 60_000;
 const LOOK = 1_000;
@@ -54,7 +54,7 @@ interface Remembered {
 export class JwtAuthenticators implements TokenAuthenticator {
   readonly #options: JwtAuthenticatorsOptions;
   #byIssuer: ReadonlyMap<string, JwtAuthenticator>;
-  readonly #remembered = new LruMap<string, Remembered>(MOST_REMEMBERED);
+  readonly #remembered = new LruMap<string, Remembered>(MAX_CACHED);
   readonly #watched: WatchedFile | undefined;
   readonly #latency;
   #closed = false;

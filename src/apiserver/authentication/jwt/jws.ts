@@ -13,11 +13,11 @@ export interface Jws {
 }
 
 /** Longer tokens are not looked at. */
-const LONGEST = 64 * 1024;
+const MAX_TOKEN_LENGTH = 64 * 1024;
 
 /** Undefined for what is no JWT: three parts, the second of them the claims. */
 export function parseJws(token: string): Jws | undefined {
-  if (token.length > LONGEST) return undefined;
+  if (token.length > MAX_TOKEN_LENGTH) return undefined;
   const [header, payload, signature, more] = token.split('.', 4);
   if (header === undefined || payload === undefined || signature === undefined || more !== undefined) return undefined;
   const claims = base64url.test(payload) ? object(payload) : undefined;

@@ -21,7 +21,7 @@ export interface RemoteKeySetOptions {
 /** Keys that are to end so soon are fetched anew. Milliseconds. */
 const EXPIRES_SOON = 30_000;
 /** Tokens with unknown keys make the issuer be asked no more often than this. Milliseconds. */
-const LEAST = 10_000;
+const MIN_REFRESH_MS = 10_000;
 const MAX_KEYS = 256;
 
 /** The keys of an issuer, fetched when a token shows one that is not known. */
@@ -51,7 +51,7 @@ export class RemoteKeySet {
 
   async #refresh(): Promise<void> {
     const now = this.#options.clock.now();
-    if (now + EXPIRES_SOON <= this.#expires || now < this.#fetchedAt + LEAST) return;
+    if (now + EXPIRES_SOON <= this.#expires || now < this.#fetchedAt + MIN_REFRESH_MS) return;
     this.#underWay ??= this.#fetch().finally(() => {
       this.#underWay = undefined;
     });

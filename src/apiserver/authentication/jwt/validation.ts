@@ -103,7 +103,7 @@ function checkIssuer(issuer: IssuerConfig, path: Path, disallowed: readonly stri
     }
   }
 
-  const authority = authorityProblem(issuer.certificateAuthority ?? '');
+  const authority = caProblem(issuer.certificateAuthority ?? '');
   if (authority !== undefined)
     problems.push(fieldErrors.invalid(path.child('certificateAuthority'), '<omitted>', authority));
 
@@ -138,7 +138,7 @@ function checkUrl(text: string, path: Path, disallowed: readonly string[], probl
 }
 
 /** What is wrong with PEM certificates; undefined for good ones, and for none at all. */
-export function authorityProblem(pem: string): string | undefined {
+export function caProblem(pem: string): string | undefined {
   if (pem === '') return undefined;
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g) ?? [];
   if (blocks.length === 0) return 'data does not contain any valid RSA or ECDSA certificates';

@@ -1,8 +1,8 @@
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 
 /** Whether any part of a schema, or all of it, is as asked. */
-export function someSchema(schema: JsonSchema, is: (schema: JsonSchema) => boolean): boolean {
-  return is(schema) || partsOf(schema).some((part) => someSchema(part, is));
+export function anySchema(schema: JsonSchema, is: (schema: JsonSchema) => boolean): boolean {
+  return is(schema) || partsOf(schema).some((part) => anySchema(part, is));
 }
 
 const partsOf = (schema: JsonSchema): JsonSchema[] => {

@@ -13,7 +13,7 @@ const thing = (spec: unknown): JsonObject => ({
   metadata: { name: 'x' },
   spec,
 });
-const complaints = async (spec: JsonSchema, value: unknown): Promise<string[]> =>
+const problems = async (spec: JsonSchema, value: unknown): Promise<string[]> =>
   (await ofSpec(spec).validateCreate(thing(value))).map(({ field, body }) => `${field}: ${body}`);
 const ignore = () => {};
 
@@ -53,30 +53,30 @@ describe('reading', () => {
 
 describe('validation', () => {
   test('each keyword in the words of v1.36', async () => {
-    expect(await complaints({ type: 'integer' }, 'x')).toEqual([
+    expect(await problems({ type: 'integer' }, 'x')).toEqual([
       'spec: Invalid value: "string": spec in body must be of type integer: "string"',
     ]);
-    expect(await complaints({ type: 'integer', maximum: 3 }, 5)).toEqual([
+    expect(await problems({ type: 'integer', maximum: 3 }, 5)).toEqual([
       'spec: Invalid value: 5: spec in body should be less than or equal to 3',
     ]);
-    expect(await complaints({ type: 'integer' }, 1.5)).toEqual([
+    expect(await problems({ type: 'integer' }, 1.5)).toEqual([
       'spec: Invalid value: "number": spec in body must be of type integer: "number"',
       '<nil>: Invalid value: "": Checked value must be of type integer (default format) in spec',
     ]);
-    expect(await complaints({ type: 'string', enum: ['a', 'b'] }, 'c')).toEqual([
+    expect(await problems({ type: 'string', enum: ['a', 'b'] }, 'c')).toEqual([
       'spec: Unsupported value: "c": supported values: "a", "b"',
     ]);
-    expect(await complaints({ type: 'string', maxLength: 2 }, 'abc')).toEqual([
+    expect(await problems({ type: 'string', maxLength: 2 }, 'abc')).toEqual([
       'spec: Too long: may not be more than 2 bytes',
     ]);
-    expect(await complaints({ type: 'array', maxItems: 1, items: { type: 'string' } }, ['a', 'b'])).toEqual([
+    expect(await problems({ type: 'array', maxItems: 1, items: { type: 'string' } }, ['a', 'b'])).toEqual([
       'spec: Too many: 2: must have at most 1 item',
     ]);
-    expect(await complaints({ type: 'object', required: ['a'] }, {})).toEqual(['spec.a: Required value']);
-    expect(await complaints({ type: 'string', format: 'date-time' }, 'x')).toEqual([
+    expect(await problems({ type: 'object', required: ['a'] }, {})).toEqual(['spec.a: Required value']);
+    expect(await problems({ type: 'string', format: 'date-time' }, 'x')).toEqual([
       'spec: Invalid value: "x": spec in body must be of type date-time: "x"',
     ]);
-    expect(await complaints({ type: 'string', format: 'unheard-of' }, 'x')).toEqual([]);
+    expect(await problems({ type: 'string', format: 'unheard-of' }, 'x')).toEqual([]);
   });
 
   test('of alternatives the one that comes furthest is reported', async () => {
@@ -85,7 +85,7 @@ describe('validation', () => {
       properties: { a: { type: 'string' }, b: { type: 'integer' } },
       oneOf: [{ required: ['a'] }, { required: ['b'], properties: { b: { minimum: 5 } } }],
     };
-    expect(await complaints(schema, { b: 3 })).toEqual([
+    expect(await problems(schema, { b: 3 })).toEqual([
       '<nil>: Invalid value: "": "spec" must validate one and only one schema (oneOf). Found none valid',
       'spec.b: Invalid value: 3: spec.b in body should be greater than or equal to 5',
     ]);
@@ -93,14 +93,14 @@ describe('validation', () => {
 
   test('sets have nothing twice, maps no key twice', async () => {
     const set: JsonSchema = { type: 'array', 'x-kubernetes-list-type': 'set', items: { type: 'string' } };
-    expect(await complaints(set, ['a', 'b', 'a', 'a'])).toEqual(['spec[2]: Duplicate value: "a"']);
+    expect(await problems(set, ['a', 'b', 'a', 'a'])).toEqual(['spec[2]: Duplicate value: "a"']);
     const map: JsonSchema = {
       type: 'array',
       'x-kubernetes-list-type': 'map',
       'x-kubernetes-list-map-keys': ['k'],
       items: { type: 'object', properties: { k: { type: 'string' } } },
     };
-    expect(await complaints(map, [{ k: 'a' }, { k: 'a' }])).toEqual(['spec[1]: Duplicate value: {"k":"a"}']);
+    expect(await problems(map, [{ k: 'a' }, { k: 'a' }])).toEqual(['spec[1]: Duplicate value: {"k":"a"}']);
   });
 
   test('what was wrong and did not change may stay, also within elements of maps', async () => {
@@ -136,7 +136,7 @@ describe('rules', () => {
   };
 
   test('say what is wrong, where and why; those about changes only of changes', async () => {
-    expect(await complaints(rules, { a: 5, b: 3, c: 'x' })).toEqual(['spec.a: Invalid value: a is 5']);
+    expect(await problems(rules, { a: 5, b: 3, c: 'x' })).toEqual(['spec.a: Invalid value: a is 5']);
     const found = await ofSpec(rules).validateUpdate(
       thing({ a: 1, b: 3, c: 'y' }),
       thing({ a: 1, b: 3, c: 'x' }),
@@ -161,13 +161,13 @@ describe('rules', () => {
       properties: { namespace: text, for: text },
       'x-kubernetes-validations': [{ rule, message: 'no' }],
     };
-    expect(await complaints(spec, { namespace: 'a', for: 'a' })).toEqual([]);
-    expect(await complaints(spec, { namespace: 'a', for: 'b' })).toEqual(['spec: Invalid value: no']);
-    expect(await complaints(spec, { for: 'a' })).toEqual(['spec: Invalid value: no']);
+    expect(await problems(spec, { namespace: 'a', for: 'a' })).toEqual([]);
+    expect(await problems(spec, { namespace: 'a', for: 'b' })).toEqual(['spec: Invalid value: no']);
+    expect(await problems(spec, { for: 'a' })).toEqual(['spec: Invalid value: no']);
   });
 
   test('wait until the object has its shape', async () => {
-    expect((await complaints(rules, { a: 'x', b: 3 })).at(-1)).toBe(
+    expect((await problems(rules, { a: 'x', b: 3 })).at(-1)).toBe(
       '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
     );
   });
@@ -179,8 +179,8 @@ describe('rules', () => {
       items: { type: 'string' },
       'x-kubernetes-validations': [{ rule: "self == ['b', 'a'] && (self + ['a']).size() == 2" }],
     };
-    expect(await complaints(set, ['a', 'b'])).toEqual([]);
-    expect(await complaints(set, ['a', 'c'])).toHaveLength(1);
+    expect(await problems(set, ['a', 'b'])).toEqual([]);
+    expect(await problems(set, ['a', 'c'])).toHaveLength(1);
   });
 });
 
@@ -246,7 +246,7 @@ test('functions of texts say in words of their own that a number is none', async
     "self.startsWith('a')",
     "self.charAt(0) == 'x'",
   ];
-  const found = await complaints(
+  const found = await problems(
     {
       'x-kubernetes-int-or-string': true,
       maxLength: 20,

@@ -17,7 +17,7 @@ import { toModel } from './model.ts';
 import { coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.ts';
 import { pruneObject } from './pruning.ts';
 import { type RuleTree, ruleTree } from './rules.ts';
-import { Outcome } from './validation-result.ts';
+import { ValidationResult } from './validation-result.ts';
 import { type Check, compileCheck } from './validator.ts';
 
 export interface ReadOptions {
@@ -30,7 +30,7 @@ export interface ReadOptions {
 type Problems = readonly FieldError[];
 
 /** What is wrong with an object: at once, but for rules that take long. */
-export type Found = readonly FieldError[] | Promise<readonly FieldError[]>;
+export type PendingFieldErrors = readonly FieldError[] | Promise<readonly FieldError[]>;
 
 export class CompiledSchema {
   readonly root: Structural | undefined;
@@ -77,7 +77,7 @@ export class CompiledSchema {
   }
 
   /** What is wrong with a new object, but for its own metadata: `before` tells what is wrong with that. */
-  validateCreate(object: JsonObject, before: Problems = []): Found {
+  validateCreate(object: JsonObject, before: Problems = []): PendingFieldErrors {
     if (!this.root) return [];
     const found = problems(this.#check, object, Path.root, undefined);
     found.push(...embeddedProblems(object, this.root), ...listTypeProblems(object, this.root));
@@ -85,7 +85,7 @@ export class CompiledSchema {
   }
 
   /** The same for an update: what was wrong before and did not change may stay; of rules so broken `warn` is told. */
-  validateUpdate(object: JsonObject, old: JsonObject, warn: Warn, before: Problems = []): Found {
+  validateUpdate(object: JsonObject, old: JsonObject, warn: Warn, before: Problems = []): PendingFieldErrors {
     const { root } = this;
     if (!root) return [];
     const correlated = new Correlated(object, old, root);
@@ -96,7 +96,7 @@ export class CompiledSchema {
   }
 
   /** The same for an update through the status subresource. */
-  validateStatusUpdate(object: JsonObject, old: JsonObject, warn: Warn, before: Problems = []): Found {
+  validateStatusUpdate(object: JsonObject, old: JsonObject, warn: Warn, before: Problems = []): PendingFieldErrors {
     const { root } = this;
     if (!root) return [];
     const correlated = new Correlated(object, old, root);
@@ -121,7 +121,7 @@ export class CompiledSchema {
     object: JsonObject,
     correlated: Correlated | undefined,
     warn: Warn,
-  ): Found {
+  ): PendingFieldErrors {
     const tree = this.#rules;
     if (!tree) return found;
     if (found.some(blocks) || before.some(blocks)) return [...found, notChecked];
@@ -148,7 +148,7 @@ const notChecked = fieldErrors.invalid(
 
 function problems(check: Check | undefined, value: unknown, base: Path, old: Correlated | undefined): FieldError[] {
   if (!check) return [];
-  const outcome = new Outcome();
+  const outcome = new ValidationResult();
   check(value, '', outcome, old);
   if (outcome.problems.length === 0 || old?.unchanged) return [];
   return outcome.problems.map((problem) => problem.at(base));

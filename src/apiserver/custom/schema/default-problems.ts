@@ -9,7 +9,7 @@ import { evaluateNow } from './evaluate.ts';
 import { CoerceError, coerceEmbedded, coerceMetadata, embeddedProblems } from './object-meta.ts';
 import { pruneObject, pruneValue } from './pruning.ts';
 import { ruleTree } from './rules.ts';
-import { Outcome } from './validation-result.ts';
+import { ValidationResult } from './validation-result.ts';
 import { compileCheck } from './validator.ts';
 
 /** Puts a value where it would stand in an object. */
@@ -64,19 +64,19 @@ const withTypeMeta = (value: unknown): JsonObject => ({
 
 /** A default within the metadata of an object: the metadata it makes must be good. */
 function checkWithinMetadata(node: Structural, object: JsonObject, at: Path, found: FieldError[]): void {
-  const complain = (why: string) =>
+  const report = (why: string) =>
     found.push(fieldErrors.invalid(at, sorted(node.default), `must result in valid metadata: ${why}`));
   try {
     const { metadata } = object;
     if (metadata !== undefined) coerceMetadata(metadata, 'metadata', { dropInvalid: false });
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    complain(`metadata: Invalid value: ${JSON.stringify(sorted(object.metadata))}: ${error.message}`);
+    report(`metadata: Invalid value: ${JSON.stringify(sorted(object.metadata))}: ${error.message}`);
     return;
   }
   const bare: Structural = { ...node, properties: new Map(), additional: undefined, items: undefined, embedded: true };
   const problems = embeddedProblems(object, { ...bare, below: { ...bare.below, embedded: true } });
-  if (problems.length > 0) complain(aggregate(problems));
+  if (problems.length > 0) report(aggregate(problems));
   else checkValue(node, at, found);
 }
 
@@ -102,7 +102,7 @@ const join = (path: Path, field: string): string => (field === '<nil>' ? path.to
 
 /** The value itself, and then its rules, as if it had always been so and as if it were new. */
 function checkValue(node: Structural, at: Path, found: FieldError[]): void {
-  const outcome = new Outcome();
+  const outcome = new ValidationResult();
   compileCheck(node.schema)(node.default, '', outcome, undefined);
   if (outcome.problems.length > 0) {
     found.push(...outcome.problems.map((problem) => problem.at(at)));

@@ -6,7 +6,7 @@ import { CelError, CelOptional, type Value } from '../../../cel/values.ts';
 import { type FieldError, fieldErrors, type Path } from '../../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { quote } from '../../../schema/quote.ts';
-import { Pace } from '../../../utils/turns.ts';
+import { Pacer } from '../../../utils/turns.ts';
 import { type Correlated, KeyedList, memberValue } from './correlation.ts';
 import type { CompiledRule, RuleTree } from './rules.ts';
 import { toValue } from './values.ts';
@@ -35,7 +35,7 @@ export function evaluateRules(
 ): FieldError[] | Promise<FieldError[]> {
   const run = new Evaluation(warn);
   run.begin(tree, object, old, base, { current: correlated, parent: undefined });
-  const pace = new Pace();
+  const pace = new Pacer();
   return run.advance(pace) ? run.found : finished(run, pace);
 }
 
@@ -47,7 +47,7 @@ export function evaluateNow(tree: RuleTree, value: unknown, old: unknown, base: 
   return run.found;
 }
 
-async function finished(run: Evaluation, pace: Pace): Promise<FieldError[]> {
+async function finished(run: Evaluation, pace: Pacer): Promise<FieldError[]> {
   do await pace.rest();
   while (!run.advance(pace));
   return run.found;
@@ -74,7 +74,7 @@ interface Visit {
 }
 
 /** How long the evaluation may go on. */
-type Share = Pick<Pace, 'over' | 'until'>;
+type Share = Pick<Pacer, 'over' | 'until'>;
 
 /** The rules of one value: what they see, and how far they are. */
 interface Scope {
@@ -146,7 +146,7 @@ class Evaluation {
       this.#budget -= cost;
       if (answer instanceof CelError) {
         if (!this.#failed(compiled, answer.message, path, type)) return 'stop';
-      } else if (answer !== true && !this.#complain(compiled, value, type, variables, path, ratchet)) return 'stop';
+      } else if (answer !== true && !this.#report(compiled, value, type, variables, path, ratchet)) return 'stop';
     }
     return 'done';
   }
@@ -172,7 +172,7 @@ class Evaluation {
   }
 
   /** The rule said no. */
-  #complain(
+  #report(
     compiled: CompiledRule,
     value: unknown,
     type: string,

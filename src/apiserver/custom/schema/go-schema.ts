@@ -1,6 +1,6 @@
 /** Parts of a definition as Go writes its internal types in messages: every field, by its Go name. */
 import type { CustomResourceDefinitionVersion, ValidationRule } from '../../../api/apiextensions/v1.gen.ts';
-import { asWritten, isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
+import { toJsonSchema, isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 import { asGiven } from '../../../schema/given-empty.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
 
@@ -103,7 +103,7 @@ export function goVersion(version: CustomResourceDefinitionVersion): Json {
     Deprecated: version.deprecated ?? false,
     DeprecationWarning: version.deprecationWarning ?? null,
     Schema: schema
-      ? { OpenAPIV3Schema: schema.openAPIV3Schema ? goSchema(asWritten(schema.openAPIV3Schema)) : null }
+      ? { OpenAPIV3Schema: schema.openAPIV3Schema ? goSchema(toJsonSchema(schema.openAPIV3Schema)) : null }
       : null,
     Subresources: subresources
       ? {

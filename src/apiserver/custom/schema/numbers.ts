@@ -3,11 +3,11 @@
 import type { JsonSchema } from '../../../api/crd/structural.ts';
 import { formatFloat, formatNumber, isInt64, isWhole } from '../../../schema/go-number.ts';
 import { comparable, type JsonNumber, LargeInt } from '../../../schema/int64.ts';
-import { invalid, type Outcome, unplaced } from './validation-result.ts';
+import { invalid, type ValidationResult, rootProblem } from './validation-result.ts';
 
 const MAX_FLOAT32 = 3.4028235677973366e38;
 
-export function numberCheck(schema: JsonSchema): ((value: JsonNumber, path: string, out: Outcome) => void) | undefined {
+export function numberCheck(schema: JsonSchema): ((value: JsonNumber, path: string, out: ValidationResult) => void) | undefined {
   const { minimum, maximum, multipleOf, exclusiveMinimum, exclusiveMaximum } = schema;
   const range = rangeOf(schema);
   const bounded = minimum !== undefined || maximum !== undefined || multipleOf !== undefined;
@@ -16,7 +16,7 @@ export function numberCheck(schema: JsonSchema): ((value: JsonNumber, path: stri
     /** Whether a number of the schema is one of its type; if not that is told with each value. */
     const fits = (number: JsonNumber, what: string): boolean => {
       if (!range || range.holds(number)) return true;
-      out.add(unplaced(`${what} value must be of type ${range.words} in ${path}`));
+      out.add(rootProblem(`${what} value must be of type ${range.words} in ${path}`));
       return false;
     };
     fits(value, 'Checked');
@@ -27,23 +27,23 @@ export function numberCheck(schema: JsonSchema): ((value: JsonNumber, path: stri
       fits(limit, what) && whole
         ? { at: Math.trunc(limit), text: () => formatNumber(Math.trunc(limit)) }
         : { at: limit, text: () => formatFloat(limit) };
-    const complain = (what: string) => out.add(invalid(path, value, `${path} in body should be ${what}`));
+    const report = (what: string) => out.add(invalid(path, value, `${path} in body should be ${what}`));
     if (multipleOf !== undefined) {
       const factor = limitOf(multipleOf, 'MultipleOf');
       if (factor.at <= 0) {
         out.add(invalid(path, factor.at, `factor MultipleOf declared for ${path} must be positive: ${factor.text()}`));
-      } else if (!isMultiple(value, factor.at)) complain(`a multiple of ${factor.text()}`);
+      } else if (!isMultiple(value, factor.at)) report(`a multiple of ${factor.text()}`);
     }
     if (minimum !== undefined) {
       const { at, text } = limitOf(minimum, 'Minimum boundary');
       if (exclusiveMinimum ? exact <= at : exact < at) {
-        complain(`greater than ${exclusiveMinimum ? '' : 'or equal to '}${text()}`);
+        report(`greater than ${exclusiveMinimum ? '' : 'or equal to '}${text()}`);
       }
     }
     if (maximum !== undefined) {
       const { at, text } = limitOf(maximum, 'Maximum boundary');
       if (exclusiveMaximum ? exact >= at : exact > at) {
-        complain(`less than ${exclusiveMaximum ? '' : 'or equal to '}${text()}`);
+        report(`less than ${exclusiveMaximum ? '' : 'or equal to '}${text()}`);
       }
     }
   };

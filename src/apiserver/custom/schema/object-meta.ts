@@ -87,7 +87,7 @@ function coerceMeta(value: unknown, name: string, path: string, options: CoerceO
   if (name === 'apiVersion' || name === 'kind') {
     if (typeof value === 'string') return value;
     if (options.dropInvalid) return undefined;
-    throw new CoerceError(complaint(path, value, 'must be a string'));
+    throw new CoerceError(problem(path, value, 'must be a string'));
   }
   if (name !== 'metadata') return value;
   try {
@@ -95,11 +95,11 @@ function coerceMeta(value: unknown, name: string, path: string, options: CoerceO
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     if (options.dropInvalid) return value;
-    throw new CoerceError(complaint(path, value, error.message));
+    throw new CoerceError(problem(path, value, error.message));
   }
 }
 
-const complaint = (path: string, value: unknown, why: string): FieldError =>
+const problem = (path: string, value: unknown, why: string): FieldError =>
   fieldErrors.invalid(Path.of(path), sorted(value), why);
 
 /** What is wrong with the apiVersion, kind and metadata of objects within an object. */

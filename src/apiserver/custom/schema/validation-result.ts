@@ -12,7 +12,7 @@ export interface Problem {
 }
 
 /** What came of checking a value. */
-export class Outcome {
+export class ValidationResult {
   readonly problems: Problem[] = [];
   /** How much there was to check: of several schemas that do not fit, the one with the most is reported. */
   matches = 0;
@@ -21,13 +21,13 @@ export class Outcome {
     if (!this.problems.some(({ text }) => text === problem.text)) this.problems.push(problem);
   }
 
-  merge(other: Outcome): void {
+  merge(other: ValidationResult): void {
     for (const problem of other.problems) this.add(problem);
     this.matches += other.matches;
   }
 }
 
-export const place = (base: Path, path: string): Path => {
+export const resolvePath = (base: Path, path: string): Path => {
   const name = path.startsWith('.') ? path.slice(1) : path;
   return name === '' ? base : base.child(name);
 };
@@ -35,13 +35,13 @@ export const place = (base: Path, path: string): Path => {
 /** A problem told with the value that has it. */
 export const invalid = (path: string, value: unknown, text: string): Problem => ({
   text,
-  at: (base) => fieldErrors.invalid(place(base, path), sorted(value), text),
+  at: (base) => fieldErrors.invalid(resolvePath(base, path), sorted(value), text),
 });
 
 /** A problem that Kubernetes does not locate. */
-export const unplaced = (text: string): Problem => ({ text, at: (base) => fieldErrors.invalid(base, '', text) });
+export const rootProblem = (text: string): Problem => ({ text, at: (base) => fieldErrors.invalid(base, '', text) });
 
 export const typeProblem = (path: string, wanted: string, got: string): Problem => {
   const text = `${path} in body must be of type ${wanted}: ${quote(got)}`;
-  return { text, at: (base) => fieldErrors.typeInvalid(place(base, path), got, text) };
+  return { text, at: (base) => fieldErrors.typeInvalid(resolvePath(base, path), got, text) };
 };

@@ -16,10 +16,10 @@ import { sorted } from '../../../schema/sorted-keys.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';
 import { numberCheck } from './numbers.ts';
-import { invalid, Outcome, type Problem, place, typeProblem, unplaced } from './validation-result.ts';
+import { invalid, ValidationResult, type Problem, resolvePath, typeProblem, rootProblem } from './validation-result.ts';
 
 /** Checks a value at a path ("spec.rules[0]"). With an old value, problems of what did not change are passed over. */
-export type Check = (value: unknown, path: string, out: Outcome, old: Correlated | undefined) => void;
+export type Check = (value: unknown, path: string, out: ValidationResult, old: Correlated | undefined) => void;
 
 /** Compiles a schema. It must not refer to others. */
 export function compileCheck(schema: JsonSchema): Check {
@@ -58,12 +58,12 @@ export function compileCheck(schema: JsonSchema): Check {
 }
 
 /** Checks a part of a value; what is wrong with it does not matter where it was so before. */
-function checkPart(check: Check, value: unknown, path: string, out: Outcome, old: Correlated | undefined): void {
+function checkPart(check: Check, value: unknown, path: string, out: ValidationResult, old: Correlated | undefined): void {
   if (!old) {
     check(value, path, out, undefined);
     return;
   }
-  const own = new Outcome();
+  const own = new ValidationResult();
   check(value, path, own, old);
   if (own.problems.length > 0 && old.unchanged) out.matches += own.matches;
   else out.merge(own);
@@ -86,7 +86,7 @@ const jsonType = (value: unknown): { readonly type: string; readonly format: str
   }
 };
 
-type SimpleCheck = (value: unknown, path: string, out: Outcome) => void;
+type SimpleCheck = (value: unknown, path: string, out: ValidationResult) => void;
 
 function typeCheck(schema: JsonSchema): SimpleCheck | undefined {
   const format = knownFormat(schema);
@@ -124,7 +124,7 @@ function enumCheck({ enum: values }: JsonSchema): SimpleCheck | undefined {
   return (value, path, out) => {
     for (let i = 0; i < values.length; i++) if (isSame(value, values[i])) return;
     const text = `${path} in body should be one of ${shown}`;
-    out.add({ text, at: (base) => fieldErrors.notSupported(place(base, path), sorted(value), texts) });
+    out.add({ text, at: (base) => fieldErrors.notSupported(resolvePath(base, path), sorted(value), texts) });
   };
 }
 
@@ -143,7 +143,7 @@ function isSame(value: unknown, allowed: unknown): boolean {
   return value !== null && deepEqual(value, allowed);
 }
 
-function stringCheck(schema: JsonSchema): ((value: string, path: string, out: Outcome) => void) | undefined {
+function stringCheck(schema: JsonSchema): ((value: string, path: string, out: ValidationResult) => void) | undefined {
   const { maxLength, minLength, pattern } = schema;
   const format = knownFormat(schema);
   const isFormatted = format === '' ? undefined : formatCheck(format);
@@ -152,7 +152,7 @@ function stringCheck(schema: JsonSchema): ((value: string, path: string, out: Ou
     const length = maxLength === undefined && minLength === undefined ? 0 : lengthOf(value);
     if (maxLength !== undefined && length > maxLength) {
       const text = `${path} in body should be at most ${maxLength} chars long`;
-      return { text, at: (base) => fieldErrors.tooLong(place(base, path), maxLength) };
+      return { text, at: (base) => fieldErrors.tooLong(resolvePath(base, path), maxLength) };
     }
     if (minLength !== undefined && length < minLength) {
       return invalid(path, value, `${path} in body should be at least ${minLength} chars long`);
@@ -173,7 +173,7 @@ function stringCheck(schema: JsonSchema): ((value: string, path: string, out: Ou
     out.matches++;
     if (isFormatted(value)) return;
     const text = `${path} in body must be of type ${format}: ${quote(value)}`;
-    out.add({ text, at: (base) => fieldErrors.typeInvalid(place(base, path), value, text) });
+    out.add({ text, at: (base) => fieldErrors.typeInvalid(resolvePath(base, path), value, text) });
   };
 }
 
@@ -197,11 +197,11 @@ function listCheck({ items, minItems, maxItems }: JsonSchema): ListCheck | undef
     }
     if (maxItems !== undefined && list.length > maxItems) {
       const text = `${path} in body should have at most ${maxItems} items`;
-      out.add({ text, at: (base) => fieldErrors.tooMany(place(base, path), list.length, maxItems) });
+      out.add({ text, at: (base) => fieldErrors.tooMany(resolvePath(base, path), list.length, maxItems) });
     }
   };
 }
-type ListCheck = (list: readonly unknown[], path: string, out: Outcome, old: Correlated | undefined) => void;
+type ListCheck = (list: readonly unknown[], path: string, out: ValidationResult, old: Correlated | undefined) => void;
 
 function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
   const { minProperties, maxProperties, required = [], additionalProperties } = schema;
@@ -221,7 +221,7 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
     }
     if (maxProperties !== undefined && size > maxProperties) {
       const text = `${path} in body should have at most ${maxProperties} properties`;
-      out.add({ text, at: (base) => fieldErrors.tooMany(place(base, path), size, maxProperties) });
+      out.add({ text, at: (base) => fieldErrors.tooMany(resolvePath(base, path), size, maxProperties) });
     }
     if (others) {
       for (const name of Object.keys(object)) {
@@ -239,11 +239,11 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
     for (const name of required) {
       if (Object.hasOwn(object, name)) continue;
       const where = `${path}.${name}`;
-      out.add({ text: `${where} in body is required`, at: (base) => fieldErrors.required(place(base, where)) });
+      out.add({ text: `${where} in body is required`, at: (base) => fieldErrors.required(resolvePath(base, where)) });
     }
   };
 }
-type ObjectCheck = (object: JsonObject, path: string, out: Outcome, old: Correlated | undefined) => void;
+type ObjectCheck = (object: JsonObject, path: string, out: ValidationResult, old: Correlated | undefined) => void;
 
 /** What an object is cannot be compared with what it was: both have been converted to the same. */
 const memberOld = (old: Correlated | undefined, path: string, name: string): Correlated | undefined =>
@@ -255,15 +255,15 @@ function junctorCheck(schema: JsonSchema): Check | undefined {
   const [anyOf, oneOf, allOf] = [compileAll(schema.anyOf), compileAll(schema.oneOf), compileAll(schema.allOf)];
   const not = schema.not && compileCheck(schema.not);
   if (anyOf.length + oneOf.length + allOf.length === 0 && !not) return undefined;
-  const run = (check: Check, value: unknown, path: string): Outcome => {
-    const outcome = new Outcome();
+  const run = (check: Check, value: unknown, path: string): ValidationResult => {
+    const outcome = new ValidationResult();
     check(value, path, outcome, undefined);
     return outcome;
   };
   return (value, path, out) => {
     if (anyOf.length > 0) {
       const { good, best } = alternatives(anyOf, true, (check) => run(check, value, path));
-      if (good.length === 0) out.add(unplaced(`${quote(path)} must validate at least one schema (anyOf)`));
+      if (good.length === 0) out.add(rootProblem(`${quote(path)} must validate at least one schema (anyOf)`));
       const told = good[0] ?? best;
       if (told) out.merge(told);
     }
@@ -271,7 +271,7 @@ function junctorCheck(schema: JsonSchema): Check | undefined {
       const { good, best } = alternatives(oneOf, false, (check) => run(check, value, path));
       if (good.length !== 1) {
         const why = good.length === 0 ? 'Found none valid' : `Found ${good.length} valid alternatives`;
-        out.add(unplaced(`${quote(path)} must validate one and only one schema (oneOf). ${why}`));
+        out.add(rootProblem(`${quote(path)} must validate one and only one schema (oneOf). ${why}`));
       }
       const told = good.length === 1 ? good[0] : best;
       if (told) out.merge(told);
@@ -282,12 +282,12 @@ function junctorCheck(schema: JsonSchema): Check | undefined {
       const valid = outcomes.filter(({ problems }) => problems.length === 0).length;
       if (valid < outcomes.length) {
         out.add(
-          unplaced(`${quote(path)} must validate all the schemas (allOf)${valid === 0 ? '. None validated' : ''}`),
+          rootProblem(`${quote(path)} must validate all the schemas (allOf)${valid === 0 ? '. None validated' : ''}`),
         );
       }
     }
     if (not && run(not, value, path).problems.length === 0) {
-      out.add(unplaced(`${quote(path)} must not validate the schema (not)`));
+      out.add(rootProblem(`${quote(path)} must not validate the schema (not)`));
     }
   };
 }
@@ -296,10 +296,10 @@ function junctorCheck(schema: JsonSchema): Check | undefined {
 function alternatives(
   checks: readonly Check[],
   firstOnly: boolean,
-  run: (check: Check) => Outcome,
-): { readonly good: readonly Outcome[]; readonly best: Outcome | undefined } {
-  const good: Outcome[] = [];
-  let best: Outcome | undefined;
+  run: (check: Check) => ValidationResult,
+): { readonly good: readonly ValidationResult[]; readonly best: ValidationResult | undefined } {
+  const good: ValidationResult[] = [];
+  let best: ValidationResult | undefined;
   for (const check of checks) {
     const outcome = run(check);
     if (outcome.problems.length === 0) {

@@ -14,7 +14,7 @@ import type { Request } from '../request/request.ts';
 import { commonHeaders } from '../request/response.ts';
 import { booleanParameter } from '../transport/request-info.ts';
 import { byteProtocols, openStream } from '../transport/websocket-stream.ts';
-import { ask, refusal, relay } from '../upstream/forward.ts';
+import { sendUpstream, upstreamError, relay } from '../upstream/forward.ts';
 import { forwardablePath } from '../upstream/forwardable.ts';
 import { authorityOf, tunnel, type Upstream } from '../upstream/tunnel.ts';
 import { chooseContainer } from './containers.ts';
@@ -129,8 +129,8 @@ async function logs(options: ConnectorOptions, request: Request, pod: Pod): Prom
   if (booleanParameter(query, 'insecureSkipTLSVerifyBackend'))
     kubelet = { ...kubelet, tls: { ...kubelet.tls, ca: undefined, rejectUnauthorized: false, ...noCredentials } };
   const path = kubeletPath('containerLogs', pod, container, wanted);
-  const response = await ask(exchange, kubelet, 'GET', path, 0);
-  if ((response.statusCode ?? 500) >= 300) throw await refusal(response, 'pods/log', pod.metadata.name ?? '');
+  const response = await sendUpstream(exchange, kubelet, 'GET', path, 0);
+  if ((response.statusCode ?? 500) >= 300) throw await upstreamError(response, 'pods/log', pod.metadata.name ?? '');
   await relay(exchange, response, await openStream(exchange, commonHeaders(exchange, 'text/plain'), byteProtocols));
 }
 
@@ -231,7 +231,7 @@ async function proxy(options: ConnectorOptions, request: Request): Promise<void>
     const location = prefix + forwardablePath('/', exchange);
     return exchange.respond(301, { ...commonHeaders(exchange, 'text/plain'), location }, []);
   }
-  const response = await ask(exchange, upstream, exchange.method, path, defaultLimits.bodyBytes);
+  const response = await sendUpstream(exchange, upstream, exchange.method, path, defaultLimits.bodyBytes);
   const authorities = [authorityOf(upstream), ...(exchange.headers.host ? [exchange.headers.host] : [])];
   await relayProxied(exchange, response, { prefix, authorities });
 }

@@ -1,6 +1,6 @@
 import { ApiError, errors, isReason } from '../../../api/errors.ts';
 import { model } from '../../../api/model.ts';
-import { metaComplaint, parseComplaint, unrecognized } from '../../../api/unrecognized.ts';
+import { typeMetaError, parseErrorMessage, unrecognized } from '../../../api/unrecognized.ts';
 import { DecodeError, decode } from '../../../schema/decode.ts';
 import { withFloatLiterals } from '../../../schema/float-literals.ts';
 import { kindOf } from '../../../schema/go-type-names.ts';
@@ -75,8 +75,8 @@ async function valueBody(bytes: Buffer, mediaType: MediaType, kind: string): Pro
     if (!(error instanceof YamlError || error instanceof ProtobufError)) throw error;
     throw unrecognized(kind, error.message.replace(/^error converting YAML to JSON: /, ''), bytes);
   }
-  const complaint = metaComplaint(object);
-  if (complaint) throw unrecognized(kind, complaint, bytes);
+  const problem = typeMetaError(object);
+  if (problem) throw unrecognized(kind, problem, bytes);
   // YAML's nothing is an object without fields, as JSON's null.
   return { object: object ?? {}, repeated };
 }
@@ -132,7 +132,7 @@ export async function readPatch(
     const repeated = mayHaveDuplicates(text, value) ? strictProblems(text, undefined, false) : [];
     return { type, value, text: source, repeated: type === 'json' ? operationProblems(value, repeated) : repeated };
   } catch (error) {
-    return refused(patchComplaint(type, error, bytes, lenient));
+    return refused(patchErrorMessage(type, error, bytes, lenient));
   }
 }
 
@@ -156,7 +156,7 @@ function applied(value: unknown): object {
 }
 
 /** A strategic merge patch is not told that the patch is what cannot be read. */
-function patchComplaint(type: PatchType, error: unknown, bytes: Buffer, lenient: boolean): string {
+function patchErrorMessage(type: PatchType, error: unknown, bytes: Buffer, lenient: boolean): string {
   const why = error instanceof DepthError ? error.message : (jsonSyntaxError(bytes) ?? 'unexpected end of JSON input');
   if (lenient && type === 'merge') return 'Invalid JSON Patch';
   return lenient || type === 'strategic' ? why : `error decoding patch: ${why}`;
@@ -168,8 +168,8 @@ export async function readDeleteOptions(exchange: Exchange, limit: number): Prom
   if (bytes.length === 0) return undefined;
   const mediaType = bodyMediaType(exchange.headers['content-type'], true);
   const value = await plainValue(bytes, mediaType);
-  const complaint = metaComplaint(value);
-  if (complaint) throw errors.badRequest(complaint);
+  const problem = typeMetaError(value);
+  if (problem) throw errors.badRequest(problem);
   if (isJsonObject(value)) checkIsDeleteOptions(value);
   try {
     const literal = mediaType === 'application/json' ? withFloatLiterals(bytes.toString()) : undefined;
@@ -211,6 +211,6 @@ async function plainValue(bytes: Buffer, mediaType: MediaType): Promise<unknown>
     if (error instanceof ProtobufError) throw errors.badRequest(error.message);
     if (error instanceof YamlError)
       throw errors.badRequest(error.message.replace(/^error converting YAML to JSON: /, ''));
-    throw errors.badRequest(parseComplaint(error, bytes));
+    throw errors.badRequest(parseErrorMessage(error, bytes));
   }
 }

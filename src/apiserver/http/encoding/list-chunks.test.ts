@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { turns } from '../../../utils/turns.ts';
 import { TestServer } from '../test-server.ts';
-import { type LongDocument, pieces } from './list-chunks.ts';
-import { plainJson, prettier, type Representation } from './negotiate.ts';
+import { type LongDocument, listChunks } from './list-chunks.ts';
+import { plainJson, withPretty, type Representation } from './negotiate.ts';
 import { yamlText } from './yaml-text.ts';
 
 const yaml: Representation = { ...plainJson, mediaType: 'application/yaml' };
@@ -25,9 +25,9 @@ test.each([0, 1, 500])('%i items, piece by piece, are the document in one piece'
     ...Object.fromEntries(long.fields.map(([name, value]) => [name, JSON.parse(value)])),
     items: Array.from({ length }, (_, i) => JSON.parse(long.item(i))),
   };
-  const text = (rep: Representation) => Buffer.concat([...pieces(long, rep)]).toString();
+  const text = (rep: Representation) => Buffer.concat([...listChunks(long, rep)]).toString();
   expect(text(plainJson)).toBe(`${JSON.stringify(whole)}\n`);
-  expect(text(prettier(plainJson))).toBe(JSON.stringify(whole, null, 2));
+  expect(text(withPretty(plainJson))).toBe(JSON.stringify(whole, null, 2));
   expect(text(yaml)).toBe(yamlText(whole));
 });
 
@@ -38,7 +38,7 @@ test('nothing is made before somebody asks for it', () => {
     made++;
     return long.item(i);
   };
-  const all = pieces({ ...long, item: (i) => count(i) }, yaml);
+  const all = listChunks({ ...long, item: (i) => count(i) }, yaml);
   expect(all.next().value?.length).toBeLessThan(80_000);
   expect(made).toBeLessThan(80);
   all.next();

@@ -1,7 +1,7 @@
 import { apiVersionOf } from '../../../api/resource.ts';
 import { parseExactJson } from '../../../schema/json.ts';
 import type { Stored, StoredList } from '../../interfaces/core.ts';
-import { PIECE_BYTES } from '../transport/chunks.ts';
+import { CHUNK_BYTES } from '../transport/chunks.ts';
 import { isCustom, itemJson, listKindOf, listMeta, partialMetadata } from './encode.ts';
 import type { Representation } from './negotiate.ts';
 import { yamlText } from './yaml-text.ts';
@@ -47,11 +47,11 @@ export function listDocument(list: StoredList, rep: Representation): LongDocumen
 }
 
 /** The document in the form that was negotiated, piece by piece: each is made when it is asked for. */
-export function* pieces(document: LongDocument, rep: Representation): Generator<Buffer, void> {
+export function* listChunks(document: LongDocument, rep: Representation): Generator<Buffer, void> {
   let text = '';
   for (const part of rep.mediaType === 'application/yaml' ? yaml(document) : json(document, rep.pretty)) {
     text += part;
-    if (text.length < PIECE_BYTES) continue;
+    if (text.length < CHUNK_BYTES) continue;
     yield Buffer.from(text);
     text = '';
   }

@@ -45,7 +45,7 @@ function representation(
 export const plainJson = representation('application/json');
 const prettyJson = representation('application/json', '', 'v1', true);
 
-export function prettier(from: Representation): Representation {
+export function withPretty(from: Representation): Representation {
   if (from === plainJson) return prettyJson;
   return representation(from.mediaType, from.as, from.metaVersion, true);
 }

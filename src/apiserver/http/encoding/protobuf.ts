@@ -7,7 +7,7 @@ import { decodeProtoMessage, encodeProtoEnvelope, encodeProtoMessage, openProto 
 import { turns } from '../../../utils/turns.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList, WatchEventType } from '../../interfaces/core.ts';
-import { joined, PIECE_BYTES } from '../transport/chunks.ts';
+import { joinChunks, CHUNK_BYTES } from '../transport/chunks.ts';
 import { shownMetadata } from './encode.ts';
 import { mediaTypes, type Representation } from './negotiate.ts';
 
@@ -68,7 +68,7 @@ const LIST_ITEMS = 2;
  * A list's message is its objects' messages in a row, each behind its tag and length, and its own length comes before
  * them: all messages are made first, in turns, and then sent piece by piece.
  */
-export async function listPieces(list: StoredList, rep: Representation): Promise<Generator<Buffer, void>> {
+export async function protobufListChunks(list: StoredList, rep: Representation): Promise<Generator<Buffer, void>> {
   const { resource, resourceVersion, remainingItemCount } = list;
   const meta = encodeProtoMessage(model.type('meta/v1.ListMeta'), {
     resourceVersion,
@@ -84,7 +84,7 @@ export async function listPieces(list: StoredList, rep: Representation): Promise
     items.push(item);
     length += field(LIST_ITEMS, item.length).length + item.length;
     made += item.length;
-    if (made < PIECE_BYTES) continue;
+    if (made < CHUNK_BYTES) continue;
     made = 0;
     await turns.take();
   }
@@ -92,7 +92,7 @@ export async function listPieces(list: StoredList, rep: Representation): Promise
     rep.as === ''
       ? { apiVersion: apiVersionOf(resource), kind: `${resource.data.kind}List` }
       : { apiVersion: `meta.k8s.io/${rep.metaVersion}`, kind: 'PartialObjectMetadataList' };
-  return joined(listParts(gvk, length, meta, items));
+  return joinChunks(listParts(gvk, length, meta, items));
 }
 
 function* listParts(gvk: Kind, length: number, meta: Buffer, items: readonly Buffer[]): Generator<Buffer, void> {

@@ -6,7 +6,7 @@ import type { ServedResource, Stored } from '../../interfaces/core.ts';
 import { table } from '../../strategies/testing.ts';
 import { wholeBookmark } from './bookmark.ts';
 import { partialMetadata } from './encode.ts';
-import { pieces } from './list-chunks.ts';
+import { listChunks } from './list-chunks.ts';
 import { plainJson } from './negotiate.ts';
 import { type IncludeObject, objectTable, tableDocument } from './table.ts';
 
@@ -26,7 +26,7 @@ function stored(resource: ServedResource, fields: object, metadata: object = {})
 
 const rowsOf = (resource: ServedResource, ...items: Stored[]) => {
   const document = tableDocument({ resource, items, resourceVersion: '7' }, options);
-  return JSON.parse(Buffer.concat([...pieces(document, plainJson)]).toString()).rows;
+  return JSON.parse(Buffer.concat([...listChunks(document, plainJson)]).toString()).rows;
 };
 const rowOf = (resource: ServedResource, item: Stored, include = options.include) =>
   JSON.parse(objectTable(resource, item, { ...options, include }).toString()).rows[0];

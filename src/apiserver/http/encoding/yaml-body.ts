@@ -5,16 +5,16 @@ import { DepthError, MAX_DEPTH, nestsDeeper, parseExactJson, parseJson } from '.
 import { mayHaveDuplicates } from '../../../schema/strict.ts';
 import { type ParsedYaml, parseYaml, YamlError } from '../../../schema/yaml/parse.ts';
 import { detectEncoding } from '../../../utils/text-file.ts';
-import type { YamlAnswer } from './yaml-worker.ts';
+import type { YamlResult } from './yaml-worker.ts';
 
 /** Texts up to this many characters are read at once, if they do not nest: that takes less than 40 ms. */
 const SMALL = 16 * 1024;
 /** Brackets open at a time; each costs a parser of YAML as much as a line of text. */
 const SHALLOW = 64;
 /** Texts that may wait for their turn; they are read one after the other. */
-const MOST_WAITING = 8;
+const MAX_WAITING = 8;
 /** No text of a size that the server takes is worth more time (ms), or more memory (MB). */
-const LONGEST = 15_000;
+const MAX_PARSE_MS = 15_000;
 const HEAP = 512;
 
 /** Built, the worker is a file of its own beside the one that this module has become part of. */
@@ -56,7 +56,7 @@ export async function readYamlStrictly(text: string): Promise<ParsedYaml> {
     }
   }
   if (text.length <= SMALL && depthOf(text) <= SHALLOW) return parseYaml(text);
-  if (waiting >= MOST_WAITING) throw errors.tooManyRequests('Too many requests, please try again later.', 1);
+  if (waiting >= MAX_WAITING) throw errors.tooManyRequests('Too many requests, please try again later.', 1);
   waiting++;
   const mine = last.then(() => readBeside(text));
   last = mine.catch(() => {});
@@ -83,7 +83,7 @@ function depthOf(text: string): number {
 async function readBeside(text: string): Promise<ParsedYaml> {
   const worker = new Worker(program, { workerData: text, resourceLimits: { maxOldGenerationSizeMb: HEAP } });
   try {
-    const [answer]: [YamlAnswer] = (await once(worker, 'message', { signal: AbortSignal.timeout(LONGEST) })) as never;
+    const [answer]: [YamlResult] = (await once(worker, 'message', { signal: AbortSignal.timeout(MAX_PARSE_MS) })) as never;
     if ('error' in answer) throw new YamlError(answer.error);
     return { value: parseExactJson(answer.json), repeated: answer.repeated };
   } catch (error) {

@@ -88,9 +88,9 @@ function shifted(text: string, indent: string): string {
 const word = /^[A-Za-z/][\w./@=+-]*(?:[ :][\w./@=+][\w./@=+-]*)*$/;
 /** What YAML 1.1 takes for something else than text. */
 const meaning = /^(?:y|n|yes|no|on|off|true|false|null)$/i;
-const isWord = (text: string): boolean => text.length <= LONGEST_WORD && word.test(text) && !meaning.test(text);
+const isWord = (text: string): boolean => text.length <= MAX_WORD_LENGTH && word.test(text) && !meaning.test(text);
 
-const LONGEST_WORD = 1024;
+const MAX_WORD_LENGTH = 1024;
 const uid = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /** Times and whole numbers, as text, are quoted. */
@@ -100,8 +100,8 @@ const quoted = /^(?:\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ|[1-9]\d*|0)$/;
 const values = new Map<string, string>();
 /** And so do keys: the names of fields in managedFields. */
 const keys = new Map<string, string>();
-const MOST_REMEMBERED = 4096;
-const LONGEST_REMEMBERED = 128;
+const MAX_CACHED = 4096;
+const MAX_CACHED_LENGTH = 128;
 
 /** Undefined where the text takes more than one line, or is not decided here. */
 function scalar(value: unknown, indent: string, before: number): string | undefined {
@@ -135,7 +135,7 @@ const NARROW = 64;
 /** A key with its colon and a space; undefined where it takes more than that. */
 function keyText(key: string): string | undefined {
   if (isWord(key)) return `${key}: `;
-  if (key.length > LONGEST_REMEMBERED) return undefined;
+  if (key.length > MAX_CACHED_LENGTH) return undefined;
   if (key.includes('\n')) return undefined;
   return remember(keys, key, () => `${yamlKey(key)}: `);
 }
@@ -144,7 +144,7 @@ function remember(known: Map<string, string>, text: string, make: () => string):
   let found = known.get(text);
   if (found === undefined) {
     found = make();
-    if (known.size >= MOST_REMEMBERED) known.clear();
+    if (known.size >= MAX_CACHED) known.clear();
     known.set(text, found);
   }
   return found;

@@ -2,9 +2,9 @@ import { isMainThread, parentPort, workerData } from 'node:worker_threads';
 import { parseYaml, YamlError } from '../../../schema/yaml/parse.ts';
 
 /** What the worker answers: JSON, or why the text is none. */
-export type YamlAnswer = { readonly json: string; readonly repeated: readonly string[] } | { readonly error: string };
+export type YamlResult = { readonly json: string; readonly repeated: readonly string[] } | { readonly error: string };
 
-function answer(text: string): YamlAnswer {
+function answer(text: string): YamlResult {
   try {
     const { value, repeated } = parseYaml(text);
     return { json: JSON.stringify(value) ?? 'null', repeated };

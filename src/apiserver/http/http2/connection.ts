@@ -3,7 +3,7 @@ import type { Connection } from '../../../component-base/http/connection.ts';
 import type { Limits } from '../../../component-base/http/limits.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import type { FramedBlock } from '../transport/framed.ts';
-import { underWay } from '../transport/write-buffer-budget.ts';
+import { writeBufferBudget } from '../transport/write-buffer-budget.ts';
 import { FrameReader } from './frame-reader.ts';
 import {
   ConnectionError,
@@ -14,7 +14,7 @@ import {
   flag,
   frameType,
   HEADER_BYTES,
-  LARGEST_WINDOW,
+  MAX_WINDOW,
   STREAM_WINDOW,
   setting,
   unpad,
@@ -23,16 +23,16 @@ import {
 import { HpackDecoder, HpackError } from './hpack.ts';
 import { Output } from './output.ts';
 import { HeaderBlock } from './request-headers.ts';
-import { Patience } from './reset-rate-limiter.ts';
+import { ResetRateLimiter } from './reset-rate-limiter.ts';
 import { Http2Stream } from './stream.ts';
 
 /** The same for all streams of a connection together. */
 const CONNECTION_WINDOW = 4 * 1024 * 1024;
 /** With so much waiting nothing more is read: answers without a body need no window of the client. */
-const MOST_WAITING = 512 * 1024;
+const MAX_WAITING = 512 * 1024;
 /** Acknowledgements that may wait for a client that does not read. */
-const MOST_CONTROL = 1000;
-const MOST_CONTINUATIONS = 32;
+const MAX_CONTROL = 1000;
+const MAX_CONTINUATIONS = 32;
 
 /**
  * The server's side of one HTTP/2 connection (RFC 9113). Written for what an API server does: many small answers on
@@ -48,7 +48,7 @@ export class Http2Connection {
   readonly #decoder = new HpackDecoder();
   readonly #output: Output;
   readonly #streams = new Map<number, Http2Stream>();
-  readonly #patience = new Patience();
+  readonly #resetLimiter = new ResetRateLimiter();
 
   readonly #frames = new FrameReader(
     () => this.#socket.setTimeout(this.#limits.idleTimeoutMs),
@@ -158,7 +158,7 @@ export class Http2Connection {
     if (this.#dead) return;
     try {
       this.#frames.read(chunk);
-      if (this.#output.pending > MOST_WAITING) this.#socket.pause();
+      if (this.#output.pending > MAX_WAITING) this.#socket.pause();
     } catch (error) {
       if (error instanceof ConnectionError) this.#fail(error.code, error.message);
       else if (error instanceof HpackError) this.#fail(errorCode.compression, error.message);
@@ -185,7 +185,7 @@ export class Http2Connection {
         break;
       case frameType.priority:
         if (payload.length !== 5) throw new ConnectionError(errorCode.frameSize, 'PRIORITY');
-        this.#patience.spend();
+        this.#resetLimiter.spend();
         return;
       case frameType.rstStream:
         this.#reset(id, payload);
@@ -215,7 +215,7 @@ export class Http2Connection {
     if (this.#receiveWindow < 0) throw new ConnectionError(errorCode.flowControl, 'connection window exceeded');
     const body = unpad(flags, payload);
     const ends = (flags & flag.endStream) !== 0;
-    if (body.length === 0 && !ends) this.#patience.spend();
+    if (body.length === 0 && !ends) this.#resetLimiter.spend();
     if (!stream?.receiving) {
       this.consumed(payload.length);
       if (!stream) return;
@@ -241,7 +241,7 @@ export class Http2Connection {
     if (!block) throw new ConnectionError(errorCode.protocol, 'CONTINUATION of nothing');
     block.parts.push(Buffer.from(payload));
     block.bytes += payload.length;
-    if (block.bytes > this.#limits.headerBytes || block.parts.length > MOST_CONTINUATIONS)
+    if (block.bytes > this.#limits.headerBytes || block.parts.length > MAX_CONTINUATIONS)
       throw new ConnectionError(errorCode.enhanceYourCalm, 'header block too large');
     if (!(flags & flag.endHeaders)) return;
     this.#block = undefined;
@@ -265,7 +265,7 @@ export class Http2Connection {
     }
     if (id <= this.#lastStream) {
       // Late trailers of a stream that was reset here.
-      this.#patience.spend();
+      this.#resetLimiter.spend();
       return;
     }
     if (this.#closing) {
@@ -274,7 +274,7 @@ export class Http2Connection {
     }
     this.#lastStream = id;
     if (this.#streams.size >= this.#limits.concurrentStreams) {
-      this.#patience.spend();
+      this.#resetLimiter.spend();
       this.#refuse(id, errorCode.refusedStream);
       return;
     }
@@ -292,7 +292,7 @@ export class Http2Connection {
   #reset(id: number, payload: Buffer): void {
     if (payload.length !== 4) throw new ConnectionError(errorCode.frameSize, 'RST_STREAM');
     if (id === 0 || id > this.#lastStream) throw new ConnectionError(errorCode.protocol, 'RST_STREAM');
-    this.#patience.spend();
+    this.#resetLimiter.spend();
     const stream = this.#streams.get(id);
     if (stream) {
       stream.lost();
@@ -308,7 +308,7 @@ export class Http2Connection {
       const value = payload.readUInt32BE(i + 2);
       switch (payload.readUInt16BE(i)) {
         case setting.initialWindowSize: {
-          if (value > LARGEST_WINDOW) throw new ConnectionError(errorCode.flowControl, 'SETTINGS');
+          if (value > MAX_WINDOW) throw new ConnectionError(errorCode.flowControl, 'SETTINGS');
           const delta = value - this.#peerStreamWindow;
           this.#peerStreamWindow = value;
           for (const stream of this.#streams.values()) stream.sendWindow += delta;
@@ -324,7 +324,7 @@ export class Http2Connection {
           break;
       }
     }
-    this.#patience.spend();
+    this.#resetLimiter.spend();
     this.#control(frameType.settings, flag.ack, 0, Buffer.alloc(0));
     this.#pumpAll();
   }
@@ -337,11 +337,11 @@ export class Http2Connection {
 
   #peerWindow(id: number, payload: Buffer): void {
     if (payload.length !== 4) throw new ConnectionError(errorCode.frameSize, 'WINDOW_UPDATE');
-    const increment = payload.readUInt32BE(0) & LARGEST_WINDOW;
+    const increment = payload.readUInt32BE(0) & MAX_WINDOW;
     if (id === 0) {
       if (increment === 0) throw new ConnectionError(errorCode.protocol, 'WINDOW_UPDATE');
       this.#sendWindow += increment;
-      if (this.#sendWindow > LARGEST_WINDOW) throw new ConnectionError(errorCode.flowControl, 'WINDOW_UPDATE');
+      if (this.#sendWindow > MAX_WINDOW) throw new ConnectionError(errorCode.flowControl, 'WINDOW_UPDATE');
       this.#pumpAll();
       return;
     }
@@ -350,7 +350,7 @@ export class Http2Connection {
     if (!stream) return;
     stream.sendWindow += increment;
     if (increment === 0) this.resetStream(stream, errorCode.protocol);
-    else if (stream.sendWindow > LARGEST_WINDOW) this.resetStream(stream, errorCode.flowControl);
+    else if (stream.sendWindow > MAX_WINDOW) this.resetStream(stream, errorCode.flowControl);
     else this.pump(stream);
   }
 
@@ -380,7 +380,7 @@ export class Http2Connection {
 
   /** Answers to a client's control frames pile up when it does not read. */
   #control(type: number, flags: number, id: number, payload: Buffer): void {
-    if (++this.#controls > MOST_CONTROL)
+    if (++this.#controls > MAX_CONTROL)
       throw new ConnectionError(errorCode.enhanceYourCalm, 'too many control frames');
     this.#frame(type, flags, id, payload);
   }
@@ -432,7 +432,7 @@ export class Http2Connection {
         return;
       }
       const { block } = stream;
-      if (block && block.payload <= Math.min(window, underWay.share)) {
+      if (block && block.payload <= Math.min(window, writeBufferBudget.share)) {
         this.#lend(stream, block);
         continue;
       }
@@ -494,7 +494,7 @@ export class Http2Connection {
   #written(): void {
     if (this.#dead) return;
     this.#controls = 0;
-    if (this.#socket.isPaused() && this.#output.pending < MOST_WAITING / 2) this.#socket.resume();
+    if (this.#socket.isPaused() && this.#output.pending < MAX_WAITING / 2) this.#socket.resume();
     if (this.#waiting.size > 0) this.#pumpAll();
     if (this.#output.pending > 0) this.#output.flush();
     else if (this.#streams.size === 0) this.#endIfDone();

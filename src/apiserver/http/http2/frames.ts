@@ -44,7 +44,7 @@ export const HEADER_BYTES = 9;
 /** SETTINGS_MAX_FRAME_SIZE's default, which is ours. */
 export const FRAME_LIMIT = 16_384;
 export const DEFAULT_WINDOW = 65_535;
-export const LARGEST_WINDOW = 2 ** 31 - 1;
+export const MAX_WINDOW = 2 ** 31 - 1;
 
 /** The connection cannot go on: it ends with GOAWAY and this code. */
 export class ConnectionError extends Error {

@@ -195,7 +195,7 @@ const repeating: ReadonlySet<string> = new Set([
   'x-content-type-options',
 ]);
 const kept = new Map<string, Map<string, Buffer>>();
-const MOST_KEPT = 64;
+const MAX_KEPT = 64;
 
 /**
  * Writes fields as literals without indexing and without Huffman code: no state to keep in step with the client, at
@@ -221,7 +221,7 @@ export function writeField(room: Buffer, at: number, name: string, value: string
   if (!bytes) {
     bytes = Buffer.alloc(fieldBound(name, value));
     bytes = bytes.subarray(0, writeLiteral(bytes, 0, name, value));
-    if (values.size < MOST_KEPT) values.set(value, bytes);
+    if (values.size < MAX_KEPT) values.set(value, bytes);
   }
   room.set(bytes, at);
   return at + bytes.length;

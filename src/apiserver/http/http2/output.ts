@@ -1,12 +1,12 @@
 import type { Writable } from 'node:stream';
-import { Share, underWay } from '../transport/write-buffer-budget.ts';
+import { ConnectionBudget, writeBufferBudget } from '../transport/write-buffer-budget.ts';
 
 const SMALLEST = 4 * 1024;
 const LARGEST = 256 * 1024;
 
 /** Large blocks whose bytes have left, of all connections: a fresh one costs a page fault for every 4 KiB. */
 const spare: Buffer[] = [];
-const MOST_SPARE = 16;
+const MAX_SPARE = 16;
 
 interface Part {
   readonly bytes: Buffer;
@@ -31,7 +31,7 @@ export class Output {
   #full: Part[] = [];
   #fullBytes = 0;
   #writing: Part | undefined;
-  readonly #share = new Share();
+  readonly #share = new ConnectionBudget();
 
   /** `written` is called when all that was flushed has left. */
   constructor(socket: Writable, written: () => void) {
@@ -54,7 +54,7 @@ export class Output {
     if (this.#used + bytes <= this.#block.length) return;
     this.#retire(true);
     // Connections that say much get larger blocks; thousands of quiet ones must not hold much memory each.
-    this.#size = Math.min(this.#size * 2, underWay.share);
+    this.#size = Math.min(this.#size * 2, writeBufferBudget.share);
     const size = Math.max(this.#size, bytes);
     this.#block = (size === LARGEST ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(size);
     this.#start = 0;
@@ -116,7 +116,7 @@ export class Output {
     this.#share.end();
     part?.done?.();
     if (error) return;
-    if (part?.block && spare.length < MOST_SPARE) spare.push(part.block);
+    if (part?.block && spare.length < MAX_SPARE) spare.push(part.block);
     if (this.#full.length > 0) this.flush();
     else if (this.#start === this.#used) this.#rewind();
     this.#written();

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Connection } from '../../../component-base/http/connection.ts';
-import { PIECE_BYTES } from '../transport/chunks.ts';
+import { CHUNK_BYTES } from '../transport/chunks.ts';
 import {
   BodyTooLargeError,
   ClientGoneError,
@@ -260,7 +260,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     this.queued += chunk.length;
     this.sent += chunk.length;
     this.#connection.pump(this);
-    if (this.queued < PIECE_BYTES) return true;
+    if (this.queued < CHUNK_BYTES) return true;
     this.#full = true;
     return false;
   }

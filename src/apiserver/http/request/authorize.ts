@@ -1,4 +1,4 @@
-import { refusal } from '../../authorization/forbidden.ts';
+import { authorizationError } from '../../authorization/forbidden.ts';
 import type { RequestObserver } from '../../interfaces/audit-annotations.ts';
 import type { Authorizer, AuthorizerAttributes } from '../../interfaces/authorizer.ts';
 
@@ -11,5 +11,5 @@ export async function authorize(
   const answer = authorizer.authorize(attributes);
   const decision = answer instanceof Promise ? await answer : answer;
   observer?.decided(decision);
-  if (!decision.allowed) throw refusal(attributes, decision);
+  if (!decision.allowed) throw authorizationError(attributes, decision);
 }

@@ -1,7 +1,7 @@
 import { errors } from '../../../api/errors.ts';
 import type { UserInfo } from '../../../component-base/authentication/user.ts';
 import type { AuditRecord } from '../../audit/record.ts';
-import { type AuditAnnotations, NotedAnnotations } from '../../interfaces/audit-annotations.ts';
+import { type AuditAnnotations, DeferredAnnotations } from '../../interfaces/audit-annotations.ts';
 import type { AuthorizerAttributes } from '../../interfaces/authorizer.ts';
 import type { RequestContext } from '../../interfaces/core.ts';
 import type { Exchange } from '../transport/exchange.ts';
@@ -23,7 +23,7 @@ export class Request implements RequestContext {
   /** The path is one below a group that the server has. */
   inGroup = false;
   #warnings: Warnings | undefined;
-  #collected: NotedAnnotations | undefined;
+  #collected: DeferredAnnotations | undefined;
 
   constructor(
     exchange: Exchange,
@@ -56,7 +56,7 @@ export class Request implements RequestContext {
   /** Where nothing is recorded, what is noted is for the log of refused requests. */
   get audit(): AuditAnnotations {
     if (this.observer) return this.observer;
-    this.#collected ??= new NotedAnnotations();
+    this.#collected ??= new DeferredAnnotations();
     return this.#collected;
   }
 

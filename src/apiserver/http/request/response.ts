@@ -3,7 +3,7 @@ import { gzip } from 'node:zlib';
 import type { ApiError } from '../../../api/errors.ts';
 import { auditIdOf } from '../../audit/audit-id.ts';
 import { NEWLINE, render } from '../encoding/encode.ts';
-import { negotiate, plainJson, prettier, type Representation, wantsPretty } from '../encoding/negotiate.ts';
+import { negotiate, plainJson, withPretty, type Representation, wantsPretty } from '../encoding/negotiate.ts';
 import { encodeStatus } from '../encoding/protobuf.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
 
@@ -96,10 +96,10 @@ export function respondError(exchange: Exchange, error: ApiError, warnings: read
   let rep = plainJson;
   try {
     rep = negotiate(exchange.headers.accept, anything);
-    if (isForHumans(exchange)) rep = prettier(rep);
+    if (isForHumans(exchange)) rep = withPretty(rep);
   } catch {
     // Someone who cannot read any form of the error gets it as JSON, indented.
-    rep = prettier(rep);
+    rep = withPretty(rep);
   }
   if (rep.mediaType === 'application/vnd.kubernetes.protobuf') {
     const envelope = encodeStatus(error.status);

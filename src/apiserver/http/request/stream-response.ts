@@ -8,7 +8,7 @@ import { acceptsGzip, COMPRESS_FROM, GZIP_LEVEL, packedHeaders } from './respons
  * neither memory nor the event loop is taken by what nobody reads yet. Short answers are sent as they are, with their
  * length. Where making a piece fails the answer is broken off, so that the client can tell.
  */
-export async function pour(
+export async function streamResponse(
   exchange: Exchange,
   status: number,
   headers: ResponseHeaders,
@@ -51,7 +51,7 @@ function* chain(start: readonly Uint8Array[], rest: Iterator<Uint8Array, void>):
 }
 
 async function send(exchange: Exchange, stream: ResponseStream, pieces: Iterable<Uint8Array>): Promise<void> {
-  const flow = new Flow(exchange);
+  const flow = new Backpressure(exchange);
   stream.onDrain = flow.open;
   for (const piece of pieces) {
     if (!stream.write(piece)) await flow.opened();
@@ -64,7 +64,7 @@ async function send(exchange: Exchange, stream: ResponseStream, pieces: Iterable
 /** The same through gzip, which works beside the event loop. */
 async function pack(exchange: Exchange, stream: ResponseStream, pieces: Iterable<Uint8Array>): Promise<void> {
   const gzip = createGzip({ level: GZIP_LEVEL });
-  const flow = new Flow(exchange);
+  const flow = new Backpressure(exchange);
   gzip.on('data', (chunk: Buffer) => {
     if (!stream.write(chunk)) gzip.pause();
   });
@@ -82,7 +82,7 @@ async function pack(exchange: Exchange, stream: ResponseStream, pieces: Iterable
 }
 
 /** Waits until there is room, or nobody left to send to. */
-export class Flow {
+export class Backpressure {
   #wake: (() => void) | undefined;
   readonly #exchange: Exchange;
 

@@ -1,5 +1,5 @@
 /** Total letters of warnings from which on each is cut, and to how many. Kubernetes' numbers. */
-const MOST_LETTERS = 4096;
+const MAX_LETTERS = 4096;
 const CUT_TO = 256;
 
 /** As most messages are: a letter a character, and none that a header cannot hold. */
@@ -27,9 +27,9 @@ export class Warnings {
   }
 
   add(message: string): void {
-    if (message === '' || (this.#cutting && this.#letters >= MOST_LETTERS) || this.#all.includes(message)) return;
+    if (message === '' || (this.#cutting && this.#letters >= MAX_LETTERS) || this.#all.includes(message)) return;
     this.#all.push(message);
-    if (this.#cutting || this.#letters + lettersOf(message) <= MOST_LETTERS) {
+    if (this.#cutting || this.#letters + lettersOf(message) <= MAX_LETTERS) {
       this.#show(message);
       return;
     }

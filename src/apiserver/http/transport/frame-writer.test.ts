@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { BacklogBudget } from '../../../utils/backlog.ts';
 import { FakeClock } from '../../../utils/clock.ts';
 import { TestServer } from '../test-server.ts';
-import { PIECE_BYTES } from './chunks.ts';
+import { CHUNK_BYTES } from './chunks.ts';
 import type { ResponseStream } from './exchange.ts';
 import { FrameWriter, STALL_MS } from './frame-writer.ts';
 
@@ -36,7 +36,7 @@ test('a large frame is written as the client reads, and whole before the end', (
   const frame = randomBytes(1e6);
   const { writer, pieces, state, read } = connect(frame);
   writer.end();
-  expect(Buffer.concat(pieces).length).toBeLessThanOrEqual(PIECE_BYTES);
+  expect(Buffer.concat(pieces).length).toBeLessThanOrEqual(CHUNK_BYTES);
   while (!state.ended) read();
   expect(Buffer.concat(pieces).equals(frame)).toBe(true);
   expect(budget.bytes).toBe(0);

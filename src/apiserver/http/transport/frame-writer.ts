@@ -1,6 +1,6 @@
 import { Backlog, type BacklogBudget, type BacklogItem } from '../../../utils/backlog.ts';
 import type { Clock, Timer } from '../../../utils/clock.ts';
-import { PIECE_BYTES } from './chunks.ts';
+import { CHUNK_BYTES } from './chunks.ts';
 import type { Exchange, ResponseStream } from './exchange.ts';
 
 /** A client that reads nothing of a large frame for this long is stalled. */
@@ -46,7 +46,7 @@ export class FrameWriter implements ResponseStream {
 
   write(frame: Uint8Array): boolean {
     if (this.#ended) return true;
-    if (this.#frames.length === 0 && frame.length <= PIECE_BYTES) this.#full = !this.#stream.write(frame);
+    if (this.#frames.length === 0 && frame.length <= CHUNK_BYTES) this.#full = !this.#stream.write(frame);
     else {
       this.#frames.push(frame);
       this.#flush();
@@ -79,7 +79,7 @@ export class FrameWriter implements ResponseStream {
   /** The last piece is a full-sized copy: once the stream has room behind it, no view keeps the frame alive. */
   #writePiece(frame: Uint8Array): void {
     const start = this.#offset;
-    this.#offset += (frame.length - start) % PIECE_BYTES || PIECE_BYTES;
+    this.#offset += (frame.length - start) % CHUNK_BYTES || CHUNK_BYTES;
     const piece = frame.subarray(start, this.#offset);
     const partial = this.#offset < frame.length;
     this.#full = !this.#stream.write(partial ? piece : Buffer.from(piece), partial);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { turns } from '../../../utils/turns.ts';
 import type { StoredList } from '../../interfaces/core.ts';
-import { type Answer, ask, TestServer } from '../test-server.ts';
+import { type TestResponse, ask, TestServer } from '../test-server.ts';
 import { blockOf, frame } from './framed.ts';
 
 test('bytes in frames are the same bytes', async () => {
@@ -41,7 +41,7 @@ test('a list asked for again and again arrives whole, whatever windows its reade
     expect((await server.http2('GET', path)).body.equals(first)).toBe(true);
     await expect.poll(() => turns.given - before).toBe(Math.ceil((first.length - 90) / 262_144));
     const windows = [2 ** 24, 2 ** 24, 65_535, 100_001, 300_000];
-    const answers = windows.map(async (initialWindowSize): Promise<readonly Answer[]> => {
+    const answers = windows.map(async (initialWindowSize): Promise<readonly TestResponse[]> => {
       const session = server.session({ initialWindowSize });
       await new Promise((resolve) => session.once('connect', resolve));
       if (initialWindowSize > 100_001) session.setLocalWindowSize(2 ** 25);

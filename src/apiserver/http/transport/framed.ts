@@ -75,8 +75,8 @@ export async function frame(parts: readonly Uint8Array[]): Promise<readonly Uint
 }
 
 /** Framed bodies kept at a time, in bytes, and for how long after they were last asked for (ms). */
-const MOST_KEPT = 64 * 1024 * 1024;
-const SHORTEST = 1024 * 1024;
+const MAX_KEPT = 64 * 1024 * 1024;
+const MIN_BYTES = 1024 * 1024;
 const KEPT_MS = 10_000;
 
 interface Kept {
@@ -107,7 +107,7 @@ class FramedBodies {
     }
     let bytes = 0;
     for (const part of parts) bytes += part.length;
-    if (bytes >= SHORTEST && this.#bytes + bytes <= MOST_KEPT) {
+    if (bytes >= MIN_BYTES && this.#bytes + bytes <= MAX_KEPT) {
       const kept: Kept = { bytes, source, parts: undefined, used: performance.now() };
       this.#kept.set(source, kept);
       this.#bytes += bytes;

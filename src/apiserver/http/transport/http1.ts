@@ -12,7 +12,7 @@ import {
   type Upgrade,
 } from './exchange.ts';
 import { originForm } from './origin-form.ts';
-import { Share, underWay } from './write-buffer-budget.ts';
+import { ConnectionBudget, writeBufferBudget } from './write-buffer-budget.ts';
 
 /**
  * How long a client that is answered before it has sent all of its body may go on: closing a connection on which there
@@ -261,7 +261,7 @@ class Http1Exchange implements Exchange {
   /** Sends a long body in pieces, no faster than the client reads it: each is in the memory of the one before. */
   #pour(body: readonly Uint8Array[]): void {
     const response = this.#response;
-    const own = new Share();
+    const own = new ConnectionBudget();
     this.onClose(() => own.end());
     let room = NOTHING;
     let at = 0;
@@ -271,7 +271,7 @@ class Http1Exchange implements Exchange {
         this.#end();
         return;
       }
-      const { share } = underWay;
+      const { share } = writeBufferBudget;
       if (room.length !== share) room = Buffer.allocUnsafeSlow(share);
       let size = 0;
       while (size < share && at < body.length) {

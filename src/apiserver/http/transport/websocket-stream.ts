@@ -1,6 +1,6 @@
 import type { WebSocket } from 'ws';
 import { errors } from '../../../api/errors.ts';
-import { PIECE_BYTES } from './chunks.ts';
+import { CHUNK_BYTES } from './chunks.ts';
 import type { Exchange, ResponseHeaders, ResponseStream } from './exchange.ts';
 
 /** What a message holds: text, bytes, or bytes in base64 for readers that know text only. */
@@ -61,11 +61,11 @@ class WebSocketStream implements ResponseStream {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     const data = this.#encoding === 'base64' ? bytes.toString('base64') : bytes;
     socket.send(data, { binary: this.#encoding === 'binary', fin: !partial }, () => {
-      if (!this.#behind || socket.bufferedAmount >= PIECE_BYTES) return;
+      if (!this.#behind || socket.bufferedAmount >= CHUNK_BYTES) return;
       this.#behind = false;
       this.onDrain?.();
     });
-    this.#behind = socket.bufferedAmount >= PIECE_BYTES;
+    this.#behind = socket.bufferedAmount >= CHUNK_BYTES;
     return !this.#behind;
   }
 

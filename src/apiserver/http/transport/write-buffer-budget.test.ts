@@ -1,10 +1,10 @@
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestServer, testCertificate } from '../test-server.ts';
-import { UnderWay, underWay } from './write-buffer-budget.ts';
+import { WriteBufferBudget, writeBufferBudget } from './write-buffer-budget.ts';
 
 test('where much waits for clients, each has little under way', () => {
-  const some = new UnderWay();
+  const some = new WriteBufferBudget();
   const alone = some.share;
   let clients = 0;
   for (; some.share === alone; clients++) some.begin(alone);
@@ -38,14 +38,14 @@ test('a long list that nobody reads is under way until the client hangs up', asy
   const socket = connect({ port: server.port, host: '127.0.0.1', ca: testCertificate().cert });
   socket.once('data', () => socket.pause());
   socket.write(`GET ${path} HTTP/1.1\r\nhost: x\r\n\r\n`);
-  await expect.poll(() => underWay.bytes, { timeout: 20_000 }).toBeGreaterThan(0);
-  const [before] = [underWay.share, socket.destroy()];
-  expect(underWay.bytes).toBeLessThanOrEqual(before);
-  await expect.poll(() => underWay.bytes, { timeout: 20_000 }).toBe(0);
+  await expect.poll(() => writeBufferBudget.bytes, { timeout: 20_000 }).toBeGreaterThan(0);
+  const [before] = [writeBufferBudget.share, socket.destroy()];
+  expect(writeBufferBudget.bytes).toBeLessThanOrEqual(before);
+  await expect.poll(() => writeBufferBudget.bytes, { timeout: 20_000 }).toBe(0);
 });
 
 test.each(['http1', 'http2'] as const)('nothing is under way when a list has been read over %s', async (version) => {
   const { body } = await server[version]('GET', path);
   expect(JSON.parse(body.toString()).items).toHaveLength(24);
-  await expect.poll(() => underWay.bytes, { timeout: 20_000 }).toBe(0);
+  await expect.poll(() => writeBufferBudget.bytes, { timeout: 20_000 }).toBe(0);
 });

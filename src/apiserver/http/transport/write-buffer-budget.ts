@@ -8,7 +8,7 @@ const PLENTY = 16 * 1024 * 1024;
  * which cost least; but of a client that does not read one write stays in memory, so that where many such are waited for
  * the next ones are given less.
  */
-export class UnderWay {
+export class WriteBufferBudget {
   #bytes = 0;
 
   get bytes(): number {
@@ -29,25 +29,25 @@ export class UnderWay {
   }
 }
 
-export const underWay = new UnderWay();
+export const writeBufferBudget = new WriteBufferBudget();
 
 /** What one connection has under way: one write at a time, of which Node does not always tell the end when it breaks. */
-export class Share {
+export class ConnectionBudget {
   #bytes = 0;
 
   begin(bytes: number): void {
     this.#bytes = bytes;
-    underWay.begin(bytes);
+    writeBufferBudget.begin(bytes);
   }
 
   /** The write is over, or the connection; the second time nothing happens. */
   end(): void {
-    underWay.end(this.#bytes);
+    writeBufferBudget.end(this.#bytes);
     this.#bytes = 0;
   }
 
   /** There is as much as the connection may have, with so many bytes more. */
   fullWith(more: number): boolean {
-    return this.#bytes + more >= underWay.share;
+    return this.#bytes + more >= writeBufferBudget.share;
   }
 }

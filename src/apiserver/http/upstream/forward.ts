@@ -10,7 +10,7 @@ import { forwardedHeaders, type Upstream } from './tunnel.ts';
 const ANSWER_MS = 30_000;
 
 /** Asks a backend and hands over its answer, not yet read. Rejects with ApiError where it cannot be asked. */
-export async function ask(
+export async function sendUpstream(
   exchange: Exchange,
   upstream: Upstream,
   method: string,
@@ -73,7 +73,7 @@ export function relayedHeaders(response: IncomingMessage): ResponseHeaders {
 const ERROR_BYTES = 2048;
 
 /** A backend's refusal as a Status, in the words of a client that got an answer it had not expected. */
-export async function refusal(response: IncomingMessage, resource: string, name: string): Promise<ApiError> {
+export async function upstreamError(response: IncomingMessage, resource: string, name: string): Promise<ApiError> {
   let text = '';
   for await (const chunk of response) {
     text += String(chunk);

@@ -1,8 +1,8 @@
 import type { CustomResourceDefinition } from '../../../api/apiextensions/v1.gen.ts';
-import { asWritten } from '../../../api/crd/structural.ts';
+import { toJsonSchema } from '../../../api/crd/structural.ts';
 import type { Mutable } from '../../../api/resource.ts';
 import { quote } from '../../../schema/quote.ts';
-import { someSchema } from '../../custom/schema/any-schema.ts';
+import { anySchema } from '../../custom/schema/any-schema.ts';
 import { knownFormat } from '../../custom/schema/formats.ts';
 import {
   validateCustomResourceDefinition,
@@ -27,7 +27,7 @@ function unknownFormats({ spec }: CustomResourceDefinition): string[] {
   const found: string[] = [];
   for (const { schema } of shared ? versions.slice(0, 1) : versions) {
     if (!schema?.openAPIV3Schema) continue;
-    someSchema(asWritten(schema.openAPIV3Schema), ({ format = '', type = '' }) => {
+    anySchema(toJsonSchema(schema.openAPIV3Schema), ({ format = '', type = '' }) => {
       if (format !== '' && knownFormat({ format, type }) === '') found.push(format);
       return false;
     });

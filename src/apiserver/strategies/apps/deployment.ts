@@ -8,7 +8,7 @@ import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { nameWarnings, templateWarnings } from '../core/workload-warnings.ts';
 import { age, containersCells, selectorCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
-import { keepStatus, raiseGeneration, updateStatus } from '../shared/spec-and-status.ts';
+import { keepStatus, incrementGeneration, updateStatus } from '../shared/spec-and-status.ts';
 
 /** An empty annotation asks for nothing, and goes. */
 function normalizeRollback(deployment: Mutable<Deployment>): void {
@@ -55,7 +55,7 @@ export const deployment = define<Deployment>({
     dropDisabledTemplateFields(deployment.spec.template, old.spec.template, context);
     // Annotations reach the ReplicaSets, so a change of them is work for the controller too.
     const same = deepEqual(deployment.spec, old.spec) && deepEqual(annotations(deployment), annotations(old));
-    if (!same) raiseGeneration<Deployment>(deployment, old);
+    if (!same) incrementGeneration<Deployment>(deployment, old);
   },
   subresources: {
     status: {

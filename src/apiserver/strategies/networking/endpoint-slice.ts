@@ -7,7 +7,7 @@ import { validateEndpointSlice, validateEndpointSliceUpdate } from '../../valida
 import { warnOfIp } from '../core/ip-warnings.ts';
 import { age, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
-import { raiseGeneration } from '../shared/spec-and-status.ts';
+import { incrementGeneration } from '../shared/spec-and-status.ts';
 
 /** Ports and addresses that fit into a cell. */
 const SHOWN = 3;
@@ -59,7 +59,7 @@ export const endpointSlice = define<EndpointSlice>({
     const { metadata, ...content } = slice;
     const { metadata: then, ...before } = old;
     const same = deepEqual(content, before) && deepEqual(metadata.labels ?? {}, then.labels ?? {});
-    if (!same) raiseGeneration<EndpointSlice>(slice, old);
+    if (!same) incrementGeneration<EndpointSlice>(slice, old);
     dropTopology(slice, old);
   },
   warnings,

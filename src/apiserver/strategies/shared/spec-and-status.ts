@@ -11,7 +11,7 @@ export interface WithSpec extends KubeObject {
 export function updateSpec<T extends WithSpec>(object: Mutable<T>, old: T): void {
   keepStatus(object, old);
   const halves = object as Mutable<WithSpec>;
-  if (!deepEqual(halves.spec, old.spec)) raiseGeneration(object, old);
+  if (!deepEqual(halves.spec, old.spec)) incrementGeneration(object, old);
 }
 
 export function keepStatus<T extends WithSpec>(object: Mutable<T>, old: T): void {
@@ -33,7 +33,7 @@ export function updateOnlyStatus<T extends WithSpec>(object: Mutable<T>, old: T)
   Object.assign(meta, { labels, annotations, finalizers, ownerReferences });
 }
 
-export function raiseGeneration<T extends KubeObject>(object: Mutable<T>, old: T): void {
+export function incrementGeneration<T extends KubeObject>(object: Mutable<T>, old: T): void {
   (object as Mutable<KubeObject>).metadata.generation = (old.metadata.generation ?? 0) + 1;
 }
 
@@ -45,6 +45,6 @@ export const countsChanges = {
   prepareForUpdate: (object: Mutable<KubeObject>, old: KubeObject): void => {
     const { metadata: _now, ...content } = object;
     const { metadata: _then, ...before } = old;
-    if (!deepEqual(content, before)) raiseGeneration(object, old);
+    if (!deepEqual(content, before)) incrementGeneration(object, old);
   },
 };

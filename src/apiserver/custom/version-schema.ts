@@ -1,12 +1,12 @@
 import type { JSONSchemaProps } from '../../api/apiextensions/v1.gen.ts';
-import { asWritten, type Structural } from '../../api/crd/structural.ts';
+import { toJsonSchema, type Structural } from '../../api/crd/structural.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { cloneJson, DepthError, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 import type { StrategyContext } from '../interfaces/strategy.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
-import { type CompiledSchema, compileSchema, type Found } from './schema/compile.ts';
+import { type CompiledSchema, compileSchema, type PendingFieldErrors } from './schema/compile.ts';
 import { dropNulls } from './schema/defaulting.ts';
 import { CoerceError, coerceEmbedded } from './schema/object-meta.ts';
 import { pruneObject } from './schema/pruning.ts';
@@ -21,7 +21,7 @@ interface Kind {
  * What one version's schema makes of objects. Compiled when the version is first used: most of a thousand definitions
  * never are.
  */
-export class VersionShape implements VersionSchema {
+export class CrdVersionSchema implements VersionSchema {
   readonly #kind: Kind;
   readonly #apiVersion: string;
   readonly #read: () => JSONSchemaProps | undefined;
@@ -40,7 +40,7 @@ export class VersionShape implements VersionSchema {
     if (!this.#compiled) {
       const { group, version, kind } = this.#kind;
       const schema = this.#read();
-      this.#compiled = compileSchema(schema && asWritten(schema), `${group}/${version}.${kind}`, this.#preserves);
+      this.#compiled = compileSchema(schema && toJsonSchema(schema), `${group}/${version}.${kind}`, this.#preserves);
     }
     return this.#compiled;
   }
@@ -88,15 +88,15 @@ export class VersionShape implements VersionSchema {
     return this.#put(coerceEmbedded(known, root, { dropInvalid: false }));
   }
 
-  validateCreate(object: KubeObject, { metadataProblems }: StrategyContext): Found {
+  validateCreate(object: KubeObject, { metadataProblems }: StrategyContext): PendingFieldErrors {
     return this.compiled.validateCreate(fieldsOf(object), metadataProblems);
   }
 
-  validateUpdate(object: KubeObject, old: KubeObject, { warn, metadataProblems }: StrategyContext): Found {
+  validateUpdate(object: KubeObject, old: KubeObject, { warn, metadataProblems }: StrategyContext): PendingFieldErrors {
     return this.compiled.validateUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems);
   }
 
-  validateStatusUpdate(object: KubeObject, old: KubeObject, { warn, metadataProblems }: StrategyContext): Found {
+  validateStatusUpdate(object: KubeObject, old: KubeObject, { warn, metadataProblems }: StrategyContext): PendingFieldErrors {
     return this.compiled.validateStatusUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems);
   }
 

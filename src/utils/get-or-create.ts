@@ -1,5 +1,5 @@
 /** The map's value for a key; where it has none, one is made and kept. */
-export function getOrMake<K, V>(
+export function getOrCreate<K, V>(
   map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
   key: K,
   make: (key: K) => V,
