@@ -56,7 +56,7 @@ export function builtinHooks(
   const { clusterIpRanges = ['10.96.0.0/16'], nodePorts = [30000, 32767] as const } = options.services ?? {};
   const cacheOf = (group: string, resource: string) => () => {
     const served = options.resources.find(group, 'v1', resource);
-    if (!served) throw new Error(`the server has no ${resource}`);
+    if (!served) throw new Error(`the resource ${resource} is not served`);
     return caches.of(served);
   };
   options.metrics?.add(serviceGauges(clusterIpRanges, nodePorts, caches));
@@ -87,8 +87,8 @@ function serviceGauges(
     render(lines) {
       const addresses = caches.peek('/registry/ipaddresses/');
       const gauge = (name: string, help: string) => new Values('gauge', `kube_apiserver_${name}`, `[ALPHA] ${help}`);
-      const given = gauge('clusterip_allocator_allocated_ips', 'Cluster IPs that are given.');
-      const left = gauge('clusterip_allocator_available_ips', 'Cluster IPs that are left.');
+      const given = gauge('clusterip_allocator_allocated_ips', 'Allocated cluster IPs.');
+      const left = gauge('clusterip_allocator_available_ips', 'Available cluster IPs.');
       for (const range of ranges) {
         let count = 0;
         for (const { key } of addresses?.values() ?? []) {
@@ -97,8 +97,8 @@ function serviceGauges(
         given.set(labelText({ cidr: range.cidr }), count);
         left.set(labelText({ cidr: range.cidr }), Number(range.size) - count);
       }
-      const held = gauge('nodeport_allocator_allocated_ports', 'Node ports that are given.');
-      const free = gauge('nodeport_allocator_available_ports', 'Node ports that are left.');
+      const held = gauge('nodeport_allocator_allocated_ports', 'Allocated node ports.');
+      const free = gauge('nodeport_allocator_available_ports', 'Available node ports.');
       const ports = caches.of(nodePortsInUse);
       // Not read yet: known when somebody looks again.
       if (ports instanceof Promise) ports.catch(() => {});

@@ -73,7 +73,7 @@ export function createCore(options: CoreOptions): Core {
   return new Core(options);
 }
 
-const cannotConvert: ConvertObjects = () => Promise.reject(errors.internal('nothing converts custom resources here'));
+const cannotConvert: ConvertObjects = () => Promise.reject(errors.internal('no converter is configured for custom resources'));
 
 /** Items of a collection that are deleted at a time: as many as one commit of the store takes well. */
 const DELETE_WORKERS = 128;

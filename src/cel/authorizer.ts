@@ -38,7 +38,7 @@ export type AuthorizationLookup = (question: AuthorizationQuestion) => Authoriza
 export class PendingCheck extends Error {
   readonly question: AuthorizationQuestion;
   constructor(question: AuthorizationQuestion) {
-    super('an authorization check is not answered yet');
+    super('an authorization check is pending');
     this.question = question;
   }
 }

@@ -72,7 +72,7 @@ export function readFeatureFlags(flags: FeatureFlags): Features & { readonly uns
 }
 
 export function warnOfUnsupportedGates(unsupported: readonly string[], log: Logger): void {
-  if (unsupported.length > 0) log.warn(`Skiff does not heed, or not in full: ${unsupported.join(', ')}`);
+  if (unsupported.length > 0) log.warn(`Skiff ignores or only partly supports: ${unsupported.join(', ')}`);
 }
 
 function readRuntimeConfig(pairs: readonly string[]) {

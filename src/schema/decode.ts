@@ -211,7 +211,7 @@ class Node {
   get plan(): Plan {
     if (this.#plan) return this.#plan;
     const schema = this.schema.node === 'scalar' ? this.schema.of : this.schema;
-    if (schema?.node !== 'object') throw new Error('only objects have a plan');
+    if (schema?.node !== 'object') throw new Error('a decode plan needs an object schema');
     this.#plan = planOf(schema);
     return this.#plan;
   }

@@ -91,7 +91,7 @@ export class Watchers {
       if (wanted.length > 0) watcher.sink.changes(wanted);
       else watcher.sink.progress?.(revision);
     } catch (error) {
-      this.#logger.error({ err: error, start: watcher.start }, 'a watcher of the store failed; its watch ends');
+      this.#logger.error({ err: error, start: watcher.start }, 'Store watcher failed; ending its watch');
       this.#end(watcher, error instanceof Error ? error : new Error(String(error)));
     }
   }
@@ -101,7 +101,7 @@ export class Watchers {
     try {
       watcher.sink.ended?.(error);
     } catch (failure) {
-      this.#logger.error({ err: failure, start: watcher.start }, 'a watcher of the store failed while it ended');
+      this.#logger.error({ err: failure, start: watcher.start }, 'Store watcher failed during shutdown');
     }
   }
 }

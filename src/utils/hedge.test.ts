@@ -40,6 +40,6 @@ test('repeats a hanging candidate until the timeout', async () => {
     '600 try hung',
     '1000 abort hung',
     '1000 abort hung',
-    '1000 no answer from hung in 1 s',
+    '1000 no response from hung within 1 s',
   ]);
 });

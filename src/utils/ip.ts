@@ -96,7 +96,7 @@ export function addressInRange(cidr: string, n: number): string {
   const [base = '', prefix = ''] = cidr.split('/');
   const family = familyOfRange(cidr);
   const start = addressNumber(base);
-  if (family === undefined || start === undefined) throw new Error(`${JSON.stringify(cidr)} is not an address range`);
+  if (family === undefined || start === undefined) throw new Error(`${JSON.stringify(cidr)} is not a valid CIDR`);
   const shift = BigInt(widthOf(family) - Number(prefix));
   const value = ((start >> shift) << shift) + BigInt(n);
   if (value >> shift !== start >> shift) throw new Error(`${cidr} has no address number ${n}`);

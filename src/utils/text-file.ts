@@ -60,8 +60,8 @@ export function readBounded(path: string, maxBytes = MAX_FILE_BYTES): string {
 export function fileProblem(path: string, error: unknown): string {
   if (error instanceof ConfigurationError) return error.message;
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  if (code === 'ENOENT') return `${path} is not there: make it, or correct the path`;
-  if (code === 'EACCES') return `${path} may not be read by this user: change its owner or mode`;
+  if (code === 'ENOENT') return `${path} does not exist: create it or correct the path`;
+  if (code === 'EACCES') return `${path} is not readable by this user: change its owner or mode`;
   if (code === 'EISDIR') return `${path} is a directory`;
   return `${path} ${code === undefined ? '' : 'cannot be read: '}${messageOf(error)}`;
 }

@@ -86,7 +86,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
       '--kubeconfig=/dev/null --server=https://127.0.0.1:6443 --insecure-skip-tls-verify --token=x get pods',
     );
     expect(await explained()).toContain(
-      'No authenticator took the credentials: no authenticator knows the bearer token.',
+      'No authenticator took the credentials: the bearer token was not recognized by any authenticator.',
     );
   });
 

@@ -47,7 +47,7 @@ function decode(value: unknown): Decoded {
   const { kubeConfigFile, defaultAllow = false } = policy;
   if (typeof kubeConfigFile !== 'string' || kubeConfigFile === '')
     throw new ConfigError('imagePolicy.kubeConfigFile: Required value');
-  if (typeof defaultAllow !== 'boolean') throw new ConfigError('imagePolicy.defaultAllow is not a boolean');
+  if (typeof defaultAllow !== 'boolean') throw new ConfigError('imagePolicy.defaultAllow must be a boolean');
   const minutes = 60_000;
   return {
     file: kubeConfigFile,
@@ -166,7 +166,7 @@ function specOf(request: AdmissionRequest): object {
 
 function readAnswer(value: unknown): Answer {
   const status = isJsonObject(value) ? value.status : undefined;
-  if (!isJsonObject(status)) throw new Error('the answer is no ImageReview');
+  if (!isJsonObject(status)) throw new Error('the response is not an ImageReview');
   const { allowed, reason, auditAnnotations } = status;
   const annotations = isJsonObject(auditAnnotations) ? Object.entries(auditAnnotations) : [];
   return {

@@ -15,11 +15,11 @@ export type NodeSelectors = Readonly<Record<string, string>>;
 
 /** Decodes `podNodeSelectorPluginConfig: {...}`, which has no kind. */
 export function decodeNodeSelectors(value: unknown): NodeSelectors {
-  if (!isJsonObject(value)) throw new ConfigError('the text is not a mapping');
+  if (!isJsonObject(value)) throw new ConfigError('the file must contain a YAML mapping');
   const unknown = Object.keys(value).find((key) => key !== 'podNodeSelectorPluginConfig');
   if (unknown !== undefined) throw new ConfigError(`unknown field "${unknown}"`);
   const selectors = value.podNodeSelectorPluginConfig ?? {};
-  if (!isJsonObject(selectors)) throw new ConfigError('podNodeSelectorPluginConfig is not a mapping');
+  if (!isJsonObject(selectors)) throw new ConfigError('podNodeSelectorPluginConfig must be a mapping');
   const decoded: Record<string, string> = {};
   for (const [name, selector] of Object.entries(selectors)) {
     if (typeof selector !== 'string') throw new ConfigError(`podNodeSelectorPluginConfig.${name} is not a string`);

@@ -292,7 +292,7 @@ export class Aggregator {
     } catch (error) {
       this.#options.log.warn(
         { err: error, apiService: remote.server.service.metadata.name },
-        'cannot check APIService',
+        'APIService availability check failed',
       );
     } finally {
       remote.checking = false;

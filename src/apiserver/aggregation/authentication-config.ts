@@ -45,7 +45,7 @@ export function syncAuthenticationConfig(
   };
   const again = () =>
     write(client, wanted).catch((error: unknown) => {
-      if (!stopped) log.error({ err: error }, 'extension API servers could not be told whom to trust');
+      if (!stopped) log.error({ err: error }, 'Failed to update the extension-apiserver-authentication ConfigMap');
     });
   const later = () => {
     if (stopped) return;

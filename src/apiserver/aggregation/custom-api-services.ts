@@ -68,7 +68,7 @@ export function registerCustomApiServices(options: {
         if (stopped) return;
         // What somebody else did meanwhile is told by the watch.
         if (isAlreadyExists(error) || isConflict(error) || isNotFound(error)) continue;
-        log.warn({ err: error, apiService: name }, 'cannot register APIService');
+        log.warn({ err: error, apiService: name }, 'Failed to register APIService');
         timer = clock.after(RETRY_MS, () => enqueue([name]));
       }
     }

@@ -90,7 +90,7 @@ async function textOf(answer: IncomingMessage): Promise<string> {
     // Without an encoding, streams of HTTP give buffers.
     const bytes = chunk as Buffer;
     size += bytes.length;
-    if (size > MAX_BYTES) throw new RemoteError(`the answer is longer than ${MAX_BYTES} bytes`);
+    if (size > MAX_BYTES) throw new RemoteError(`the response exceeds ${MAX_BYTES} bytes`);
     chunks.push(bytes);
   }
   return Buffer.concat(chunks).toString('utf8');

@@ -18,15 +18,15 @@ export class AuditMetrics {
   readonly #rejected: Values;
 
   constructor(registry: Registry) {
-    this.#events = registry.counter('apiserver_audit_event_total', '[ALPHA] Audit events that were made.');
-    this.#errors = registry.counter('apiserver_audit_error_total', '[ALPHA] Audit events that could not be stored.');
+    this.#events = registry.counter('apiserver_audit_event_total', '[ALPHA] Audit events generated.');
+    this.#errors = registry.counter('apiserver_audit_error_total', '[ALPHA] Audit events that a backend failed to write.');
     this.#levels = registry.counter(
       'apiserver_audit_level_total',
-      '[ALPHA] Requests by the level they are audited at.',
+      '[ALPHA] Requests by audit policy level.',
     );
     this.#rejected = registry.counter(
       'apiserver_audit_requests_rejected_total',
-      '[ALPHA] Requests refused because their audit events could not be stored.',
+      '[ALPHA] Requests rejected because the audit backend failed.',
     );
     this.#events.add('', 0);
     this.#rejected.add('', 0);

@@ -72,7 +72,7 @@ export class DenialLog {
     try {
       this.#lines.write(Buffer.from(`${eventJson(eventOf(request, error, refusal, now))}\n`));
     } catch (failure) {
-      this.#log.error({ err: failure }, 'a refused request could not be noted');
+      this.#log.error({ err: failure }, 'Failed to write to the denied request log');
     }
   }
 

@@ -69,7 +69,7 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticate
   };
 }
 
-const UNKNOWN_TOKEN = 'no authenticator knows the bearer token';
+const UNKNOWN_TOKEN = 'the bearer token was not recognized by any authenticator';
 
 /** `why` is for the log of refused requests: clients are told nothing. */
 const unauthorized = (why: string): ApiError => deniedBy(errors.unauthorized(), { by: 'authenticator', why });

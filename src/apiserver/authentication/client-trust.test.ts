@@ -163,7 +163,7 @@ describe('what extension API servers are told', () => {
     [{ requestheaderUidHeaders: ['X-Id'] }, 'without specifying the standard X-Remote-Uid header'],
     [{ requestheaderUsernameHeaders: [' '] }, 'empty value in "requestheader-username-headers"'],
     [{ requestheaderAllowedNames: [''] }, 'empty value in "requestheader-allowed-names"'],
-    [{ clientCaFile: '/nowhere' }, '--client-ca-file: /nowhere is not there'],
+    [{ clientCaFile: '/nowhere' }, '--client-ca-file: /nowhere does not exist'],
   ])('is refused where it makes no sense: %j', (flags, words) => {
     expect(() => published(flags)).toThrow(words);
   });

@@ -144,11 +144,11 @@ class CaFile {
       text,
       onChange: (next) => {
         this.#pem = certificatesIn(next);
-        options.log.info({ file: path }, 'client authorities were read again');
+        options.log.info({ file: path }, 'Reloaded the client CA bundle');
         options.onChange();
       },
       onError: (error) =>
-        options.log.error({ err: error, file: path }, `${flag} cannot be read, the authorities stay what they were`),
+        options.log.error({ err: error, file: path }, `Failed to read ${flag}; keeping the previous CA bundle`),
     });
   }
 

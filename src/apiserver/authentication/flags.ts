@@ -183,7 +183,7 @@ function readKeys(path: string, flag: string, isPrivate: boolean): string {
   const text = readTextFile(path, flag);
   const blocks = pemBlocks(text);
   const what = isPrivate ? 'private RSA or ECDSA key' : 'RSA or ECDSA key, public or private';
-  const wrong = () => new ConfigurationError(`${flag}: ${path} holds no PEM ${what}`);
+  const wrong = () => new ConfigurationError(`${flag}: ${path} contains no PEM ${what}`);
   if (blocks.length === 0) throw wrong();
   for (const block of isPrivate ? blocks.slice(0, 1) : blocks) {
     try {

@@ -119,15 +119,15 @@ const bounds = exponential(0.001, 2, 15);
 
 function metricsOf(registry: Registry) {
   const prefix = 'apiserver_impersonation';
-  const attempts = registry.counter(`${prefix}_attempts_total`, '[ALPHA] Requests that ask to act as somebody else.');
-  const took = registry.histogram(`${prefix}_attempts_duration_seconds`, '[ALPHA] Seconds they took.', bounds);
+  const attempts = registry.counter(`${prefix}_attempts_total`, '[ALPHA] Impersonation attempts.');
+  const took = registry.histogram(`${prefix}_attempts_duration_seconds`, '[ALPHA] Latency of impersonation attempts in seconds.', bounds);
   const asked = registry.counter(
     `${prefix}_authorization_attempts_total`,
-    '[ALPHA] Questions to the authorizer whether one may act as another.',
+    '[ALPHA] Authorization checks made for impersonation.',
   );
   const askedFor = registry.histogram(
     `${prefix}_authorization_attempts_duration_seconds`,
-    '[ALPHA] Seconds these took.',
+    '[ALPHA] Latency of authorization checks for impersonation in seconds.',
     bounds,
   );
   return {

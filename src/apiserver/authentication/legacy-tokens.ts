@@ -131,8 +131,8 @@ function same(a: string, b: string): boolean {
 function metricsOf(registry: Registry) {
   const counter = (name: string, help: string) => registry.counter(`serviceaccount_${name}`, `[ALPHA] ${help}`);
   return {
-    manual: counter('legacy_manual_token_uses_total', 'Uses of tokens from secrets that people made.'),
-    automatic: counter('legacy_auto_token_uses_total', 'Uses of tokens from secrets that were made for accounts.'),
-    invalid: counter('invalid_legacy_auto_token_uses_total', 'Uses of tokens from secrets that were marked invalid.'),
+    manual: counter('legacy_manual_token_uses_total', 'Uses of manually created Secret-based tokens.'),
+    automatic: counter('legacy_auto_token_uses_total', 'Uses of auto-generated Secret-based tokens.'),
+    invalid: counter('invalid_legacy_auto_token_uses_total', 'Uses of invalidated Secret-based tokens.'),
   };
 }

@@ -88,15 +88,15 @@ export class TokenCache implements TokenAuthenticator {
 function metricsOf(registry: Registry) {
   const requests = registry.counter(
     'authentication_token_cache_request_total',
-    '[ALPHA] Questions to the token cache.',
+    '[ALPHA] Token cache lookups.',
   );
   const fetches = registry.counter(
     'authentication_token_cache_fetch_total',
-    '[ALPHA] Answers fetched for the token cache.',
+    '[ALPHA] Token reviews made after a cache miss.',
   );
   const seconds = registry.histogram(
     'authentication_token_cache_request_duration_seconds',
-    '[ALPHA] Seconds until the token cache had an answer.',
+    '[ALPHA] Latency of token cache lookups in seconds.',
     defaultBounds,
   );
   return {

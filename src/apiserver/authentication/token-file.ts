@@ -25,7 +25,7 @@ export class TokenFile {
       if (fields.some(hasInvalidBytes)) throw new Error(`token file '${path}', line ${line}: ${INVALID_BYTES}`);
       if (token === '') throw new Error(`token file '${path}' has an empty token in line ${line}`);
       const digest = this.#digest(token);
-      if (this.#users.has(digest)) throw new Error(`token file '${path}' has a token again in line ${line}`);
+      if (this.#users.has(digest)) throw new Error(`token file '${path}' has a duplicate token in line ${line}`);
       this.#users.set(digest, { name, ...(uid && { uid }), groups: groups === '' ? [] : groups.split(',') });
     }
   }

@@ -41,7 +41,7 @@ export class WebhookTokens implements TokenAuthenticator {
       throw new TokenError(error.message);
     }
     if (!isJsonObject(answer) || answer.kind !== 'TokenReview' || answer.apiVersion !== apiVersion)
-      throw new TokenError(`the webhook did not answer with a TokenReview of ${apiVersion}`);
+      throw new TokenError(`the webhook response is not a ${apiVersion} TokenReview`);
     const status = isJsonObject(answer.status) ? answer.status : {};
     const named = texts(status.audiences);
     const given = named.length > 0 ? named : this.#options.audiences;

@@ -95,7 +95,7 @@ function policyOf(value: unknown): Policy {
   if (value.apiVersion !== 'abac.authorization.kubernetes.io/v1beta1' || value.kind !== 'Policy') {
     throw new Error('expected kind Policy of abac.authorization.kubernetes.io/v1beta1');
   }
-  if (!isJsonObject(value.spec ?? {})) throw new Error('spec is no object');
+  if (!isJsonObject(value.spec ?? {})) throw new Error('spec must be an object');
   const policy = fieldsOf(isJsonObject(value.spec) ? value.spec : {});
   return policy.user === '*' || policy.group === '*' ? { ...policy, user: '', group: wellKnown.authenticated } : policy;
 }
@@ -119,7 +119,7 @@ function fieldsOf(from: Readonly<Record<string, unknown>>): Policy {
     const expected = field === 'readonly' ? 'boolean' : 'string';
     const value = from[field];
     if (value !== undefined && value !== null && typeof value !== expected)
-      throw new Error(`${field} is no ${expected}`);
+      throw new Error(`${field} must be a ${expected}`);
   }
   const text = (field: string): string => {
     const value = from[field];

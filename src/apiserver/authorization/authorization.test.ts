@@ -309,7 +309,7 @@ test.each<[AuthorizationFlags, string]>([
   [{ authorizationMode: 'Webhook' }, "authorization-mode Webhook's authorization config file not passed"],
   [{ authorizationMode: 'ABAC' }, "authorization-mode ABAC's authorization policy file not passed"],
   [{ authorizationPolicyFile: 'f' }, 'cannot specify --authorization-policy-file without mode ABAC'],
-  [{ authorizationConfig: '/nowhere/f' }, '--authorization-config: /nowhere/f is not there'],
+  [{ authorizationConfig: '/nowhere/f' }, '--authorization-config: /nowhere/f does not exist'],
   [{ authorizationWebhookVersion: 'v2' }, 'unsupported webhook authorizer version "v2"'],
 ])('%j: %s', (flags, words) => {
   expect(() => readAuthorizationFlags(flags, 'Node,RBAC')).toThrow(words);
@@ -342,7 +342,7 @@ test('policies of ABAC', () => {
     reason: 'No policy matched.',
   });
   expect(() => new AbacAuthorizer('{}\n{"user":5}', 'f')).toThrow(
-    'error reading policy file f, line 2: user is no string',
+    'error reading policy file f, line 2: user must be a string',
   );
 });
 

@@ -17,29 +17,29 @@ export class AuthorizationMetrics {
     const name = (last: string) => `apiserver_authorization_${last}`;
     this.#decisions = registry.counter(
       name('decisions_total'),
-      '[ALPHA] Decisions that ended the search, by authorizer.',
+      '[ALPHA] Terminal authorization decisions by authorizer.',
     );
-    this.#evaluations = registry.counter(name('webhook_evaluations_total'), '[ALPHA] Calls of authorization webhooks.');
+    this.#evaluations = registry.counter(name('webhook_evaluations_total'), '[ALPHA] Authorization webhook calls.');
     this.#seconds = registry.histogram(
       name('webhook_duration_seconds'),
-      '[ALPHA] Seconds that calls of authorization webhooks took.',
+      '[ALPHA] Latency of authorization webhook calls in seconds.',
       defaultBounds,
     );
     this.#failOpen = registry.counter(
       name('webhook_evaluations_fail_open_total'),
-      '[ALPHA] Requests about which a webhook had no opinion since its call failed.',
+      '[ALPHA] Failed authorization webhook calls treated as NoOpinion.',
     );
     this.#conditionErrors = registry.counter(
       name('match_condition_evaluation_errors_total'),
-      '[ALPHA] Questions where conditions of an authorization webhook failed.',
+      '[ALPHA] Errors in evaluating authorization webhook match conditions.',
     );
     this.#conditionExclusions = registry.counter(
       name('match_condition_exclusions_total'),
-      '[ALPHA] Questions that conditions kept from an authorization webhook.',
+      '[ALPHA] Requests excluded from an authorization webhook by match conditions.',
     );
     this.#conditionSeconds = registry.histogram(
       name('match_condition_evaluation_seconds'),
-      '[ALPHA] Seconds that the conditions of an authorization webhook took.',
+      '[ALPHA] Evaluation time of authorization webhook match conditions in seconds.',
       conditionRanges,
     );
   }

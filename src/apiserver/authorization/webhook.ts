@@ -174,14 +174,14 @@ function reviewOf(spec: SubjectAccessReviewSpec, version: 'v1' | 'v1beta1'): obj
 
 function statusOf(answer: unknown, version: 'v1' | 'v1beta1'): WebhookStatus {
   const wrong = (why: string) => new WebhookCallError(why);
-  if (!isJsonObject(answer)) throw wrong('the answer is no object');
+  if (!isJsonObject(answer)) throw wrong('the webhook response is not a JSON object');
   const apiVersion = `authorization.k8s.io/${version}`;
   if ((answer.kind ?? kind) !== kind || (answer.apiVersion ?? apiVersion) !== apiVersion) {
     const given = String(answer.apiVersion ?? apiVersion).replace(/^.*\//, '');
     throw wrong(`converting (${given}.${answer.kind ?? kind}) to (${version}.${kind}): unknown conversion`);
   }
   const status = answer.status ?? {};
-  if (!isJsonObject(status)) throw wrong('the status of the answer is no object');
+  if (!isJsonObject(status)) throw wrong('status in the webhook response is not a JSON object');
   const { allowed = false, denied = false, reason = '' } = status;
   const mistyped = (field: string, value: unknown, type: string) =>
     wrong(

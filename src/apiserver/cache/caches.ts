@@ -119,9 +119,9 @@ export class WatchCaches {
       changes: (changes) => this.#take(changes),
       progress: (reached) => this.#advance(reached),
       ended: (error) => {
-        this.#log.error({ err: error }, 'the watch on the store ended; the caches are read again');
+        this.#log.error({ err: error }, 'Store watch ended; reloading the watch caches');
         this.#started = undefined;
-        this.#drop(errors.expired(`the watch on the store ended: ${error.message}`));
+        this.#drop(errors.expired(`the store watch ended: ${error.message}`));
       },
     });
   }

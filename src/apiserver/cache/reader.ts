@@ -239,7 +239,7 @@ export class Reader {
       onEnd: () => {
         for (const cleanup of cleanups) cleanup();
       },
-      onFault: (error) => this.#log.error({ err: error, resource: resource.data.resource }, 'a watch handler threw'),
+      onFault: (error) => this.#log.error({ err: error, resource: resource.data.resource }, 'Watch handler failed'),
     });
     let history: History | undefined;
     const reached = () => (history?.over === false ? watcher.revision : this.#revisionOf(cache));

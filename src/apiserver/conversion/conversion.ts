@@ -72,7 +72,7 @@ export function versionsKnown(
 export function conversionOf(served: ServedResource): Conversion {
   const name = groupResourceName({ group: served.group, resource: served.data.resource });
   const conversion = conversions[name];
-  if (!conversion) throw new Error(`nothing converts ${name} ${served.version}`);
+  if (!conversion) throw new Error(`no conversion is registered for ${name} ${served.version}`);
   return conversion;
 }
 

@@ -20,7 +20,7 @@ export interface Columns {
 export const ageColumn: CustomResourceColumnDefinition = {
   name: 'Age',
   type: 'date',
-  description: 'When the object was created, by the clock of the server.',
+  description: 'Time at which the API server created the object.',
   jsonPath: '.metadata.creationTimestamp',
 };
 

@@ -69,7 +69,7 @@ export class CrdController {
     this.#log = log;
     const { group, version, resource } = customresourcedefinitions;
     const definition = core.resources.find(group, version, resource);
-    if (!definition) throw new Error('the server has no customresourcedefinitions');
+    if (!definition) throw new Error('the resource customresourcedefinitions is not served');
     this.#definition = definition;
     this.#feed = new CrdFeed(core, definition, clock, {
       set: (object, revision) => this.#set(object, revision),
@@ -186,7 +186,7 @@ export class CrdController {
       if (!isNotFound(error) && !isConflict(error) && !this.#closed) {
         this.#log.error(
           { err: error, definition: name },
-          'a custom resource definition could not be brought up to date',
+          'Failed to reconcile CRD',
         );
         this.#clock.after(RETRY_MS, () => this.#enqueue(name));
       }
@@ -273,7 +273,7 @@ export class CrdController {
       .catch((error: unknown) => {
         if (removal.signal.aborted || this.#closed || isNotFound(error)) return;
         if (!isConflict(error))
-          this.#log.error({ err: error, definition: name }, 'custom resources could not be removed');
+          this.#log.error({ err: error, definition: name }, 'Failed to delete the custom resources of a terminating CRD');
         this.#clock.after(RETRY_MS, () => this.#enqueue(name));
       })
       .finally(() => {

@@ -39,7 +39,7 @@ export function resourcesOf(
   const storageName = spec.versions.find((version) => version.storage)?.name ?? '';
   const storage = (): ServedResource => {
     const found = made.get(storageName);
-    if (!found) throw new Error(`${metadata.name} has no version to store`);
+    if (!found) throw new Error(`CRD ${metadata.name} has no storage version`);
     return found;
   };
   const select = selectOf(spec.versions);

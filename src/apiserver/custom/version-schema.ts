@@ -65,7 +65,7 @@ export class CrdVersionSchema implements VersionSchema {
    * in. Throws DecodeError. `unknown` gets the paths of what was dropped.
    */
   decode(value: unknown, unknown: string[] | undefined): Mutable<KubeObject> {
-    if (!isJsonObject(value)) throw new DecodeError('the object is no JSON object');
+    if (!isJsonObject(value)) throw new DecodeError('the body is not a JSON object');
     try {
       const own = cloneJson(value) as JsonObject; // of an object comes an object
       return this.#put(this.compiled.read(own, { stored: false, ...(unknown && { unknown }) }));

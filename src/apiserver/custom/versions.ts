@@ -49,7 +49,7 @@ export class CustomVersions implements Versions {
     if (view) return view;
     const object = this.#storedForm(stored.object);
     if (object.apiVersion === this.#apiVersion) return this.#keep(stored, object);
-    if (this.#convert) throw errors.internal('an object was not converted');
+    if (this.#convert) throw errors.internal('the conversion returned too few objects');
     return this.#keep(stored, this.#coerce({ ...object, apiVersion: this.#apiVersion }));
   };
 

@@ -89,7 +89,7 @@ function convertedObjects(answer: unknown, version: string, uid: string): readon
 /** The converted object with the original's metadata, of which a webhook may change but labels and annotations. */
 function accepted(original: KubeObject, converted: unknown, apiVersion: string, invalid: string): KubeObject {
   const refuse = (why: string) => errors.unknown(`${invalid} ${why}`);
-  if (!isJsonObject(converted)) throw refuse('object at index 0: it is no object');
+  if (!isJsonObject(converted)) throw refuse('object at index 0: not a JSON object');
   if (converted.apiVersion !== apiVersion) {
     const versions = `expected ${apiVersion}, received ${versionText(converted.apiVersion)}`;
     throw refuse(`object at index 0: invalid groupVersion (${versions})`);

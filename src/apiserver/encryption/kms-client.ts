@@ -92,7 +92,7 @@ export class KmsClient {
 
   #call<R>(name: string, request: object): Promise<R> {
     const method = methods[name];
-    if (!method) throw new Error(`${name} is no method of a KMS plugin`);
+    if (!method) throw new Error(`unknown KMS plugin method ${name}`);
     return new Promise((resolve, reject) => {
       this.#channel.makeUnaryRequest(
         method.path,

@@ -73,7 +73,7 @@ export class KmsProvider implements Provider {
   /** Asks the plugin for the first time, and from now on now and then. Resolves with the first answer, good or bad. */
   async start(): Promise<void> {
     const problem = await this.check();
-    if (problem !== undefined) this.#options.log.error({ kms: this.#options.name, error: problem }, 'KMS is not well');
+    if (problem !== undefined) this.#options.log.error({ kms: this.#options.name, error: problem }, 'KMS plugin health check failed');
     this.#again(problem);
   }
 
@@ -128,7 +128,7 @@ export class KmsProvider implements Provider {
     this.#timer = this.#options.clock.after(problem === undefined ? WELL_INTERVAL : UNWELL_INTERVAL, () => {
       this.check().then((found) => {
         if (found !== undefined && found !== problem) {
-          this.#options.log.error({ kms: this.#options.name, error: found }, 'KMS is not well');
+          this.#options.log.error({ kms: this.#options.name, error: found }, 'KMS plugin health check failed');
         }
         this.#again(found);
       });
@@ -182,7 +182,7 @@ export class KmsProvider implements Provider {
       const wrapped = await this.#client.encrypt(secret, randomUUID());
       checkObject(enveloped(wrapped, secret));
       if (wrapped.keyId !== keyId) {
-        return `failed to rotate DEK: the plugin's status names key ${hashOf(keyId)}, but it encrypted with ${hashOf(wrapped.keyId)}`;
+        return `failed to rotate DEK: the plugin reports key ID ${hashOf(keyId)} but encrypted with ${hashOf(wrapped.keyId)}`;
       }
       const cipher = seededGcm(secret);
       this.#remember(sourceKey(enveloped(wrapped, secret)), cipher);
@@ -292,19 +292,19 @@ class KmsMetrics {
   constructor(name: string, registry: Registry | undefined) {
     const prefix = 'apiserver_envelope_encryption';
     this.#name = name;
-    this.#total = registry?.counter(`${prefix}_key_id_hash_total`, '[ALPHA] Values by the key that guards them.');
-    this.#last = registry?.gauge(`${prefix}_key_id_hash_last_timestamp_seconds`, '[ALPHA] When a key was last used.');
+    this.#total = registry?.counter(`${prefix}_key_id_hash_total`, '[ALPHA] Encryption and decryption operations by key ID hash.');
+    this.#last = registry?.gauge(`${prefix}_key_id_hash_last_timestamp_seconds`, '[ALPHA] Time of the last use of a key ID.');
     this.#status = registry?.gauge(
       `${prefix}_key_id_hash_status_last_timestamp_seconds`,
-      '[ALPHA] When a plugin last named a key as its present one.',
+      '[ALPHA] Time at which a KMS plugin last reported a key ID in its status.',
     );
     this.#invalid = registry?.counter(
       `${prefix}_invalid_key_id_from_status_total`,
-      '[ALPHA] Names of keys that cannot be, from plugins.',
+      '[ALPHA] Invalid key IDs returned by KMS plugins.',
     );
     this.#misses = registry?.counter(
       'apiserver_storage_envelope_transformation_cache_misses_total',
-      '[ALPHA] Values whose key had to be unwrapped by a plugin.',
+      '[ALPHA] DEK cache misses that required a call to the KMS plugin.',
     );
   }
 

@@ -41,7 +41,7 @@ export const identity: Provider = {
  */
 export function providerChain(prefix: string, providers: readonly Provider[], nobody: string): Provider {
   const [first] = providers;
-  if (!first) throw new Error('there is no provider');
+  if (!first) throw new Error('no encryption provider is configured');
   const open = (data: Buffer, key: string, from: number, errors: readonly string[]): Decrypted | Promise<Decrypted> => {
     let problems = errors;
     for (let i = from; i < providers.length; i++) {

@@ -23,9 +23,9 @@ export class FairnessMetrics {
 
   limits(level: string, nominal: number, lower: number, upper: number): void {
     const labels = labelText({ priority_level: level });
-    this.#gauge('nominal_limit_seats', '[BETA] Seats that a priority level has by its shares.').set(labels, nominal);
-    this.#gauge('lower_limit_seats', '[ALPHA] Seats that a priority level keeps for itself.').set(labels, lower);
-    this.#gauge('upper_limit_seats', '[ALPHA] Seats that a priority level may have at most.').set(labels, upper);
+    this.#gauge('nominal_limit_seats', '[BETA] Nominal seats of a priority level.').set(labels, nominal);
+    this.#gauge('lower_limit_seats', '[ALPHA] Lower seat limit of a priority level, after lending.').set(labels, lower);
+    this.#gauge('upper_limit_seats', '[ALPHA] Upper seat limit of a priority level, after borrowing.').set(labels, upper);
   }
 
   adjusted(
@@ -40,28 +40,28 @@ export class FairnessMetrics {
     current: number,
   ): void {
     const labels = labelText({ priority_level: level });
-    this.#gauge('current_limit_seats', '[ALPHA] Seats that a priority level has now.').set(labels, current);
-    this.#gauge('demand_seats_high_watermark', '[ALPHA] The most seats that were wanted at a time lately.').set(
+    this.#gauge('current_limit_seats', '[ALPHA] Current seat limit of a priority level.').set(labels, current);
+    this.#gauge('demand_seats_high_watermark', '[ALPHA] Peak seat demand in the last adjustment period.').set(
       labels,
       demand.highWatermark,
     );
-    this.#gauge('demand_seats_average', '[ALPHA] Seats that were wanted lately, on average.').set(
+    this.#gauge('demand_seats_average', '[ALPHA] Mean seat demand in the last adjustment period.').set(
       labels,
       demand.average,
     );
-    this.#gauge('demand_seats_stdev', '[ALPHA] How far the seats that were wanted strayed from the average.').set(
+    this.#gauge('demand_seats_stdev', '[ALPHA] Standard deviation of seat demand in the last adjustment period.').set(
       labels,
       demand.deviation,
     );
-    this.#gauge('demand_seats_smoothed', '[ALPHA] Seats wanted, quick to rise and slow to fall.').set(
+    this.#gauge('demand_seats_smoothed', '[ALPHA] Smoothed seat demand.').set(
       labels,
       demand.smoothed,
     );
-    this.#gauge('target_seats', '[ALPHA] Seats that a priority level should have.').set(labels, target);
+    this.#gauge('target_seats', '[ALPHA] Target seat limit of a priority level.').set(labels, target);
   }
 
   fairFraction(fraction: number): void {
-    this.#gauge('seat_fair_frac', '[ALPHA] What every priority level gets of the seats it should have.').set(
+    this.#gauge('seat_fair_frac', '[ALPHA] Fraction of its target seats that each priority level receives.').set(
       '',
       fraction,
     );
@@ -99,19 +99,19 @@ class CountedLane implements FlowBinding {
     const labels = labelText({ flow_schema: schema, priority_level: level });
     this.#labels = labels;
     const gauge = (name: string, help: string) => registry.gauge(PREFIX + name, help).of(labels);
-    this.waiting = gauge('current_inqueue_requests', '[BETA] Requests that wait for seats.');
-    this.waitingSeats = gauge('current_inqueue_seats', '[ALPHA] Seats that requests wait for.');
-    this.executing = gauge('current_executing_requests', '[BETA] Requests that execute; of watches, their beginning.');
-    this.executingSeats = gauge('current_executing_seats', '[BETA] Seats that are taken.');
-    this.dispatched = registry.counter(`${PREFIX}dispatched_requests_total`, '[BETA] Requests let through.').of(labels);
+    this.waiting = gauge('current_inqueue_requests', '[BETA] Queued requests.');
+    this.waitingSeats = gauge('current_inqueue_seats', '[ALPHA] Seats needed by queued requests.');
+    this.executing = gauge('current_executing_requests', '[BETA] Executing requests; watches count during initialization only.');
+    this.executingSeats = gauge('current_executing_seats', '[BETA] Seats in use.');
+    this.dispatched = registry.counter(`${PREFIX}dispatched_requests_total`, '[BETA] Dispatched requests.').of(labels);
     this.estimatedSeats = this.#distribution(
       'work_estimated_seats',
-      '[ALPHA] Seats that requests were thought to need.',
+      '[ALPHA] Estimated seats per request.',
       seats,
     );
     this.waited = this.#distribution(
       'request_wait_duration_seconds',
-      '[BETA] Seconds that requests waited for their seats.',
+      '[BETA] Time that requests spent queued, in seconds.',
       seconds,
       'execute="true",',
     );
@@ -121,7 +121,7 @@ class CountedLane implements FlowBinding {
   get refused(): Distribution {
     this.#refused ??= this.#distribution(
       'request_wait_duration_seconds',
-      '[BETA] Seconds that requests waited for their seats.',
+      '[BETA] Time that requests spent queued, in seconds.',
       seconds,
       'execute="false",',
     );
@@ -136,7 +136,7 @@ class CountedLane implements FlowBinding {
   get watchers(): Distribution {
     this.#watchers ??= this.#distribution(
       'watch_count_samples',
-      '[ALPHA] Watches that writes were shown to.',
+      '[ALPHA] Watchers notified per mutating request.',
       watchers,
     );
     return this.#watchers;
@@ -145,7 +145,7 @@ class CountedLane implements FlowBinding {
   get queueLength(): Distribution {
     this.#queueLength ??= this.#distribution(
       'request_queue_length_after_enqueue',
-      '[ALPHA] How many waited in a queue when one more had come.',
+      '[ALPHA] Queue length after a request was enqueued.',
       queueLengths,
     );
     return this.#queueLength;
@@ -155,14 +155,14 @@ class CountedLane implements FlowBinding {
     this.#registry
       .counter(
         `${PREFIX}request_dispatch_no_accommodation_total`,
-        '[ALPHA] How often a request could not be let through for want of seats.',
+        '[ALPHA] Dispatch attempts that failed for lack of free seats.',
       )
       .add(this.#labels);
   }
 
   rejected(reason: string): void {
     this.#registry
-      .counter(`${PREFIX}rejected_requests_total`, '[BETA] Requests turned away.')
+      .counter(`${PREFIX}rejected_requests_total`, '[BETA] Rejected requests.')
       .add(`${this.#labels},reason="${reason}"`);
   }
 
@@ -175,6 +175,6 @@ class CountedLane implements FlowBinding {
 
 const execution = [
   'request_execution_seconds',
-  '[ALPHA] Seconds that requests executed; of watches, their beginning.',
+  '[ALPHA] Request execution time in seconds; watches count during initialization only.',
   seconds,
 ] as const;

@@ -22,9 +22,9 @@ export class HealthMetrics implements Family {
   readonly #state = new Values(
     'gauge',
     'kubernetes_healthcheck',
-    '[STABLE] Whether a check found all well, 1, or not, 0.',
+    '[STABLE] Result of a health check: 1 if healthy, 0 if not.',
   );
-  readonly #asked = new Values('counter', 'kubernetes_healthchecks_total', '[STABLE] What checks have found so far.');
+  readonly #asked = new Values('counter', 'kubernetes_healthchecks_total', '[STABLE] Health check results by status.');
 
   constructor(registry: Registry) {
     registry.add(this);

@@ -32,7 +32,7 @@ export function readLimitFlags(flags: LimitFlags): LimitSettings {
   const fair = flags.enablePriorityAndFairness ?? true;
   if (fair && reading + mutating <= 0)
     throw new ConfigurationError(
-      '--max-requests-inflight and --max-mutating-requests-inflight are both 0: with priority and fairness their sum is what is shared out, and must be above 0',
+      '--max-requests-inflight and --max-mutating-requests-inflight are both 0: API Priority and Fairness needs their sum to be positive',
     );
   return {
     limits: {

@@ -48,33 +48,33 @@ export class RequestMetrics implements Family {
   readonly #byResource = new WeakMap<ServedResource, Map<string, (Series | undefined)[]>>();
   readonly #answers = new Histogram(
     'apiserver_response_sizes',
-    '[STABLE] Bytes of the answers to what reads.',
+    '[STABLE] Response sizes of read requests in bytes.',
     answerBounds,
   );
   readonly #bodies = new Histogram(
     'apiserver_request_body_size_bytes',
-    '[ALPHA] Bytes that came with requests, by resource and verb.',
+    '[ALPHA] Request body sizes in bytes, by resource and verb.',
     bodyBounds,
   );
   readonly #deprecated = new Values(
     'gauge',
     'apiserver_requested_deprecated_apis',
-    '[STABLE] 1 for deprecated APIs that somebody has asked for.',
+    '[STABLE] 1 for each deprecated API that has been requested.',
   );
   readonly #longRunning = new Values(
     'gauge',
     'apiserver_longrunning_requests',
-    '[STABLE] Requests under way that may last, such as watches.',
+    '[STABLE] Active long-running requests, such as watches.',
   );
   readonly #rejected = new Values(
     'counter',
     'apiserver_request_terminations_total',
-    '[ALPHA] Requests that the server ended to protect itself.',
+    '[ALPHA] Requests terminated by the server to protect itself.',
   );
   readonly #handshakes = new Values(
     'counter',
     'apiserver_tls_handshake_errors_total',
-    '[ALPHA] Connections on which no secret could be agreed upon.',
+    '[ALPHA] Failed TLS handshakes.',
   );
   #readOnly = 0;
   #mutating = 0;
@@ -171,7 +171,7 @@ export class RequestMetrics implements Family {
       lines,
       'apiserver_request_total',
       'counter',
-      '[STABLE] Requests answered, by what they were for and the code.',
+      '[STABLE] Completed requests by verb, resource and status code.',
     );
     for (const { labels, byCode } of all) {
       for (const [code, count] of byCode)
@@ -183,11 +183,11 @@ export class RequestMetrics implements Family {
       lines,
       duration,
       'histogram',
-      '[STABLE] Seconds until requests were answered; long-running ones are left out.',
+      '[STABLE] Request latency in seconds, excluding long-running requests.',
     );
     for (const { labels, seconds } of measured) seconds.render(lines, duration, full(labels));
     const sli = 'apiserver_request_sli_duration_seconds';
-    header(lines, sli, 'histogram', '[ALPHA] Seconds until requests were answered, for judging the level of service.');
+    header(lines, sli, 'histogram', '[ALPHA] Request latency in seconds, for service level indicators.');
     for (const { labels, seconds } of measured) {
       if (labels.dryRun === '') seconds.render(lines, sli, `component="${labels.component}",${labels.rest}`, SLI_FROM);
     }
@@ -195,7 +195,7 @@ export class RequestMetrics implements Family {
       family.render(lines);
     this.#handshakes.render(lines);
     const inflight = 'apiserver_current_inflight_requests';
-    header(lines, inflight, 'gauge', '[STABLE] Requests under way that change something, and that do not.');
+    header(lines, inflight, 'gauge', '[STABLE] In-flight requests, mutating and read-only.');
     lines.push(
       sample(inflight, 'request_kind="mutating"', this.#mutating),
       sample(inflight, 'request_kind="readOnly"', this.#readOnly),

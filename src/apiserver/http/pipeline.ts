@@ -244,7 +244,7 @@ function dismiss(exchange: Exchange): void {
 }
 
 /** For the log of refused requests. */
-const NO_CREDENTIALS = 'the request came without credentials, and anonymous requests are off here';
+const NO_CREDENTIALS = 'the request has no credentials and anonymous authentication is disabled';
 
 const TOO_MANY = 'Too many requests, please try again later.\n';
 const busy = () => errors.tooManyRequests(TOO_MANY.trimEnd());
@@ -306,6 +306,6 @@ function answerError(log: Logger, exchange: Exchange, request: Request | undefin
     const why = error instanceof StoreUnavailableError ? error.message : 'the server failed to handle the request';
     respondError(exchange, errors.internal(why));
   } catch (second) {
-    log.error({ err: second }, 'the answer to a failed request failed');
+    log.error({ err: second }, 'Failed to send an error response');
   }
 }

@@ -48,7 +48,7 @@ describe('what is refused, and in which words', () => {
     [{ tlsCipherSuites: ['TLS_RSA_WITH_RC4_128_SHA'] }, 'none of these can be offered'],
     [{ tlsSniCertKey: ['a'] }, 'expected comma separated certificate and key file paths'],
     [{ tlsSniCertKey: ['a,b:'] }, 'empty names list is not allowed'],
-    [{ tlsSniCertKey: ['/nowhere,/nowhere'] }, '--tls-sni-cert-key: /nowhere is not there'],
+    [{ tlsSniCertKey: ['/nowhere,/nowhere'] }, '--tls-sni-cert-key: /nowhere does not exist'],
   ])('%j', (flags, words) => {
     refuse(flags).toThrow(words);
   });
@@ -57,8 +57,8 @@ describe('what is refused, and in which words', () => {
     const [cert, key] = files('a');
     const [, other] = files('b');
     refuse({ tlsCertFile: cert, tlsPrivateKeyFile: other }).toThrow('private key does not match public key');
-    refuse({ tlsCertFile: key, tlsPrivateKeyFile: key }).toThrow('holds no PEM certificate');
-    refuse({ tlsCertFile: cert, tlsPrivateKeyFile: cert }).toThrow('holds no PEM private key');
+    refuse({ tlsCertFile: key, tlsPrivateKeyFile: key }).toThrow('contains no PEM certificate');
+    refuse({ tlsCertFile: cert, tlsPrivateKeyFile: cert }).toThrow('contains no PEM private key');
   });
 });
 

@@ -79,7 +79,7 @@ export function readServingFlags(flags: ServingFlags): ServingSettings {
   const { tlsCertFile: cert = '', tlsPrivateKeyFile: key = '', tlsMinVersion = '', tlsCipherSuites = [] } = flags;
   if ((cert === '') !== (key === '')) {
     throw new ConfigurationError(
-      'missing filename for serving cert: --tls-cert-file and --tls-private-key-file go together',
+      'missing filename for serving cert: set both --tls-cert-file and --tls-private-key-file',
     );
   }
   const minVersion = versions[tlsMinVersion];
@@ -93,7 +93,7 @@ export function readServingFlags(flags: ServingFlags): ServingSettings {
   }
   const ciphers = tlsCipherSuites.flatMap((suite) => suites[suite] ?? []);
   if (tlsCipherSuites.length > 0 && ciphers.length === 0)
-    throw new ConfigurationError('--tls-cipher-suites: none of these can be offered any more: name another');
+    throw new ConfigurationError('--tls-cipher-suites: none of the listed cipher suites is supported: add a supported one');
   const settings: ServingSettings = {
     ...(minVersion && { minVersion }),
     ...(ciphers.length > 0 && { ciphers }),
@@ -128,14 +128,14 @@ function pairProblem(pair: { readonly cert: string; readonly key: string }): str
   try {
     certificate = new X509Certificate(pair.cert);
   } catch {
-    return 'the first holds no PEM certificate';
+    return 'the certificate file contains no PEM certificate';
   }
   try {
     return certificate.checkPrivateKey(createPrivateKey(pair.key))
       ? undefined
-      : 'tls: private key does not match public key: name a certificate and its own key';
+      : 'tls: private key does not match public key: use the key that belongs to the certificate';
   } catch {
-    return 'the second holds no PEM private key';
+    return 'the key file contains no PEM private key';
   }
 }
 
@@ -155,13 +155,13 @@ export class ServingFiles {
       const pair = { cert: readBounded(file.cert), key: readBounded(file.key) };
       const problem = pairProblem(pair);
       if (problem !== undefined) {
-        log.warn({ file: file.cert }, `the serving certificate stays as it was: ${problem}`);
+        log.warn({ file: file.cert }, `Failed to reload the serving certificate; keeping the previous one: ${problem}`);
         return;
       }
       this.#pairs = this.#pairs.with(index, pair);
       onChange();
     };
-    const onError = (error: unknown) => log.error({ err: error }, 'a serving certificate cannot be read');
+    const onError = (error: unknown) => log.error({ err: error }, 'Failed to read a serving certificate');
     this.#watched = this.#files.flatMap((file, index) =>
       [file.cert, file.key].map((path) => watchFile(path, { clock, onError, onChange: () => refresh(index, file) })),
     );

@@ -80,10 +80,10 @@ class WatchMetrics {
     if (found) return found;
     const { group, version, data } = resource;
     const labels = labelText({ group, resource: data.resource, version });
-    const events = this.#registry.counter('apiserver_watch_events_total', '[ALPHA] Events sent to watches.');
+    const events = this.#registry.counter('apiserver_watch_events_total', '[ALPHA] Watch events sent.');
     const bytes = this.#registry.histogram(
       'apiserver_watch_events_sizes',
-      '[ALPHA] Bytes of the events sent to watches.',
+      '[ALPHA] Sizes of watch events in bytes.',
       sizeBounds,
     );
     const counts = { events: events.of(labels), bytes: bytes.of(labels) };
@@ -98,7 +98,7 @@ class WatchMetrics {
     this.#registry
       .histogram(
         'apiserver_watch_list_duration_seconds',
-        '[BETA] Seconds until watches that asked for it had been sent what there was.',
+        '[BETA] Time to send the initial events of a watch list, in seconds.',
         listBounds,
       )
       .observe(labelText({ group, resource: data.resource, scope, version }), seconds);

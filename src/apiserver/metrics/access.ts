@@ -19,11 +19,11 @@ const named: ReadonlySet<string> = new Set([
 
 /** Counts who was found to be whom, and how long that took, under kube-apiserver's names. */
 export function meterAuthenticate(authenticate: Authenticate, registry: Registry): Authenticate {
-  const users = registry.counter('authenticated_user_requests', '[ALPHA] Requests by those whose users were found.');
-  const attempts = registry.counter('authentication_attempts', '[ALPHA] Searches for the user of a request.');
+  const users = registry.counter('authenticated_user_requests', '[ALPHA] Authenticated requests.');
+  const attempts = registry.counter('authentication_attempts', '[ALPHA] Authentication attempts.');
   const seconds = registry.histogram(
     'authentication_duration_seconds',
-    '[ALPHA] Seconds that the search for the user took.',
+    '[ALPHA] Authentication latency in seconds.',
     bounds,
   );
   const of = (result: string) => ({
@@ -90,10 +90,10 @@ export function meterAuthorizer(
   registry: Registry,
   counts: (attributes: AuthorizerAttributes, allowed: boolean) => boolean = () => true,
 ): Authorizer {
-  const attempts = registry.counter('authorization_attempts_total', '[ALPHA] Questions whether a user may.');
+  const attempts = registry.counter('authorization_attempts_total', '[ALPHA] Authorization attempts.');
   const seconds = registry.histogram(
     'authorization_duration_seconds',
-    '[ALPHA] Seconds until it was known whether a user may.',
+    '[ALPHA] Authorization latency in seconds.',
     bounds,
   );
   const series = new Map<string, { readonly count: { value: number }; readonly seconds: Distribution }>();

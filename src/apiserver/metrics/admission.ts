@@ -34,12 +34,12 @@ export class AdmissionMetrics {
   constructor(registry: Registry) {
     this.#plugins = registry.histogram(
       'apiserver_admission_controller_admission_duration_seconds',
-      '[STABLE] Seconds that an admission plugin took.',
+      '[STABLE] Latency of an admission plugin in seconds.',
       bounds,
     );
     this.#steps = registry.histogram(
       'apiserver_admission_step_admission_duration_seconds',
-      '[STABLE] Seconds that all plugins of a step took together.',
+      '[STABLE] Latency of an admission phase in seconds.',
       bounds,
     );
   }

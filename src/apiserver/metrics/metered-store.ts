@@ -37,11 +37,11 @@ export class MeteredStore extends StoreView {
   constructor(store: Store, resources: Resources, registry: Registry) {
     super(store);
     this.#keys = new KeyResources(resources);
-    this.#requests = registry.counter('etcd_requests_total', '[ALPHA] Requests to the store.');
-    this.#errors = registry.counter('etcd_request_errors_total', '[ALPHA] Requests to the store that failed.');
+    this.#requests = registry.counter('etcd_requests_total', '[ALPHA] Storage requests.');
+    this.#errors = registry.counter('etcd_request_errors_total', '[ALPHA] Failed storage requests.');
     this.#seconds = registry.histogram(
       'etcd_request_duration_seconds',
-      '[ALPHA] Seconds that requests to the store took.',
+      '[ALPHA] Latency of storage requests in seconds.',
       bounds,
     );
   }

@@ -83,7 +83,7 @@ export function selectable({ custom }: ServedResource): Json {
 // Kubernetes' conformance suite looks for the first words of the first two.
 const METADATA = "Standard object's metadata: names, labels, owners and times.";
 const API_VERSION = 'APIVersion defines the schema that the object is written in: GROUP/VERSION.';
-const KIND = 'The kind of object that this is.';
+const KIND = 'Kind of this object.';
 
 function schemaOf(version: 2 | 3, node: Structural): JsonObject {
   const { schema } = node;

@@ -14,18 +14,18 @@ const ofEveryKind: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadat
 
 /** What they are, apart from their form. */
 const wellKnownDocs: Partial<Record<ScalarType, string>> = {
-  Quantity: 'A number with a unit: 100m is a tenth, 1k a thousand, 1Ki is 1024, 1.5Gi is 1536Mi.',
-  Time: 'A time, to the second, as RFC 3339 has it.',
-  MicroTime: 'A time, to the microsecond, as RFC 3339 has it.',
-  Duration: 'A span of time: 1h30m, 10s, 500ms.',
-  IntOrString: 'A number or a text.',
-  RawExtension: 'An object of any kind; its own apiVersion and kind say which.',
+  Quantity: 'A number with an optional suffix: 100m is 0.1, 1k is 1000, 1Ki is 1024, 1.5Gi is 1536Mi.',
+  Time: 'An RFC 3339 timestamp with second precision.',
+  MicroTime: 'An RFC 3339 timestamp with microsecond precision.',
+  Duration: 'A duration, such as 1h30m, 10s or 500ms.',
+  IntOrString: 'An integer or a string.',
+  RawExtension: 'An embedded object of any kind, identified by its apiVersion and kind.',
   FieldsV1:
-    'A set of fields, as a tree: "f:" is a field, "k:" an element by its keys, "v:" one by its value, "." the thing itself.',
+    'A field set as a tree: "f:" names a field, "k:" a list item by its keys, "v:" a list item by its value, "." the node itself.',
   JSON: 'Any value.',
-  JSONSchemaPropsOrArray: 'A schema, or one for each element.',
-  JSONSchemaPropsOrBool: 'A schema, or whether anything at all is allowed.',
-  JSONSchemaPropsOrStringArray: 'A schema, or names of properties.',
+  JSONSchemaPropsOrArray: 'One schema, or a list of schemas.',
+  JSONSchemaPropsOrBool: 'A schema, or a boolean that allows or forbids any value.',
+  JSONSchemaPropsOrStringArray: 'A schema, or a list of property names.',
 };
 
 /** Types with a JSON form of their own are definitions of their own: name, and what it says. */

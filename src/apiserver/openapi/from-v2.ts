@@ -14,7 +14,7 @@ const list = (value: unknown): Json[] => (Array.isArray(value) ? value.filter(is
 
 /** As kube-aggregator does it: what v3 has no place for is left out. Throws TypeError for what is no document. */
 export function openApi3Of(document: unknown): Json {
-  if (!isObject(document)) throw new TypeError('no document of OpenAPI v2');
+  if (!isObject(document)) throw new TypeError('not an OpenAPI v2 document');
   const { info, externalDocs, paths, definitions, parameters, responses, securityDefinitions, produces } = document;
   const types = strings(produces);
   return {

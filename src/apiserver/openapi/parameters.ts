@@ -16,23 +16,23 @@ const inPath = (name: string, description: string): Parameter => ({ name, type: 
 export const pretty = query([
   'pretty',
   'string',
-  'Whether to lay the answer out for reading: true or false. Clients that people use by hand get it without asking.',
+  'Set to true to indent the response. The default is true for browsers, curl and wget.',
 ]);
-export const namespaceInPath = inPath('namespace', 'The namespace that the object is in.');
+export const namespaceInPath = inPath('namespace', 'Namespace of the object.');
 export const nameInPath = (kind: string): Parameter => inPath('name', `Name of the ${kind}.`);
-export const restInPath = inPath('path', 'What of the path goes on to the other side.');
+export const restInPath = inPath('path', 'Path to forward to the proxy target.');
 
-const watchRow: Row = ['watch', 'boolean', 'Follow changes instead of listing.'];
+const watchRow: Row = ['watch', 'boolean', 'Stream change events instead of returning a list.'];
 const selectRows: readonly Row[] = [
-  ['continue', 'string', 'Where the page before ended, as that page said, to get the next.'],
-  ['fieldSelector', 'string', 'Only objects with these values in their fields.'],
-  ['labelSelector', 'string', 'Only objects with these labels.'],
-  ['limit', 'integer', 'Most objects in one page.'],
-  ['resourceVersion', 'string', 'How new the answer must be, or where a watch starts.'],
-  ['resourceVersionMatch', 'string', 'How resourceVersion is meant: Exact or NotOlderThan.'],
-  ['sendInitialEvents', 'boolean', 'Begin a watch with the objects that are there.'],
-  ['shardSelector', 'string', 'Only objects of these shards, where the server can tell them apart.'],
-  ['timeoutSeconds', 'integer', 'How long the call may last, whatever happens.'],
+  ['continue', 'string', 'Continue token from the previous page of results.'],
+  ['fieldSelector', 'string', 'Return only objects that match this field selector.'],
+  ['labelSelector', 'string', 'Return only objects that match this label selector.'],
+  ['limit', 'integer', 'Maximum number of objects per page.'],
+  ['resourceVersion', 'string', 'Resource version to read at, or to start the watch from.'],
+  ['resourceVersionMatch', 'string', 'How to interpret resourceVersion: Exact or NotOlderThan.'],
+  ['sendInitialEvents', 'boolean', 'Start the watch with an ADDED event for each existing object.'],
+  ['shardSelector', 'string', 'Return only objects in these shards, if the server supports sharding.'],
+  ['timeoutSeconds', 'integer', 'Timeout of the call in seconds, whether or not events arrive.'],
 ];
 /** Of reads of one custom resource. */
 export const readParameters: readonly Parameter[] = selectRows
@@ -40,22 +40,22 @@ export const readParameters: readonly Parameter[] = selectRows
   .map(query);
 
 export const listParameters: readonly Parameter[] = [
-  ['allowWatchBookmarks', 'boolean', 'Ask for BOOKMARK events, which say how far a watch has come.'] as const,
+  ['allowWatchBookmarks', 'boolean', 'Request BOOKMARK events, which carry the current resourceVersion of the watch.'] as const,
   ...selectRows,
   watchRow,
 ].map(query);
 
-const dryRun: Row = ['dryRun', 'string', 'All: go through every stage and store nothing.'];
+const dryRun: Row = ['dryRun', 'string', 'Set to All to process the request without persisting it.'];
 const deleteRows: readonly Row[] = [
   dryRun,
-  ['gracePeriodSeconds', 'integer', 'How many seconds the object may take to stop; 0 is at once.'],
+  ['gracePeriodSeconds', 'integer', 'Grace period in seconds; 0 deletes immediately.'],
   [
     'ignoreStoreReadErrorWithClusterBreakingPotential',
     'boolean',
-    'Remove an object that the store can no longer read, without finalizers and all else that deletion waits for.',
+    'Delete an object that cannot be read from storage, skipping finalizers and preconditions.',
   ],
-  ['orphanDependents', 'boolean', 'Deprecated for propagationPolicy: whether dependents stay.'],
-  ['propagationPolicy', 'string', 'What becomes of dependents: Orphan, Background or Foreground.'],
+  ['orphanDependents', 'boolean', 'Whether to orphan dependents. Deprecated: use propagationPolicy.'],
+  ['propagationPolicy', 'string', 'Garbage collection policy for dependents: Orphan, Background or Foreground.'],
 ];
 export const deleteParameters: readonly Parameter[] = deleteRows.map(query);
 export const collectionParameters: readonly Parameter[] = [...selectRows, ...deleteRows]
@@ -64,54 +64,54 @@ export const collectionParameters: readonly Parameter[] = [...selectRows, ...del
 
 export const writeParameters: readonly Parameter[] = [
   dryRun,
-  ['fieldManager', 'string', 'Who makes the change, for the record of who set which field.'] as const,
+  ['fieldManager', 'string', 'Field manager name to record in managedFields.'] as const,
   [
     'fieldValidation',
     'string',
-    'What to do about unknown and duplicate fields: Ignore, Warn (the default) or Strict.',
+    'How to handle unknown and duplicate fields: Ignore, Warn (the default) or Strict.',
   ] as const,
 ].map(query);
 /** An apply patch must name its manager; the other patches may. */
 export const patchParameters: readonly Parameter[] = [
   ...writeParameters.map((one) =>
-    one.name === 'fieldManager' ? { ...one, description: `${one.description} Apply cannot do without.` } : one,
+    one.name === 'fieldManager' ? { ...one, description: `${one.description} Required for server-side apply.` } : one,
   ),
-  query(['force', 'boolean', 'Apply takes fields over that others own.']),
+  query(['force', 'boolean', 'Make server-side apply take ownership of conflicting fields.']),
 ];
 
 const streams = (verb: string): readonly Row[] => [
-  ['container', 'string', `Which container to ${verb}; needed where the pod has several.`],
-  ['stderr', 'boolean', 'Pass standard error on.'],
-  ['stdin', 'boolean', 'Pass standard input on.'],
-  ['stdout', 'boolean', 'Pass standard output on.'],
+  ['container', 'string', `Container to ${verb}; required if the pod has more than one.`],
+  ['stderr', 'boolean', 'Stream standard error.'],
+  ['stdin', 'boolean', 'Stream standard input.'],
+  ['stdout', 'boolean', 'Stream standard output.'],
 ];
 
 /** What each subresource that is a connection takes, by its kind of options. */
 export const connections: Readonly<Record<string, readonly Parameter[]>> = Object.fromEntries(
   Object.entries<readonly Row[]>({
     PodExecOptions: [
-      ['command', 'string', 'Program and arguments, each a parameter.'],
-      ...streams('run it in'),
-      ['tty', 'boolean', 'Give the program a terminal.'],
+      ['command', 'string', 'Command and arguments, one per parameter.'],
+      ...streams('run the command in'),
+      ['tty', 'boolean', 'Allocate a TTY.'],
     ],
-    PodAttachOptions: [...streams('attach to'), ['tty', 'boolean', 'The container has a terminal.']],
-    PodPortForwardOptions: [['ports', 'integer', 'Which ports, over WebSocket.']],
-    PodProxyOptions: [['path', 'string', 'Path to ask the pod for.']],
-    ServiceProxyOptions: [['path', 'string', 'Path, with its query, to ask the service for.']],
-    NodeProxyOptions: [['path', 'string', 'Path to ask the node for.']],
+    PodAttachOptions: [...streams('attach to'), ['tty', 'boolean', 'Whether the container has a TTY.']],
+    PodPortForwardOptions: [['ports', 'integer', 'Ports to forward; required with WebSocket.']],
+    PodProxyOptions: [['path', 'string', 'URL path to request from the pod.']],
+    ServiceProxyOptions: [['path', 'string', 'URL path and query to request from the Service.']],
+    NodeProxyOptions: [['path', 'string', 'URL path to request from the node.']],
   }).map(([kind, rows]) => [kind, rows.map(query)]),
 );
 
 const logRows: readonly Row[] = [
-  ['container', 'string', 'Which container; needed where the pod has several.'],
-  ['follow', 'boolean', 'Go on with what is yet to be written.'],
-  ['insecureSkipTLSVerifyBackend', 'boolean', "Do not check the node's certificate."],
-  ['limitBytes', 'integer', 'Most bytes to send.'],
-  ['previous', 'boolean', 'Of the container that ran before this one.'],
-  ['sinceSeconds', 'integer', 'Only lines younger than this.'],
+  ['container', 'string', 'Container name; required if the pod has more than one.'],
+  ['follow', 'boolean', 'Keep streaming new log lines.'],
+  ['insecureSkipTLSVerifyBackend', 'boolean', "Skip verification of the serving certificate of the kubelet."],
+  ['limitBytes', 'integer', 'Maximum number of bytes to return.'],
+  ['previous', 'boolean', 'Return the log of the previous container instance.'],
+  ['sinceSeconds', 'integer', 'Return only lines from the last N seconds.'],
   ['stream', 'string', 'All, Stdout or Stderr.'],
-  ['tailLines', 'integer', 'Only so many lines from the end.'],
-  ['timestamps', 'boolean', 'Put the time before each line.'],
+  ['tailLines', 'integer', 'Return only the last N lines.'],
+  ['timestamps', 'boolean', 'Prefix each line with a timestamp.'],
 ];
 export const logParameters: readonly Parameter[] = logRows.map(query);
 

@@ -184,7 +184,7 @@ export class Paths {
     const words = groupWords(group);
     const answer = this.#definitions.reference(model.type('meta/v1.APIGroup'));
     const id = `get${words.map(title).join('')}APIGroup`;
-    this.addPlain(`/apis/${group}/`, camel(words), id, 'which versions the group has', answer);
+    this.addPlain(`/apis/${group}/`, camel(words), id, 'the versions of this API group', answer);
   }
 
   addGroupVersion(group: string, version: string): void {
@@ -192,7 +192,7 @@ export class Paths {
     const path = group === '' ? `/api/${version}/` : `/apis/${group}/${version}/`;
     const answer = this.#definitions.reference(model.type('meta/v1.APIResourceList'));
     const id = `get${words.map(title).join('')}${title(version)}APIResources`;
-    this.addPlain(path, `${camel(words)}_${version}`, id, 'which resources there are', answer);
+    this.addPlain(path, `${camel(words)}_${version}`, id, 'the resources of this API version', answer);
   }
 
   #subresource(resource: ServedResource, base: string, name: string, sub: SubresourceData): void {
@@ -371,9 +371,9 @@ function describe({ verb, sub, method }: Operation, { kind, verbs }: ServedResou
     case 'patch':
       return `partially update ${what}the specified ${kind}`;
     case 'watch':
-      return `watch one ${kind}; deprecated for a list with watch and a fieldSelector`;
+      return `watch one ${kind}; deprecated: use a list with watch and fieldSelector`;
     case 'watchlist':
-      return `watch objects of kind ${kind}; deprecated for a list with watch`;
+      return `watch objects of kind ${kind}; deprecated: use a list with watch`;
     case 'connect':
       return `connect ${method?.toUpperCase()} requests to ${sub?.replace('WithPath', '').toLowerCase()} of ${kind}`;
   }

@@ -15,7 +15,7 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
       '/.well-known/openid-configuration/',
       'WellKnown',
       'getServiceAccountIssuerOpenIDConfiguration',
-      'how tokens of service accounts are to be checked, in the words of OpenID discovery',
+      'the OpenID discovery document of the service account issuer',
       text,
       json,
       [],
@@ -25,7 +25,7 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
       '/api/',
       'core',
       'getCoreAPIVersions',
-      'which versions the core group has',
+      'the versions of the core API group',
       definitions.reference(model.type('meta/v1.APIVersions')),
     ),
   apis: (paths, definitions) =>
@@ -33,7 +33,7 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
       '/apis/',
       'apis',
       'getAPIVersions',
-      'which groups there are, with their versions',
+      'the API groups and their versions',
       definitions.reference(model.type('meta/v1.APIGroupList')),
     ),
   'openid/v1/jwks': (paths) =>
@@ -41,7 +41,7 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
       '/openid/v1/jwks/',
       'openid',
       'getServiceAccountIssuerOpenIDKeyset',
-      'the public keys that tokens of service accounts are checked with',
+      'the public keys that verify service account tokens',
       text,
       ['application/jwk-set+json'],
       [],
@@ -51,7 +51,7 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
       '/version/',
       'version',
       'getCodeVersion',
-      'which version the server is of',
+      'the server version',
       definitions.named('io.k8s.apimachinery.pkg.version.Info', versionInfo(definitions.version)),
       json,
     ),
@@ -61,28 +61,28 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
 function versionInfo(version: 2 | 3): Json {
   const zero = version === 3 && { default: '' };
   const required = {
-    major: 'First number of the version.',
-    minor: 'Second number of the version.',
-    gitVersion: 'The whole version.',
-    gitCommit: 'The commit that it was built from.',
-    gitTreeState: 'Whether the sources had changes beyond that commit.',
-    buildDate: 'When it was built.',
-    goVersion: 'The version of Go that it was built with, where it was.',
-    compiler: 'What compiled it.',
+    major: 'Major version.',
+    minor: 'Minor version.',
+    gitVersion: 'Full version string.',
+    gitCommit: 'Git commit of the build.',
+    gitTreeState: 'State of the Git tree at build time: clean or dirty.',
+    buildDate: 'Build date.',
+    goVersion: 'Go version of the build, if any.',
+    compiler: 'Compiler of the build.',
     platform: 'Operating system and architecture.',
   };
   const optional = {
-    emulationMajor: 'First number of the version that it behaves as.',
-    emulationMinor: 'Second number of the version that it behaves as.',
-    minCompatibilityMajor: 'First number of the oldest version that it gets along with.',
-    minCompatibilityMinor: 'Second number of the oldest version that it gets along with.',
+    emulationMajor: 'Major version that the server emulates.',
+    emulationMinor: 'Minor version that the server emulates.',
+    minCompatibilityMajor: 'Major part of the minimum compatible version.',
+    minCompatibilityMinor: 'Minor part of the minimum compatible version.',
   };
   const properties = [
     ...Object.entries(required).map(([name, description]) => [name, { description, type: 'string', ...zero }] as const),
     ...Object.entries(optional).map(([name, description]) => [name, { description, type: 'string' }] as const),
   ].sort(([a], [b]) => (a < b ? -1 : 1));
   return {
-    description: 'The version of a server.',
+    description: 'Version information of the API server.',
     type: 'object',
     required: Object.keys(required),
     properties: Object.fromEntries(properties),

@@ -134,7 +134,7 @@ const syntax = (value: Value): string => (typeof value === 'string' ? quote(valu
 function fieldsOf(map: CelMap, convert: (value: Value) => unknown): JsonObject {
   const out: JsonObject = {};
   for (const key of map.keys()) {
-    if (typeof key !== 'string') throw new NotPlain(`map key ${display(key)} is no string`);
+    if (typeof key !== 'string') throw new NotPlain(`map key ${display(key)} is not a string`);
     setOwn(out, key, convert(map.get(key) ?? null));
   }
   return out;

@@ -36,7 +36,7 @@ export class RequestAuthorizer {
   }
 
   #keep(key: string, { allowed, reason, error }: AuthorizerDecision): AuthorizationAnswer {
-    if (this.#answers.size >= MAX_QUESTIONS) throw new Error('expressions ask the authorizer too much');
+    if (this.#answers.size >= MAX_QUESTIONS) throw new Error('too many authorization checks in CEL expressions');
     const answer = { allowed, reason, ...(error !== undefined && { error }) };
     this.#answers.set(key, answer);
     return answer;

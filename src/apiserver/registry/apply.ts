@@ -31,7 +31,7 @@ export async function appliedObject(
   config: unknown,
   options: ApplyOptions,
 ): Promise<Mutable<KubeObject>> {
-  if (!isJsonObject(config)) throw errors.badRequest('error decoding patch: the configuration is no object');
+  if (!isJsonObject(config)) throw errors.badRequest('error decoding patch: the apply configuration is not an object');
   checkKind(expected, config);
   const metadata = isJsonObject(config.metadata) ? config.metadata : {};
   if (Array.isArray(metadata.managedFields)) {

@@ -31,7 +31,7 @@ export class IpRange {
     this.cidr = `${addressText(base, family)}/${length}`;
     this.base = addressText(base, family);
     this.size = family === 'IPv4' ? hosts - 2n : hosts - 1n;
-    if (this.size < 1n) throw new Error(`${cidr} has no addresses to give out`);
+    if (this.size < 1n) throw new Error(`${cidr} has no allocatable addresses`);
     this.#first = base + 1n;
     this.reserved = this.size < 16n ? 0n : clamp(this.size / 16n, 16n, 256n);
   }

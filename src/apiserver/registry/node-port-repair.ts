@@ -45,11 +45,11 @@ export class NodePortRepair {
     const { metrics } = options;
     this.#problems = metrics?.counter(
       'apiserver_nodeport_repair_port_errors_total',
-      '[ALPHA] Node ports that were found to be wrong, by what was wrong.',
+      '[ALPHA] Inconsistent node port allocations found by the repair loop, by type.',
     );
     this.#failures = metrics?.counter(
       'apiserver_nodeport_repair_reconcile_errors_total',
-      '[ALPHA] Rounds of the repair of node ports that failed.',
+      '[ALPHA] Failed runs of the node port repair loop.',
     );
     this.#failures?.set('', 0);
   }
@@ -60,7 +60,7 @@ export class NodePortRepair {
     this.#running = this.round()
       .catch((error: unknown) => {
         this.#failures?.add('');
-        this.#options.log.error({ err: error }, 'the repair of node ports failed');
+        this.#options.log.error({ err: error }, 'Node port repair failed');
       })
       .then(() => {
         if (!this.#stopped) this.#timer = this.#options.clock.after(INTERVAL_MS, () => this.start());
@@ -114,7 +114,7 @@ export class NodePortRepair {
       if (!ok) continue;
       this.#leaks.delete(port);
       this.#count('leak');
-      this.#options.log.warn({ port }, 'a node port was held for nobody');
+      this.#options.log.warn({ port }, 'Found a leaked node port');
     }
   }
 

@@ -14,19 +14,19 @@ export type WebhookType = 'admit' | 'validating';
 export class WebhookMetrics {
   readonly #seconds = new Histogram(
     'apiserver_admission_webhook_admission_duration_seconds',
-    '[STABLE] Seconds that webhooks took.',
+    '[STABLE] Latency of admission webhooks in seconds.',
     bounds,
   );
   readonly #requests = new Values('counter', 'apiserver_admission_webhook_request_total', '[ALPHA] Webhooks asked.');
   readonly #rejections = new Values(
     'counter',
     'apiserver_admission_webhook_rejection_count',
-    '[ALPHA] Requests refused because of a webhook: by its word, or since it could not be asked.',
+    '[ALPHA] Requests rejected by an admission webhook or by a failed call to one.',
   );
   readonly #failOpen = new Values(
     'counter',
     'apiserver_admission_webhook_fail_open_count',
-    '[ALPHA] Requests let through though a webhook could not be asked.',
+    '[ALPHA] Requests admitted despite a failed webhook call (failurePolicy Ignore).',
   );
 
   /** Counts a webhook's answer, or its failure. `ignored`: its failure policy lets the request through. */

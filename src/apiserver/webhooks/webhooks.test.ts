@@ -300,7 +300,7 @@ describe('webhooks that fail', () => {
     [
       '10 MB and more',
       { raw: `"${'x'.repeat(10 * 1024 * 1024)}"` },
-      'failed to call webhook: the answer is longer than 10485760 bytes',
+      'failed to call webhook: the response exceeds 10485760 bytes',
     ],
   ])('answering %s refuse, or let through, as their failure policy says', async (_, answer, why) => {
     answers['/a'] = answer;

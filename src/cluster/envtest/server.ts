@@ -10,7 +10,7 @@ import { readLimitFlags } from '../../apiserver/http/limit-flags.ts';
 import { createHttpServer } from '../../apiserver/http/server.ts';
 import { readServingFlags, ServingFiles } from '../../apiserver/http/serving-flags.ts';
 import { ComponentManager } from '../../component-base/component.ts';
-import { warnOfUnheeded } from '../../component-base/features.ts';
+import { warnOfUnsupportedGates } from '../../component-base/features.ts';
 import type { ServerTls } from '../../component-base/http/tls-options.ts';
 import { controllers } from '../../controllers/index.ts';
 import { MemoryStore } from '../../store/memory.ts';

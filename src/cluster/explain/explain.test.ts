@@ -155,6 +155,6 @@ describe('a log', () => {
   });
 
   it('that is not there is told', async () => {
-    await expect(explainDenied({ dataDir: dir, last: 1 })).rejects.toThrow('refused.log is not there');
+    await expect(explainDenied({ dataDir: dir, last: 1 })).rejects.toThrow('refused.log does not exist');
   });
 });

@@ -60,5 +60,5 @@ test('what is wrong is said at the start', async () => {
   await expect(start('s', { leaseDuration: '5s' })).rejects.toThrow(
     'leaderElection.leaseDuration: Invalid value: "5s": must be greater than `RenewDeadline`',
   );
-  await expect(start('s', {}, { kubeconfig: '/none' })).rejects.toThrow('--kubeconfig: /none is not there');
+  await expect(start('s', {}, { kubeconfig: '/none' })).rejects.toThrow('--kubeconfig: /none does not exist');
 });

@@ -1,5 +1,5 @@
 import type { Node } from '../../api/core/v1.gen.ts';
-import { createAuditor, openRefusalLog } from '../../apiserver/audit/flags.ts';
+import { createAuditor, openDenialLog } from '../../apiserver/audit/flags.ts';
 import { createConnector } from '../../apiserver/http/connect/connector.ts';
 import { createHttpServer } from '../../apiserver/http/server.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
@@ -93,7 +93,7 @@ function createListener(inputs: Inputs, runtime: Runtime, plane: ControlPlane, k
   const recording = { clock, log, registry, random: Math.random };
   const auditor = createAuditor(flags, recording);
   manager.defer('audit', () => auditor?.close());
-  const refusals = openRefusalLog(paths.refusals, recording);
+  const refusals = openDenialLog(paths.refusals, recording);
   manager.defer('denial-log', () => refusals.close());
   return createHttpServer({
     core,

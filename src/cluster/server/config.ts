@@ -7,7 +7,7 @@ import { type AuthorizationFlags, readAuthorizationFlags } from '../../apiserver
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { type LimitFlags, readLimitFlags } from '../../apiserver/http/limit-flags.ts';
 import { readServingFlags, type ServingFlags } from '../../apiserver/http/serving-flags.ts';
-import { type FeatureFlags, readFeatureFlags, warnOfUnheeded } from '../../component-base/features.ts';
+import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import { overlap } from '../../network/range-conflicts.ts';
 import {
   readSchedulerConfiguration,
@@ -92,7 +92,7 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
 
 function readFeatures(flags: FeatureFlags, log: Logger): ReturnType<typeof readFeatureFlags> {
   const features = readFeatureFlags(flags);
-  warnOfUnheeded(features.unheeded, log);
+  warnOfUnsupportedGates(features.unsupported, log);
   if (features.gates.has('GenericWorkload') && !features.serves('scheduling.k8s.io', 'v1alpha2', 'podgroups')) {
     throw new ConfigurationError(
       '--feature-gates=GenericWorkload=true needs --runtime-config=scheduling.k8s.io/v1alpha2=true: without it PodGroups cannot be created',

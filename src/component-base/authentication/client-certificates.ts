@@ -15,8 +15,8 @@ export interface ClientCertificatesOptions {
 /** A handshake that was under way when authorities were replaced may have been judged by those before. Milliseconds. */
 const HANDSHAKE_MS = 10_000;
 
-const UNTRUSTED = 'the client certificate was not signed by the client authority, or is out of date';
-const ENDED = 'the client certificate has ended since the connection was made';
+const UNTRUSTED = 'the client certificate is not signed by a trusted CA or has expired';
+const ENDED = 'the client certificate expired after the connection was established';
 
 /**
  * Who a client is by the certificate of its connection. TLS judges a certificate once, when the connection is made;

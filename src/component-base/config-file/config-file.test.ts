@@ -56,7 +56,7 @@ describe('decodeConfig', () => {
 
 it('names flag and file, and reads no more than it should', () => {
   const path = join(dir, 'fence.yaml');
-  expect(() => readConfigFile(path, fences, '--fence')).toThrow(`--fence: ${path} is not there`);
+  expect(() => readConfigFile(path, fences, '--fence')).toThrow(`--fence: ${path} does not exist`);
   expect(() => readConfigFile(dir, fences, '--fence')).toThrow(`--fence: ${dir} is a directory`);
   writeFileSync(path, text('pots: []'));
   expect(() => readConfigFile(path, fences, '--fence')).toThrow(

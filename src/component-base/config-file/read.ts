@@ -59,7 +59,7 @@ export function decodeConfigValue<T extends object>(
   repeated: readonly string[] = [],
   text = '',
 ): Omit<ConfigFile<T>, 'text'> {
-  if (!isJsonObject(value)) throw new ConfigError("couldn't get version/kind: the text is not a mapping");
+  if (!isJsonObject(value)) throw new ConfigError("couldn't get version/kind: the document is not a mapping");
   const { apiVersion, kind: name } = value;
   if (typeof name !== 'string' || name === '') throw new ConfigError("Object 'Kind' is missing");
   if (typeof apiVersion !== 'string' || apiVersion === '') throw new ConfigError("Object 'apiVersion' is missing");

@@ -30,11 +30,11 @@ export function reloadConfig(path: string, options: ReloadOptions): WatchedFile 
   const total = registry?.counter(`${prefix}_automatic_reloads_total`, `[BETA] Reloads of the ${what} configuration.`);
   const last = registry?.gauge(
     `${prefix}_automatic_reload_last_timestamp_seconds`,
-    `[BETA] When the ${what} configuration was last reloaded, or could not be.`,
+    `[BETA] Time of the last attempt to reload the ${what} configuration.`,
   );
   const info = registry?.gauge(
     `${prefix}_last_config_info`,
-    `[ALPHA] The ${what} configuration in force, by its hash.`,
+    `[ALPHA] Hash of the active ${what} configuration.`,
   );
   const inForce = (text: string) => {
     info?.clear();
@@ -47,7 +47,7 @@ export function reloadConfig(path: string, options: ReloadOptions): WatchedFile 
   const failed = (error: unknown) => {
     count('failure');
     const why = messageOf(error);
-    log.error({ file: path, error: why }, `the ${what} configuration was not reloaded, the one before stays in force`);
+    log.error({ file: path, error: why }, `Failed to reload the ${what} configuration; keeping the previous one`);
   };
   inForce(options.text);
   let turn: Promise<void> = Promise.resolve();
@@ -60,7 +60,7 @@ export function reloadConfig(path: string, options: ReloadOptions): WatchedFile 
       await options.apply(text);
       inForce(text);
       count('success');
-      log.info({ file: path }, `reloaded the ${what} configuration`);
+      log.info({ file: path }, `Reloaded the ${what} configuration`);
     } catch (error) {
       failed(error);
     }

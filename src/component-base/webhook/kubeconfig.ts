@@ -74,11 +74,11 @@ function userOf(config: KubeconfigDocument, name: string | undefined): Kubeconfi
   if (name === undefined) return {};
   const user = config.entry('user', name);
   for (const way of ['exec', 'auth-provider']) {
-    if (user[way]) throw config.error(`user "${name}" signs in by "${way}", which is not supported here`);
+    if (user[way]) throw config.error(`user "${name}" authenticates with "${way}", which is not supported for webhooks`);
   }
   const [cert, key] = [config.pem(user, 'client-certificate'), config.pem(user, 'client-key')];
   if ((cert === undefined) !== (key === undefined))
-    throw config.error(`user "${name}" has a client certificate or key without the other`);
+    throw config.error(`user "${name}" must have both a client certificate and a client key, or neither`);
   const authorization = authorizationOf(config, user);
   return {
     ...(cert !== undefined && key !== undefined && { cert, key }),

@@ -46,7 +46,7 @@ async function collect(answer: IncomingMessage, maxBytes: number): Promise<HttpR
     // Without an encoding, streams of HTTP give buffers.
     const bytes = chunk as Buffer;
     size += bytes.length;
-    if (size > maxBytes) throw new WebhookCallError(`the answer is longer than ${maxBytes} bytes`);
+    if (size > maxBytes) throw new WebhookCallError(`the response exceeds ${maxBytes} bytes`);
     chunks.push(bytes);
   }
   return { status: answer.statusCode ?? 0, headers: answer.headers, body: Buffer.concat(chunks) };

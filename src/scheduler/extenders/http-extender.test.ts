@@ -66,7 +66,7 @@ describe('a call fails', () => {
     ['claims a filtered node "z" which is not found in the input node list', { NodeNames: ['z'] }],
     ['NodeNames is not a list', { NodeNames: 'a' }],
     ['the answer is not JSON', '<html>'],
-    ['the answer is longer than', ' '.repeat(11 * 2 ** 20)],
+    ['the response exceeds', ' '.repeat(11 * 2 ** 20)],
   ])('with: %s', async (message, answer) => {
     using server = await startExtender({ filter: () => answer });
     await expect(client(server.config).filter(pod, [node])).rejects.toThrow(message);
@@ -126,7 +126,7 @@ it.each([
     { managedResources: [{ name: 'a/b' }] },
   ],
   ['must be an http:// or https:// URL', { urlPrefix: 'localhost:80', filterVerb: 'f' }],
-  ['extenders[0].tlsConfig.caFile: none.pem is not there', { tlsConfig: { caFile: 'none.pem' } }],
+  ['extenders[0].tlsConfig.caFile: none.pem does not exist', { tlsConfig: { caFile: 'none.pem' } }],
   ['unable to load root certificates', { tlsConfig: { caData: btoa('x') } }],
   ['the client certificate and its key cannot be used', { tlsConfig: { certData: btoa('x'), keyData: btoa('x') } }],
 ])('a configuration is refused: %s', (message, fields) => {

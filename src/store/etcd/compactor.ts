@@ -39,7 +39,7 @@ export class EtcdCompactor {
         round = next.round;
         revision = next.revision;
       } catch (error) {
-        if (!signal.aborted) this.#log.warn({ err: error }, 'the history of etcd could not be compacted');
+        if (!signal.aborted) this.#log.warn({ err: error }, 'etcd compaction failed');
       }
     }
   }

@@ -278,7 +278,7 @@ export class LmdbStore implements Store {
     this.#collecting ??= new Batch();
     const batch = this.#collecting;
     if (batch.waiting >= MAX_WAITING || batch.bytes >= MAX_WAITING_BYTES) {
-      throw new StoreUnavailableError('too many writes wait for the disk');
+      throw new StoreUnavailableError('too many writes are waiting for the disk');
     }
     const state = this.#next;
     const revision = ++state.revision;

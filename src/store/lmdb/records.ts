@@ -166,7 +166,7 @@ export const textKey: KeyEncoder<string> = {
   writeKey(key, target, at) {
     const room = target.length - at;
     // Buffer.write would cut the key short; lmdb takes a RangeError for "try a bigger buffer".
-    if (key.length * 3 > room && Buffer.byteLength(key) > room) throw new RangeError('no room for the key');
+    if (key.length * 3 > room && Buffer.byteLength(key) > room) throw new RangeError('the key exceeds the buffer size');
     return at + target.write(key, at, 'utf8');
   },
   readKey: (source, start, end) => source.toString('utf8', start, end),

@@ -65,7 +65,7 @@ export class JwtAuthenticators implements TokenAuthenticator {
     this.#byIssuer = this.#make(options.configuration);
     this.#latency = options.registry?.histogram(
       'apiserver_authentication_jwt_authenticator_latency_seconds',
-      '[ALPHA] Seconds it took to find out who a token of an issuer is, where it was not remembered.',
+      '[ALPHA] Latency of uncached JWT authentication in seconds.',
       [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
     );
     const { file, clock, log, registry } = options;
@@ -175,8 +175,8 @@ function changedAnonymous(before: AuthenticationConfiguration, after: Authentica
 
 function keyFetches(registry: Registry, issuer: string, clock: Pick<Clock, 'now'>): (text: string | undefined) => void {
   const prefix = 'apiserver_authentication_jwt_authenticator_jwks_fetch_last';
-  const at = registry.gauge(`${prefix}_timestamp_seconds`, '[ALPHA] When the keys of an issuer were last fetched.');
-  const info = registry.gauge(`${prefix}_key_set_info`, '[ALPHA] The keys of an issuer, by their hash.');
+  const at = registry.gauge(`${prefix}_timestamp_seconds`, '[ALPHA] Time of the last JWKS fetch for an issuer.');
+  const info = registry.gauge(`${prefix}_key_set_info`, '[ALPHA] Hash of the current JWKS of an issuer.');
   const of = { apiserver_id_hash: '', jwt_issuer_hash: configHash(issuer) };
   let last: string | undefined;
   return (text) => {

@@ -48,7 +48,7 @@ export class HttpsClient {
         let size = 0;
         answer.on('data', (chunk: Buffer) => {
           size += chunk.length;
-          if (size > MAX_BYTES) sent.destroy(new Error(`the answer is longer than ${MAX_BYTES} bytes`));
+          if (size > MAX_BYTES) sent.destroy(new Error(`the response exceeds ${MAX_BYTES} bytes`));
           else chunks.push(chunk);
         });
         answer.on('error', (error) => failed(error.message));

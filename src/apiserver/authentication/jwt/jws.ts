@@ -29,7 +29,7 @@ export function parseJws(token: string): Jws | undefined {
   const malformed =
     badBase64(head) ??
     badBase64(signed) ??
-    (parsed ? undefined : 'the header is no JSON object') ??
+    (parsed ? undefined : 'the JWT header is not a JSON object') ??
     (typeof alg === 'string' ? undefined : 'failed to unmarshal algorithm');
   return {
     ...(malformed !== undefined && { malformed }),

@@ -93,7 +93,7 @@ function readKeys(text: string): Key[] {
   try {
     set = parseJson(text);
   } catch {
-    throw new Error('oidc: failed to decode keys: no JSON');
+    throw new Error('oidc: failed to decode keys: invalid JSON');
   }
   const entries = isJsonObject(set) && Array.isArray(set.keys) ? set.keys.slice(0, MAX_KEYS) : [];
   return entries.flatMap((jwk) => {

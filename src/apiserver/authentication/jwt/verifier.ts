@@ -119,7 +119,7 @@ function readDiscovery(text: string, issuer: string): string {
   } catch {
     document = undefined;
   }
-  if (!isJsonObject(document)) throw new Error('oidc: failed to decode provider discovery object: no JSON object');
+  if (!isJsonObject(document)) throw new Error('oidc: failed to decode provider discovery object: not a JSON object');
   const { issuer: named = '', jwks_uri: keys } = document;
   if (named !== issuer) {
     const [expected, got] = [JSON.stringify(issuer), JSON.stringify(named)];

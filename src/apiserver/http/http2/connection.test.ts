@@ -122,7 +122,7 @@ describe('mistakes end the connection with the right code', () => {
     ['a frame too large', errorCode.frameSize, (c) => c.send(frameType.ping, 0, 0, Buffer.alloc(16_385))],
     ['a push', errorCode.protocol, (c) => c.send(frameType.pushPromise, 0, 1, Buffer.alloc(4))],
     [
-      'CONTINUATION of nothing',
+      'unexpected CONTINUATION frame',
       errorCode.protocol,
       (c) => c.send(frameType.continuation, flag.endHeaders, 1, Buffer.alloc(0)),
     ],

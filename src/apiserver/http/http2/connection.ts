@@ -168,11 +168,11 @@ export class Http2Connection {
 
   #dispatch(type: number, flags: number, id: number, payload: Buffer): void {
     if (!this.#settled) {
-      if (type !== frameType.settings) throw new ConnectionError(errorCode.protocol, 'settings come first');
+      if (type !== frameType.settings) throw new ConnectionError(errorCode.protocol, 'the first frame must be SETTINGS');
       this.#settled = true;
     }
     if (this.#block && (type !== frameType.continuation || id !== this.#block.stream))
-      throw new ConnectionError(errorCode.protocol, 'a header block was cut off');
+      throw new ConnectionError(errorCode.protocol, 'header block interrupted by another frame');
     switch (type) {
       case frameType.data:
         this.#data(flags, id, payload);
@@ -203,7 +203,7 @@ export class Http2Connection {
         this.#peerWindow(id, payload);
         break;
       case frameType.pushPromise:
-        throw new ConnectionError(errorCode.protocol, 'clients push nothing');
+        throw new ConnectionError(errorCode.protocol, 'PUSH_PROMISE from a client');
     }
   }
 
@@ -238,7 +238,7 @@ export class Http2Connection {
 
   #continuation(flags: number, payload: Buffer): void {
     const block = this.#block;
-    if (!block) throw new ConnectionError(errorCode.protocol, 'CONTINUATION of nothing');
+    if (!block) throw new ConnectionError(errorCode.protocol, 'unexpected CONTINUATION frame');
     block.parts.push(Buffer.from(payload));
     block.bytes += payload.length;
     if (block.bytes > this.#limits.headerBytes || block.parts.length > MAX_CONTINUATIONS)
@@ -249,7 +249,7 @@ export class Http2Connection {
   }
 
   #open(id: number, block: Buffer, endStream: boolean): void {
-    if (id % 2 === 0) throw new ConnectionError(errorCode.protocol, 'clients open odd streams');
+    if (id % 2 === 0) throw new ConnectionError(errorCode.protocol, 'client stream IDs must be odd');
     const headers = new HeaderBlock(this.#limits.headerBytes, this.connection);
     // Decoded even when it is to be refused: the table must stay in step.
     this.#decoder.decode(block, headers.field);

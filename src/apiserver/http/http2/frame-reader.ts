@@ -24,7 +24,7 @@ export class FrameReader {
     if (!this.#seenPreface) {
       const seen = Math.min(bytes.length, PREFACE.length);
       if (!bytes.subarray(0, seen).equals(PREFACE.subarray(0, seen)))
-        throw new ConnectionError(errorCode.protocol, 'this is not HTTP/2');
+        throw new ConnectionError(errorCode.protocol, 'invalid HTTP/2 connection preface');
       if (seen < PREFACE.length) {
         this.#rest = bytes;
         return;

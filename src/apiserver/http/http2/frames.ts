@@ -82,7 +82,7 @@ export function unpad(flags: number, payload: Buffer): Buffer {
   if (!(flags & flag.padded)) return payload;
   const padding = payload[0];
   if (padding === undefined || padding >= payload.length)
-    throw new ConnectionError(errorCode.protocol, 'more padding than payload');
+    throw new ConnectionError(errorCode.protocol, 'padding exceeds the frame payload');
   return payload.subarray(1, payload.length - padding);
 }
 

@@ -77,11 +77,11 @@ test.each([
   ['index 0', '80'],
   ['an index past the table', 'ff00'],
   ['an integer without end', 'ffffffffffffff'],
-  ['a string cut short', '4003616263057879'],
+  ['a truncated string', '4003616263057879'],
   ['padding of zeros', '4081001c00'],
   ['padding of more than seven bits', '400161 82ffff'],
   ['a table larger than was allowed', '3fe21f 82'],
-  ['a size update after a field', '8220'],
+  ['a dynamic table size update after a header field', '8220'],
 ])('%s is an error', (_name, hex) => {
   expect(() => decode(new HpackDecoder(), hex)).toThrow(HpackError);
 });

@@ -111,9 +111,9 @@ export class HpackDecoder {
         this.#add(entry);
         field(entry.name, entry.value);
       } else if (first & 0x20) {
-        if (!updates) throw new HpackError('size update after a field');
+        if (!updates) throw new HpackError('dynamic table size update after a header field');
         const limit = this.#integer(5);
-        if (limit > TABLE_SIZE) throw new HpackError('table larger than allowed');
+        if (limit > TABLE_SIZE) throw new HpackError('dynamic table size exceeds the limit');
         this.#limit = limit;
         this.#evict();
         continue;
@@ -160,7 +160,7 @@ export class HpackDecoder {
     if (value < mask) return value;
     for (let shift = 0; ; shift += 7) {
       const byte = bytes[this.#at++];
-      if (byte === undefined || shift > 21) throw new HpackError('integer cut short or too large');
+      if (byte === undefined || shift > 21) throw new HpackError('truncated or oversized integer');
       value += (byte & 0x7f) << shift;
       if (!(byte & 0x80)) return value;
     }
@@ -169,11 +169,11 @@ export class HpackDecoder {
   #string(): string {
     const bytes = this.#bytes;
     const huffman = ((bytes[this.#at] ?? 0) & 0x80) !== 0;
-    if (this.#at >= bytes.length) throw new HpackError('string cut short');
+    if (this.#at >= bytes.length) throw new HpackError('truncated string');
     const length = this.#integer(7);
     const start = this.#at;
     const end = start + length;
-    if (end > bytes.length) throw new HpackError('string cut short');
+    if (end > bytes.length) throw new HpackError('truncated string');
     this.#at = end;
     if (!huffman) return bytes.toString('latin1', start, end);
     const text = huffmanDecode(bytes, start, end);

@@ -33,7 +33,7 @@ export async function openStream(
   const asked = (exchange.headers['sec-websocket-protocol'] ?? '').split(',').map((name) => name.trim());
   const chosen = protocols.size === 1 ? '' : asked.find((name) => protocols.has(name));
   if (chosen === undefined) {
-    throw errors.badRequest(`the subprotocols that the server speaks are ${[...protocols.keys()].join(', ')}`);
+    throw errors.badRequest(`supported WebSocket subprotocols: ${[...protocols.keys()].join(', ')}`);
   }
   const encoding = protocols.get(chosen) ?? 'binary';
   const socket = await upgrade.webSocket(chosen || undefined);

@@ -57,7 +57,7 @@ function dial(upstream: Upstream, signal: AbortSignal): Promise<Duplex> {
       signal.removeEventListener('abort', gone);
       reject(errors.internal(`error dialing backend: ${why}`));
     };
-    const gone = () => fail('the client is gone');
+    const gone = () => fail('the client disconnected');
     const refused = (error: Error) => fail(error.message);
     const ready = () => {
       socket.off('error', refused);
@@ -65,7 +65,7 @@ function dial(upstream: Upstream, signal: AbortSignal): Promise<Duplex> {
       signal.removeEventListener('abort', gone);
       resolve(socket);
     };
-    socket.setTimeout(CONNECT_MS, () => fail(`no answer from ${host}:${port}`));
+    socket.setTimeout(CONNECT_MS, () => fail(`no response from ${host}:${port}`));
     socket.setNoDelay(true);
     socket.once('error', refused);
     signal.addEventListener('abort', gone, { once: true });
