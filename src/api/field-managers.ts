@@ -1,5 +1,6 @@
 import { FieldSet } from '../schema/field-set.ts';
 import { timeToMs } from '../schema/time.ts';
+import { getOrCreate } from '../utils/get-or-create.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 import type { Mutable } from './resource.ts';
 
@@ -75,21 +76,18 @@ export function capUpdateManagers(managers: Managers): void {
   const updaters = [...managers].filter(([, owner]) => owner.operation === 'Update');
   if (updaters.length <= MAX_UPDATERS) return;
   updaters.sort(([a, x], [b, y]) => seconds(x) - seconds(y) || order(a, b));
-  let count = updaters.length;
-  const first = new Map<string, string>();
-  for (const [id, owner] of updaters) {
-    if (count <= MAX_UPDATERS) break;
-    const bucket: ManagerEntry = { ...owner, manager: 'ancient-changes', subresource: '' };
-    const bucketId = managerKey(bucket);
-    const earlier = first.get(owner.apiVersion);
-    if (earlier === undefined) {
-      first.set(owner.apiVersion, id);
-      continue;
-    }
-    const old = managers.get(bucketId) ?? managers.get(earlier);
-    if (!managers.has(bucketId)) managers.delete(earlier);
-    managers.delete(id);
-    managers.set(bucketId, { ...bucket, set: owner.set.union(old?.set ?? FieldSet.none) });
-    count--;
+  // Merging a group of n entries saves n - 1, and only entries of one API version can be merged.
+  const groups = new Map<string, ManagerEntry[]>();
+  for (const [taken, [, entry]] of updaters.entries()) {
+    if (taken - groups.size === updaters.length - MAX_UPDATERS) break;
+    getOrCreate(groups, entry.apiVersion, () => []).push(entry);
+  }
+  for (const group of groups.values()) {
+    const newest = group.at(-1);
+    if (!newest || group.length === 1) continue;
+    const merged: ManagerEntry = { ...newest, manager: 'ancient-changes', subresource: '' };
+    const earlier = managers.get(managerKey(merged))?.set ?? FieldSet.none;
+    for (const entry of group) managers.delete(managerKey(entry));
+    managers.set(managerKey(merged), { ...merged, set: group.reduce((all, { set }) => all.union(set), earlier) });
   }
 }

@@ -4,26 +4,18 @@
  */
 import { aggregate, type FieldError, fieldErrors, Path } from '../schema/field-error.ts';
 import { quote } from '../schema/quote.ts';
+import { type LabelOperator, readRequirements, SelectorError } from './label-syntax.ts';
 import type { LabelSelector } from './meta/v1.gen.ts';
 import { labelValueProblems, qualifiedNameProblems } from './names.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
-const binaryOperators = ['in', 'notin', '=', '==', '!=', 'gt', 'lt'] as const;
-export type LabelOperator = (typeof binaryOperators)[number] | 'exists' | '!';
+export { type LabelOperator, SelectorError };
 
 export interface Requirement {
   readonly key: string;
   readonly operator: LabelOperator;
   readonly values: readonly string[];
-}
-
-/** A selector that cannot be read; the message is what a client is told. */
-export class SelectorError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'SelectorError';
-  }
 }
 
 /** Selects the objects whose labels fulfil every requirement. */
@@ -206,179 +198,15 @@ export function labelSet(labels: Labels | undefined): Selector {
 /** Longer selectors are refused; URLs cannot be that long. */
 const MAX_TEXT = 1 << 20;
 
+function checkKey(key: string): void {
+  const problems = qualifiedNameProblems(key);
+  if (problems.length) throw new SelectorError(aggregate([fieldErrors.invalid(Path.root, key, problems.join('; '))]));
+}
+
 /** Reads the text form. Throws SelectorError in the words that kube-apiserver uses. */
 export function parseLabelSelector(text: string): Selector {
   if (text === '') return selectEverything;
   if (text.length > MAX_TEXT) throw new SelectorError('the selector is too long');
-  const requirements = new Parser(tokens(text)).parse().sort(byKey);
+  const requirements = readRequirements(text, { key: checkKey, requirement }).sort(byKey);
   return requirements.length ? new Selector(requirements) : selectEverything;
-}
-
-interface Token {
-  readonly type:
-    | 'end'
-    | 'identifier'
-    | 'in'
-    | 'notin'
-    | 'error'
-    | '('
-    | ')'
-    | ','
-    | '!'
-    | '='
-    | '=='
-    | '!='
-    | '>'
-    | '<';
-  readonly text: string;
-}
-
-const symbols = ['==', '!=', '=', '!', '(', ')', ',', '>', '<'] as const;
-
-function tokens(text: string): Token[] {
-  const out: Token[] = [];
-  const space = /[ \t\r\n]*/y;
-  const word = /[^=!(),><\s]+/y;
-  let at = 0;
-  for (;;) {
-    space.lastIndex = at;
-    at += space.exec(text)?.[0].length ?? 0;
-    if (at >= text.length) break;
-    const symbol = symbols.find((s) => text.startsWith(s, at));
-    if (symbol) {
-      out.push({ type: symbol, text: symbol });
-      at += symbol.length;
-      continue;
-    }
-    word.lastIndex = at;
-    const found = word.exec(text)?.[0] ?? text.charAt(at);
-    out.push({ type: found === 'in' || found === 'notin' ? found : 'identifier', text: found });
-    at += found.length;
-  }
-  out.push({ type: 'end', text: '' });
-  return out;
-}
-
-class Parser {
-  readonly #tokens: readonly Token[];
-  #at = 0;
-
-  constructor(all: readonly Token[]) {
-    this.#tokens = all;
-  }
-
-  /** "in" and "notin" are operators only after a key; anywhere else they are names. */
-  #peek(operator = false): Token {
-    const token = this.#tokens[Math.min(this.#at, this.#tokens.length - 1)] ?? { type: 'end', text: '' };
-    if (!operator && (token.type === 'in' || token.type === 'notin')) return { type: 'identifier', text: token.text };
-    return token;
-  }
-
-  #take(operator = false): Token {
-    const token = this.#peek(operator);
-    this.#at++;
-    return token;
-  }
-
-  parse(): Requirement[] {
-    const out: Requirement[] = [];
-    for (;;) {
-      const { type, text } = this.#peek();
-      if (type === 'end') return out;
-      if (type !== 'identifier' && type !== '!') {
-        throw new SelectorError(`found '${text}', expected: !, identifier, or 'end of string'`);
-      }
-      out.push(this.#requirement());
-      const after = this.#take();
-      if (after.type === 'end') return out;
-      if (after.type !== ',') throw new SelectorError(`found '${after.text}', expected: ',' or 'end of string'`);
-      const next = this.#peek();
-      if (next.type !== 'identifier' && next.type !== '!') {
-        throw new SelectorError(`found '${next.text}', expected: identifier after ','`);
-      }
-    }
-  }
-
-  #requirement(): Requirement {
-    try {
-      return this.#read();
-    } catch (error) {
-      if (error instanceof SelectorError) throw new SelectorError(`unable to parse requirement: ${error.message}`);
-      throw error;
-    }
-  }
-
-  #read(): Requirement {
-    let key = this.#take();
-    const negated = key.type === '!';
-    if (negated) key = this.#take();
-    if (key.type !== 'identifier') throw new SelectorError(`found '${key.text}', expected: identifier`);
-    const problems = qualifiedNameProblems(key.text);
-    if (problems.length) {
-      throw new SelectorError(aggregate([fieldErrors.invalid(Path.root, key.text, problems.join('; '))]));
-    }
-    const { type } = this.#peek();
-    if (negated) return requirement(key.text, '!', []);
-    if (type === 'end' || type === ',') return requirement(key.text, 'exists', []);
-    const operator = this.#operator();
-    const values = operator === 'in' || operator === 'notin' ? this.#values() : [this.#value()];
-    return requirement(key.text, operator, [...new Set(values)].sort());
-  }
-
-  #operator(): LabelOperator {
-    const { type, text } = this.#take(true);
-    switch (type) {
-      case 'in':
-      case 'notin':
-      case '=':
-      case '==':
-      case '!=':
-        return type;
-      case '>':
-        return 'gt';
-      case '<':
-        return 'lt';
-      default:
-        throw new SelectorError(`found '${text}', expected: ${binaryOperators.join(', ')}`);
-    }
-  }
-
-  #value(): string {
-    const { type, text } = this.#peek();
-    if (type === 'end' || type === ',') return '';
-    this.#at++;
-    if (type !== 'identifier') throw new SelectorError(`found '${text}', expected: identifier`);
-    return text;
-  }
-
-  #values(): string[] {
-    const open = this.#take();
-    if (open.type !== '(') throw new SelectorError(`found '${open.text}' expected: '('`);
-    const first = this.#peek();
-    if (first.type === ')') {
-      this.#at++;
-      return [''];
-    }
-    if (first.type !== 'identifier' && first.type !== ',') {
-      throw new SelectorError(`found '${first.text}', expected: ',', ')' or identifier`);
-    }
-    const out: string[] = [];
-    for (;;) {
-      const { type, text } = this.#take();
-      const next = this.#peek();
-      if (type === 'identifier') {
-        out.push(text);
-        if (next.type !== ',' && next.type !== ')') {
-          throw new SelectorError(`found '${next.text}', expected: ',' or ')'`);
-        }
-      } else if (type === ',') {
-        if (out.length === 0) out.push('');
-        if (next.type === ',' || next.type === ')') out.push('');
-      } else throw new SelectorError(`found '${text}', expected: ',', or identifier`);
-      if (this.#peek().type === ')') {
-        this.#at++;
-        return out;
-      }
-    }
-  }
 }

@@ -15,7 +15,15 @@ import { quote } from '../schema/quote.ts';
 import { KeylessElement, type Shape, shapeOf } from '../schema/shape.ts';
 import { formatTime } from '../schema/time.ts';
 import { fieldSetOf, mergeValues, reconcileWithSchema, removeFields, withNamedFields } from '../schema/typed-value.ts';
-import { capUpdateManagers, managerKey, type ManagerEntry, type Managers, order, readManagers, writeManagers } from './field-managers.ts';
+import {
+  capUpdateManagers,
+  type ManagerEntry,
+  type Managers,
+  managerKey,
+  order,
+  readManagers,
+  writeManagers,
+} from './field-managers.ts';
 import { lastAppliedFields, MIGRATING_MANAGER, withLastApplied } from './managed-fields-last-applied.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
 
@@ -338,6 +346,7 @@ export function applyConfiguration(
   return { object: migrates ? withLastApplied(object, asJson(config)) : object, managedFields: writeManagers(left) };
 }
 
+/** Removes the fields that the manager applied last time and that no manager owns now. */
 function prune(shape: Shape, merged: unknown, managers: Managers, last: FieldSet | undefined): unknown {
   if (!last || last.empty) return merged;
   let owned = FieldSet.none;
@@ -345,12 +354,10 @@ function prune(shape: Shape, merged: unknown, managers: Managers, last: FieldSet
   // What was applied before is owned still: nothing goes.
   if (last.difference(owned).empty) return merged;
   const full = (set: FieldSet) => withNamedFields(shape, set);
-  const fieldsOf = (value: unknown) => full(fieldSetOf(shape, value));
-  const all = fieldsOf(merged);
-  const without = (set: FieldSet) => (set.empty ? merged : removeFields(shape, merged, set));
-  let pruned = without(full(last));
-  pruned = without(all.difference(fieldsOf(pruned).union(full(owned))));
-  return without(all.difference(fieldsOf(pruned)).intersection(full(last)));
+  const abandoned = full(last)
+    .difference(full(owned))
+    .intersection(full(fieldSetOf(shape, merged)));
+  return abandoned.empty ? merged : removeFields(shape, merged, abandoned);
 }
 
 /** How conflicts name an owner. */

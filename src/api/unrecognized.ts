@@ -33,7 +33,8 @@ export function parseErrorMessage(error: unknown, bytes: Buffer): string {
 /** Why a JSON value has no kind to read; undefined where it may have one. */
 export function typeMetaError(value: unknown): string | undefined {
   if (value === null) return undefined;
-  if (!isJsonObject(value)) return `${KIND_PARSE_ERROR}json: cannot unmarshal ${kindOf(value)} into Go value of type ${META}`;
+  if (!isJsonObject(value))
+    return `${KIND_PARSE_ERROR}json: cannot unmarshal ${kindOf(value)} into Go value of type ${META}`;
   for (const field of ['apiVersion', 'kind'] as const) {
     const found = value[field];
     if (found === undefined || found === null || typeof found === 'string') continue;

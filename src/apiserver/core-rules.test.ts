@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { problems, coreFixture } from '../../test/support/core-fixture.ts';
+import { coreFixture, problems } from '../../test/support/core-fixture.ts';
 import type { JsonObject } from '../schema/json.ts';
 import { strategies } from './strategies/index.ts';
 

@@ -15,7 +15,7 @@ import { CachedObjects } from './cache/object-reader.ts';
 import { Reader } from './cache/reader.ts';
 import { validateListOptions } from './cache/resource-version.ts';
 import { splitSelection } from './cache/selection.ts';
-import { identity, type Versions, versionsOf, toServedVersion } from './conversion/versions.ts';
+import { identity, toServedVersion, type Versions, versionsOf } from './conversion/versions.ts';
 import { builtinHooks, type CoreOptions } from './core-options.ts';
 import { listCustom } from './custom/converted-list.ts';
 import { ConvertedSink } from './custom/converted-watch.ts';
@@ -56,13 +56,13 @@ import { createAgain, createAnew } from './registry/repeated-creates.ts';
 import { checkScales, scaleOf } from './registry/scale.ts';
 import { scalePathsOf, updateScale } from './registry/scale-update.ts';
 import {
-  unstoredResponse,
   attributesOf,
   checkIdentity,
   expectedKind,
   isBindings,
   requireVerb,
   type Selectors,
+  unstoredResponse,
 } from './registry/targets.ts';
 import { prepareVirtual } from './registry/virtual.ts';
 import type { Resources } from './resources/resource-table.ts';
@@ -73,7 +73,8 @@ export function createCore(options: CoreOptions): Core {
   return new Core(options);
 }
 
-const cannotConvert: ConvertObjects = () => Promise.reject(errors.internal('no converter is configured for custom resources'));
+const cannotConvert: ConvertObjects = () =>
+  Promise.reject(errors.internal('no converter is configured for custom resources'));
 
 /** Items of a collection that are deleted at a time: as many as one commit of the store takes well. */
 const DELETE_WORKERS = 128;
@@ -281,7 +282,8 @@ export class Core implements ApiCore {
       await admission.mutate(request);
       await admission.validate(request);
     }
-    if (subresource === 'eviction') return unstoredResponse(await evictPod(this.#registry, this.resources, write, object));
+    if (subresource === 'eviction')
+      return unstoredResponse(await evictPod(this.#registry, this.resources, write, object));
     // Decoded over the model's Binding.
     if (subresource === 'binding' || isBindings(target)) {
       return unstoredResponse(await bindPod(this.#registry, write, object as unknown as Binding));

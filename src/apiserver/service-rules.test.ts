@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { problems, coreFixture } from '../../test/support/core-fixture.ts';
+import { coreFixture, problems } from '../../test/support/core-fixture.ts';
 import { type Service, services } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/resource.ts';
 import { strategies } from './strategies/index.ts';

@@ -1,9 +1,11 @@
-/** Types of all nodes, and which function each call means. https://github.com/google/cel-spec/blob/master/doc/langdef.md#type-checking */
+/** The typing rules of CEL. https://github.com/google/cel-spec/blob/master/doc/langdef.md#type-checking */
 
 import { type Ast, type CallExpr, type ComprehensionExpr, type Expr, qualifiedName, type StructExpr } from './ast.ts';
 import type { CheckedAst, Reference } from './checked-ast.ts';
-import type { Environment, FunctionDeclaration } from './environment.ts';
+import type { Environment } from './environment.ts';
+import { Inference } from './inference.ts';
 import type { Issue } from './issues.ts';
+import { type Locals, resolveFunction, resolveValue } from './name-resolution.ts';
 import {
   BOOL,
   type CelType,
@@ -11,14 +13,10 @@ import {
   ERROR,
   formatType,
   INT,
-  isDynOrError,
   listOf,
   mapOf,
-  mostGeneral,
   optionalOf,
-  paramType,
-  STRING,
-  Substitutions,
+  type TypeKind,
   typeOf,
   unwrapOptional,
 } from './types.ts';
@@ -27,290 +25,204 @@ import { valueType } from './values.ts';
 
 export type Checked = { readonly ast: CheckedAst } | { readonly issues: readonly Issue[] };
 
-/** Checks a parsed expression against an environment. */
-export function check(ast: Ast, env: Environment): Checked {
-  const checker = new Checker(ast, env);
-  const checked = checker.run();
-  if (checker.issues.length > 0) return { issues: checker.issues };
-  const issues = validate(checked);
-  return issues.length > 0 ? { issues } : { ast: checked };
+/** What a typing rule can see and record. */
+interface Scope {
+  readonly env: Environment;
+  readonly locals: Locals;
+  readonly inference: Inference;
+  readonly types: Map<number, CelType>;
+  readonly references: Map<number, Reference>;
+  /** Returns the error type, which fits everywhere, so one mistake is reported once. */
+  report(node: { readonly id: number }, message: string): CelType;
 }
 
-class Checker {
-  readonly issues: Issue[] = [];
-  readonly #ast: Ast;
-  readonly #env: Environment;
-  readonly #types = new Map<number, CelType>();
-  readonly #references = new Map<number, Reference>();
-  readonly #bound = new Substitutions();
-  #locals: ReadonlyMap<string, CelType> = new Map();
-  #fresh = 0;
+/** Checks a parsed expression against an environment. */
+export function check(ast: Ast, env: Environment): Checked {
+  const issues: Issue[] = [];
+  const scope: Scope = {
+    env,
+    locals: new Map(),
+    inference: new Inference(),
+    types: new Map(),
+    references: new Map(),
+    report({ id }, message) {
+      issues.push({ message, offset: ast.offsets[id] });
+      return ERROR;
+    },
+  };
+  const root = infer(ast.expr, scope);
+  if (issues.length > 0) return { issues };
+  const final = (type: CelType) => scope.inference.resolve(type, DYN);
+  const types = new Map(Array.from(scope.types, ([id, type]) => [id, final(type)]));
+  const checked = { ...ast, types, references: scope.references, type: final(root) };
+  const invalid = validate(checked);
+  return invalid.length > 0 ? { issues: invalid } : { ast: checked };
+}
 
-  constructor(ast: Ast, env: Environment) {
-    this.#ast = ast;
-    this.#env = env;
-  }
+const undeclared = (name: string) => `undeclared reference to '${name}' (in container '')`;
+const mismatch = (wanted: CelType, found: CelType) =>
+  `expected type '${formatType(wanted)}' but found '${formatType(found)}'`;
 
-  run(): CheckedAst {
-    this.#check(this.#ast.expr);
-    for (const [id, type] of this.#types) this.#types.set(id, this.#bound.apply(type, true));
-    const type = this.#typeOf(this.#ast.expr);
-    return { ...this.#ast, types: this.#types, references: this.#references, type };
-  }
+function infer(expr: Expr, scope: Scope): CelType {
+  const type = namedType(expr, scope) ?? composedType(expr, scope);
+  scope.types.set(expr.id, type);
+  return type;
+}
 
-  #check(expr: Expr): void {
-    this.#types.set(expr.id, this.#infer(expr));
-  }
+/** The type of `a` or `a.b.c` if that is the name of a variable or a type. */
+function namedType(expr: Expr, { env, locals, references }: Scope): CelType | undefined {
+  const written = qualifiedName(expr);
+  const found = written === undefined ? undefined : resolveValue(written, locals, env);
+  if (!found) return undefined;
+  const { kind, name, type } = found;
+  references.set(expr.id, kind === 'variable' ? { kind, name } : { kind, type });
+  return kind === 'variable' || type.kind === 'type' ? type : typeOf(type);
+}
 
-  #typeOf(expr: Expr): CelType {
-    return this.#types.get(expr.id) ?? ERROR;
-  }
-
-  #fail(id: number, message: string): CelType {
-    this.issues.push({ message, offset: this.#ast.offsets[id] });
-    return ERROR;
-  }
-
-  #undeclared(id: number, name: string): CelType {
-    return this.#fail(id, `undeclared reference to '${name}' (in container '')`);
-  }
-
-  #freshParam(): CelType {
-    return paramType(`_var${this.#fresh++}`);
-  }
-
-  #infer(expr: Expr): CelType {
-    switch (expr.kind) {
-      case 'literal':
-        return valueType(expr.value);
-      case 'ident':
-        return this.#lookup(expr.id, expr.name) ?? this.#undeclared(expr.id, expr.name);
-      case 'select': {
-        const name = qualifiedName(expr);
-        const found = name === undefined ? undefined : this.#lookup(expr.id, name);
-        if (found) return found;
-        const type = this.#field(expr.id, expr.operand, expr.field, false);
-        return expr.testOnly ? BOOL : this.#bound.apply(type, false);
-      }
-      case 'call':
-        return this.#call(expr);
-      case 'list':
-        return this.#list(expr);
-      case 'map':
-        return this.#map(expr);
-      case 'struct':
-        return this.#struct(expr);
-      case 'comprehension':
-        return this.#comprehension(expr);
+function composedType(expr: Expr, scope: Scope): CelType {
+  switch (expr.kind) {
+    case 'literal':
+      return valueType(expr.value);
+    case 'ident':
+      return scope.report(expr, undeclared(expr.name));
+    case 'select': {
+      const { type, optional } = select(expr, expr.operand, expr.field, scope);
+      return expr.testOnly ? BOOL : optional ? optionalOf(type) : type;
     }
-  }
-
-  /** A variable or a type by its name; a leading dot skips the comprehensions' variables in no way that shows here. */
-  #lookup(id: number, written: string): CelType | undefined {
-    const name = written.startsWith('.') ? written.slice(1) : written;
-    const variable = this.#locals.get(name) ?? this.#env.variable(name);
-    if (variable) {
-      this.#references.set(id, { kind: 'variable', name });
-      return variable;
+    case 'list': {
+      const elements = expr.elements.map((element, i) => entryType(element, expr.optionals.includes(i), scope));
+      return listOf(commonType(elements, scope));
     }
-    const type = this.#env.typeNamed(name);
-    if (!type) return undefined;
-    this.#references.set(id, { kind: 'type', type });
-    return type.kind === 'type' ? type : typeOf(type);
-  }
-
-  #field(id: number, operand: Expr, field: string, optional: boolean): CelType {
-    this.#check(operand);
-    const type = this.#bound.apply(this.#typeOf(operand), false);
-    const inner = unwrapOptional(type);
-    const target = inner ?? type;
-    let result = DYN;
-    if (target.kind === 'map') result = target.params[1] ?? DYN;
-    else if (target.kind === 'struct') result = this.#structField(id, target.name, field);
-    else if (target.kind === 'param') this.#bound.assignable([DYN], [target]);
-    else if (!isDynOrError(target)) this.#fail(id, `type '${formatType(target)}' does not support field selection`);
-    return inner || optional ? optionalOf(result) : result;
-  }
-
-  #structField(id: number, type: string, field: string): CelType {
-    const object = this.#env.object(type);
-    if (!object) return this.#fail(id, `unexpected failed resolution of '${type}'`);
-    return object.field(field) ?? this.#fail(id, `undefined field '${field}'`);
-  }
-
-  #call(call: CallExpr): CelType {
-    if (call.function === '_?._') {
-      const [operand, field] = call.args as [Expr, Expr];
-      const name = field.kind === 'literal' && typeof field.value === 'string' ? field.value : '';
-      const type = this.#bound.apply(this.#field(call.id, operand, name, true), false);
-      this.#types.set(field.id, STRING);
-      this.#refer(call, this.#env.function('_?._'), ['select_optional_field'], false);
-      return type;
+    case 'map': {
+      const entries = expr.entries.map(({ key, value, optional }) => ({
+        key: infer(key, scope),
+        value: entryType(value, optional, scope),
+      }));
+      const column = (name: 'key' | 'value') =>
+        commonType(
+          entries.map((entry) => entry[name]),
+          scope,
+        );
+      return mapOf(column('key'), column('value'));
     }
-    for (const arg of call.args) this.#check(arg);
-    if (!call.target) return this.#global(call, call.function);
-    const prefix = qualifiedName(call.target);
-    if (prefix !== undefined && this.#env.function(`${prefix}.${call.function}`)) {
-      return this.#global(call, `${prefix}.${call.function}`);
-    }
-    this.#check(call.target);
-    const declaration = this.#env.function(call.function);
-    if (!declaration) return this.#undeclared(call.id, call.function);
-    return this.#resolve(call, declaration, true, [call.target, ...call.args]);
+    case 'struct':
+      return structType(expr, scope);
+    case 'call':
+      return callType(expr, scope);
+    case 'comprehension':
+      return comprehensionType(expr, scope);
+  }
+}
+
+const unknownKinds: ReadonlySet<TypeKind> = new Set(['dyn', 'error', 'param']);
+
+/** The type of a value that is looked into. One that is still unknown is `dyn` from here on. */
+function containerType(type: CelType, { inference }: Scope): CelType {
+  if (!unknownKinds.has(type.kind)) return type;
+  inference.unify(DYN, type);
+  return DYN;
+}
+
+function select(node: Expr, operand: Expr, field: string, scope: Scope): { type: CelType; optional: boolean } {
+  const outer = scope.inference.resolve(infer(operand, scope));
+  const inner = unwrapOptional(outer);
+  const container = containerType(inner ?? outer, scope);
+  const optional = inner !== undefined;
+  if (container.kind === 'struct') return { type: fieldType(node, container, field, scope), optional };
+  if (container.kind !== 'map' && container.kind !== 'dyn') {
+    scope.report(node, `type '${formatType(container)}' does not support field selection`);
+  }
+  return { type: (container.kind === 'map' && container.params[1]) || DYN, optional };
+}
+
+function fieldType(node: { readonly id: number }, { name }: CelType, field: string, scope: Scope): CelType {
+  const object = scope.env.object(name);
+  const problem = object ? `undefined field '${field}'` : `unexpected failed resolution of '${name}'`;
+  return object?.field(field) ?? scope.report(node, problem);
+}
+
+/** The type that an element contributes to a literal; `?element` contributes the content of an optional. */
+function entryType(expr: Expr, optional: boolean, scope: Scope): CelType {
+  const type = infer(expr, scope);
+  if (!optional || type.kind === 'dyn') return type;
+  const content = unwrapOptional(type);
+  if (!content) scope.report(expr, mismatch(optionalOf(type), type));
+  return content ?? type;
+}
+
+function commonType([first, ...rest]: readonly CelType[], { inference }: Scope): CelType {
+  return rest.reduce((common, type) => inference.unify(common, type) ?? DYN, first ?? inference.variable());
+}
+
+function hasType(expr: Expr, found: CelType, wanted: CelType, scope: Scope): boolean {
+  if (scope.inference.unify(wanted, found)) return true;
+  scope.report(expr, mismatch(wanted, found));
+  return false;
+}
+
+function structType(expr: StructExpr, scope: Scope): CelType {
+  const found = resolveValue(expr.typeName, scope.locals, scope.env);
+  if (!found) return scope.report(expr, undeclared(expr.typeName));
+  const { type } = found;
+  if (found.kind === 'variable') return scope.report(expr, `'${formatType(type)}' is not a type`);
+  if (type.kind !== 'struct') return scope.report(expr, `'${type.name}' is not a message type`);
+  for (const field of expr.fields) {
+    const given = entryType(field.value, field.optional, scope);
+    const declared = fieldType(field, type, field.name, scope);
+    if (scope.inference.unify(declared, given)) continue;
+    const expected = `expected type of field '${field.name}' is '${formatType(declared)}'`;
+    scope.report(field, `${expected} but provided type is '${formatType(given)}'`);
+  }
+  scope.references.set(expr.id, { kind: 'type', type });
+  return type;
+}
+
+function callType(call: CallExpr, scope: Scope): CelType {
+  const { declaration, receiver } = resolveFunction(call, scope.env);
+  const member = receiver !== undefined;
+  const bind = (overloads: readonly string[], result: CelType): CelType => {
+    if (declaration) scope.references.set(call.id, { kind: 'function', declaration, overloads, member });
+    return result;
+  };
+  const [operand, field] = call.args;
+  if (call.function === '_?._' && operand && field?.kind === 'literal') {
+    infer(field, scope);
+    return bind(['select_optional_field'], optionalOf(select(call, operand, String(field.value), scope).type));
   }
 
-  #global(call: CallExpr, written: string): CelType {
-    const name = written.startsWith('.') ? written.slice(1) : written;
-    const declaration = this.#env.function(name);
-    return declaration ? this.#resolve(call, declaration, false, call.args) : this.#undeclared(call.id, written);
+  const args = call.args.map((arg) => infer(arg, scope));
+  if (receiver) args.unshift(infer(receiver, scope));
+  if (!declaration) return scope.report(call, undeclared(call.function));
+  const candidates = declaration.overloads.filter((overload) => overload.member === member);
+  // Logical operators report the wrong operand, not the operator.
+  if (declaration.name === '_&&_' || declaration.name === '_||_') {
+    const wrong = call.args.filter((arg, i) => !hasType(arg, args[i] ?? ERROR, BOOL, scope));
+    return wrong.length > 0 ? ERROR : bind([candidates[0]?.id ?? ''], BOOL);
   }
+  const { ids, result } = scope.inference.match(candidates, args);
+  if (ids.length > 0) return bind(ids, result);
+  const shown = args.map((type) => formatType(scope.inference.resolve(type, DYN)));
+  const signature = `${member ? `${shown.shift()}.` : ''}(${shown.join(', ')})`;
+  return scope.report(call, `found no matching overload for '${declaration.name}' applied to '${signature}'`);
+}
 
-  #refer(call: CallExpr, declaration: FunctionDeclaration | undefined, overloads: string[], member: boolean): void {
-    if (declaration) this.#references.set(call.id, { kind: 'function', declaration, overloads, member });
-  }
+function comprehensionType(expr: ComprehensionExpr, scope: Scope): CelType {
+  const iterators = iteratorTypes(expr, scope);
+  const accumulator = infer(expr.init, scope);
+  const after: Scope = { ...scope, locals: new Map(scope.locals).set(expr.accuVar, accumulator) };
+  const loop: Scope = { ...scope, locals: new Map([...after.locals, ...iterators]) };
+  hasType(expr.condition, infer(expr.condition, loop), BOOL, loop);
+  hasType(expr.step, infer(expr.step, loop), accumulator, loop);
+  return scope.inference.resolve(infer(expr.result, after));
+}
 
-  #resolve(call: CallExpr, declaration: FunctionDeclaration, member: boolean, args: readonly Expr[]): CelType {
-    const types = args.map((arg) => this.#typeOf(arg));
-    if (declaration.name === '_&&_' || declaration.name === '_||_') {
-      let wrong = false;
-      for (const [i, type] of types.entries()) {
-        if (this.#bound.assignable([type], [BOOL])) continue;
-        this.#fail((args[i] as Expr).id, `expected type 'bool' but found '${formatType(type)}'`);
-        wrong = true;
-      }
-      if (wrong) return ERROR;
-      this.#refer(call, declaration, [declaration.overloads[0]?.id ?? ''], member);
-      return BOOL;
-    }
-    const matching: string[] = [];
-    let result: CelType | undefined;
-    for (const overload of declaration.overloads) {
-      if (overload.member !== member) continue;
-      const fresh = this.#instantiate([overload.result, ...overload.args]);
-      const [overloadResult, ...params] = fresh as [CelType, ...CelType[]];
-      if (!this.#bound.assignable(types, params)) continue;
-      matching.push(overload.id);
-      const type = this.#bound.apply(overloadResult, false);
-      if (!result) result = type;
-      else if (result.kind !== 'dyn' && formatType(type) !== formatType(result)) result = DYN;
-    }
-    if (result) {
-      this.#refer(call, declaration, matching, member);
-      return result;
-    }
-    const shown = types.map((type) => formatType(this.#bound.apply(type, true)));
-    const signature = member ? `${shown[0]}.(${shown.slice(1).join(', ')})` : `(${shown.join(', ')})`;
-    return this.#fail(call.id, `found no matching overload for '${declaration.name}' applied to '${signature}'`);
+function iteratorTypes({ range, iterVar, iterVar2 }: ComprehensionExpr, scope: Scope): [string, CelType][] {
+  const container = containerType(scope.inference.resolve(infer(range, scope)), scope);
+  const { kind, params } = container;
+  let types = kind === 'list' && iterVar2 !== undefined ? [INT, ...params] : params;
+  if (kind !== 'list' && kind !== 'map' && kind !== 'dyn') {
+    const problem = `expression of type '${formatType(container)}' cannot be range of a comprehension`;
+    types = [scope.report(range, `${problem} (must be list, map, or dynamic)`), ERROR];
   }
-
-  /** The types with parameters of their own for this one call. */
-  #instantiate(types: readonly CelType[]): readonly CelType[] {
-    const names = new Set<string>();
-    const collect = (type: CelType): void => {
-      if (type.kind === 'param') names.add(type.name);
-      for (const param of type.params) collect(param);
-    };
-    for (const type of types) collect(type);
-    if (names.size === 0) return types;
-    const fresh = new Substitutions(Array.from(names, (name) => [name, this.#freshParam()] as [string, CelType]));
-    return types.map((type) => fresh.apply(type, false));
-  }
-
-  #join(previous: CelType | undefined, current: CelType): CelType {
-    if (!previous) return current;
-    return this.#bound.assignable([previous], [current]) ? mostGeneral(previous, current) : DYN;
-  }
-
-  /** The type in an optional, where one is given for an element that may be left out. */
-  #unwrap(expr: Expr, optional: boolean): CelType {
-    const type = this.#typeOf(expr);
-    if (!optional) return type;
-    const inner = unwrapOptional(type);
-    if (!inner && type.kind !== 'dyn') {
-      this.#fail(expr.id, `expected type '${formatType(optionalOf(type))}' but found '${formatType(type)}'`);
-    }
-    return inner ?? type;
-  }
-
-  #list(list: Expr & { kind: 'list' }): CelType {
-    let element: CelType | undefined;
-    for (const [i, expr] of list.elements.entries()) {
-      this.#check(expr);
-      element = this.#join(element, this.#unwrap(expr, list.optionals.includes(i)));
-    }
-    return listOf(element ?? this.#freshParam());
-  }
-
-  #map(map: Expr & { kind: 'map' }): CelType {
-    let key: CelType | undefined;
-    let value: CelType | undefined;
-    for (const entry of map.entries) {
-      this.#check(entry.key);
-      key = this.#join(key, this.#typeOf(entry.key));
-      this.#check(entry.value);
-      value = this.#join(value, this.#unwrap(entry.value, entry.optional));
-    }
-    return mapOf(key ?? this.#freshParam(), value ?? this.#freshParam());
-  }
-
-  #struct(struct: StructExpr): CelType {
-    const name = struct.typeName.startsWith('.') ? struct.typeName.slice(1) : struct.typeName;
-    if (this.#locals.has(name) || this.#env.variable(name)) {
-      const type = this.#lookup(struct.id, name) ?? ERROR;
-      return this.#fail(struct.id, `'${formatType(type)}' is not a type`);
-    }
-    const type = this.#env.typeNamed(name);
-    if (!type) return this.#undeclared(struct.id, struct.typeName);
-    if (type.kind !== 'struct') return this.#fail(struct.id, `'${type.name}' is not a message type`);
-    this.#references.set(struct.id, { kind: 'type', type });
-    for (const field of struct.fields) {
-      this.#check(field.value);
-      const declared = this.#structField(field.id, type.name, field.name);
-      const given = this.#unwrap(field.value, field.optional);
-      if (this.#bound.assignable([declared], [given])) continue;
-      const expected = `expected type of field '${field.name}' is '${formatType(declared)}'`;
-      this.#fail(field.id, `${expected} but provided type is '${formatType(given)}'`);
-    }
-    return type;
-  }
-
-  #comprehension(expr: ComprehensionExpr): CelType {
-    this.#check(expr.range);
-    this.#check(expr.init);
-    const range = this.#bound.apply(this.#typeOf(expr.range), false);
-    const outer = this.#locals;
-    const accumulator = this.#typeOf(expr.init);
-    const withAccumulator = new Map(outer).set(expr.accuVar, accumulator);
-    const vars = this.#iterationTypes(expr, range);
-    const inner = new Map(withAccumulator).set(expr.iterVar, vars[0]);
-    if (expr.iterVar2 !== undefined) inner.set(expr.iterVar2, vars[1]);
-    this.#locals = inner;
-    this.#check(expr.condition);
-    this.#assert(expr.condition, BOOL);
-    this.#check(expr.step);
-    this.#assert(expr.step, accumulator);
-    this.#locals = withAccumulator;
-    this.#check(expr.result);
-    this.#locals = outer;
-    return this.#bound.apply(this.#typeOf(expr.result), false);
-  }
-
-  #iterationTypes({ range: expr, iterVar2 }: ComprehensionExpr, range: CelType): readonly [CelType, CelType] {
-    const [first = DYN, second = DYN] = range.params;
-    if (range.kind === 'list') return iterVar2 === undefined ? [first, DYN] : [INT, first];
-    if (range.kind === 'map') return [first, second];
-    if (isDynOrError(range) || range.kind === 'param') {
-      this.#bound.assignable([DYN], [range]);
-      return [DYN, DYN];
-    }
-    const why = `expression of type '${formatType(range)}' cannot be range of a comprehension`;
-    this.#fail(expr.id, `${why} (must be list, map, or dynamic)`);
-    return [ERROR, ERROR];
-  }
-
-  #assert(expr: Expr, type: CelType): void {
-    const found = this.#typeOf(expr);
-    if (this.#bound.assignable([type], [found])) return;
-    this.#fail(expr.id, `expected type '${formatType(type)}' but found '${formatType(found)}'`);
-  }
+  return (iterVar2 === undefined ? [iterVar] : [iterVar, iterVar2]).map((name, i) => [name, types[i] ?? DYN]);
 }

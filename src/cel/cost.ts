@@ -1,351 +1,157 @@
 /**
- * How much an expression may cost at least and at most, from the sizes its inputs may have. Kubernetes refuses rules whose
- * worst case is beyond a limit, so the estimate is part of the API.
+ * The minimum and maximum cost of an expression, given the sizes of its inputs. Kubernetes rejects rules whose worst case
+ * exceeds a limit, so the estimate is part of the API. One bottom-up pass computes the `Bounds` of each node.
  * https://kubernetes.io/docs/reference/using-api/cel/#estimated-cost-limits
  */
-import { ACCUMULATOR, type CallExpr, type ComprehensionExpr, type Expr } from './ast.ts';
+import type { CallExpr, ComprehensionExpr, Expr } from './ast.ts';
 import type { CheckedAst } from './checked-ast.ts';
 import { estimateLibraryCall } from './cost-libraries.ts';
-import {
-  add,
-  type CostNode,
-  type EntrySize,
-  type Estimate,
-  fixed,
-  MAX_ESTIMATE,
-  multiply,
-  scale,
-  UNKNOWN,
-  union,
-} from './estimate.ts';
-import { type CelType, DYN, unwrapOptional } from './types.ts';
+import { estimateOperator } from './cost-operators.ts';
+import { add, type Bounds, type CostNode, type Estimate, fixed, multiply, UNKNOWN, union } from './estimate.ts';
+import { type CelType, DYN, type TypeKind, unwrapOptional } from './types.ts';
 import { stringSize } from './values.ts';
 
-const TRAVERSAL = 0.1;
-const REGEX = 0.25;
-const SELECT = fixed(1);
+const READ_COST = fixed(1);
+const LIST_COST = fixed(10);
+const MAP_COST = fixed(30);
+const STRUCT_COST = fixed(40);
 
 export interface CostSizes {
   /**
-   * The size of what a path reads, where it is bounded: `['self', 'items', '@items', 'name']`. Steps are names of fields,
-   * `@items` and `@indices` of lists, `@keys` and `@values` of maps.
+   * The size of the value at a path such as `['self', 'items', '@items', 'name']`, if it is bounded. Steps are field
+   * names, `@items` and `@indices` of lists, and `@keys` and `@values` of maps.
    */
   readonly size: (path: readonly string[], type: CelType) => Estimate | undefined;
 }
 
+interface Scope {
+  readonly ast: CheckedAst;
+  readonly sizes: CostSizes;
+  /** The comprehension variables in scope. */
+  readonly locals: ReadonlyMap<string, Omit<Bounds, 'cost'>>;
+}
+
+type Operand = Bounds & CostNode;
+
 export function estimateCost(ast: CheckedAst, sizes: CostSizes): Estimate {
-  return new Coster(ast, sizes).cost(ast.expr);
+  return analyze(ast.expr, { ast, sizes, locals: new Map() }).cost;
 }
 
-interface Local {
-  readonly path: readonly string[];
-  readonly size?: Estimate;
-  readonly entry?: EntrySize;
-}
+const total = (parts: readonly Bounds[], base = fixed(0)): Estimate =>
+  parts.reduce((sum, { cost }) => add(sum, cost), base);
+const sizeRange = (parts: readonly Bounds[]): Estimate =>
+  parts.length === 0 ? fixed(0) : parts.map(({ size }) => size ?? UNKNOWN).reduce(union);
 
-class Coster {
-  readonly #ast: CheckedAst;
-  readonly #sizes: CostSizes;
-  readonly #paths = new Map<number, readonly string[]>();
-  readonly #computed = new Map<number, Estimate>();
-  readonly #entries = new Map<number, EntrySize>();
-  readonly #locals = new Map<string, Local[]>();
-
-  constructor(ast: CheckedAst, sizes: CostSizes) {
-    this.#ast = ast;
-    this.#sizes = sizes;
-  }
-
-  cost(expr: Expr): Estimate {
-    switch (expr.kind) {
-      case 'literal':
-        return fixed(0);
-      case 'ident':
-        this.#paths.set(expr.id, this.#local(expr.name)?.path ?? [expr.name]);
-        return SELECT;
-      case 'select':
-        return this.#select(expr);
-      case 'call':
-        return this.#call(expr);
-      case 'list': {
-        const costs = expr.elements.map((element) => this.cost(element));
-        const size = expr.elements
-          .map((element) => this.#sizeOrUnknown(element))
-          .reduce(union, emptyUnion(expr.elements));
-        this.#entries.set(expr.id, { container: 'list', key: fixed(1), value: size });
-        return [...costs, fixed(10)].reduce(add);
-      }
-      case 'map': {
-        let sum = fixed(30);
-        let [key, value] = [emptyUnion(expr.entries), emptyUnion(expr.entries)];
-        for (const entry of expr.entries) {
-          sum = add(add(sum, this.cost(entry.key)), this.cost(entry.value));
-          key = union(key, this.#sizeOrUnknown(entry.key));
-          value = union(value, this.#sizeOrUnknown(entry.value));
-        }
-        this.#entries.set(expr.id, { container: 'map', key, value });
-        return sum;
-      }
-      case 'struct':
-        return [...expr.fields.map(({ value }) => this.cost(value)), fixed(40)].reduce(add);
-      case 'comprehension':
-        return isBinding(expr) ? this.#binding(expr) : this.#comprehension(expr);
-    }
-  }
-
-  #type(expr: Expr): CelType {
-    return this.#ast.types.get(expr.id) ?? DYN;
-  }
-
-  #local(name: string): Local | undefined {
-    return this.#locals.get(name)?.at(-1);
-  }
-
-  #push(name: string, local: Local): void {
-    const stack = this.#locals.get(name);
-    if (stack) stack.push(local);
-    else this.#locals.set(name, [local]);
-  }
-
-  #pop(name: string): void {
-    this.#locals.get(name)?.pop();
-  }
-
-  #path(expr: Expr): readonly string[] {
-    const local = expr.kind === 'ident' ? this.#local(expr.name) : undefined;
-    return local?.path ?? this.#paths.get(expr.id) ?? [];
-  }
-
-  #select(expr: Expr & { kind: 'select' }): Estimate {
-    // A variable with dots in its name is one thing.
-    if (this.#ast.references.has(expr.id)) {
-      this.#paths.set(expr.id, []);
-      return SELECT;
-    }
-    const operand = this.cost(expr.operand);
-    if (expr.testOnly) return operand;
-    const { kind } = this.#type(expr.operand);
-    this.#paths.set(expr.id, [...this.#path(expr.operand), expr.field]);
-    return kind === 'map' || kind === 'struct' || kind === 'param' ? add(operand, SELECT) : operand;
-  }
-
-  #node(expr: Expr): CostNode {
-    const path = this.#path(expr);
-    // Only paths from variables mean something outside.
-    const rooted = path[0] === ACCUMULATOR ? [] : path;
-    const size = this.#size(expr);
-    return { path: rooted, type: this.#type(expr), expr, ...(size && { size }) };
-  }
-
-  #call(call: CallExpr): Estimate {
-    const [only] = call.args;
-    if (call.function === 'dyn' && only) {
-      const cost = add(fixed(1), this.cost(only));
-      this.#copySizes(call, only);
-      return cost;
-    }
-    const reference = this.#ast.references.get(call.id);
-    const argCosts = call.args.map((arg) => this.cost(arg));
-    const args = call.args.map((arg) => this.#node(arg));
-    if (reference?.kind !== 'function') return fixed(0);
-    const target = reference.member ? call.target : undefined;
-    const sum = target ? this.cost(target) : fixed(0);
-    const targetNode = target && this.#node(target);
-    let cost: Estimate | undefined;
-    let size: Estimate | undefined;
-    for (const overload of reference.overloads) {
-      const estimate = this.#overload(call, reference.declaration.name, overload, targetNode, args, argCosts);
-      cost = cost ? union(cost, estimate.cost) : estimate.cost;
-      if (estimate.size) size = size ? union(size, estimate.size) : estimate.size;
-      const [container] = call.args;
-      if (container && (overload === 'index_list' || overload === 'index_map')) {
-        size = this.#entry(container)?.value;
-        this.#paths.set(call.id, [...this.#path(container), overload === 'index_list' ? '@items' : '@values']);
-      }
-      size ??= this.#size(call);
-    }
-    if (size) this.#computed.set(call.id, size);
-    return add(sum, cost ?? fixed(0));
-  }
-
-  #overload(
-    call: CallExpr,
-    name: string,
-    overload: string,
-    target: CostNode | undefined,
-    args: readonly CostNode[],
-    argCosts: readonly Estimate[],
-  ): { cost: Estimate; size?: Estimate } {
-    const all = argCosts.reduce(add, fixed(0));
-    const library = estimateLibraryCall(name, overload, target, args, (node) => this.#nodeSize(node));
-    if (library) return { cost: add(library.cost, all), ...(library.size && { size: library.size }) };
-    const [first, second, third] = args;
-    const [a, b, c] = argCosts;
-    const size = (node: CostNode | undefined) => node?.size ?? UNKNOWN;
-    switch (overload) {
-      case 'string_format':
-        return { cost: add(scale(size(target), TRAVERSAL), all) };
-      case 'string_to_bytes':
-        return {
-          cost: add(scale(size(first), TRAVERSAL), all),
-          size: { min: size(first).min, max: size(first).max * 4 },
-        };
-      case 'bytes_to_string':
-        return {
-          cost: add(scale(size(first), TRAVERSAL), all),
-          size: { min: Math.floor(size(first).min / 4), max: size(first).max },
-        };
-      case 'strings_quote':
-        return {
-          cost: add(scale(size(first), TRAVERSAL), all),
-          size: { min: size(first).min + 2, max: size(first).max * 2 + 2 },
-        };
-      case 'starts_with_string':
-      case 'ends_with_string':
-        return { cost: add(scale(size(first), TRAVERSAL), all) };
-      case 'in_list':
-        return { cost: add(size(second), all) };
-      case 'matches_string': {
-        const text = scale(add(size(target), fixed(1)), TRAVERSAL);
-        return { cost: add(multiply(text, scale(size(first), REGEX)), all) };
-      }
-      case 'contains_string':
-        return { cost: add(multiply(scale(size(target), TRAVERSAL), scale(size(first), TRAVERSAL)), all) };
-      case 'logical_or':
-      case 'logical_and':
-        return { cost: { min: a?.min ?? 0, max: all.max } };
-      case 'conditional': {
-        if (!a || !b || !c || !second || !third) break;
-        const entry = unionEntries(this.#entry(second.expr), this.#entry(third.expr));
-        if (entry) this.#entries.set(call.id, entry);
-        return { cost: add(a, union(b, c)), size: union(size(second), size(third)) };
-      }
-      case 'add_string':
-      case 'add_bytes':
-      case 'add_list': {
-        if (!first || !second) break;
-        const result = add(size(first), size(second));
-        const entry = unionEntries(this.#entry(first.expr), this.#entry(second.expr));
-        if (entry) this.#entries.set(call.id, entry);
-        return { cost: add(overload === 'add_list' ? fixed(1) : scale(result, TRAVERSAL), all), size: result };
-      }
-    }
-    if (comparing.has(overload)) {
-      const max = Math.min(size(first).max, size(second).max);
-      return { cost: add(scale({ min: max > 0 ? 1 : 0, max }, TRAVERSAL), all) };
-    }
-    return { cost: add(fixed(1), all) };
-  }
-
-  #comprehension(expr: ComprehensionExpr): Estimate {
-    let sum = add(this.cost(expr.range), this.cost(expr.init));
-    const initSize = this.#size(expr.init);
-    const initEntry = this.#entry(expr.init);
-    this.#push(expr.accuVar, {
-      path: this.#path(expr.init),
-      ...(initSize && { size: initSize }),
-      ...(initEntry && { entry: initEntry }),
-    });
-    const entry = this.#entry(expr.range);
-    const isList = (entry?.container ?? this.#type(expr.range).kind) === 'list';
-    const path = this.#path(expr.range);
-    const key: Local = { path: [...path, isList ? '@indices' : '@keys'], ...(entry && { size: entry.key }) };
-    const value: Local = { path: [...path, isList ? '@items' : '@values'], ...(entry && { size: entry.value }) };
-    const vars: [string, Local][] =
-      expr.iterVar2 === undefined
-        ? [[expr.iterVar, isList ? value : key]]
-        : [
-            [expr.iterVar, key],
-            [expr.iterVar2, value],
-          ];
-    for (const [name, local] of vars) this.#push(name, local);
-    const loop = add(this.cost(expr.condition), this.cost(expr.step));
-    for (const [name] of vars) this.#pop(name);
-    sum = add(sum, this.cost(expr.result));
-    this.#pop(expr.accuVar);
-    const count = this.#sizeOrUnknown(expr.range);
-    if (expr.init.kind === 'literal') {
-      const size = this.#size(expr.init);
-      if (size) this.#computed.set(expr.id, size);
-    } else if (expr.init.kind === 'list' || expr.init.kind === 'map') {
-      this.#computed.set(expr.id, count);
-      const stepEntry = this.#entry(expr.step);
-      if (stepEntry) this.#entries.set(expr.id, stepEntry);
-    }
-    return add(sum, multiply(count, loop));
-  }
-
-  #binding(expr: ComprehensionExpr): Estimate {
-    const sum = add(this.cost(expr.range), this.cost(expr.init));
-    const size = this.#size(expr.init);
-    const entry = this.#entry(expr.init);
-    this.#push(expr.accuVar, { path: this.#path(expr.init), ...(size && { size }), ...(entry && { entry }) });
-    const result = this.cost(expr.result);
-    this.#pop(expr.accuVar);
-    this.#copySizes(expr, expr.result);
-    return add(sum, result);
-  }
-
-  #copySizes(to: Expr, from: Expr): void {
-    const size = this.#size(from);
-    if (size) this.#computed.set(to.id, size);
-    const entry = this.#entry(from);
-    if (entry) this.#entries.set(to.id, entry);
-  }
-
-  #sizeOrUnknown(expr: Expr): Estimate {
-    return this.#size(expr) ?? UNKNOWN;
-  }
-
-  /** Of an argument, or of the elements of one. */
-  #nodeSize(node: CostNode): Estimate {
-    return node.size ?? this.#sizes.size(node.path, node.type) ?? UNKNOWN;
-  }
-
-  #size(expr: Expr): Estimate | undefined {
-    const known = this.#computed.get(expr.id) ?? literalSize(expr);
-    if (known) return known;
-    const given = this.#sizes.size(this.#path(expr), this.#type(expr));
-    if (given) {
-      this.#computed.set(expr.id, given);
-      return given;
-    }
-    if (isScalar(this.#type(expr))) return fixed(1);
-    return expr.kind === 'ident' ? this.#local(expr.name)?.size : undefined;
-  }
-
-  #entry(expr: Expr): EntrySize | undefined {
-    return this.#entries.get(expr.id) ?? (expr.kind === 'ident' ? this.#local(expr.name)?.entry : undefined);
-  }
-}
-
-const comparing = new Set([
-  ...['less', 'greater', 'less_equals', 'greater_equals'].flatMap((name) => [`${name}_string`, `${name}_bytes`]),
-  ...['equals', 'not_equals'],
-]);
-
-/** What a union of nothing starts from. */
-const emptyUnion = (of: readonly unknown[]): Estimate => ({ min: of.length === 0 ? 0 : MAX_ESTIMATE, max: 0 });
-
-function unionEntries(a: EntrySize | undefined, b: EntrySize | undefined): EntrySize | undefined {
-  return a && b && { container: a.container, key: union(a.key, b.key), value: union(a.value, b.value) };
-}
-
-function isBinding({ range, condition, accuVar }: ComprehensionExpr): boolean {
-  const empty = range.kind === 'list' && range.elements.length === 0;
-  return empty && condition.kind === 'literal' && condition.value === false && accuVar !== '__result__';
-}
-
-function literalSize(expr: Expr): Estimate | undefined {
-  if (expr.kind === 'list') return fixed(expr.elements.length);
-  if (expr.kind === 'map') return fixed(expr.entries.length);
-  if (expr.kind !== 'literal') return undefined;
-  if (typeof expr.value === 'string') return fixed(stringSize(expr.value));
-  return fixed(expr.value instanceof Uint8Array ? expr.value.length : 1);
-}
+const scalarKinds: ReadonlySet<TypeKind> = new Set(['bool', 'double', 'duration', 'int', 'timestamp', 'uint']);
 
 function isScalar(type: CelType): boolean {
-  const inner = unwrapOptional(type);
-  if (inner) return isScalar(inner);
-  return ['bool', 'double', 'duration', 'int', 'timestamp', 'uint'].includes(type.kind);
+  const content = unwrapOptional(type);
+  return content ? isScalar(content) : scalarKinds.has(type.kind);
+}
+
+/** The bounds that follow from a node's form, with the size filled in from the schema or the type. */
+function analyze(expr: Expr, scope: Scope): Operand {
+  const { cost, size, entry, path = [] } = boundsOf(expr, scope);
+  const type = scope.ast.types.get(expr.id) ?? DYN;
+  const local = expr.kind === 'ident' ? scope.locals.get(expr.name) : undefined;
+  const known = size ?? scope.sizes.size(path, type) ?? (isScalar(type) ? fixed(1) : local?.size);
+  return { expr, type, cost, path, entry, size: known };
+}
+
+function boundsOf(expr: Expr, scope: Scope): Bounds {
+  const all = (parts: readonly Expr[]) => parts.map((part) => analyze(part, scope));
+  switch (expr.kind) {
+    case 'literal': {
+      const { value } = expr;
+      const length = typeof value === 'string' ? stringSize(value) : value instanceof Uint8Array ? value.length : 1;
+      return { cost: fixed(0), size: fixed(length) };
+    }
+    case 'ident': {
+      const local = scope.locals.get(expr.name);
+      return { cost: READ_COST, path: local ? local.path : [expr.name], entry: local?.entry };
+    }
+    case 'select': {
+      // A variable with dots in its name.
+      if (scope.ast.references.has(expr.id)) return { cost: READ_COST };
+      const { cost, path, type } = analyze(expr.operand, scope);
+      if (expr.testOnly) return { cost };
+      const charged = type.kind === 'map' || type.kind === 'struct';
+      return { cost: charged ? add(cost, READ_COST) : cost, path: [...path, expr.field] };
+    }
+    case 'list': {
+      const items = all(expr.elements);
+      const entry = { container: 'list', key: fixed(1), value: sizeRange(items) } as const;
+      return { cost: total(items, LIST_COST), size: fixed(items.length), entry };
+    }
+    case 'map': {
+      const keys = all(expr.entries.map(({ key }) => key));
+      const values = all(expr.entries.map(({ value }) => value));
+      const entry = { container: 'map', key: sizeRange(keys), value: sizeRange(values) } as const;
+      return { cost: total([...keys, ...values], MAP_COST), size: fixed(keys.length), entry };
+    }
+    case 'struct':
+      return { cost: total(all(expr.fields.map(({ value }) => value)), STRUCT_COST) };
+    case 'call':
+      return callBounds(expr, scope);
+    case 'comprehension':
+      return comprehensionBounds(expr, scope);
+  }
+}
+
+function callBounds(call: CallExpr, scope: Scope): Bounds {
+  const reference = scope.ast.references.get(call.id);
+  if (reference?.kind !== 'function') return { cost: fixed(0) };
+  const { name } = reference.declaration;
+  const receiver = reference.member && call.target ? analyze(call.target, scope) : undefined;
+  const args = call.args.map((arg) => analyze(arg, scope));
+  const operands = receiver ? [receiver, ...args] : args;
+  if (name === 'dyn') return { cost: total(args, fixed(1)), size: args[0]?.size, entry: args[0]?.entry };
+
+  const sizeOf = (node: CostNode) => node.size ?? scope.sizes.size(node.path, node.type) ?? UNKNOWN;
+  // With a dyn operand, any of several overloads may run.
+  const outcomes = reference.overloads.map(
+    (overload): Bounds =>
+      estimateLibraryCall(name, overload, receiver, args, sizeOf) ?? estimateOperator(overload, operands),
+  );
+  const own = outcomes.reduce((a, b) => ({
+    cost: union(a.cost, b.cost),
+    size: a.size && b.size ? union(a.size, b.size) : (a.size ?? b.size),
+    entry: b.entry ?? a.entry,
+    path: b.path ?? a.path,
+  }));
+  return { ...own, cost: add(own.cost, operandCost(name, operands)) };
+}
+
+/** Short-circuiting operators do not evaluate all of their operands. */
+function operandCost(name: string, operands: readonly Bounds[]): Estimate {
+  const [first = fixed(0), ...others] = operands.map(({ cost }) => cost);
+  if (name === '_?_:_') return add(first, others.reduce(union));
+  const all = total(operands);
+  return name === '_&&_' || name === '_||_' ? { min: first.min, max: all.max } : all;
+}
+
+function comprehensionBounds(expr: ComprehensionExpr, scope: Scope): Bounds {
+  const range = analyze(expr.range, scope);
+  const init = analyze(expr.init, scope);
+  const after: Scope = { ...scope, locals: new Map(scope.locals).set(expr.accuVar, init) };
+  const result = analyze(expr.result, after);
+  const once = total([range, init, result]);
+  // cel.bind expands to a loop that never runs.
+  const neverRuns = expr.condition.kind === 'literal' && expr.condition.value === false;
+  if (neverRuns) return { cost: once, size: result.size, entry: result.entry };
+
+  const loop: Scope = { ...scope, locals: new Map([...after.locals, ...iterators(expr, range)]) };
+  const step = analyze(expr.step, loop);
+  const count = range.size ?? UNKNOWN;
+  const cost = add(once, multiply(count, total([analyze(expr.condition, loop), step])));
+  const collects = expr.init.kind === 'list' || expr.init.kind === 'map';
+  return collects ? { cost, size: count, entry: step.entry } : { cost, size: init.size };
+}
+
+function iterators({ iterVar, iterVar2 }: ComprehensionExpr, { path, entry, type }: Operand): Scope['locals'] {
+  const isList = (entry?.container ?? type.kind) === 'list';
+  const key = { path: [...path, isList ? '@indices' : '@keys'], size: entry?.key };
+  const value = { path: [...path, isList ? '@items' : '@values'], size: entry?.value };
+  const locals = new Map([[iterVar, isList && iterVar2 === undefined ? value : key]]);
+  return iterVar2 === undefined ? locals : locals.set(iterVar2, value);
 }

@@ -7,13 +7,23 @@ export interface Estimate {
   readonly max: number;
 }
 
-/** Something a call is made on. */
+/** What is known about an expression without evaluating it. */
+export interface Bounds {
+  readonly cost: Estimate;
+  /** The size of the value. */
+  readonly size?: Estimate | undefined;
+  readonly entry?: EntrySize | undefined;
+  /** The steps from a variable to the value, if it is part of one. */
+  readonly path?: readonly string[] | undefined;
+}
+
+/** An operand of a call. */
 export interface CostNode {
   /** From a variable to it; empty where it is no such thing. */
   readonly path: readonly string[];
   readonly type: CelType;
   readonly expr: Expr;
-  readonly size?: Estimate;
+  readonly size?: Estimate | undefined;
 }
 
 /** What is known of the elements of a list, or the keys and values of a map. */

@@ -11,7 +11,6 @@ import type { Issue } from './issues.ts';
 import { type Token, type TokenType, tokenize } from './lexer.ts';
 import { unescapeBytes, unescapeString } from './literals.ts';
 import { expandMacro, type MacroNames, type NodeMaker } from './macros.ts';
-import { syntaxIssues } from './syntax-errors.ts';
 import { CelDouble, CelUint, intFromBigInt, MAX_INT, MAX_UINT, type Value } from './values.ts';
 
 /** Kubernetes allows expressions of this many characters. */
@@ -43,12 +42,25 @@ export function parse(source: string, macros: MacroNames): Parsed {
   } catch (error) {
     if (error instanceof TooDeep) return { issues: [...issues, { message: error.message }] };
     if (!(error instanceof Unexpected)) throw error;
-    return { issues: [...issues, ...syntaxIssues(source, tokens)] };
+    return { issues: [...issues, { message: error.message, offset: error.offset }] };
   }
 }
 
-/** A token that has no place where it stands: the words for it come from syntax-errors.ts. */
-class Unexpected extends Error {}
+/** Parsing stops at the first syntax error. Clients look for the prefix "Syntax error". */
+class Unexpected extends Error {
+  readonly offset: number;
+
+  constructor(found: Token, expected: string) {
+    super(`Syntax error: unexpected ${tokenName(found.type, found.text)}, expected ${expected}`);
+    this.offset = found.offset;
+  }
+}
+
+function tokenName(type: TokenType, text: string = type): string {
+  if (type === 'EOF') return 'end of expression';
+  return `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"')}'`;
+}
+
 class TooDeep extends Error {}
 
 type Binary = { readonly precedence: number; readonly name: string };
@@ -124,8 +136,8 @@ class Parser implements NodeMaker {
   }
 
   #expect(type: TokenType): Token {
-    if (this.#next.type !== type) throw new Unexpected();
-    return this.#take();
+    if (this.#next.type === type) return this.#take();
+    throw new Unexpected(this.#next, type === 'IDENTIFIER' ? 'an identifier' : tokenName(type));
   }
 
   #expr(): Expr {
@@ -242,9 +254,7 @@ class Parser implements NodeMaker {
     const token = this.#next;
     switch (token.type) {
       case 'IDENTIFIER':
-        return this.#name();
       case '.':
-        if (this.#peek(1) !== 'IDENTIFIER') throw new Unexpected();
         return this.#name();
       case '(': {
         this.#take();
@@ -335,7 +345,7 @@ class Parser implements NodeMaker {
     const sign = this.#accept('-') ? '-' : '';
     const token = this.#next;
     const numeric = token.type === 'NUM_INT' || token.type === 'NUM_FLOAT';
-    if (sign && !numeric) throw new Unexpected();
+    if (sign && !numeric) throw new Unexpected(token, 'a number');
     const made = (value: Value): Expr => ({ kind: 'literal', id: this.id(start), value });
     switch (token.type) {
       case 'NUM_INT': {
@@ -370,7 +380,7 @@ class Parser implements NodeMaker {
         this.#take();
         return made(null);
       default:
-        throw new Unexpected();
+        throw new Unexpected(token, 'an expression');
     }
   }
 

@@ -129,9 +129,9 @@ describe('what does not compile', () => {
     ['x.y', "ERROR: <input>:1:2: type 'int' does not support field selection\n | x.y\n | .^"],
     ['[1, "a"]', "ERROR: <input>:1:5: expected type 'int' but found 'string'\n | [1, \"a\"]\n | ....^"],
     ['"a".matches("(")', 'ERROR: <input>:1:13: invalid matches argument\n | "a".matches("(")\n | ............^'],
-    ['x y', "ERROR: <input>:1:3: Syntax error: extraneous input 'y' expecting <EOF>\n | x y\n | ..^"],
-    ['(x', "ERROR: <input>:1:3: Syntax error: missing ')' at '<EOF>'\n | (x\n | ..^"],
-    ['x..y', "ERROR: <input>:1:3: Syntax error: no viable alternative at input '..'\n | x..y\n | ..^"],
+    ['x y', "ERROR: <input>:1:3: Syntax error: unexpected 'y', expected end of expression\n | x y\n | ..^"],
+    ['(x', "ERROR: <input>:1:3: Syntax error: unexpected end of expression, expected ')'\n | (x\n | ..^"],
+    ['x..y', "ERROR: <input>:1:3: Syntax error: unexpected '.', expected an identifier\n | x..y\n | ..^"],
     [
       "'ö' + x",
       "ERROR: <input>:1:5: found no matching overload for '_+_' applied to '(string, int)'\n | 'ö' + x\n | .．..^",

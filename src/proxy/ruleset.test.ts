@@ -222,7 +222,10 @@ describe('from outside', () => {
     const status = { loadBalancer: { ingress: [{ ip: '198.51.100.8' }] } };
     const { metadata } = makeService('web', {});
     const held = (holder: string) =>
-      make({ type: 'LoadBalancer' }, [here], { status, metadata: { ...metadata, annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: holder } } });
+      make({ type: 'LoadBalancer' }, [here], {
+        status,
+        metadata: { ...metadata, annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: holder } },
+      });
     expect(held('here').elements.has(elementKey('held-ips', '198.51.100.8'))).toBe(true);
     // The nodes' own addresses have more to do.
     expect(held('').elements.has(elementKey('held-ips', '198.51.100.8'))).toBe(false);

@@ -12,33 +12,25 @@ const units: Readonly<Record<string, bigint>> = {
   h: 3_600_000_000_000n,
 };
 
+/** A number and its unit. Any part may be empty, so the matches cover the whole text. */
+const TERM = /(?!$)([0-9]*)(?:\.([0-9]*))?([^0-9.]*)/g;
+/** Digits of a fraction that count. */
+const PRECISION = 18;
+
 /** Nanoseconds. Throws in the words of Go's time.ParseDuration. */
 export function parseDuration(text: string): bigint {
-  const invalid = () => new Error(`time: invalid duration ${quote(text)}`);
-  let rest = text;
-  let negative = false;
-  if (rest[0] === '-' || rest[0] === '+') {
-    negative = rest[0] === '-';
-    rest = rest.slice(1);
-  }
-  if (rest === '0') return 0n;
-  if (rest === '') throw invalid();
-  let total = 0n;
-  while (rest !== '') {
-    const number = /^([0-9]*)(?:\.([0-9]*))?/.exec(rest);
-    const [all = '', whole = '', fraction = ''] = number ?? [];
-    if (whole === '' && fraction === '') throw invalid();
-    rest = rest.slice(all.length);
-    const unit = /^[^0-9.]+/.exec(rest)?.[0];
-    if (unit === undefined) throw new Error(`time: missing unit in duration ${quote(text)}`);
+  const fail = (problem: string) => new Error(`time: ${problem} ${quote(text)}`);
+  const terms = text.replace(/^[+-]/, '');
+  if (terms === '0') return 0n;
+  const amounts = Array.from(terms.matchAll(TERM), ([, whole = '', fraction = '', unit = '']) => {
+    if (whole + fraction === '') throw fail('invalid duration');
     const scale = Object.hasOwn(units, unit) ? units[unit] : undefined;
-    if (scale === undefined) throw new Error(`time: unknown unit ${quote(unit)} in duration ${quote(text)}`);
-    rest = rest.slice(unit.length);
-    const digits = fraction.slice(0, 18);
-    total += BigInt(whole || '0') * scale + (BigInt(digits || '0') * scale) / 10n ** BigInt(digits.length);
-    if (total > 2n ** 63n - 1n) throw invalid();
-  }
-  return negative ? -total : total;
+    if (scale === undefined) throw fail(`${unit ? `unknown unit ${quote(unit)}` : 'missing unit'} in duration`);
+    return (BigInt(whole + fraction.slice(0, PRECISION).padEnd(PRECISION, '0')) * scale) / 10n ** BigInt(PRECISION);
+  });
+  const total = amounts.reduce((sum, amount) => sum + amount, 0n);
+  if (amounts.length === 0 || BigInt.asIntN(64, total) !== total) throw fail('invalid duration');
+  return text.startsWith('-') ? -total : total;
 }
 
 /** "1h0m0s", "1.5s", "300ms": as time.Duration.String writes nanoseconds. */
@@ -62,28 +54,29 @@ export function formatDuration(nanoseconds: bigint): string {
   return `${sign}${minutes / 60n}h${minutes % 60n}m${seconds}s`;
 }
 
-/** Milliseconds as tables show ages: at most two units, and "<invalid>" for what is yet to come. */
-export function humanDuration(ms: number): string {
-  const seconds = Math.trunc(ms / 1000);
-  if (seconds < -1) return '<invalid>';
-  if (seconds < 0) return '0s';
-  if (seconds < 120) return `${seconds}s`;
-  const minutes = Math.trunc(seconds / 60);
-  if (minutes < 10) return seconds % 60 === 0 ? `${minutes}m` : `${minutes}m${seconds % 60}s`;
-  if (minutes < 180) return `${minutes}m`;
-  const hours = Math.trunc(seconds / 3600);
-  if (hours < 8) return minutes % 60 === 0 ? `${hours}h` : `${hours}h${minutes % 60}m`;
-  if (hours < 48) return `${hours}h`;
-  const days = Math.trunc(hours / 24);
-  if (hours < 192) return hours % 24 === 0 ? `${days}d` : `${days}d${hours % 24}h`;
-  if (hours < 24 * 365 * 2) return `${days}d`;
-  const years = Math.trunc(hours / 24 / 365);
-  if (hours < 24 * 365 * 8) {
-    const rest = days % 365;
-    return rest === 0 ? `${years}y` : `${years}y${rest}d`;
-  }
-  return `${Math.min(years, MAX_YEARS)}y`;
-}
+const unitSeconds = { s: 1, m: 60, h: 3600, d: 86_400, y: 365 * 86_400 } as const;
+type AgeUnit = keyof typeof unitSeconds;
 
-/** Go's durations end there. */
-const MAX_YEARS = 292;
+/** The units in which kubectl shows an age, by upper bound in seconds. */
+const ageFormats: readonly { readonly below: number; readonly major: AgeUnit; readonly minor?: AgeUnit }[] = [
+  { below: 2 * unitSeconds.m, major: 's' },
+  { below: 10 * unitSeconds.m, major: 'm', minor: 's' },
+  { below: 3 * unitSeconds.h, major: 'm' },
+  { below: 8 * unitSeconds.h, major: 'h', minor: 'm' },
+  { below: 2 * unitSeconds.d, major: 'h' },
+  { below: 8 * unitSeconds.d, major: 'd', minor: 'h' },
+  { below: 2 * unitSeconds.y, major: 'd' },
+  { below: 8 * unitSeconds.y, major: 'y', minor: 'd' },
+];
+
+/** Go's durations end at 292 years. */
+const MAX_AGE = 292 * unitSeconds.y;
+
+/** Formats milliseconds for an AGE column. More than a second in the future is "<invalid>". */
+export function humanDuration(ms: number): string {
+  if (ms <= -2000) return '<invalid>';
+  const age = Math.min(Math.max(0, Math.trunc(ms / 1000)), MAX_AGE);
+  const { major = 'y', minor } = ageFormats.find(({ below }) => age < below) ?? {};
+  const rest = minor ? Math.trunc((age % unitSeconds[major]) / unitSeconds[minor]) : 0;
+  return `${Math.trunc(age / unitSeconds[major])}${major}${rest > 0 ? `${rest}${minor}` : ''}`;
+}

@@ -107,28 +107,23 @@ function mergeLists(shape: ListShape, live: readonly unknown[], config: readonly
   const isApplied = new Set(applied);
   const before = new Map<string, unknown>();
   for (const [i, step] of mine.entries()) before.set(step, before.has(step) ? undefined : live[i]);
-  const shared = applied.filter((step) => before.has(step));
-  const merged = new Set<string>();
   const out: unknown[] = [];
-  let next = 0;
-  for (let l = 0, r = 0; l < mine.length || r < applied.length; ) {
-    const other = mine[l];
-    const step = applied[r];
-    if (other !== undefined && !isApplied.has(other)) {
-      out.push(live[l++]);
-      continue;
-    }
-    if (other !== undefined && other !== step && next < shared.length && other !== shared[next]) {
-      // Its place is where the configuration has it.
-      l++;
-      continue;
-    }
-    if (other !== undefined && (other === step || merged.has(other))) l++;
-    if (step === undefined) continue;
-    out.push(mergeValues(itemsOf(shape), before.get(step), config[r++]));
-    merged.add(step);
-    if (shared[next] === step) next++;
+  let kept = 0;
+  const keepLiveUpTo = (end: number) => {
+    for (; kept < end; kept++) if (!isApplied.has(mine[kept] ?? '')) out.push(live[kept]);
+  };
+  // New elements stay directly in front of the next element that both lists have.
+  let run: unknown[] = [];
+  for (const [i, step] of applied.entries()) {
+    run.push(mergeValues(itemsOf(shape), before.get(step), config[i]));
+    if (!before.has(step)) continue;
+    const anchor = mine.indexOf(step, kept);
+    keepLiveUpTo(anchor < 0 ? live.length : anchor);
+    for (const item of run) out.push(item);
+    run = [];
   }
+  keepLiveUpTo(live.length);
+  for (const item of run) out.push(item);
   return out.length === live.length && out.every((item, i) => item === live[i]) ? live : out;
 }
 

@@ -36,7 +36,9 @@ export function hedge<C, T>(
     const fail = () => {
       finish();
       reject(
-        signal?.reason ?? firstError ?? new Error(`no response from ${candidates.join(', ')} within ${timeoutMs / 1000} s`),
+        signal?.reason ??
+          firstError ??
+          new Error(`no response from ${candidates.join(', ')} within ${timeoutMs / 1000} s`),
       );
     };
     const start = () => {

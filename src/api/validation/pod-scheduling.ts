@@ -19,7 +19,11 @@ export function checkTaintEffect(effect: string, path: Path, found: FieldErrorLi
 }
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/ */
-export function checkTolerations(tolerations: readonly Toleration[] | undefined, path: Path, found: FieldErrorList): void {
+export function checkTolerations(
+  tolerations: readonly Toleration[] | undefined,
+  path: Path,
+  found: FieldErrorList,
+): void {
   tolerations?.forEach(({ key, operator = '', value = '', effect, tolerationSeconds }, i) => {
     const at = path.index(i);
     if (key) checkQualifiedName(key, at.child('key'), found);

@@ -140,7 +140,13 @@ export function checkResources(
 const limitOf = ({ limits = {} }: Pick<ResourceRequirements, 'limits'>, name: string): string | undefined =>
   Object.hasOwn(limits, name) ? limits[name] : undefined;
 
-function checkAgainstLimit(name: string, amount: string, limit: string | undefined, path: Path, found: FieldErrorList): void {
+function checkAgainstLimit(
+  name: string,
+  amount: string,
+  limit: string | undefined,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const at = path.child('requests');
   if (limit === undefined) {
     if (mayOvercommit(name)) return;

@@ -1,7 +1,7 @@
 import type { Container, EphemeralContainer, Pod } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
-import { mutableOf, objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
+import { admissionForbidden, mutableOf, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const lists = ['initContainers', 'containers', 'ephemeralContainers'] as const;

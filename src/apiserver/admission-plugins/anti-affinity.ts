@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { objectOf, admissionForbidden } from '../admission/readers.ts';
+import { admissionForbidden, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const hostname = 'kubernetes.io/hostname';

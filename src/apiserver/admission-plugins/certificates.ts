@@ -4,7 +4,7 @@ import { groups } from '../../component-base/authentication/users.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509.ts';
-import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
+import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 
@@ -50,7 +50,10 @@ function signerCheck(
       if (!concerns(request)) return;
       const { signerName } = oldObjectOf<CertificateSigningRequest>(request).spec;
       if (!(await maySign(request, authorizer, verb, signerName)))
-        throw admissionForbidden(request, `user not permitted to ${verb} requests with signerName ${quote(signerName)}`);
+        throw admissionForbidden(
+          request,
+          `user not permitted to ${verb} requests with signerName ${quote(signerName)}`,
+        );
     },
   };
 }

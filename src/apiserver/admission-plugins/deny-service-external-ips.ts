@@ -1,5 +1,5 @@
 import type { Service } from '../../api/core/v1.gen.ts';
-import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
+import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**

@@ -6,7 +6,7 @@ import type { Clock } from '../../utils/clock.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
-import { mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
+import { admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const name = 'ImagePolicyWebhook';

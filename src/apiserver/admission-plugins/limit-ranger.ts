@@ -2,7 +2,7 @@ import type { Container, LimitRange, LimitRangeItem, PersistentVolumeClaim, Pod 
 import { containerTotals, quantityOf, type ResourceList } from '../../api/pod-resources.ts';
 import type { Mutable } from '../../api/resource.ts';
 import { canonicalQuantity, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
-import { type AdmissionReaders, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const annotation = 'kubernetes.io/limit-ranger';
@@ -37,7 +37,8 @@ export function limitRanger(readers: Pick<AdmissionReaders, 'limitRanges'>): Adm
             ? podProblems(objectOf<Pod>(request), range)
             : claimProblems(objectOf<PersistentVolumeClaim>(request), range);
         const once = [...new Set(problems)];
-        if (once.length) throw admissionForbidden(request, once.length === 1 ? (once[0] ?? '') : `[${once.join(', ')}]`);
+        if (once.length)
+          throw admissionForbidden(request, once.length === 1 ? (once[0] ?? '') : `[${once.join(', ')}]`);
       }
     },
   };

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
-import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
+import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /** The features that updates of pods may need of their node, and which do. */

@@ -1,7 +1,7 @@
 import type { Container, Pod, ProjectedVolumeSource, Volume } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { quote } from '../../schema/quote.ts';
-import { type AdmissionReaders, objectOf, admissionForbidden } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, objectOf } from '../admission/readers.ts';
 import type { AdmissionRequest } from '../interfaces/admission.ts';
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
@@ -20,11 +20,17 @@ export function checkMirrorPod(request: AdmissionRequest, node: string, readers:
     throw admissionForbidden(request, `node ${quoted} can only create pods with spec.nodeName set to itself`);
   const [owner, another] = metadata.ownerReferences ?? [];
   if (another)
-    throw admissionForbidden(request, `node ${quoted} can only create pods with a single owner reference set to itself`);
+    throw admissionForbidden(
+      request,
+      `node ${quoted} can only create pods with a single owner reference set to itself`,
+    );
   if (owner?.apiVersion !== 'v1' || owner.kind !== 'Node' || owner.name !== node)
     throw admissionForbidden(request, `node ${quoted} can only create pods with an owner reference set to itself`);
   if (!owner.controller)
-    throw admissionForbidden(request, `node ${quoted} can only create pods with a controller owner reference set to itself`);
+    throw admissionForbidden(
+      request,
+      `node ${quoted} can only create pods with a controller owner reference set to itself`,
+    );
   if (owner.blockOwnerDeletion)
     throw admissionForbidden(request, `node ${quoted} must not set blockOwnerDeletion on an owner reference`);
   const itself = readers.node(node);
@@ -32,7 +38,8 @@ export function checkMirrorPod(request: AdmissionRequest, node: string, readers:
   if (owner.uid !== itself.metadata.uid)
     throw admissionForbidden(request, `node ${node} UID mismatch: expected ${owner.uid} got ${itself.metadata.uid}`);
   const referred = referredObjects(pod);
-  if (referred !== undefined) throw admissionForbidden(request, `node ${quoted} can not create pods that reference ${referred}`);
+  if (referred !== undefined)
+    throw admissionForbidden(request, `node ${quoted} can not create pods that reference ${referred}`);
 }
 
 /** The first sort of API objects that a pod needs; undefined where it needs none. */

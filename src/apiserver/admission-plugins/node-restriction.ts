@@ -8,7 +8,7 @@ import { groups } from '../../component-base/authentication/users.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509.ts';
-import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
+import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import { nodeNameOf } from '../authorization/node.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { checkMirrorPod } from './node-restriction-mirror-pods.ts';
@@ -102,10 +102,14 @@ function checkPod(request: AdmissionRequest, node: string, { readers }: NodeRest
 }
 
 function checkPodStatus(request: AdmissionRequest, node: string): void {
-  if (request.operation !== 'UPDATE') throw admissionForbidden(request, `unexpected operation ${quote(request.operation)}`);
+  if (request.operation !== 'UPDATE')
+    throw admissionForbidden(request, `unexpected operation ${quote(request.operation)}`);
   const [pod, old] = [objectOf<Pod>(request), oldObjectOf<Pod>(request)];
   if (old.spec.nodeName !== node)
-    throw admissionForbidden(request, `node ${quote(node)} can only update pod status for pods with spec.nodeName set to itself`);
+    throw admissionForbidden(
+      request,
+      `node ${quote(node)} can only update pod status for pods with spec.nodeName set to itself`,
+    );
   if (!isDeepStrictEqual({ ...pod.metadata.labels }, { ...old.metadata.labels }))
     throw admissionForbidden(request, `node ${quote(node)} cannot update labels through pod status`);
   const claims = ({ status }: Pod) =>
@@ -121,19 +125,30 @@ function checkNode(request: AdmissionRequest, node: string): void {
   const { operation, target } = request;
   const object = request.object ? objectOf<Node>(request) : undefined;
   const name = target.name || object?.metadata.name || '';
-  if (name !== node) throw admissionForbidden(request, `node ${quote(node)} is not allowed to modify node ${quote(name)}`);
+  if (name !== node)
+    throw admissionForbidden(request, `node ${quote(node)} is not allowed to modify node ${quote(name)}`);
   if (!object) return;
   const old = request.oldObject ? oldObjectOf<Node>(request) : undefined;
   const source = object.spec?.configSource;
   if (operation === 'CREATE') {
-    if (source) throw admissionForbidden(request, `node ${quote(node)} is not allowed to create pods with a non-nil configSource`);
+    if (source)
+      throw admissionForbidden(
+        request,
+        `node ${quote(node)} is not allowed to create pods with a non-nil configSource`,
+      );
     const forbidden = changedLabels(object, undefined);
     if (forbidden.length)
-      throw admissionForbidden(request, `node ${quote(node)} is not allowed to set the following labels: ${forbidden.join(', ')}`);
+      throw admissionForbidden(
+        request,
+        `node ${quote(node)} is not allowed to set the following labels: ${forbidden.join(', ')}`,
+      );
   }
   if (operation !== 'UPDATE' || !old) return;
   if (source && !isDeepStrictEqual(source, old.spec?.configSource))
-    throw admissionForbidden(request, `node ${quote(node)} is not allowed to update configSource to a new non-nil configSource`);
+    throw admissionForbidden(
+      request,
+      `node ${quote(node)} is not allowed to update configSource to a new non-nil configSource`,
+    );
   const taints = ({ spec }: Node) =>
     (spec?.taints ?? []).map(({ key, value = '', effect, timeAdded }) => [key, value, effect, timeAdded]);
   if (!isDeepStrictEqual(taints(object), taints(old)))
@@ -165,7 +180,8 @@ function isForbiddenLabel(key: string): boolean {
 
 function checkClaim(request: AdmissionRequest, node: string): void {
   if (request.target.subresource !== 'status') throw admissionForbidden(request, 'may only update PVC status');
-  if (request.operation !== 'UPDATE') throw admissionForbidden(request, `unexpected operation ${quote(request.operation)}`);
+  if (request.operation !== 'UPDATE')
+    throw admissionForbidden(request, `unexpected operation ${quote(request.operation)}`);
   const fixed = ({ metadata, ...rest }: KubeObject & { readonly status?: object }) => {
     const { resourceVersion: _, managedFields: __, ...others } = metadata;
     const status = Object.entries(rest.status ?? {}).filter(([field]) => !kubeletFields.has(field));

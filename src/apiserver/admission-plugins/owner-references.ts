@@ -77,7 +77,10 @@ export function ownerReferencesPermissionEnforcement(
         name,
       });
       if (!may.allowed)
-        throw admissionForbidden(request, `cannot set an ownerRef on a resource you can't delete: ${because(may.reason)}`);
+        throw admissionForbidden(
+          request,
+          `cannot set an ownerRef on a resource you can't delete: ${because(may.reason)}`,
+        );
     }
     const blocking = newlyBlocking(now, before);
     if (blocking.length === 0) return;

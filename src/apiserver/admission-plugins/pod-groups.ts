@@ -1,6 +1,6 @@
 import type { PodGroup } from '../../api/scheduling/v1alpha2.gen.ts';
 import { quote } from '../../schema/quote.ts';
-import { type AdmissionReaders, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 const FINALIZER = 'scheduling.k8s.io/podgroup-protection';

@@ -4,7 +4,7 @@ import { labelValueProblems, qualifiedNameProblems } from '../../api/names.ts';
 import { ConfigError } from '../../component-base/config-file/read.ts';
 import { aggregate, fieldErrors, Path } from '../../schema/field-error.ts';
 import { isJsonObject } from '../../schema/json.ts';
-import { type AdmissionReaders, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 const annotation = 'scheduler.alpha.kubernetes.io/node-selector';

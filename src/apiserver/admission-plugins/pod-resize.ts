@@ -3,7 +3,7 @@ import { ApiError } from '../../api/errors.ts';
 import { podTotals, quantityOf, type ResourceList } from '../../api/pod-resources.ts';
 import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
-import { objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
+import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /**

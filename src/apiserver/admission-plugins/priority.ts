@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { PriorityClass } from '../../api/scheduling/v1.gen.ts';
-import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { RuntimeClass } from '../../api/node/v1.gen.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
-import { type AdmissionReaders, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { mergeTolerations } from './tolerations.ts';
 
@@ -30,7 +30,10 @@ export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): A
       const fixed = found.overhead?.podFixed;
       if (fixed) {
         if (spec.overhead && !sameQuantities(spec.overhead, fixed))
-          throw admissionForbidden(request, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
+          throw admissionForbidden(
+            request,
+            "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead",
+          );
         spec.overhead = { ...fixed };
       }
       const { nodeSelector, tolerations } = found.scheduling ?? {};
@@ -52,7 +55,10 @@ export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): A
       const { overhead } = objectOf<Pod>(request).spec;
       if (!overhead || Object.keys(overhead).length === 0) return;
       if (!found?.overhead?.podFixed)
-        throw admissionForbidden(request, 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead');
+        throw admissionForbidden(
+          request,
+          'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead',
+        );
       if (!sameQuantities(overhead, found.overhead.podFixed))
         throw admissionForbidden(request, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
     },

@@ -2,7 +2,7 @@ import type { Container, Pod, ProjectedVolumeSource, ServiceAccount, VolumeProje
 import { errors } from '../../api/errors.ts';
 import type { Mutable } from '../../api/resource.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
-import { type AdmissionReaders, isTrue, mutableOf, objectOf, admissionForbidden } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, isTrue, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { ENFORCE_MOUNTABLE_SECRETS } from '../strategies/core/config.ts';
 
@@ -95,7 +95,10 @@ export function serviceAccount(
 
   function lookupError(request: AdmissionRequest, name: string) {
     const missing = errors.notFound({ group: '', resource: 'serviceaccount' }, name).message;
-    return admissionForbidden(request, `error looking up service account ${request.target.namespace}/${name}: ${missing}`);
+    return admissionForbidden(
+      request,
+      `error looking up service account ${request.target.namespace}/${name}: ${missing}`,
+    );
   }
 }
 

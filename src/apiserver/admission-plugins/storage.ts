@@ -2,7 +2,7 @@ import type { PersistentVolumeClaim } from '../../api/core/v1.gen.ts';
 import { defaultClass } from '../../api/default-class.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
-import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf, admissionForbidden } from '../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
@@ -66,7 +66,8 @@ export function persistentVolumeClaimResize(readers: Pick<AdmissionReaders, 'sto
       const wanted = claim.spec.resources?.requests?.storage;
       const had = old.spec.resources?.requests?.storage;
       if (!wanted || !had || compareQuantities(wanted, had) <= 0) return;
-      if (old.status.phase !== 'Bound') throw admissionForbidden(request, 'Only bound persistent volume claims can be expanded');
+      if (old.status.phase !== 'Bound')
+        throw admissionForbidden(request, 'Only bound persistent volume claims can be expanded');
       const name = storageClassOf(claim);
       if (!name || name !== storageClassOf(old) || !readers.storageClass(name)?.allowVolumeExpansion)
         throw admissionForbidden(

@@ -35,13 +35,13 @@ function isSuperset(wide: Toleration, narrow: Toleration): boolean {
 /** Both lists, without those that another one covers; of equal ones the first stays. */
 export function mergeTolerations(first: readonly Toleration[], second: readonly Toleration[]): Toleration[] {
   const all = [...first, ...second];
-  const merged: Toleration[] = [];
-  all.forEach((one, i) => {
-    if (merged.some((other) => isSuperset(other, one))) return;
-    if (all.slice(i + 1).some((other) => !same(one, other) && isSuperset(other, one))) return;
-    merged.push({ ...one });
-  });
-  return merged;
+  const isRedundant = (one: Toleration, i: number) =>
+    all.some((other, j) => {
+      if (!isSuperset(other, one)) return false;
+      // Of two that cover each other, exactly one stays.
+      return !isSuperset(one, other) || (same(one, other) ? j < i : j > i);
+    });
+  return all.filter((one, i) => !isRedundant(one, i)).map((one) => ({ ...one }));
 }
 
 /** Whether one of the list covers each toleration; a list of nothing allows everything. */

@@ -16,7 +16,7 @@ import type { SwaggerPart } from '../openapi/merge.ts';
 import { feedObjects } from '../resources/object-feed.ts';
 import { type Availability, checkDiscovery, serviceProblem } from './availability.ts';
 import { proxyRequest } from './proxy.ts';
-import { type JsonResponse, requestJson, type DiscoveredResource, fetchResources } from './remote-discovery.ts';
+import { type DiscoveredResource, fetchResources, type JsonResponse, requestJson } from './remote-discovery.ts';
 import { RemoteOpenApi } from './remote-openapi.ts';
 import { RemoteError, RemoteServer } from './remote-server.ts';
 

@@ -66,7 +66,12 @@ export interface JsonResponse {
 }
 
 /** What a server answers to a user, whatever its status. Rejects with a RemoteError. */
-export async function requestJson(server: RemoteServer, user: UserInfo, method: string, path: string): Promise<JsonResponse> {
+export async function requestJson(
+  server: RemoteServer,
+  user: UserInfo,
+  method: string,
+  path: string,
+): Promise<JsonResponse> {
   const signal = AbortSignal.timeout(ASK_MS);
   const answer = await server.ask({ method, path, headers: { accept: 'application/json' }, user, signal });
   let text: string;

@@ -19,11 +19,11 @@ export class AuditMetrics {
 
   constructor(registry: Registry) {
     this.#events = registry.counter('apiserver_audit_event_total', '[ALPHA] Audit events generated.');
-    this.#errors = registry.counter('apiserver_audit_error_total', '[ALPHA] Audit events that a backend failed to write.');
-    this.#levels = registry.counter(
-      'apiserver_audit_level_total',
-      '[ALPHA] Requests by audit policy level.',
+    this.#errors = registry.counter(
+      'apiserver_audit_error_total',
+      '[ALPHA] Audit events that a backend failed to write.',
     );
+    this.#levels = registry.counter('apiserver_audit_level_total', '[ALPHA] Requests by audit policy level.');
     this.#rejected = registry.counter(
       'apiserver_audit_requests_rejected_total',
       '[ALPHA] Requests rejected because the audit backend failed.',

@@ -41,7 +41,11 @@ export class LogBackend implements Backend {
   #text = '';
   #events: AuditEvent[] = [];
 
-  constructor(out: LineSink, options: { readonly format: LogFormat; readonly together: boolean }, losses: DroppedEvents) {
+  constructor(
+    out: LineSink,
+    options: { readonly format: LogFormat; readonly together: boolean },
+    losses: DroppedEvents,
+  ) {
     this.#out = out;
     this.#line = options.format === 'json' ? eventJson : eventLine;
     this.#together = options.together;

@@ -77,7 +77,9 @@ export class RotatingFile {
   #tidySoon(): void {
     this.#tidying = this.#tidying
       .then(() => this.#tidy())
-      .catch((error: unknown) => this.#options.log.error({ err: error }, 'Failed to remove or compress old audit logs'));
+      .catch((error: unknown) =>
+        this.#options.log.error({ err: error }, 'Failed to remove or compress old audit logs'),
+      );
   }
 
   async #tidy(): Promise<void> {

@@ -5,11 +5,11 @@ import { quote } from '../../schema/quote.ts';
 import { exponential, labelText, type Registry } from '../../utils/metrics.ts';
 import type { Authorizer, AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import {
+  type ImpersonatedUser,
   type ImpersonationMode,
   impersonateBy,
   impersonationModes,
   type Observe,
-  type ImpersonatedUser,
 } from './impersonation-modes.ts';
 
 const userHeader = 'impersonate-user';
@@ -120,7 +120,11 @@ const bounds = exponential(0.001, 2, 15);
 function metricsOf(registry: Registry) {
   const prefix = 'apiserver_impersonation';
   const attempts = registry.counter(`${prefix}_attempts_total`, '[ALPHA] Impersonation attempts.');
-  const took = registry.histogram(`${prefix}_attempts_duration_seconds`, '[ALPHA] Latency of impersonation attempts in seconds.', bounds);
+  const took = registry.histogram(
+    `${prefix}_attempts_duration_seconds`,
+    '[ALPHA] Latency of impersonation attempts in seconds.',
+    bounds,
+  );
   const asked = registry.counter(
     `${prefix}_authorization_attempts_total`,
     '[ALPHA] Authorization checks made for impersonation.',

@@ -302,9 +302,18 @@ function userOf(claims: Omit<Claims, 'user'>): UserInfo {
 
 function metricsOf(registry: Registry) {
   return {
-    legacy: registry.counter('serviceaccount_legacy_tokens_total', '[ALPHA] Uses of legacy service account tokens, which have no audience.'),
-    stale: registry.counter('serviceaccount_stale_tokens_total', '[ALPHA] Uses of stale projected service account tokens.'),
-    valid: registry.counter('serviceaccount_valid_tokens_total', '[ALPHA] Uses of valid projected service account tokens.'),
+    legacy: registry.counter(
+      'serviceaccount_legacy_tokens_total',
+      '[ALPHA] Uses of legacy service account tokens, which have no audience.',
+    ),
+    stale: registry.counter(
+      'serviceaccount_stale_tokens_total',
+      '[ALPHA] Uses of stale projected service account tokens.',
+    ),
+    valid: registry.counter(
+      'serviceaccount_valid_tokens_total',
+      '[ALPHA] Uses of valid projected service account tokens.',
+    ),
   };
 }
 

@@ -86,10 +86,7 @@ export class TokenCache implements TokenAuthenticator {
 }
 
 function metricsOf(registry: Registry) {
-  const requests = registry.counter(
-    'authentication_token_cache_request_total',
-    '[ALPHA] Token cache lookups.',
-  );
+  const requests = registry.counter('authentication_token_cache_request_total', '[ALPHA] Token cache lookups.');
   const fetches = registry.counter(
     'authentication_token_cache_fetch_total',
     '[ALPHA] Token reviews made after a cache miss.',

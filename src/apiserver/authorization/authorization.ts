@@ -117,7 +117,8 @@ export class Authorization {
     const { clock, random } = this.#parts;
     const { connectionInfo, timeout, cacheAuthorizedRequests, cacheUnauthorizedRequests } = config;
     const { type, kubeConfigFile = '' } = connectionInfo ?? {};
-    if (type === 'InClusterConfig') throw new Error('connectionInfo.type InClusterConfig is not supported in the API server: use KubeConfigFile');
+    if (type === 'InClusterConfig')
+      throw new Error('connectionInfo.type InClusterConfig is not supported in the API server: use KubeConfigFile');
     const target = readWebhookKubeconfig(kubeConfigFile, `the webhook ${name}`);
     const metrics = this.#metrics;
     return new WebhookAuthorizer({

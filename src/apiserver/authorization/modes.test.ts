@@ -23,7 +23,8 @@ const no = (reason: string, error?: string) => link({ allowed: false, reason, ..
 const later = (allowed: boolean, reason: string) => link(Promise.resolve({ allowed, reason }));
 const yes = link({ allowed: true, reason: 'yes' });
 const never = link({ allowed: false, denied: true, reason: 'never' });
-const asked = (links: readonly NamedAuthorizer[], ...groups: string[]) => new AuthorizerChain(links).authorize(ask(...groups));
+const asked = (links: readonly NamedAuthorizer[], ...groups: string[]) =>
+  new AuthorizerChain(links).authorize(ask(...groups));
 
 test('one after the other, at once where none must wait', async () => {
   expect(asked([no('a'), yes])).toEqual({ allowed: true, reason: 'yes' });

@@ -25,72 +25,54 @@ export function pathMatches(patterns: readonly string[] | undefined, path: strin
   return false;
 }
 
-/** "pods", "pods/log", "*" for all of them, "*" with "/scale" for a subresource of whatever has it. */
-function resourceMatches(resources: readonly string[] | undefined, resource: string, subresource: string): boolean {
-  const combined = subresource ? `${resource}/${subresource}` : resource;
-  for (const rule of resources ?? none) {
-    if (rule === '*' || rule === combined) return true;
-    if (subresource && rule.length === subresource.length + 2 && rule === `*/${subresource}`) return true;
-  }
-  return false;
+/** `resource` is "pods" or "pods/log". A rule may also name "*", or a subresource of any resource. */
+function resourceMatches(resources: readonly string[] | undefined, resource: string): boolean {
+  const slash = resource.indexOf('/');
+  return has(resources, resource) || (slash >= 0 && has(resources, `*${resource.slice(slash)}`));
 }
 
+/** The definition of a rule's meaning. Tests check the index in role-index.ts against it. */
 export function ruleAllows(rule: PolicyRule, attributes: AuthorizerAttributes): boolean {
-  if (!verbMatches(rule, attributes.verb)) return false;
-  if (attributes.resource === '') return pathMatches(rule.nonResourceURLs, attributes.path);
-  return (
-    has(rule.apiGroups, attributes.group) &&
-    resourceMatches(rule.resources, attributes.resource, attributes.subresource) &&
-    nameMatches(rule, attributes.name)
-  );
+  const { verb, group, resource, subresource, name, path } = attributes;
+  const target =
+    resource === ''
+      ? pathMatches(rule.nonResourceURLs, path)
+      : has(rule.apiGroups, group) &&
+        resourceMatches(rule.resources, subresource ? `${resource}/${subresource}` : resource) &&
+        nameMatches(rule, name);
+  return target && verbMatches(rule, verb);
 }
 
-/** A rule for one verb of one resource (and one name, where it has names) or of one path. */
-type Atom = PolicyRule;
-
-/** The rules that together say the same, each as small as can be. */
-function* atomsOf(rule: PolicyRule): Generator<Atom> {
-  for (const apiGroup of rule.apiGroups ?? none) {
-    for (const resource of rule.resources ?? none) {
-      for (const verb of rule.verbs) {
-        const atom = { verbs: [verb], apiGroups: [apiGroup], resources: [resource] };
-        if (!rule.resourceNames?.length) yield atom;
-        else for (const name of rule.resourceNames) yield { ...atom, resourceNames: [name] };
-      }
-    }
-  }
-  for (const url of rule.nonResourceURLs ?? none) {
-    for (const verb of rule.verbs) yield { verbs: [verb], nonResourceURLs: [url] };
-  }
-}
-
-const hasAll = (owner: readonly string[] | undefined, wanted: readonly string[] | undefined): boolean =>
-  owner?.includes('*') || (wanted ?? none).every((value) => owner?.includes(value));
-
-function ruleCovers(owner: PolicyRule, atom: Atom): boolean {
-  if (!hasAll(owner.verbs, atom.verbs)) return false;
-  if (atom.nonResourceURLs) {
-    // A path that ends in "*" is covered by any pattern that covers all it stands for.
-    return atom.nonResourceURLs.every((url) => pathMatches(owner.nonResourceURLs, url));
-  }
-  return (
-    hasAll(owner.apiGroups, atom.apiGroups) &&
-    (atom.resources ?? none).every((resource) => resourceCovered(owner.resources, resource)) &&
-    (!owner.resourceNames?.length || atom.resourceNames?.every((name) => owner.resourceNames?.includes(name)) === true)
-  );
-}
-
-function resourceCovered(owner: readonly string[] | undefined, wanted: string): boolean {
-  if (has(owner, wanted)) return true;
-  const slash = wanted.indexOf('/');
-  return slash >= 0 && owner?.includes(`*/${wanted.slice(slash + 1)}`) === true;
-}
-
-/** What of `wanted` is not in `owned`, in the smallest rules; empty where `owned` covers it all. */
+/**
+ * The permissions in `wanted` that `owned` does not grant, one rule each. A wildcard in `wanted` is looked up as a
+ * literal name, which only a wildcard in `owned` matches.
+ */
 export function uncovered(owned: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
   const missing: PolicyRule[] = [];
-  for (const rule of wanted) {
-    for (const atom of atomsOf(rule)) if (!owned.some((owner) => ruleCovers(owner, atom))) missing.push(atom);
+  for (const { verbs, apiGroups = none, resources = none, resourceNames = none, nonResourceURLs = none } of wanted) {
+    // Each loop narrows the rules that could still grant the permission.
+    for (const group of apiGroups) {
+      const forGroup = owned.filter((rule) => has(rule.apiGroups, group));
+      for (const resource of resources) {
+        const forResource = forGroup.filter((rule) => resourceMatches(rule.resources, resource));
+        for (const verb of verbs) {
+          const granting = forResource.filter((rule) => verbMatches(rule, verb));
+          if (granting.some((rule) => !rule.resourceNames?.length)) continue;
+          const permission = { verbs: [verb], apiGroups: [group], resources: [resource] };
+          if (resourceNames.length === 0) missing.push(permission);
+          for (const name of resourceNames) {
+            if (!granting.some((rule) => nameMatches(rule, name)))
+              missing.push({ ...permission, resourceNames: [name] });
+          }
+        }
+      }
+    }
+    for (const url of nonResourceURLs) {
+      const forUrl = owned.filter((rule) => pathMatches(rule.nonResourceURLs, url));
+      for (const verb of verbs) {
+        if (!forUrl.some((rule) => verbMatches(rule, verb))) missing.push({ verbs: [verb], nonResourceURLs: [url] });
+      }
+    }
   }
   return missing;
 }

@@ -55,7 +55,10 @@ export async function ensureDefaultServiceCidr(
   }
   if (live.metadata.deletionTimestamp) return;
   if (!deepEqual(live.spec.cidrs, cidrs)) {
-    log.warn({ serviceCIDR: live.spec.cidrs, configured: cidrs }, 'The default ServiceCIDR does not match --service-cluster-ip-range');
+    log.warn(
+      { serviceCIDR: live.spec.cidrs, configured: cidrs },
+      'The default ServiceCIDR does not match --service-cluster-ip-range',
+    );
     return;
   }
   const ready = live.status?.conditions?.find(({ type }) => type === 'Ready');

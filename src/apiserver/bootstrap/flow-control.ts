@@ -33,7 +33,9 @@ export function syncFlowControl(client: BootstrapClient, clock: Clock, log: Logg
     if (stopped) return;
     timer = clock.after(KEEP_MS, () => {
       ensureFlowControl(client)
-        .catch((error: unknown) => log.warn({ err: error }, 'Failed to reconcile the default FlowSchemas and PriorityLevelConfigurations'))
+        .catch((error: unknown) =>
+          log.warn({ err: error }, 'Failed to reconcile the default FlowSchemas and PriorityLevelConfigurations'),
+        )
         .then(later);
     });
   };

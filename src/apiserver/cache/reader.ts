@@ -346,7 +346,7 @@ async function fromCache(
   const entries: Entry[] = [];
   for (const [i, entry] of range.entries()) {
     // Judging an object may take parsing it; what is judged here stays as it was when the list was asked for.
-    if (i % OBJECTS_PER_TURN === PODS_PER_TURN - 1) await turns.take();
+    if (i % OBJECTS_PER_TURN === OBJECTS_PER_TURN - 1) await turns.take();
     if (!selection.matches(entry)) continue;
     entries.push(entry);
     if (limit > 0 && entries.length === limit && i + 1 < range.length) {

@@ -1,5 +1,5 @@
 import { errors } from '../../api/errors.ts';
-import { selectAllFields, FieldSelector, parseFieldSelector } from '../../api/fields.ts';
+import { FieldSelector, parseFieldSelector, selectAllFields } from '../../api/fields.ts';
 import { parseLabelSelector, SelectorError, selectEverything } from '../../api/labels.ts';
 import { groupResourceName, type KubeObject } from '../../api/resource.ts';
 import { quote } from '../../schema/quote.ts';

@@ -3,7 +3,13 @@ import {
   type CustomResourceDefinitionNames,
   customresourcedefinitions,
 } from '../../api/apiextensions/v1.gen.ts';
-import { CLEANUP_FINALIZER, type Condition, conditionOf, hasCondition, withCondition } from '../../api/crd/conditions.ts';
+import {
+  CLEANUP_FINALIZER,
+  type Condition,
+  conditionOf,
+  hasCondition,
+  withCondition,
+} from '../../api/crd/conditions.ts';
 import { isConflict, isNotFound } from '../../api/errors.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -184,10 +190,7 @@ export class CrdController {
       await this.#reconcile(name);
     } catch (error) {
       if (!isNotFound(error) && !isConflict(error) && !this.#closed) {
-        this.#log.error(
-          { err: error, definition: name },
-          'Failed to reconcile CRD',
-        );
+        this.#log.error({ err: error, definition: name }, 'Failed to reconcile CRD');
         this.#clock.after(RETRY_MS, () => this.#enqueue(name));
       }
     } finally {
@@ -273,7 +276,10 @@ export class CrdController {
       .catch((error: unknown) => {
         if (removal.signal.aborted || this.#closed || isNotFound(error)) return;
         if (!isConflict(error))
-          this.#log.error({ err: error, definition: name }, 'Failed to delete the custom resources of a terminating CRD');
+          this.#log.error(
+            { err: error, definition: name },
+            'Failed to delete the custom resources of a terminating CRD',
+          );
         this.#clock.after(RETRY_MS, () => this.#enqueue(name));
       })
       .finally(() => {

@@ -10,7 +10,7 @@ import type { Strategy } from '../interfaces/strategy.ts';
 import type { Columns } from './columns.ts';
 import { nestedInteger, nestedString } from './nested-field.ts';
 import type { PendingFieldErrors } from './schema/compile.ts';
-import { fieldsOf, type CrdVersionSchema } from './version-schema.ts';
+import { type CrdVersionSchema, fieldsOf } from './version-schema.ts';
 
 export type SelectFields = (object: KubeObject) => Readonly<Record<string, string>>;
 

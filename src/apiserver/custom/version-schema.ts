@@ -1,5 +1,5 @@
 import type { JSONSchemaProps } from '../../api/apiextensions/v1.gen.ts';
-import { toJsonSchema, type Structural } from '../../api/crd/structural.ts';
+import { type Structural, toJsonSchema } from '../../api/crd/structural.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { cloneJson, DepthError, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
@@ -96,7 +96,11 @@ export class CrdVersionSchema implements VersionSchema {
     return this.compiled.validateUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems);
   }
 
-  validateStatusUpdate(object: KubeObject, old: KubeObject, { warn, metadataProblems }: StrategyContext): PendingFieldErrors {
+  validateStatusUpdate(
+    object: KubeObject,
+    old: KubeObject,
+    { warn, metadataProblems }: StrategyContext,
+  ): PendingFieldErrors {
     return this.compiled.validateStatusUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems);
   }
 

@@ -12,7 +12,7 @@ import { strategies } from '../strategies/index.ts';
 import { aesGcm, named } from './ciphers.ts';
 import { EncryptedStore } from './encrypted-store.ts';
 import { Encryption } from './encryption.ts';
-import { providerChain, type Provider } from './provider.ts';
+import { type Provider, providerChain } from './provider.ts';
 
 const resources = buildResourceTable(model, strategies);
 let dir: string;

@@ -20,7 +20,7 @@ import {
   parseGroupResource,
 } from './config.ts';
 import { KmsProvider } from './kms.ts';
-import { identity, providerChain, type Provider } from './provider.ts';
+import { identity, type Provider, providerChain } from './provider.ts';
 
 const FLAG = '--encryption-provider-config';
 
@@ -155,7 +155,9 @@ function rulesOf(configuration: EncryptionConfiguration, options: EncryptionOpti
       lists.set(key, [...(lists.get(key) ?? []), ...made]);
     }
   }
-  const providers = [...lists].map(([key, list]) => [key, providerChain('', list, 'no matching prefix found')] as const);
+  const providers = [...lists].map(
+    ([key, list]) => [key, providerChain('', list, 'no matching prefix found')] as const,
+  );
   return { configuration, providers: new Map(providers), plugins };
 }
 

@@ -73,7 +73,8 @@ export class KmsProvider implements Provider {
   /** Asks the plugin for the first time, and from now on now and then. Resolves with the first answer, good or bad. */
   async start(): Promise<void> {
     const problem = await this.check();
-    if (problem !== undefined) this.#options.log.error({ kms: this.#options.name, error: problem }, 'KMS plugin health check failed');
+    if (problem !== undefined)
+      this.#options.log.error({ kms: this.#options.name, error: problem }, 'KMS plugin health check failed');
     this.#again(problem);
   }
 
@@ -292,8 +293,14 @@ class KmsMetrics {
   constructor(name: string, registry: Registry | undefined) {
     const prefix = 'apiserver_envelope_encryption';
     this.#name = name;
-    this.#total = registry?.counter(`${prefix}_key_id_hash_total`, '[ALPHA] Encryption and decryption operations by key ID hash.');
-    this.#last = registry?.gauge(`${prefix}_key_id_hash_last_timestamp_seconds`, '[ALPHA] Time of the last use of a key ID.');
+    this.#total = registry?.counter(
+      `${prefix}_key_id_hash_total`,
+      '[ALPHA] Encryption and decryption operations by key ID hash.',
+    );
+    this.#last = registry?.gauge(
+      `${prefix}_key_id_hash_last_timestamp_seconds`,
+      '[ALPHA] Time of the last use of a key ID.',
+    );
     this.#status = registry?.gauge(
       `${prefix}_key_id_hash_status_last_timestamp_seconds`,
       '[ALPHA] Time at which a KMS plugin last reported a key ID in its status.',

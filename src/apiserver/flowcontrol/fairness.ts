@@ -198,7 +198,12 @@ export class Fairness {
     return rest;
   }
 
-  #estimate(info: RequestInfo, query: URLSearchParams | undefined, level: PriorityLevel, binding: FlowBinding): WorkEstimate {
+  #estimate(
+    info: RequestInfo,
+    query: URLSearchParams | undefined,
+    level: PriorityLevel,
+    binding: FlowBinding,
+  ): WorkEstimate {
     if (isWrite(info)) {
       const watches = this.#watches.concernedBy(info);
       binding.watchers.observe(watches);

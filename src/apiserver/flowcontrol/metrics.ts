@@ -25,7 +25,10 @@ export class FairnessMetrics {
     const labels = labelText({ priority_level: level });
     this.#gauge('nominal_limit_seats', '[BETA] Nominal seats of a priority level.').set(labels, nominal);
     this.#gauge('lower_limit_seats', '[ALPHA] Lower seat limit of a priority level, after lending.').set(labels, lower);
-    this.#gauge('upper_limit_seats', '[ALPHA] Upper seat limit of a priority level, after borrowing.').set(labels, upper);
+    this.#gauge('upper_limit_seats', '[ALPHA] Upper seat limit of a priority level, after borrowing.').set(
+      labels,
+      upper,
+    );
   }
 
   adjusted(
@@ -53,10 +56,7 @@ export class FairnessMetrics {
       labels,
       demand.deviation,
     );
-    this.#gauge('demand_seats_smoothed', '[ALPHA] Smoothed seat demand.').set(
-      labels,
-      demand.smoothed,
-    );
+    this.#gauge('demand_seats_smoothed', '[ALPHA] Smoothed seat demand.').set(labels, demand.smoothed);
     this.#gauge('target_seats', '[ALPHA] Target seat limit of a priority level.').set(labels, target);
   }
 
@@ -101,14 +101,13 @@ class CountedLane implements FlowBinding {
     const gauge = (name: string, help: string) => registry.gauge(PREFIX + name, help).of(labels);
     this.waiting = gauge('current_inqueue_requests', '[BETA] Queued requests.');
     this.waitingSeats = gauge('current_inqueue_seats', '[ALPHA] Seats needed by queued requests.');
-    this.executing = gauge('current_executing_requests', '[BETA] Executing requests; watches count during initialization only.');
+    this.executing = gauge(
+      'current_executing_requests',
+      '[BETA] Executing requests; watches count during initialization only.',
+    );
     this.executingSeats = gauge('current_executing_seats', '[BETA] Seats in use.');
     this.dispatched = registry.counter(`${PREFIX}dispatched_requests_total`, '[BETA] Dispatched requests.').of(labels);
-    this.estimatedSeats = this.#distribution(
-      'work_estimated_seats',
-      '[ALPHA] Estimated seats per request.',
-      seats,
-    );
+    this.estimatedSeats = this.#distribution('work_estimated_seats', '[ALPHA] Estimated seats per request.', seats);
     this.waited = this.#distribution(
       'request_wait_duration_seconds',
       '[BETA] Time that requests spent queued, in seconds.',

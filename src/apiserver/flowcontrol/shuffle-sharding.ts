@@ -18,18 +18,16 @@ export function flowHash(schema: string, distinguisher: string): bigint {
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/1040-priority-and-fairness
  */
 export function dealHand(hash: bigint, queues: number, handSize: number): readonly number[] {
-  const hand: number[] = [];
-  const taken: number[] = [];
-  let left = hash;
-  for (let i = 0; i < handSize; i++) {
-    const cards = BigInt(queues - i);
-    const place = Number(left % cards);
-    left /= cards;
-    taken.push(place);
-    // The place is one among the cards not dealt yet; the later ones were counted without the earlier.
-    let card = place;
-    for (let j = i; j > 0; j--) if (card >= (taken[j - 1] ?? 0)) card++;
-    hand.push(card);
-  }
-  return hand;
+  // The first steps of a Fisher-Yates shuffle. There can be millions of queues, so only displaced cards are stored.
+  const displaced = new Map<number, number>();
+  const cardAt = (position: number) => displaced.get(position) ?? position;
+  let entropy = hash;
+  return Array.from({ length: handSize }, (_, top) => {
+    const remaining = BigInt(queues - top);
+    const picked = top + Number(entropy % remaining);
+    entropy /= remaining;
+    const card = cardAt(picked);
+    displaced.set(picked, cardAt(top));
+    return card;
+  });
 }

@@ -7,7 +7,7 @@ import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { discoveredVerbs } from '../custom/kind.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 import { NEWLINE } from './encoding/encode.ts';
-import { checkRouteAccepts, negotiate, withPretty, wantsPretty } from './encoding/negotiate.ts';
+import { checkRouteAccepts, negotiate, wantsPretty, withPretty } from './encoding/negotiate.ts';
 import type { PathHandler, PathRouter } from './request/path-router.ts';
 import type { Request } from './request/request.ts';
 import { acceptsGzip, commonHeaders, respondGzip, respondJson } from './request/response.ts';

@@ -179,12 +179,7 @@ export class RequestMetrics implements Family {
     }
     const measured = all.filter(({ seconds }) => seconds.count > 0);
     const duration = 'apiserver_request_duration_seconds';
-    header(
-      lines,
-      duration,
-      'histogram',
-      '[STABLE] Request latency in seconds, excluding long-running requests.',
-    );
+    header(lines, duration, 'histogram', '[STABLE] Request latency in seconds, excluding long-running requests.');
     for (const { labels, seconds } of measured) seconds.render(lines, duration, full(labels));
     const sli = 'apiserver_request_sli_duration_seconds';
     header(lines, sli, 'histogram', '[ALPHA] Request latency in seconds, for service level indicators.');

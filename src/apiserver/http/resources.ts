@@ -26,16 +26,16 @@ import {
   readReplacement,
 } from './encoding/bodies.ts';
 import { isCustom, listBody, partialMetadata } from './encoding/encode.ts';
-import { listDocument, listChunks } from './encoding/list-chunks.ts';
+import { listChunks, listDocument } from './encoding/list-chunks.ts';
 import {
   checkRouteAccepts,
   checkTransform,
   negotiate,
   plainJson,
-  withPretty,
   type Representation,
   untransformed,
   wantsPretty,
+  withPretty,
 } from './encoding/negotiate.ts';
 import { encodeObject, encodeStatus, protobufListChunks } from './encoding/protobuf.ts';
 import { includeObject, objectTable, tableDocument } from './encoding/table.ts';

@@ -93,7 +93,9 @@ export function readServingFlags(flags: ServingFlags): ServingSettings {
   }
   const ciphers = tlsCipherSuites.flatMap((suite) => suites[suite] ?? []);
   if (tlsCipherSuites.length > 0 && ciphers.length === 0)
-    throw new ConfigurationError('--tls-cipher-suites: none of the listed cipher suites is supported: add a supported one');
+    throw new ConfigurationError(
+      '--tls-cipher-suites: none of the listed cipher suites is supported: add a supported one',
+    );
   const settings: ServingSettings = {
     ...(minVersion && { minVersion }),
     ...(ciphers.length > 0 && { ciphers }),

@@ -75,7 +75,12 @@ export class TestServer {
     await this.server.close();
   }
 
-  http1(method: string, path: string, headers: Record<string, string> = {}, body?: string | Buffer): Promise<TestResponse> {
+  http1(
+    method: string,
+    path: string,
+    headers: Record<string, string> = {},
+    body?: string | Buffer,
+  ): Promise<TestResponse> {
     return new Promise((resolve, reject) => {
       // Node leaves the length out for a DELETE with a body.
       const length = body === undefined ? {} : { 'content-length': String(Buffer.byteLength(body)) };

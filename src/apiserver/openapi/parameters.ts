@@ -40,7 +40,11 @@ export const readParameters: readonly Parameter[] = selectRows
   .map(query);
 
 export const listParameters: readonly Parameter[] = [
-  ['allowWatchBookmarks', 'boolean', 'Request BOOKMARK events, which carry the current resourceVersion of the watch.'] as const,
+  [
+    'allowWatchBookmarks',
+    'boolean',
+    'Request BOOKMARK events, which carry the current resourceVersion of the watch.',
+  ] as const,
   ...selectRows,
   watchRow,
 ].map(query);
@@ -105,7 +109,7 @@ export const connections: Readonly<Record<string, readonly Parameter[]>> = Objec
 const logRows: readonly Row[] = [
   ['container', 'string', 'Container name; required if the pod has more than one.'],
   ['follow', 'boolean', 'Keep streaming new log lines.'],
-  ['insecureSkipTLSVerifyBackend', 'boolean', "Skip verification of the serving certificate of the kubelet."],
+  ['insecureSkipTLSVerifyBackend', 'boolean', 'Skip verification of the serving certificate of the kubelet.'],
   ['limitBytes', 'integer', 'Maximum number of bytes to return.'],
   ['previous', 'boolean', 'Return the log of the previous container instance.'],
   ['sinceSeconds', 'integer', 'Return only lines from the last N seconds.'],

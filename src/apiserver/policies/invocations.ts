@@ -2,7 +2,7 @@ import type { MatchResources, ParamKind, ParamRef } from '../../api/admissionreg
 import { ApiError } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
-import type { Attributes, Matched, MatchContext } from './attributes.ts';
+import type { Attributes, MatchContext, Matched } from './attributes.ts';
 import { resourcesMatch } from './matching.ts';
 import { ConfigurationError, collectParams, paramResource } from './params.ts';
 

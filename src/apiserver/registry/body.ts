@@ -2,7 +2,7 @@ import { errors } from '../../api/errors.ts';
 import { keepReset } from '../../api/managed-fields.ts';
 import { model } from '../../api/model.ts';
 import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
-import { typeMetaError, parseErrorMessage, unrecognized } from '../../api/unrecognized.ts';
+import { parseErrorMessage, typeMetaError, unrecognized } from '../../api/unrecognized.ts';
 import { isUnservedKind } from '../../api/unserved-kinds.ts';
 import { DecodeError, decodeKind } from '../../schema/decode.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
@@ -81,7 +81,12 @@ export function decodeObject(
   fieldValidation: string | undefined,
   warn: (message: string) => void,
 ): Mutable<KubeObject> {
-  return applyFieldValidation(expected, decodeParsed(expected, parsed, fieldValidation === 'Ignore'), fieldValidation, warn);
+  return applyFieldValidation(
+    expected,
+    decodeParsed(expected, parsed, fieldValidation === 'Ignore'),
+    fieldValidation,
+    warn,
+  );
 }
 
 /** A body that came before, as those of pods from one template do. */
@@ -99,7 +104,12 @@ export function decodeBody(
   repeated = repeatedBody(expected, body),
 ): Mutable<KubeObject> {
   if (repeated) {
-    return applyFieldValidation(expected, { object: repeated.copy(), problems: repeated.problems }, fieldValidation, warn);
+    return applyFieldValidation(
+      expected,
+      { object: repeated.copy(), problems: repeated.problems },
+      fieldValidation,
+      warn,
+    );
   }
   const known = repeatsOf(expected.schema);
   const decode = () => decodeParsed(expected, parseBody(body, expected), false);

@@ -56,7 +56,11 @@ export function patchedObject(
     return object;
   } catch (error) {
     if (error instanceof DecodeError)
-      throw refused(patching, value, patch.type === 'strategic' ? unstructuredErrorMessage(error.message) : error.message);
+      throw refused(
+        patching,
+        value,
+        patch.type === 'strategic' ? unstructuredErrorMessage(error.message) : error.message,
+      );
     throw error;
   }
 }
@@ -92,7 +96,8 @@ function checkType(patching: Patching, value: unknown): void {
   const problem = typeMetaError(value);
   if (patch.type === 'strategic') {
     // What it makes is taken for the kind without asking it.
-    if (problem?.startsWith(KIND_PARSE_ERROR)) throw refused(patching, value, unstructuredErrorMessage(problem.slice(KIND_PARSE_ERROR.length)));
+    if (problem?.startsWith(KIND_PARSE_ERROR))
+      throw refused(patching, value, unstructuredErrorMessage(problem.slice(KIND_PARSE_ERROR.length)));
     return;
   }
   if (problem !== undefined) throw refused(patching, value, problem);

@@ -23,7 +23,7 @@ import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';
 import { parseResourceVersion } from '../cache/resource-version.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
-import { type Versions, toServedVersion } from '../conversion/versions.ts';
+import { toServedVersion, type Versions } from '../conversion/versions.ts';
 import type { AdmissionOperation, AdmissionRequest } from '../interfaces/admission.ts';
 import type {
   DeleteParameters,

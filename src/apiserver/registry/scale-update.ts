@@ -1,14 +1,14 @@
 import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { type Versions, toServedVersion } from '../conversion/versions.ts';
+import { toServedVersion, type Versions } from '../conversion/versions.ts';
 import type { ScalePaths, Stored, Target } from '../interfaces/core.ts';
 import { groupResourceOf, type Registry, type Write } from './registry.ts';
 import {
   asScale,
   builtinScale,
   checkScaled,
-  scaleWithManagedFields,
   scaleOf,
+  scaleWithManagedFields,
   trackScale,
   validateScale,
   withScale,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
-import { create, type StrategyResult, resourceOf, update, updateStatus } from './testing.ts';
+import { create, resourceOf, type StrategyResult, update, updateStatus } from './testing.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

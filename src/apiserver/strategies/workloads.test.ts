@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { conversionOf } from '../conversion/conversion.ts';
-import { create, type StrategyResult, resourceOf, table, update } from './testing.ts';
+import { create, resourceOf, type StrategyResult, table, update } from './testing.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

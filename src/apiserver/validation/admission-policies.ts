@@ -11,7 +11,12 @@ import type {
   Variable,
 } from '../../api/admissionregistration/v1.gen.ts';
 import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
-import { checkOptionalEnum, checkQualifiedName, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
+import {
+  checkOptionalEnum,
+  checkQualifiedName,
+  checkSubdomain,
+  type FieldErrorList,
+} from '../../api/validation/values.ts';
 import { AdmissionCompiler, JSON_PATCH_TYPE, OBJECT_TYPE } from '../../cel/admission.ts';
 import { BOOL, listOf, NULL, STRING } from '../../cel/types.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -71,7 +76,11 @@ function checkPolicy(spec: Spec, old: Spec | undefined, mutating: boolean, found
   checkMatchConditions(spec.matchConditions, params, SPEC.child('matchConditions'), found);
 }
 
-function checkMutatingOperations(rules: readonly NamedRuleWithOperations[] | undefined, at: Path, found: FieldErrorList): void {
+function checkMutatingOperations(
+  rules: readonly NamedRuleWithOperations[] | undefined,
+  at: Path,
+  found: FieldErrorList,
+): void {
   const path = at.child('resourceRules', 'operations');
   for (const { operations } of rules ?? []) {
     for (const operation of operations ?? []) checkOptionalEnum(operation, mutatingOperations, path, found);
@@ -105,7 +114,13 @@ function checkVariables(
   }
 }
 
-function checkValidation(compiler: AdmissionCompiler, validation: Validation, params: boolean, at: Path, found: FieldErrorList) {
+function checkValidation(
+  compiler: AdmissionCompiler,
+  validation: Validation,
+  params: boolean,
+  at: Path,
+  found: FieldErrorList,
+) {
   const { expression, message, messageExpression, reason } = validation;
   const path = at.child('expression');
   if (!trim(expression ?? '')) found.push(fieldErrors.required(path, 'expression is not specified'));
@@ -154,7 +169,10 @@ function checkAnnotations(
   }
 }
 
-export function validateValidatingPolicy(policy: ValidatingAdmissionPolicy, old?: ValidatingAdmissionPolicy): FieldErrorList {
+export function validateValidatingPolicy(
+  policy: ValidatingAdmissionPolicy,
+  old?: ValidatingAdmissionPolicy,
+): FieldErrorList {
   const found: FieldErrorList = [];
   const { spec } = policy;
   const { validations, auditAnnotations, variables } = spec;
@@ -186,7 +204,13 @@ export function validateValidatingPolicyStatus({ status }: ValidatingAdmissionPo
   return found;
 }
 
-function checkMutation(compiler: AdmissionCompiler, mutation: Mutation, params: boolean, at: Path, found: FieldErrorList): void {
+function checkMutation(
+  compiler: AdmissionCompiler,
+  mutation: Mutation,
+  params: boolean,
+  at: Path,
+  found: FieldErrorList,
+): void {
   const { patchType } = mutation;
   const scope = { params, authorizer: true, patchTypes: true };
   const check = (field: 'jsonPatch' | 'applyConfiguration', expression = '') => {

@@ -203,7 +203,12 @@ function checkWebhook(webhook: Webhook, options: Strictness, path: Path, found: 
   checkReviewVersions(webhook.admissionReviewVersions ?? [], options, path.child('admissionReviewVersions'), found);
 }
 
-function checkReviewVersions(versions: readonly string[], options: Strictness, path: Path, found: FieldErrorList): void {
+function checkReviewVersions(
+  versions: readonly string[],
+  options: Strictness,
+  path: Path,
+  found: FieldErrorList,
+): void {
   if (versions.length === 0) {
     found.push(fieldErrors.required(path, 'must specify one of v1, v1beta1'));
     return;

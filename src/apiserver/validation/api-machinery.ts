@@ -1,6 +1,12 @@
 import type { APIService } from '../../api/apiregistration/v1.gen.ts';
 import { dns1035LabelProblems } from '../../api/names.ts';
-import { addAll, checkOptionalEnum, checkSubdomain, type FieldErrorList, portProblems } from '../../api/validation/values.ts';
+import {
+  addAll,
+  checkOptionalEnum,
+  checkSubdomain,
+  type FieldErrorList,
+  portProblems,
+} from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { pathSegment } from '../metadata/names.ts';

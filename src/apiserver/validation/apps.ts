@@ -14,7 +14,7 @@ import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { legacyNumber, ROLLBACK_TO } from './legacy-annotations.ts';
-import { checkRestartAlways, checkRestartAlwaysTemplate, checkPodTemplate } from './pod-spec.ts';
+import { checkPodTemplate, checkRestartAlways, checkRestartAlwaysTemplate } from './pod-spec.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');
@@ -36,7 +36,11 @@ const isEmpty = ({ matchLabels, matchExpressions }: LabelSelector): boolean =>
   Object.keys(matchLabels ?? {}).length === 0 && !matchExpressions?.length;
 
 /** The selector, which has to be there and to select something, compiled; undefined where it is none. */
-export function checkSelector(selector: LabelSelector | undefined, kind: string, found: FieldErrorList): Selector | undefined {
+export function checkSelector(
+  selector: LabelSelector | undefined,
+  kind: string,
+  found: FieldErrorList,
+): Selector | undefined {
   if (!selector) found.push(fieldErrors.required(SELECTOR));
   else {
     checkLabelSelector(selector, SELECTOR, found);
@@ -47,12 +51,20 @@ export function checkSelector(selector: LabelSelector | undefined, kind: string,
   return compile(selector ?? undefined);
 }
 
-export function checkMatches({ metadata }: PodTemplateSpec, selector: Selector | undefined, found: FieldErrorList): void {
+export function checkMatches(
+  { metadata }: PodTemplateSpec,
+  selector: Selector | undefined,
+  found: FieldErrorList,
+): void {
   if (!selector || selector.everything || selector.matches(metadata?.labels)) return;
   found.push(fieldErrors.invalid(TEMPLATE.child('metadata', 'labels'), asGiven(metadata, 'labels'), NO_MATCH));
 }
 
-export function checkCounts(counts: Readonly<Record<string, number | undefined>>, path: Path, found: FieldErrorList): void {
+export function checkCounts(
+  counts: Readonly<Record<string, number | undefined>>,
+  path: Path,
+  found: FieldErrorList,
+): void {
   for (const [name, value] of Object.entries(counts)) checkNonNegative(value, path, name, found);
 }
 

@@ -23,7 +23,10 @@ export function validateAutoscaler(autoscaler: HorizontalPodAutoscaler): FieldEr
 }
 
 /** What was let pass by older versions may stay. */
-export function validateAutoscalerUpdate(autoscaler: HorizontalPodAutoscaler, old: HorizontalPodAutoscaler): FieldErrorList {
+export function validateAutoscalerUpdate(
+  autoscaler: HorizontalPodAutoscaler,
+  old: HorizontalPodAutoscaler,
+): FieldErrorList {
   return checkAutoscaler(autoscaler, old);
 }
 

@@ -173,13 +173,22 @@ function checkCompletionMode(spec: JobSpec, path: Path, found: FieldErrorList): 
   if (failed !== undefined && failed > MAX_OF_MANY) wrong('maxFailedIndexes', failed, bound);
 }
 
-function checkReplacement({ podReplacementPolicy, podFailurePolicy }: JobSpec, path: Path, found: FieldErrorList): void {
+function checkReplacement(
+  { podReplacementPolicy, podFailurePolicy }: JobSpec,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const allowed = podFailurePolicy ? ['Failed'] : ['Failed', 'TerminatingOrFailed'];
   checkOptionalEnum(podReplacementPolicy, allowed, path, found);
 }
 
 /** The value has to be there; if not, the complaint names all that it could be. */
-function checkNamedEnum(value: string | undefined, allowed: readonly string[], path: Path, found: FieldErrorList): void {
+function checkNamedEnum(
+  value: string | undefined,
+  allowed: readonly string[],
+  path: Path,
+  found: FieldErrorList,
+): void {
   if (value) checkOptionalEnum(value, allowed, path, found);
   else found.push(fieldErrors.required(path, `valid values: [${allowed.map((one) => `"${one}"`).join(' ')}]`));
 }
@@ -225,7 +234,12 @@ function checkFailurePolicy(spec: JobSpec, path: Path, found: FieldErrorList): v
   }
 }
 
-function checkExitCodes(given: readonly number[] | undefined, operator: string, path: Path, found: FieldErrorList): void {
+function checkExitCodes(
+  given: readonly number[] | undefined,
+  operator: string,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const values = given ?? [];
   if (values.length === 0) found.push(fieldErrors.invalid(path, given ?? null, 'at least one value is required'));
   else if (values.length > MAX_EXIT_CODES) found.push(fieldErrors.tooMany(path, values.length, MAX_EXIT_CODES));

@@ -83,7 +83,12 @@ export function validateCertificateRequest({ spec }: Request): FieldErrorList {
 }
 
 /** Only the first bad step between two dots is told. */
-function checkSteps(value: string, problems: (step: string) => readonly string[], path: Path, found: FieldErrorList): void {
+function checkSteps(
+  value: string,
+  problems: (step: string) => readonly string[],
+  path: Path,
+  found: FieldErrorList,
+): void {
   const bad = value.split('.').find((step) => problems(step).length > 0);
   if (bad === undefined) return;
   for (const problem of problems(bad)) {

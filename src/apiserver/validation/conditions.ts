@@ -7,7 +7,11 @@ const MAX_MESSAGE = 32 * 1024;
 const reasons = /^[A-Za-z](?:[A-Za-z0-9_,:]*[A-Za-z0-9_])?$/;
 
 /** metav1.Condition, as all newer kinds have them in their status. */
-export function checkMetaConditions(conditions: readonly Condition[] | undefined, path: Path, found: FieldErrorList): void {
+export function checkMetaConditions(
+  conditions: readonly Condition[] | undefined,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const types = new Set<string>();
   for (const [i, condition] of (conditions ?? []).entries()) {
     const at = path.index(i);

@@ -10,7 +10,7 @@ import type {
   CustomResourceDefinitionSpec,
   CustomResourceDefinitionVersion,
 } from '../../api/apiextensions/v1.gen.ts';
-import { toJsonSchema, type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
+import { type JsonSchema, structuralOf, toJsonSchema } from '../../api/crd/structural.ts';
 import { dns1035LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
 import { checkEnum, checkImmutable } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';

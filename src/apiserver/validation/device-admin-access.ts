@@ -13,7 +13,10 @@ const RESULTS = Path.of('status').child('allocation', 'devices', 'results');
 type Labels = Readonly<Record<string, string>>;
 
 /** `labels` are the namespace's. Specs are immutable, so this is asked of creates alone. */
-export function checkAdminRequests(requests: readonly DeviceRequest[] | undefined, labels: () => Labels): FieldErrorList {
+export function checkAdminRequests(
+  requests: readonly DeviceRequest[] | undefined,
+  labels: () => Labels,
+): FieldErrorList {
   const index = (requests ?? []).findIndex((request) => request.exactly?.adminAccess);
   return index < 0 ? [] : granted(REQUESTS.index(index), labels());
 }

@@ -132,7 +132,11 @@ export const checkFullName: Check<string> = (name, path, found) => {
   found.push(fieldErrors.invalid(path, name, why));
 };
 
-export function checkSelectors(selectors: readonly DeviceSelector[] | undefined, path: Path, found: FieldErrorList): void {
+export function checkSelectors(
+  selectors: readonly DeviceSelector[] | undefined,
+  path: Path,
+  found: FieldErrorList,
+): void {
   checkList(selectors, MAX_SELECTORS, checkSelector, path, found);
 }
 

@@ -26,7 +26,12 @@ const resourceFields = ['limits', 'requests'].flatMap((kind) => containerFields.
 const byteDivisors = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei'];
 
 /** A field of the pod for its containers to see; `allowed` sorted, as complaints list it. */
-export function checkFieldRef(ref: ObjectFieldSelector, allowed: readonly string[], path: Path, found: FieldErrorList): void {
+export function checkFieldRef(
+  ref: ObjectFieldSelector,
+  allowed: readonly string[],
+  path: Path,
+  found: FieldErrorList,
+): void {
   const { apiVersion, fieldPath } = ref;
   if (!apiVersion) {
     found.push(fieldErrors.required(path.child('apiVersion')));
@@ -53,7 +58,12 @@ export function checkFieldRef(ref: ObjectFieldSelector, allowed: readonly string
 }
 
 /** A container's resource; in volumes it must say which container's. */
-export function checkResourceFieldRef(ref: ResourceFieldSelector, volume: boolean, path: Path, found: FieldErrorList): void {
+export function checkResourceFieldRef(
+  ref: ResourceFieldSelector,
+  volume: boolean,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const { containerName, resource, divisor } = ref;
   if (volume && !containerName) found.push(fieldErrors.required(path.child('containerName')));
   else if (!resource) found.push(fieldErrors.required(path.child('resource')));

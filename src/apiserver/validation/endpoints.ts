@@ -144,7 +144,13 @@ function checkSliceEndpoints(slice: EndpointSlice, found: FieldErrorList): void 
   }
 }
 
-function checkAddresses(addresses: readonly string[], type: string, remote: boolean, path: Path, found: FieldErrorList): void {
+function checkAddresses(
+  addresses: readonly string[],
+  type: string,
+  remote: boolean,
+  path: Path,
+  found: FieldErrorList,
+): void {
   if (addresses.length === 0) found.push(fieldErrors.required(path, 'must contain at least 1 address'));
   else if (addresses.length > MAX_ADDRESSES) found.push(fieldErrors.tooMany(path, addresses.length, MAX_ADDRESSES));
   for (const [i, address] of addresses.entries()) {

@@ -1,6 +1,12 @@
 import type { Event, ObjectReference } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems } from '../../api/names.ts';
-import { addAll, checkImmutable, checkQualifiedName, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
+import {
+  addAll,
+  checkImmutable,
+  checkQualifiedName,
+  checkSubdomain,
+  type FieldErrorList,
+} from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 

@@ -265,7 +265,11 @@ function checkLimited(limited: Limited, path: Path, found: FieldErrorList): void
   found.push(fieldErrors.invalid(path.child('borrowingLimitPercent'), borrowed, why));
 }
 
-function checkLimitResponse({ type, queuing }: NonNullable<Limited['limitResponse']>, at: Path, found: FieldErrorList): void {
+function checkLimitResponse(
+  { type, queuing }: NonNullable<Limited['limitResponse']>,
+  at: Path,
+  found: FieldErrorList,
+): void {
   if (type === 'Reject') {
     if (queuing) {
       const why = 'must be nil if limited.limitResponse.type is not Limited';

@@ -6,7 +6,12 @@ import type {
 } from '../../api/core/v1.gen.ts';
 import { checkLabelSelector } from '../../api/validation/label-selector.ts';
 import { checkQuantity, isNative } from '../../api/validation/resources.ts';
-import { checkLabel1123, checkQualifiedName, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
+import {
+  checkLabel1123,
+  checkQualifiedName,
+  checkSubdomain,
+  type FieldErrorList,
+} from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { givenEmptyCopier } from '../../schema/given-empty.ts';
@@ -67,7 +72,11 @@ export function checkClaimSpec(spec: PersistentVolumeClaimSpec, path: Path, foun
   }
 }
 
-function checkDataSources({ dataSource, dataSourceRef }: PersistentVolumeClaimSpec, path: Path, found: FieldErrorList): void {
+function checkDataSources(
+  { dataSource, dataSourceRef }: PersistentVolumeClaimSpec,
+  path: Path,
+  found: FieldErrorList,
+): void {
   if (dataSource) checkReference(dataSource, path.child('dataSource'), found);
   if (dataSourceRef) checkReference(dataSourceRef, path.child('dataSourceRef'), found);
   const { namespace } = dataSourceRef ?? {};

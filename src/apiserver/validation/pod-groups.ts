@@ -1,6 +1,12 @@
 import type { PodSchedulingGroup } from '../../api/core/v1.gen.ts';
 import type { PodGroup, PodGroupSchedulingPolicy, Workload } from '../../api/scheduling/v1alpha2.gen.ts';
-import { addAll, checkImmutable, checkLabel1123, checkSubdomain, type FieldErrorList } from '../../api/validation/values.ts';
+import {
+  addAll,
+  checkImmutable,
+  checkLabel1123,
+  checkSubdomain,
+  type FieldErrorList,
+} from '../../api/validation/values.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { pathSegment } from '../metadata/names.ts';
 import { checkMetaConditions } from './conditions.ts';

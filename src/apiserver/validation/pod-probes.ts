@@ -12,7 +12,12 @@ import { fieldErrors, type Path } from '../../schema/field-error.ts';
 const ONE_HANDLER = 'may not specify more than 1 handler type';
 
 /** Probes and lifecycle hooks; `graceSeconds` is how long the pod has to end. */
-export function checkProbes(container: Container, graceSeconds: number | undefined, path: Path, found: FieldErrorList): void {
+export function checkProbes(
+  container: Container,
+  graceSeconds: number | undefined,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const { lifecycle, livenessProbe, readinessProbe, startupProbe } = container;
   if (lifecycle?.postStart)
     checkHandler(lifecycle.postStart, graceSeconds, path.child('lifecycle', 'postStart'), found);
@@ -78,7 +83,11 @@ function checkHandler(handler: Handler, graceSeconds: number | undefined, path: 
   }
 }
 
-function checkHttpGet({ path: target, port, scheme, httpHeaders }: HTTPGetAction, path: Path, found: FieldErrorList): void {
+function checkHttpGet(
+  { path: target, port, scheme, httpHeaders }: HTTPGetAction,
+  path: Path,
+  found: FieldErrorList,
+): void {
   required(target, path, 'path', found);
   checkPortNumberOrName(port, path.child('port'), found);
   if (!schemes.includes(scheme ?? ''))

@@ -8,7 +8,13 @@ import type {
 } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems } from '../../api/names.ts';
 import { dottedSysctl, ipcSysctl, netSysctl } from '../../api/sysctls.ts';
-import { addAll, checkDescendingPath, checkOptionalEnum, type FieldErrorList, idProblems } from '../../api/validation/values.ts';
+import {
+  addAll,
+  checkDescendingPath,
+  checkOptionalEnum,
+  type FieldErrorList,
+  idProblems,
+} from '../../api/validation/values.ts';
 import { asJson, fieldErrors, type Path } from '../../schema/field-error.ts';
 import { goValue } from './go-value.ts';
 
@@ -24,7 +30,12 @@ function checkId(id: number | undefined, path: Path, found: FieldErrorList): voi
 }
 
 /** https://kubernetes.io/docs/tasks/configure-pod-container/security-context/ */
-export function checkSecurityContext(context: SecurityContext, hostUsers: boolean, path: Path, found: FieldErrorList): void {
+export function checkSecurityContext(
+  context: SecurityContext,
+  hostUsers: boolean,
+  path: Path,
+  found: FieldErrorList,
+): void {
   checkId(context.runAsUser, path.child('runAsUser'), found);
   checkId(context.runAsGroup, path.child('runAsGroup'), found);
   if (context.procMount !== undefined) checkProcMount(context.procMount, hostUsers, path.child('procMount'), found);

@@ -193,7 +193,12 @@ function checkResourceClaims(claims: readonly PodResourceClaim[], of: SpecOf, pa
   }
 }
 
-function checkDns(config: PodDNSConfig | undefined, policy: string | undefined, path: Path, found: FieldErrorList): void {
+function checkDns(
+  config: PodDNSConfig | undefined,
+  policy: string | undefined,
+  path: Path,
+  found: FieldErrorList,
+): void {
   if (!config && policy !== 'None') return;
   const { nameservers = [], searches = [], options = [] } = config ?? {};
   if (policy === 'None' && nameservers.length === 0) {
@@ -261,7 +266,12 @@ export function checkPodTemplate(template: PodTemplateSpec, path: Path, found: F
 }
 
 /** A template of pods that run for ever; `kind` is whose. */
-export function checkRestartAlwaysTemplate(template: PodTemplateSpec, kind: string, path: Path, found: FieldErrorList): void {
+export function checkRestartAlwaysTemplate(
+  template: PodTemplateSpec,
+  kind: string,
+  path: Path,
+  found: FieldErrorList,
+): void {
   checkPodTemplate(template, path, found);
   checkRestartAlways(template, kind, path, found);
 }

@@ -153,5 +153,7 @@ function checkRoleRef(binding: Binding, old: Binding, found: FieldErrorList): Fi
 
 export const validateRoleBindingUpdate = (binding: RoleBinding, old: RoleBinding): FieldErrorList =>
   checkRoleRef(binding, old, validateRoleBinding(binding));
-export const validateClusterRoleBindingUpdate = (binding: ClusterRoleBinding, old: ClusterRoleBinding): FieldErrorList =>
-  checkRoleRef(binding, old, validateClusterRoleBinding(binding));
+export const validateClusterRoleBindingUpdate = (
+  binding: ClusterRoleBinding,
+  old: ClusterRoleBinding,
+): FieldErrorList => checkRoleRef(binding, old, validateClusterRoleBinding(binding));

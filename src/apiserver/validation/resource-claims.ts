@@ -76,7 +76,11 @@ const checkRequestReference =
     if (segments.length > 2 || !named) found.push(fieldErrors.invalid(path, name, why));
   };
 
-function checkToleration({ key, operator, value = '', effect }: DeviceToleration, path: Path, found: FieldErrorList): void {
+function checkToleration(
+  { key, operator, value = '', effect }: DeviceToleration,
+  path: Path,
+  found: FieldErrorList,
+): void {
   if (key) checkQualifiedName(key, path.child('key'), found);
   if (operator === 'Exists') {
     if (value) found.push(fieldErrors.invalid(path.child('value'), value, 'must be empty for operator `Exists`'));

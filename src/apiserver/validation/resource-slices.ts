@@ -124,7 +124,13 @@ function checkOptions(
   found.push(fieldErrors.invalid(at, canonicalQuantity(chosen), why));
 }
 
-function checkRange(chosen: string, most: string, range: CapacityRequestPolicyRange, path: Path, found: FieldErrorList): void {
+function checkRange(
+  chosen: string,
+  most: string,
+  range: CapacityRequestPolicyRange,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const { min, max, step } = range;
   const show = canonicalQuantity;
   const bad = (field: string, value: string, why: string) =>
@@ -231,7 +237,13 @@ function checkDevicePlace(device: Device, perDevice: boolean, path: Path, found:
   else if (set.length > 1) found.push(fieldErrors.invalid(path, `{${set.join(', ')}}`, why));
 }
 
-function checkDevice(device: Device, old: Device | undefined, perDevice: boolean, path: Path, found: FieldErrorList): void {
+function checkDevice(
+  device: Device,
+  old: Device | undefined,
+  perDevice: boolean,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const { attributes, capacity } = device;
   checkLabel(device.name ?? '', path.child('name'), found);
   const values = Object.keys(attributes ?? {}).length;

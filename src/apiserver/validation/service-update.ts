@@ -29,7 +29,12 @@ export function validateServiceUpdate(service: Service, old: Service): FieldErro
 }
 
 /** Oddities are Kubernetes': families complain at their first item, and in place of some of them addresses are shown. */
-function checkList(spec: ServiceSpec, old: ServiceSpec, field: 'clusterIPs' | 'ipFamilies', found: FieldErrorList): void {
+function checkList(
+  spec: ServiceSpec,
+  old: ServiceSpec,
+  field: 'clusterIPs' | 'ipFamilies',
+  found: FieldErrorList,
+): void {
   const now: readonly string[] = spec[field] ?? [];
   const before: readonly string[] = old[field] ?? [];
   const path = SPEC.child(field);

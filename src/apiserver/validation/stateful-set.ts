@@ -11,7 +11,7 @@ import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { checkCollisions, checkCounts, checkMatches, checkReplicaSubcounts, checkSelector, isZero } from './apps.ts';
 import { checkClaimSpec } from './persistent-volume-claim.ts';
-import { checkRestartAlways, checkPodTemplate, checkTemplateMetadata } from './pod-spec.ts';
+import { checkPodTemplate, checkRestartAlways, checkTemplateMetadata } from './pod-spec.ts';
 
 const SPEC = Path.of('spec');
 const STATUS = Path.of('status');

@@ -12,7 +12,10 @@ export function validateMigration({ spec }: StorageVersionMigration): FieldError
   return [fieldErrors.required(Path.of('spec', 'resource', 'resource'), 'resource is required')];
 }
 
-export function validateMigrationUpdate(migration: StorageVersionMigration, old: StorageVersionMigration): FieldErrorList {
+export function validateMigrationUpdate(
+  migration: StorageVersionMigration,
+  old: StorageVersionMigration,
+): FieldErrorList {
   const found = validateMigration(migration);
   for (const name of ['group', 'resource'] as const) {
     checkImmutable(migration.spec.resource[name], old.spec.resource[name], Path.of(name), found);
@@ -20,7 +23,10 @@ export function validateMigrationUpdate(migration: StorageVersionMigration, old:
   return found;
 }
 
-export function validateMigrationStatusUpdate(migration: StorageVersionMigration, old: StorageVersionMigration): FieldErrorList {
+export function validateMigrationStatusUpdate(
+  migration: StorageVersionMigration,
+  old: StorageVersionMigration,
+): FieldErrorList {
   const found: FieldErrorList = [];
   const { conditions = [], resourceVersion = '' } = migration.status;
   if (!/^\d*$/.test(resourceVersion)) {

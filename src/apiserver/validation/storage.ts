@@ -40,7 +40,11 @@ function checkDriverName(name: string, path: Path, found: FieldErrorList): void 
   addAll(found, path, name, dns1123SubdomainProblems(name.toLowerCase()));
 }
 
-function checkParameters(parameters: Readonly<Record<string, string>> | undefined, path: Path, found: FieldErrorList): void {
+function checkParameters(
+  parameters: Readonly<Record<string, string>> | undefined,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const entries = Object.entries(parameters ?? {});
   if (entries.length > MAX_PARAMETERS) {
     found.push(fieldErrors.tooLong(path, MAX_PARAMETERS));
@@ -121,7 +125,10 @@ export function validateVolumeAttributesClass({ driverName, parameters }: Volume
   return found;
 }
 
-export function validateVolumeAttributesClassUpdate(now: VolumeAttributesClass, old: VolumeAttributesClass): FieldErrorList {
+export function validateVolumeAttributesClassUpdate(
+  now: VolumeAttributesClass,
+  old: VolumeAttributesClass,
+): FieldErrorList {
   const found: FieldErrorList = [];
   if (now.driverName !== old.driverName) {
     found.push(fieldErrors.forbidden(Path.of('driverName'), 'updates to driverName are forbidden.'));

@@ -23,6 +23,12 @@ describe('a unified diff', () => {
     expect(unifiedDiff(before, close.join('\n')).match(/^@@/gm)).toHaveLength(1);
   });
 
+  test('gives up on more than 1000 changed lines', () => {
+    expect(unifiedDiff(numbers(1, 600).join('\n'), numbers(601, 1200).join('\n'))).toBe(
+      '(more than 1000 lines differ)\n',
+    );
+  });
+
   test('of a beginning and of an end counts from where it is', () => {
     expect(unifiedDiff('a', 'a\nb')).toBe('@@ -1 +1,2 @@\n a\n+b\n');
     expect(unifiedDiff('a\nb', 'b')).toBe('@@ -1,2 +1 @@\n-a\n b\n');

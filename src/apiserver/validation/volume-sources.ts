@@ -143,7 +143,11 @@ function checkFlocker({ datasetName, datasetUUID }: FlockerVolumeSource, path: P
   }
 }
 
-function checkFlex({ driver, options }: FlexVolumeSource | FlexPersistentVolumeSource, path: Path, found: FieldErrorList): void {
+function checkFlex(
+  { driver, options }: FlexVolumeSource | FlexPersistentVolumeSource,
+  path: Path,
+  found: FieldErrorList,
+): void {
   required(driver, path, 'driver', found);
   for (const key of Object.keys(options ?? {})) {
     const [namespace = ''] = key.split('/');
@@ -187,7 +191,13 @@ function checkStorageOs(
 }
 
 /** Whether something is wrong with the one source that `field` names; false where it is not one of those shared. */
-export function checkSharedSource(spec: Sources, field: string, place: Place, spot: Path, found: FieldErrorList): boolean {
+export function checkSharedSource(
+  spec: Sources,
+  field: string,
+  place: Place,
+  spot: Path,
+  found: FieldErrorList,
+): boolean {
   const path = spot.child(field === 'gcePersistentDisk' ? 'persistentDisk' : field);
   const need = (source: object | undefined, ...names: readonly string[]): void => {
     const values = (source ?? {}) as Readonly<Record<string, unknown>>;

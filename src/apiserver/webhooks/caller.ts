@@ -8,7 +8,14 @@ import { quote } from '../../schema/quote.ts';
 import type { Attributes } from '../policies/attributes.ts';
 import type { Hook } from './hooks.ts';
 import type { Invocation } from './invocation.ts';
-import { type WebhookResponse, InvalidResponseError, dryRunUnsupported, readReview, rejection, reviewFor } from './review.ts';
+import {
+  dryRunUnsupported,
+  InvalidResponseError,
+  readReview,
+  rejection,
+  reviewFor,
+  type WebhookResponse,
+} from './review.ts';
 
 /** A webhook could not be asked, or did not answer what can be understood: its failure policy decides. */
 export class WebhookCallFailed extends Error {
@@ -62,7 +69,8 @@ async function answerOf(
   } catch (error) {
     if (error instanceof InvalidResponseError)
       throw new WebhookCallFailed(name, `received invalid webhook response: ${error.message}`, 503);
-    if (error instanceof DecodeError) throw new WebhookCallFailed(name, `failed to call webhook: ${error.message}`, 503);
+    if (error instanceof DecodeError)
+      throw new WebhookCallFailed(name, `failed to call webhook: ${error.message}`, 503);
     if (error instanceof WebhookCallError) {
       throw new WebhookCallFailed(name, `failed to call webhook: ${error.message}`, error.code);
     }

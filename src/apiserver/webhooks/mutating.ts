@@ -10,7 +10,7 @@ import type { AdmissionPlugin, AdmissionRequest, Reinvocation } from '../interfa
 import { Attributes } from '../policies/attributes.ts';
 import { replaceContents, toRequestVersion } from '../policies/views.ts';
 import { WebhookAudit } from './audit.ts';
-import { callWebhook, WebhookCallFailed, failedClosed, throwIfAbandoned } from './caller.ts';
+import { callWebhook, failedClosed, throwIfAbandoned, WebhookCallFailed } from './caller.ts';
 import { type Hook, HookSource } from './hooks.ts';
 import { type Invocation, invocationOf } from './invocation.ts';
 import { patchedBy } from './patch.ts';

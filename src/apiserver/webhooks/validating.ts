@@ -1,7 +1,7 @@
 import type { ValidatingWebhook } from '../../api/admissionregistration/v1.gen.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import { Attributes } from '../policies/attributes.ts';
-import { callWebhook, WebhookCallFailed, failedClosed, throwIfAbandoned } from './caller.ts';
+import { callWebhook, failedClosed, throwIfAbandoned, WebhookCallFailed } from './caller.ts';
 import { type Hook, HookSource } from './hooks.ts';
 import { type Invocation, invocationOf } from './invocation.ts';
 import { handlesWebhooks, type WebhookOptions } from './plugins.ts';

@@ -34,8 +34,8 @@ export async function startStandaloneScheduler(
   log: Logger,
 ): Promise<RunningScheduler> {
   const file = options.config === undefined ? undefined : readSchedulerConfiguration(options.config, '--config');
-  const { gates, unheeded } = readFeatureFlags(options);
-  warnOfUnsupportedGates(unheeded, log);
+  const { gates, unsupported } = readFeatureFlags(options);
+  warnOfUnsupportedGates(unsupported, log);
   warnOfIgnored(file?.ignored ?? [], log);
   const client = connectOrRefuse(
     options.kubeconfig ?? file?.kubeconfig ?? clusterPaths(options.dataDir).adminKubeconfig,

@@ -32,10 +32,7 @@ export function reloadConfig(path: string, options: ReloadOptions): WatchedFile 
     `${prefix}_automatic_reload_last_timestamp_seconds`,
     `[BETA] Time of the last attempt to reload the ${what} configuration.`,
   );
-  const info = registry?.gauge(
-    `${prefix}_last_config_info`,
-    `[ALPHA] Hash of the active ${what} configuration.`,
-  );
+  const info = registry?.gauge(`${prefix}_last_config_info`, `[ALPHA] Hash of the active ${what} configuration.`);
   const inForce = (text: string) => {
     info?.clear();
     info?.set(labelText({ [id]: '', hash: configHash(text) }), 1);

@@ -74,7 +74,8 @@ function userOf(config: KubeconfigDocument, name: string | undefined): Kubeconfi
   if (name === undefined) return {};
   const user = config.entry('user', name);
   for (const way of ['exec', 'auth-provider']) {
-    if (user[way]) throw config.error(`user "${name}" authenticates with "${way}", which is not supported for webhooks`);
+    if (user[way])
+      throw config.error(`user "${name}" authenticates with "${way}", which is not supported for webhooks`);
   }
   const [cert, key] = [config.pem(user, 'client-certificate'), config.pem(user, 'client-key')];
   if ((cert === undefined) !== (key === undefined))

@@ -40,7 +40,8 @@ export class RemoteWebhook {
     this.#config = config;
     this.#options = options;
     const { hostname, host: authority, port, pathname, protocol } = new URL(config.server);
-    if (protocol !== 'https:' && protocol !== 'http:') throw new Error(`the server must be an http or https URL: ${config.server}`);
+    if (protocol !== 'https:' && protocol !== 'http:')
+      throw new Error(`the server must be an http or https URL: ${config.server}`);
     const host = hostname.replace(/^\[|\]$/g, '');
     this.#agent = new Agent({ keepAlive: true, maxSockets: MAX_SOCKETS, scheduling: 'lifo', timeout: IDLE_MS });
     const servername = config.serverName ?? (isIP(host) === 0 ? host : undefined);

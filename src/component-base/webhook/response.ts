@@ -1,7 +1,7 @@
 /** What a webhook's HTTP answer means: JSON, or an error in the words of client-go. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { genericStatusMessage } from '../../api/status-messages.ts';
-import { typeMetaError, parseErrorMessage } from '../../api/unrecognized.ts';
+import { parseErrorMessage, typeMetaError } from '../../api/unrecognized.ts';
 import { isJsonObject, parseJson } from '../../schema/json.ts';
 
 /** A call that gave no answer, or none that can be used. */

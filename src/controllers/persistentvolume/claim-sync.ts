@@ -3,7 +3,7 @@ import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes } 
 import { defaultClass } from '../../api/default-class.ts';
 import { isNotFound } from '../../api/errors.ts';
 import { provisionerFor, withMigratedTo } from '../../api/migrated-provisioners.ts';
-import { findVolume, isReservedFor, volumeMismatch, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { findVolume, isReservedFor, volumeAnnotations, volumeMismatch } from '../../api/persistent-volumes.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';

@@ -8,7 +8,7 @@ import {
   pods,
 } from '../../api/core/v1.gen.ts';
 import { isDefaultClass } from '../../api/default-class.ts';
-import { claimNamesOf, volumeMismatch, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { claimNamesOf, volumeAnnotations, volumeMismatch } from '../../api/persistent-volumes.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';

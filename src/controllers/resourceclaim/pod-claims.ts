@@ -7,7 +7,12 @@ import {
   resourceclaims,
   resourceclaimtemplates,
 } from '../../api/resource/v1.gen.ts';
-import { isClaimForPod, isReservedForPod, podClaimNameAnnotation, resourceClaimNameOf } from '../../api/resource-claims.ts';
+import {
+  isClaimForPod,
+  isReservedForPod,
+  podClaimNameAnnotation,
+  resourceClaimNameOf,
+} from '../../api/resource-claims.ts';
 import type { Client } from '../../client/client.ts';
 import { controlledBy } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';

@@ -1,6 +1,6 @@
 import type { Pod, ResourceQuotaSpec } from '../../api/core/v1.gen.ts';
 import type { ResourceList } from '../../api/pod-resources.ts';
-import { quotaNameMatches, quotaCounts, usageOf } from '../../api/quota/usage.ts';
+import { quotaCounts, quotaNameMatches, usageOf } from '../../api/quota/usage.ts';
 import type { GroupResource, KubeObject } from '../../api/resource.ts';
 import {
   addQuantities,

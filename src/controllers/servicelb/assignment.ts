@@ -103,7 +103,8 @@ function ofRange(service: Service, nodes: readonly BalancerNode[], around: Surro
   if (!ip) return 'all addresses for load balancers are taken';
 
   const before = service.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION];
-  const held = (name: string) => others.filter((other) => other.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] === name).length;
+  const held = (name: string) =>
+    others.filter((other) => other.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] === name).length;
   const holder =
     nodes.find(({ name }) => name === before) ??
     nodes.toSorted((a, b) => held(a.name) - held(b.name) || (a.name < b.name ? -1 : 1))[0];

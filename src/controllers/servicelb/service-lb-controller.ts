@@ -136,7 +136,8 @@ class ServiceLbController {
   async #ensure(service: Service, { ingress, holder }: Assignment): Promise<void> {
     const { annotations = {}, finalizers = [] } = service.metadata;
     const before = service.status.loadBalancer.ingress;
-    if (annotations[LOAD_BALANCER_NODE_ANNOTATION] === holder && hasFinalizer(service) && deepEqual(before, ingress)) return;
+    if (annotations[LOAD_BALANCER_NODE_ANNOTATION] === holder && hasFinalizer(service) && deepEqual(before, ingress))
+      return;
     const tell = (reason: string, message: string) => this.#recorder.event(service, 'Normal', reason, message);
     // Only who answers has changed: nodes came or went.
     const moved = isMarked(service) && before !== undefined && (holder === '' || deepEqual(before, ingress));
@@ -168,7 +169,12 @@ class ServiceLbController {
     },
   ): Promise<void> {
     const { namespace = '', name, uid, resourceVersion } = service.metadata;
-    const metadata = { uid, resourceVersion, finalizers: to.finalizers, annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: to.holder } };
+    const metadata = {
+      uid,
+      resourceVersion,
+      finalizers: to.finalizers,
+      annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: to.holder },
+    };
     const body = { metadata, status: { loadBalancer: { ingress: to.ingress } } };
     try {
       const written = await this.#client
@@ -218,6 +224,7 @@ const isBalancer = ({ spec }: Service): boolean =>
   spec.type === 'LoadBalancer' && (spec.loadBalancerClass ?? CLASS) === CLASS;
 
 /** Has addresses of this controller's. */
-const isMarked = ({ metadata }: Service): boolean => metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== undefined;
+const isMarked = ({ metadata }: Service): boolean =>
+  metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== undefined;
 
 const hasFinalizer = ({ metadata }: Service): boolean => metadata.finalizers?.includes(FINALIZER) ?? false;

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { complaints } from '../../../test/support/core-fixture.ts';
+import { problems } from '../../../test/support/core-fixture.ts';
 import { customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import { allGates } from '../../api/feature-gates.ts';
@@ -158,9 +158,9 @@ test('an unknown resource fails after a minute, for good', async () => {
   expect(clock.now() - began).toBeGreaterThanOrEqual(60_000);
   const api = client.resource(storageversionmigrations);
   const failed = await api.get('', 'm');
-  expect(await complaints(api.updateStatus({ ...failed, status: {} }))).toEqual([
+  expect(await problems(api.updateStatus({ ...failed, status: {} }))).toEqual([
     expect.stringContaining('Failed condition cannot be set to false'),
   ]);
   const spec = { resource: { group: widgets.group, resource: 'others' } };
-  expect(await complaints(api.update({ ...failed, spec }))).toEqual([expect.stringContaining('field is immutable')]);
+  expect(await problems(api.update({ ...failed, spec }))).toEqual([expect.stringContaining('field is immutable')]);
 });

@@ -1,5 +1,5 @@
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
-import { toJsonSchema, structuralOf } from '../../api/crd/structural.ts';
+import { structuralOf, toJsonSchema } from '../../api/crd/structural.ts';
 import { model } from '../../api/model.ts';
 import { declarationOf, ScopeTypes } from '../../cel/crd-declarations.ts';
 import type { ObjectType } from '../../cel/environment.ts';

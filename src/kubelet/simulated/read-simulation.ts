@@ -97,7 +97,12 @@ function validate({ nodeGroups = [], podStages = [], nodeStages = [], pods = [] 
   return found;
 }
 
-function checkNumbered(sets: readonly Omit<PodSet, 'template'>[], most: number, path: Path, found: FieldErrorList): void {
+function checkNumbered(
+  sets: readonly Omit<PodSet, 'template'>[],
+  most: number,
+  path: Path,
+  found: FieldErrorList,
+): void {
   const names = new Set<string>();
   let left = most;
   for (const [i, { name, namespace = 'default', count }] of sets.entries()) {

@@ -2,10 +2,10 @@ import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, Volume } from 
 import { labelSelector } from '../../api/labels.ts';
 import {
   claimNameOf,
+  ephemeralClaimProblem,
   findVolume,
   isFullyBound,
   isReachableFrom,
-  ephemeralClaimProblem,
   storageOf,
   volumeAnnotations,
 } from '../../api/persistent-volumes.ts';

@@ -4,7 +4,7 @@ import { errors } from '../../../api/errors.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { aggregate, type FieldError } from '../../../schema/field-error.ts';
 import type { Clock } from '../../../utils/clock.ts';
-import { type AdmissionReaders, objectOf, oldObjectOf, admissionForbidden } from '../../admission/readers.ts';
+import { type AdmissionReaders, admissionForbidden, objectOf, oldObjectOf } from '../../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../interfaces/admission.ts';
 import type { PodSecuritySettings } from './configuration.ts';
 import { existingPodViolations } from './existing-pods.ts';

@@ -2,10 +2,16 @@ import type { Pod, ResourceQuota } from '../../../api/core/v1.gen.ts';
 import { errors } from '../../../api/errors.ts';
 import { quantityOf, type ResourceList } from '../../../api/pod-resources.ts';
 import { isInScope, isTerminating, requirementsOf, type ScopeRequirement } from '../../../api/quota/scopes.ts';
-import { describeResources, quotaNameMatches, missingRequests, quotaCounts, usageOf } from '../../../api/quota/usage.ts';
+import {
+  describeResources,
+  missingRequests,
+  quotaCounts,
+  quotaNameMatches,
+  usageOf,
+} from '../../../api/quota/usage.ts';
 import type { GroupResource } from '../../../api/resource.ts';
 import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../../../schema/quantity.ts';
-import { objectOf, oldObjectOf, admissionForbidden } from '../../admission/readers.ts';
+import { admissionForbidden, objectOf, oldObjectOf } from '../../admission/readers.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
 import type { LimitedResource } from './configuration.ts';
 

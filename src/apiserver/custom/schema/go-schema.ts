@@ -1,6 +1,6 @@
 /** Parts of a definition as Go writes its internal types in messages: every field, by its Go name. */
 import type { CustomResourceDefinitionVersion, ValidationRule } from '../../../api/apiextensions/v1.gen.ts';
-import { toJsonSchema, isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
+import { isSchema, type JsonSchema, toJsonSchema } from '../../../api/crd/structural.ts';
 import { asGiven } from '../../../schema/given-empty.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
 

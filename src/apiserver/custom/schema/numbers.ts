@@ -3,11 +3,13 @@
 import type { JsonSchema } from '../../../api/crd/structural.ts';
 import { formatFloat, formatNumber, isInt64, isWhole } from '../../../schema/go-number.ts';
 import { comparable, type JsonNumber, LargeInt } from '../../../schema/int64.ts';
-import { invalid, type ValidationResult, rootProblem } from './validation-result.ts';
+import { invalid, rootProblem, type ValidationResult } from './validation-result.ts';
 
 const MAX_FLOAT32 = 3.4028235677973366e38;
 
-export function numberCheck(schema: JsonSchema): ((value: JsonNumber, path: string, out: ValidationResult) => void) | undefined {
+export function numberCheck(
+  schema: JsonSchema,
+): ((value: JsonNumber, path: string, out: ValidationResult) => void) | undefined {
   const { minimum, maximum, multipleOf, exclusiveMinimum, exclusiveMaximum } = schema;
   const range = rangeOf(schema);
   const bounded = minimum !== undefined || maximum !== undefined || multipleOf !== undefined;

@@ -13,57 +13,50 @@ const metaFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata
  * go ("spec.rules[0].x") are added to `unknown`, in no particular order.
  */
 export function pruneObject(object: JsonObject, root: Structural | undefined, unknown?: string[]): JsonObject {
-  if (root?.preserveUnknown) return skipMembers(object, root, true, '', unknown);
-  return pruneMembers(object, root, true, '', unknown);
+  return pruneFields(object, root, { path: '', isResource: true, preserve: root?.preserveUnknown === true }, unknown);
 }
 
 /** Prunes a part of an object. */
-export const pruneValue = (value: unknown, node: Structural): unknown => prune(value, node, '', undefined);
+export const pruneValue = (value: unknown, node: Structural): unknown => prune(value, node, '', false, undefined);
 
-function prune(value: unknown, node: Structural | undefined, path: string, unknown: string[] | undefined): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  if (node?.preserveUnknown) return skip(value, node, path, unknown);
-  if (Array.isArray(value)) return mapList(value, (item, i) => prune(item, node?.items, `${path}[${i}]`, unknown));
-  return isJsonObject(value) ? pruneMembers(value, node, node?.embedded === true, path, unknown) : value;
+/** x-kubernetes-preserve-unknown-fields passes from a list to its items, but not from an object to its fields. */
+function prune(
+  value: unknown,
+  node: Structural | undefined,
+  path: string,
+  inherited: boolean,
+  unknown: string[] | undefined,
+): unknown {
+  const preserve = inherited || node?.preserveUnknown === true;
+  if (Array.isArray(value))
+    return mapList(value, (item, i) => prune(item, node?.items, `${path}[${i}]`, preserve, unknown));
+  if (!isJsonObject(value)) return value;
+  return pruneFields(value, node, { path, isResource: node?.embedded === true, preserve }, unknown);
 }
 
-function pruneMembers(
+interface Position {
+  readonly path: string;
+  /** The object has apiVersion, kind and metadata of its own. */
+  readonly isResource: boolean;
+  /** Fields without a schema stay. */
+  readonly preserve: boolean;
+}
+
+function pruneFields(
   object: JsonObject,
   node: Structural | undefined,
-  keepsMeta: boolean,
-  path: string,
+  { path, isResource, preserve }: Position,
   unknown: string[] | undefined,
 ): JsonObject {
   return mapMembers(object, (value, name) => {
-    if (keepsMeta && metaFields.has(name)) return value;
-    const member = node && memberOf(node, name);
-    if (member || node?.allowsAdditional) {
-      const scalar = typeof value !== 'object' || value === null;
-      return scalar ? value : prune(value, member, join(path, name), unknown);
+    if (isResource && metaFields.has(name)) return value;
+    const schema = node && memberOf(node, name);
+    if (schema || node?.allowsAdditional) {
+      return typeof value === 'object' ? prune(value, schema, join(path, name), false, unknown) : value;
     }
+    if (preserve) return value;
     unknown?.push(join(path, name));
     return undefined;
-  });
-}
-
-/** Where unknown fields are kept, what the schema names is pruned all the same. */
-function skip(value: unknown, node: Structural | undefined, path: string, unknown: string[] | undefined): unknown {
-  if (!node) return value;
-  if (Array.isArray(value)) return mapList(value, (item, i) => skip(item, node.items, `${path}[${i}]`, unknown));
-  return isJsonObject(value) ? skipMembers(value, node, node.embedded, path, unknown) : value;
-}
-
-function skipMembers(
-  object: JsonObject,
-  node: Structural,
-  keepsMeta: boolean,
-  path: string,
-  unknown: string[] | undefined,
-): JsonObject {
-  return mapMembers(object, (value, name) => {
-    const member = memberOf(node, name);
-    if ((keepsMeta && metaFields.has(name)) || (!member && !node.allowsAdditional)) return value;
-    return prune(value, member, join(path, name), unknown);
   });
 }
 

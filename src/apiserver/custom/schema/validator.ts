@@ -16,7 +16,7 @@ import { sorted } from '../../../schema/sorted-keys.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';
 import { numberCheck } from './numbers.ts';
-import { invalid, ValidationResult, type Problem, resolvePath, typeProblem, rootProblem } from './validation-result.ts';
+import { invalid, type Problem, resolvePath, rootProblem, typeProblem, ValidationResult } from './validation-result.ts';
 
 /** Checks a value at a path ("spec.rules[0]"). With an old value, problems of what did not change are passed over. */
 export type Check = (value: unknown, path: string, out: ValidationResult, old: Correlated | undefined) => void;
@@ -58,7 +58,13 @@ export function compileCheck(schema: JsonSchema): Check {
 }
 
 /** Checks a part of a value; what is wrong with it does not matter where it was so before. */
-function checkPart(check: Check, value: unknown, path: string, out: ValidationResult, old: Correlated | undefined): void {
+function checkPart(
+  check: Check,
+  value: unknown,
+  path: string,
+  out: ValidationResult,
+  old: Correlated | undefined,
+): void {
   if (!old) {
     check(value, path, out, undefined);
     return;

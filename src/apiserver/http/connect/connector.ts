@@ -14,7 +14,7 @@ import type { Request } from '../request/request.ts';
 import { commonHeaders } from '../request/response.ts';
 import { booleanParameter } from '../transport/request-info.ts';
 import { byteProtocols, openStream } from '../transport/websocket-stream.ts';
-import { sendUpstream, upstreamError, relay } from '../upstream/forward.ts';
+import { relay, sendUpstream, upstreamError } from '../upstream/forward.ts';
 import { forwardablePath } from '../upstream/forwardable.ts';
 import { authorityOf, tunnel, type Upstream } from '../upstream/tunnel.ts';
 import { chooseContainer } from './containers.ts';

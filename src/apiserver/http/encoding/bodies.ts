@@ -1,6 +1,6 @@
 import { ApiError, errors, isReason } from '../../../api/errors.ts';
 import { model } from '../../../api/model.ts';
-import { typeMetaError, parseErrorMessage, unrecognized } from '../../../api/unrecognized.ts';
+import { parseErrorMessage, typeMetaError, unrecognized } from '../../../api/unrecognized.ts';
 import { DecodeError, decode } from '../../../schema/decode.ts';
 import { withFloatLiterals } from '../../../schema/float-literals.ts';
 import { kindOf } from '../../../schema/go-type-names.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { turns } from '../../../utils/turns.ts';
 import { TestServer } from '../test-server.ts';
 import { type LongDocument, listChunks } from './list-chunks.ts';
-import { plainJson, withPretty, type Representation } from './negotiate.ts';
+import { plainJson, type Representation, withPretty } from './negotiate.ts';
 import { yamlText } from './yaml-text.ts';
 
 const yaml: Representation = { ...plainJson, mediaType: 'application/yaml' };

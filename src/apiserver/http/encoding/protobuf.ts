@@ -7,7 +7,7 @@ import { decodeProtoMessage, encodeProtoEnvelope, encodeProtoMessage, openProto 
 import { turns } from '../../../utils/turns.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList, WatchEventType } from '../../interfaces/core.ts';
-import { joinChunks, CHUNK_BYTES } from '../transport/chunks.ts';
+import { CHUNK_BYTES, joinChunks } from '../transport/chunks.ts';
 import { shownMetadata } from './encode.ts';
 import { mediaTypes, type Representation } from './negotiate.ts';
 

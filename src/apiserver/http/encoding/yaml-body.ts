@@ -83,7 +83,9 @@ function depthOf(text: string): number {
 async function readBeside(text: string): Promise<ParsedYaml> {
   const worker = new Worker(program, { workerData: text, resourceLimits: { maxOldGenerationSizeMb: HEAP } });
   try {
-    const [answer]: [YamlResult] = (await once(worker, 'message', { signal: AbortSignal.timeout(MAX_PARSE_MS) })) as never;
+    const [answer]: [YamlResult] = (await once(worker, 'message', {
+      signal: AbortSignal.timeout(MAX_PARSE_MS),
+    })) as never;
     if ('error' in answer) throw new YamlError(answer.error);
     return { value: parseExactJson(answer.json), repeated: answer.repeated };
   } catch (error) {

@@ -168,7 +168,8 @@ export class Http2Connection {
 
   #dispatch(type: number, flags: number, id: number, payload: Buffer): void {
     if (!this.#settled) {
-      if (type !== frameType.settings) throw new ConnectionError(errorCode.protocol, 'the first frame must be SETTINGS');
+      if (type !== frameType.settings)
+        throw new ConnectionError(errorCode.protocol, 'the first frame must be SETTINGS');
       this.#settled = true;
     }
     if (this.#block && (type !== frameType.continuation || id !== this.#block.stream))
@@ -380,8 +381,7 @@ export class Http2Connection {
 
   /** Answers to a client's control frames pile up when it does not read. */
   #control(type: number, flags: number, id: number, payload: Buffer): void {
-    if (++this.#controls > MAX_CONTROL)
-      throw new ConnectionError(errorCode.enhanceYourCalm, 'too many control frames');
+    if (++this.#controls > MAX_CONTROL) throw new ConnectionError(errorCode.enhanceYourCalm, 'too many control frames');
     this.#frame(type, flags, id, payload);
   }
 

@@ -3,7 +3,7 @@ import { gzip } from 'node:zlib';
 import type { ApiError } from '../../../api/errors.ts';
 import { auditIdOf } from '../../audit/audit-id.ts';
 import { NEWLINE, render } from '../encoding/encode.ts';
-import { negotiate, plainJson, withPretty, type Representation, wantsPretty } from '../encoding/negotiate.ts';
+import { negotiate, plainJson, type Representation, wantsPretty, withPretty } from '../encoding/negotiate.ts';
 import { encodeStatus } from '../encoding/protobuf.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { turns } from '../../../utils/turns.ts';
 import type { StoredList } from '../../interfaces/core.ts';
-import { type TestResponse, ask, TestServer } from '../test-server.ts';
+import { ask, type TestResponse, TestServer } from '../test-server.ts';
 import { blockOf, frame } from './framed.ts';
 
 test('bytes in frames are the same bytes', async () => {

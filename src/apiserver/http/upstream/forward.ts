@@ -30,7 +30,10 @@ export async function sendUpstream(
     const request = tls
       ? httpsRequest({ ...options, ...tls, agent: false })
       : httpRequest({ ...options, agent: false });
-    const timer = setTimeout(() => request.destroy(new Error('timed out waiting for the upstream response')), ANSWER_MS);
+    const timer = setTimeout(
+      () => request.destroy(new Error('timed out waiting for the upstream response')),
+      ANSWER_MS,
+    );
     request.once('response', (response) => {
       clearTimeout(timer);
       resolve(response);

@@ -8,7 +8,7 @@ import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { nameWarnings, templateWarnings } from '../core/workload-warnings.ts';
 import { age, containersCells, selectorCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
-import { keepStatus, incrementGeneration, updateStatus } from '../shared/spec-and-status.ts';
+import { incrementGeneration, keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 
 /** An empty annotation asks for nothing, and goes. */
 function normalizeRollback(deployment: Mutable<Deployment>): void {
