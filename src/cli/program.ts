@@ -11,6 +11,7 @@ import { imageCommand } from './commands/image.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { downCommand, resetCommand, statusCommand, upCommand } from './commands/lifecycle.ts';
 import { logsCommand } from './commands/logs.ts';
+import { nodeCommand } from './commands/node.ts';
 import { schedulerCommand } from './commands/scheduler.ts';
 import { serverCommand } from './commands/server.ts';
 import { serviceCommand } from './commands/service.ts';
@@ -41,6 +42,7 @@ First steps:
     resetCommand(),
     statusCommand(),
     logsCommand(),
+    nodeCommand(),
     serviceCommand(),
     backupCommand(),
     restoreCommand(),

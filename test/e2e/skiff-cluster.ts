@@ -3,6 +3,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
+import { readSettings } from '../../src/cluster/data-dir/settings.ts';
+import { type WorkerNode, workersOf } from '../../src/cluster/nodes/topology.ts';
 import { busyboxImage } from './busybox-image.ts';
 import { type CommandResult, NetworkNamespace } from './network-namespace.ts';
 import { kubectlProgram } from './requirements.ts';
@@ -43,6 +45,17 @@ export class SkiffCluster {
     const loaded = await this.skiff('image', 'load', image);
     rmSync(dirname(image), { recursive: true });
     if (loaded.code !== 0) throw new Error(`skiff image load: ${loaded.stdout}${loaded.stderr}`);
+  }
+
+  /** With `up('--nodes', '3')`: node-a-2 and node-a-3. */
+  get workers(): WorkerNode[] {
+    return workersOf(clusterPaths(this.dataDir), readSettings(this.dataDir));
+  }
+
+  /** Runs a program of the host in a node's network namespace. */
+  onNode(node: string, ...command: string[]): Promise<CommandResult> {
+    const args = ['node', 'exec', '--data-dir', this.dataDir, node, '--', ...command];
+    return this.namespace.run(this.command, args, { env: this.env });
   }
 
   /** Runs kubectl and returns what it printed; throws where it fails. */
@@ -89,7 +102,10 @@ export class SkiffCluster {
     }
     const { stdout } = await this.namespace.run('nft', ['list', 'tables']);
     found.push(...stdout.split('\n').filter((line) => line.includes('skiff')));
-    list('find', ['/sys/fs/cgroup', '-maxdepth', '4', '-name', clusterPaths(this.dataDir).instance], /./);
+    for (const { instance, runDir } of [clusterPaths(this.dataDir), ...this.workers.map(({ paths }) => paths)]) {
+      list('find', ['/sys/fs/cgroup', '-maxdepth', '2', '-name', instance], /./);
+      list('cat', ['/proc/self/mountinfo'], new RegExp(`${runDir}/`));
+    }
     return found;
   }
 

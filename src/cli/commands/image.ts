@@ -1,7 +1,6 @@
 import { Command, Option } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import type { NodeImages } from '../../cluster/host/images.ts';
-import type { ImageSummary } from '../../kubelet/images/inventory.ts';
+import type { ClusterImage, ClusterImages } from '../../cluster/host/images.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { table } from '../output/table.ts';
@@ -9,7 +8,7 @@ import { table } from '../output/table.ts';
 const dataDirOption = ['--data-dir <dir>', 'Data directory of the node', defaultDataDir] as const;
 
 export function imageCommand(): Command {
-  const image = new Command('image').description("Load, list and remove the images of this machine's node");
+  const image = new Command('image').description('Load, list and remove the images of all nodes on this machine');
   image
     .command('load')
     .description('Load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
@@ -63,7 +62,7 @@ async function load(given: string[], options: { dataDir: string; name?: string }
 function forEachArgument(
   dataDir: string,
   values: Iterable<string>,
-  act: (images: NodeImages, value: string) => Promise<void>,
+  act: (images: ClusterImages, value: string) => Promise<void>,
 ): Promise<void> {
   return withImages(dataDir, async (images) => {
     for (const value of values) {
@@ -75,16 +74,22 @@ function forEachArgument(
   });
 }
 
-async function withImages(dataDir: string, use: (images: NodeImages) => Promise<void>): Promise<void> {
-  const { withNodeImages } = await import('../../cluster/host/images.ts');
-  await withNodeImages(dataDir, use);
+async function withImages(dataDir: string, use: (images: ClusterImages) => Promise<void>): Promise<void> {
+  const { withClusterImages } = await import('../../cluster/host/images.ts');
+  await withClusterImages(dataDir, use);
 }
 
-function imageTable(images: readonly ImageSummary[]): string {
-  const rows = images.flatMap(({ id, repoTags, repoDigests, sizeBytes, loaded }) => {
+function imageTable(images: readonly ClusterImage[]): string {
+  const rows = images.flatMap(({ id, repoTags, repoDigests, sizeBytes, loaded, nodes }) => {
     const size = sizeBytes < 1e6 ? `${Math.ceil(sizeBytes / 1e3)}kB` : `${(sizeBytes / 1e6).toFixed(1)}MB`;
     const names = repoTags.length > 0 ? repoTags : [repoDigests[0] ?? '<none>'];
-    return names.map((name) => [name, id.replace('sha256:', '').slice(0, 12), size, loaded ? 'yes' : 'no']);
+    return names.map((name) => [
+      name,
+      id.replace('sha256:', '').slice(0, 12),
+      size,
+      loaded ? 'yes' : 'no',
+      ...(nodes ? [nodes.join()] : []),
+    ]);
   });
-  return table([['IMAGE', 'ID', 'SIZE', 'LOADED'], ...rows.sort()]);
+  return table([['IMAGE', 'ID', 'SIZE', 'LOADED', ...(images[0]?.nodes ? ['NODES'] : [])], ...rows.sort()]);
 }

@@ -19,6 +19,7 @@ export function logsCommand(): Command {
     .addArgument(new Argument('[component...]', 'Components to show (default: all)').choices(logSources))
     .option('-f, --follow', 'Stream new log lines')
     .option('-n, --tail <lines>', 'Number of recent lines to print from each log (default: all)', parseTail)
+    .option('--node <node>', 'Only the agent and containerd of this node (default: all nodes on this machine)')
     .option(...dataDirOption)
     .action(async (sources: LogSource[], options: LogsOptions) => {
       const { readLogs } = await import('../../cluster/host/logs.ts');

@@ -2,10 +2,10 @@ import { dirname, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { type Component, components } from '../../cluster/data-dir/layout.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { type ClusterSettings, overrideFlags } from '../../cluster/data-dir/settings.ts';
+import { overrideFlags, type RequestedSettings } from '../../cluster/data-dir/settings.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
-import { parsePort, UsageError } from '../flags/usage-error.ts';
+import { parseCount, parsePort, UsageError } from '../flags/usage-error.ts';
 import { repeatedOption } from '../flags/values.ts';
 import { componentOptions, parseComponentFlag } from './component-flags.ts';
 
@@ -28,11 +28,13 @@ export function addUpFlags(command: Command): Command {
   command
     .option('--config <file>', 'YAML or JSON file whose keys are these flags; the command line overrides it')
     .option('--data-dir <dir>', `Data directory (default: ${defaultDataDir})`)
+    .option('--nodes <count>', 'Number of nodes; each further one gets its own network namespace (default: 1)')
     .option('--secure-port <port>', 'Port of the API server (default: 6443)')
     .option('--node-ip <address>', 'Fixed address of this node (default: "auto", which follows the default route)')
     .option('--node-name <name>', 'Name of this node (default: the host name)')
     .option('--service-cluster-ip-range <cidr>', 'Service CIDR (default: 10.96.0.0/16, or a free range)')
-    .option('--cluster-cidr <cidr>', 'Pod CIDR (default: 10.244.0.0/16, or a free range)');
+    .option('--cluster-cidr <cidr>', 'Pod CIDR (default: 10.244.0.0/16, or a free range)')
+    .option('--node-cidr <cidr>', 'Addresses of the nodes on this machine (default: 10.200.0.0/24, or a free range)');
   for (const component of components) {
     for (const option of componentOptions(component).filter((one) => forwardedFlags[component].includes(one.name()))) {
       const { flags, description } = option;
@@ -50,12 +52,12 @@ export function addUpFlags(command: Command): Command {
   return command.addHelpText('after', '\nFlags are stored with the cluster and apply to later starts.');
 }
 
-interface UpFlags extends Partial<ClusterSettings> {
+interface UpFlags extends RequestedSettings {
   readonly dataDir?: string;
 }
 
 /** What the command line and its --config file ask for. `settings` has no key for what they leave open. */
-export function readUpFlags(command: Command): { dataDir: string; settings: Partial<ClusterSettings> } {
+export function readUpFlags(command: Command): { dataDir: string; settings: RequestedSettings } {
   const given: FlagValues = new Map(
     command.options.map((option) => [option.name(), [command.getOptionValue(option.attributeName()) ?? []].flat()]),
   );
@@ -94,6 +96,8 @@ function decode(values: FlagValues, baseDir: string): UpFlags {
   return withoutUnset({
     dataDir: dataDir && resolve(baseDir, dataDir),
     securePort: all('secure-port').map(parsePort)[0],
+    nodes: all('nodes').map(parseCount)[0],
+    nodeCidr: all('node-cidr')[0],
     nodeIp: all('node-ip')[0],
     nodeName: all('node-name')[0],
     serviceClusterIpRange: all('service-cluster-ip-range')[0],

@@ -9,6 +9,7 @@ import { followHostAddress, type HostAddress, offlineAddress } from '../addressi
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { hasJoined } from '../join/join.ts';
 import { KnownServers } from '../join/known-servers.ts';
+import { startNodeNetworkController } from '../nodes/controller.ts';
 import { loadCredentials, type NodeCredentials } from './credentials.ts';
 import type { AgentOptions } from './options.ts';
 
@@ -38,6 +39,9 @@ export async function connectAgent(
   const clock = realClock;
   const paths = clusterPaths(options.dataDir);
   const nodeName = options.nodeName ?? hostname().toLowerCase();
+  // First, because the node's address may be on its bridge.
+  const nodeNetwork = await startNodeNetworkController({ paths, flags: options, clock, log });
+  if (nodeNetwork) manager.add('node-network', nodeNetwork);
   const serverIsLocal = !options.server && !options.kubeconfig && !hasJoined(paths);
   const offline = serverIsLocal ? offlineAddress(options.clusterCidr) : undefined;
   const address = followHostAddress({ fixed: options.nodeIp, offline, clock });

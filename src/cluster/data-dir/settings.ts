@@ -1,13 +1,14 @@
 import { isIPv4 } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { dns1123SubdomainProblems } from '../../api/names.ts';
 import { overlap } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { addressInRange, familyOfRange } from '../../utils/ip.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { checkRange, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
 import { type Fields, readStateFile, stateFileText } from './files.ts';
 import type { Component } from './layout.ts';
+import { isNodeName, type WorkerSettings, withNodeCount } from './worker-settings.ts';
 
 /** The options of `skiff up`, stored for later starts. */
 export interface ClusterSettings {
@@ -21,7 +22,27 @@ export interface ClusterSettings {
   readonly serverFlags?: readonly string[];
   /** Extra flags of `skiff agent`, each "NAME=VALUE". */
   readonly agentFlags?: readonly string[];
+  /** Addresses of the node network, which joins the nodes on this host. Once set, the cluster keeps it. */
+  readonly nodeCidr?: string;
+  /** The nodes after the first. */
+  readonly workers?: readonly WorkerSettings[];
 }
+
+/** What a command asks for. */
+export interface RequestedSettings extends Partial<ClusterSettings> {
+  /** Number of nodes, the first included. */
+  readonly nodes?: number;
+}
+
+export const nodeCidrs = ({ nodeCidr }: ClusterSettings): string[] => nodeCidr?.split(',') ?? [];
+
+/** Undefined if the first node follows the host's address. */
+export const firstNodeIp = (settings: ClusterSettings): string | undefined =>
+  settings.nodeIp ??
+  (settings.nodeCidr &&
+    nodeCidrs(settings)
+      .map((cidr) => addressInRange(cidr, 1))
+      .join());
 
 export const defaultSettings = {
   securePort: 6443,
@@ -39,6 +60,7 @@ const mutableSettings = [
   { key: 'securePort', label: 'port' },
   { key: 'nodeName', label: 'node name' },
   { key: 'nodeIp', label: 'node address' },
+  { key: 'nodeCidr', label: 'node range' },
 ] as const;
 
 const fileOf = (dataDir: string) => join(dataDir, 'cluster.json');
@@ -59,6 +81,10 @@ function decodeSettings(fields: Fields): ClusterSettings {
     if (!list.every((flag) => flag.includes('='))) throw new Error(`${key} must be a list of "NAME=VALUE"`);
     return list;
   };
+  const worker = (entry: Fields) => {
+    if (!isNodeName(entry.string('name'))) throw new Error('a worker has an invalid name');
+    return { name: entry.string('name'), index: entry.number('index') };
+  };
   return {
     securePort: fields.number('securePort'),
     nodeName: fields.string('nodeName'),
@@ -67,6 +93,8 @@ function decodeSettings(fields: Fields): ClusterSettings {
     clusterCidr: fields.string('clusterCidr'),
     ...(fields.has('serverFlags') && { serverFlags: flags('serverFlags') }),
     ...(fields.has('agentFlags') && { agentFlags: flags('agentFlags') }),
+    ...(fields.has('nodeCidr') && { nodeCidr: fields.string('nodeCidr') }),
+    ...(fields.has('workers') && { workers: fields.objects('workers').map(worker) }),
   };
 }
 
@@ -87,23 +115,30 @@ const hasValue = (flag: string) => flag !== `${flagName(flag)}=`;
  */
 export function settleSettings(
   stored: ClusterSettings | undefined,
-  asked: Partial<ClusterSettings>,
+  asked: RequestedSettings,
   options: { readonly running: boolean },
 ): ClusterSettings {
   const base: ClusterSettings = stored ?? { ...defaultSettings, nodeName: hostname().toLowerCase() };
   const nodeIp = asked.nodeIp === 'auto' ? undefined : (asked.nodeIp ?? base.nodeIp);
   const serverFlags = overrideFlags(base.serverFlags, asked.serverFlags).filter(hasValue);
   const agentFlags = overrideFlags(base.agentFlags, asked.agentFlags).filter(hasValue);
+  const nodeName = asked.nodeName ?? base.nodeName;
+  const nodeCidr = asked.nodeCidr ?? base.nodeCidr;
+  const named = asked.workers ?? base.workers ?? [];
+  const workers = asked.nodes === undefined ? named : withNodeCount(named, nodeName, asked.nodes);
   const settings: ClusterSettings = {
     securePort: asked.securePort ?? base.securePort,
-    nodeName: asked.nodeName ?? base.nodeName,
+    nodeName,
     ...(nodeIp !== undefined && { nodeIp }),
     serviceClusterIpRange: asked.serviceClusterIpRange ?? base.serviceClusterIpRange,
     clusterCidr: asked.clusterCidr ?? base.clusterCidr,
     ...(serverFlags.length > 0 && { serverFlags }),
     ...(agentFlags.length > 0 && { agentFlags }),
+    ...(nodeCidr !== undefined && { nodeCidr }),
+    ...(workers.length > 0 && { workers }),
   };
   validate(settings);
+  validateNodeNetwork(settings);
   if (!stored) return settings;
   for (const { key, label } of rangeSettings) {
     if (settings[key] === stored[key]) continue;
@@ -131,7 +166,8 @@ function describeChanges(before: ClusterSettings, after: ClusterSettings): strin
   ];
   return [
     ...mutableSettings
-      .filter(({ key }) => before[key] !== after[key])
+      // A running cluster may get its first node network.
+      .filter(({ key }) => before[key] !== after[key] && (key !== 'nodeCidr' || before[key]))
       .map(({ key, label }) => `${label} ${before[key] ?? 'auto'}, not ${after[key] ?? 'auto'}`),
     ...flags.map((name) => `another --${name}`),
   ];
@@ -152,21 +188,41 @@ function validate(settings: ClusterSettings): void {
   if (nodeIp !== undefined && !isIPv4(nodeIp)) {
     throw new ConfigurationError(`--node-ip "${nodeIp}" is not an IPv4 address.`);
   }
-  // The name is also a label value, which has at most 63 characters.
-  if (dns1123SubdomainProblems(nodeName).length > 0 || nodeName.length > 63) {
+  if (!isNodeName(nodeName)) {
     throw new ConfigurationError(
       `"${nodeName}" cannot be the name of a node (a-z, 0-9, "-" and "." only, at most 63): choose one with --node-name.`,
     );
   }
 }
 
+function validateNodeNetwork(settings: ClusterSettings): void {
+  const { workers = [], nodeName, serverFlags = [], agentFlags = [] } = settings;
+  for (const cidr of nodeCidrs(settings)) {
+    if (familyOfRange(cidr) !== 'IPv4' || Number(cidr.split('/')[1]) > 25)
+      throw new ConfigurationError(`--node-cidr "${cidr}" must be a range of /25 or larger, such as 10.200.0.0/24.`);
+    const other = rangeSettings.find(({ key }) => settings[key].split(',').some((range) => overlap(range, cidr)));
+    if (other) throw new ConfigurationError(`--node-cidr ${cidr} overlaps the ${other.label} ${settings[other.key]}.`);
+  }
+  if (workers.length === 0) return;
+  if (workers.some(({ name }) => name === nodeName))
+    throw new ConfigurationError(`--node-name ${nodeName}: another node of the cluster has that name.`);
+  if (agentFlags.some((flag) => flagName(flag) === 'container-runtime-endpoint'))
+    throw new ConfigurationError('Several nodes cannot share one --container-runtime-endpoint: remove that flag.');
+  const bound = serverFlags.findLast((flag) => flagName(flag) === 'bind-address')?.split('=')[1];
+  if (bound !== undefined && !['0.0.0.0', '::', settings.nodeIp].includes(bound))
+    throw new ConfigurationError(
+      `Worker nodes cannot reach an API server with bind-address=${bound}: remove that flag, or set --node-ip to the same address of a network interface.`,
+    );
+}
+
 /** The flags with which `skiff up` starts a component. */
 export function componentArgs(settings: ClusterSettings, component: Component): string[] {
   const isServer = component === 'server';
+  const nodeIp = firstNodeIp(settings);
   return [
     ...(isServer ? [`secure-port=${settings.securePort}`] : []),
     `node-name=${settings.nodeName}`,
-    ...(settings.nodeIp ? [`${isServer ? 'advertise-address' : 'node-ip'}=${settings.nodeIp}`] : []),
+    ...(nodeIp ? [`${isServer ? 'advertise-address' : 'node-ip'}=${nodeIp}`] : []),
     ...rangeSettings.map(({ key, flag }) => `${flag}=${settings[key]}`),
     ...(settings[`${component}Flags`] ?? []),
   ].map((flag) => `--${flag}`);

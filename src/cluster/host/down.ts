@@ -11,12 +11,14 @@ import { claimDataDir } from '../data-dir/ownership.ts';
 import { readOwnership, writeOwnership } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { requireOwnInstance } from '../data-dir/run-dir.ts';
+import { removeNodeNetwork } from '../nodes/network.ts';
 import { findInstallation, type Installation, nodeIdentity, startCommand } from '../supervisor/installation.ts';
 import { stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, removeUnits } from '../supervisor/systemd.ts';
 import { tearDownNode } from './node-teardown.ts';
 import { removeDataDir } from './remove-data-dir.ts';
 import { removeUserContexts } from './user-kubeconfig.ts';
+import { allWorkers, stopWorker } from './workers.ts';
 
 const MAX_LISTED_NAMES = 10;
 
@@ -49,7 +51,7 @@ export async function reset(options: StopOptions & { readonly confirmed: boolean
     const { ownership, components } = installation;
     const node = components.join() === 'agent' ? nodeIdentity(installation).name : '';
     await stopInstallation(installation, progress);
-    await removeUnits(paths);
+    for (const node of [...allWorkers(installation), installation]) await removeUnits(node.paths);
     let kubeconfigProblem: string | undefined;
     try {
       removeUserContexts(paths, ownership, process.env);
@@ -123,15 +125,28 @@ async function stopWithoutData(paths: ClusterPaths, progress: Progress): Promise
 
 export async function stopInstallation(installation: Installation, progress: Progress): Promise<void> {
   const { paths, ownership, components } = installation;
+  const workers = allWorkers(installation);
   try {
     if (hadAgent(installation)) {
-      await progress.step('Node agent', () => stopComponent(paths, 'agent'));
-      await progress.step('Containers and network', () => tearDownNode(paths, ownership));
+      const agents = [installation, ...workers].map((node) => () => stopComponent(node.paths, 'agent'));
+      await progress.step(workers.length > 0 ? 'Node agents' : 'Node agent', () => runAll(agents));
+      await progress.step('Containers and network', async () => {
+        // At once, so that the containers' grace periods overlap.
+        await runAll([() => tearDownNode(paths, ownership), ...workers.map((node) => () => stopWorker(node))]).finally(
+          () => removeNodeNetwork(paths),
+        );
+      });
     }
   } finally {
     if (components.join() !== 'agent') await progress.step('Control plane', () => stopComponent(paths, 'server'));
   }
   if (existsSync(paths.runDir)) await removeTree(paths.runDir);
+}
+
+/** Lets every task finish before it throws the first failure. */
+async function runAll(tasks: readonly (() => Promise<void>)[]): Promise<void> {
+  for (const result of await Promise.allSettled(tasks.map((task) => task())))
+    if (result.status === 'rejected') throw result.reason;
 }
 
 async function confirm(dataDir: string): Promise<boolean> {

@@ -10,6 +10,7 @@ import { realClock } from '../../utils/clock.ts';
 import { createLogger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { unmountBelow } from '../../utils/mount.ts';
+import { removeTree } from '../../utils/remove-tree.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
 import { removeCniCacheEntries } from '../data-dir/cni-cache.ts';
 import { readIfPresent, resolveSymlinks } from '../data-dir/files.ts';
@@ -29,13 +30,19 @@ const KILL_TIMEOUT_MS = 10_000;
  * Stops the node's containers and removes its processes, mounts, interfaces, rules and cgroups. The agent must be
  * stopped. Safe to repeat after a failure, a crash or a reboot.
  */
-export async function tearDownNode(paths: ClusterPaths, ownership: OwnershipRecord): Promise<void> {
+export async function tearDownNode(
+  paths: ClusterPaths,
+  ownership: OwnershipRecord | undefined,
+  { ownNamespace = false } = {},
+): Promise<void> {
   await stopContainers(paths);
   killAll(runtimeProcesses(paths.containerd.socket));
   const busyCgroups = await emptyCgroups(paths);
-  await unmountPodVolumes(ownership);
+  if (ownership) await unmountPodVolumes(ownership);
   await unmountBelow(paths.runDir, { keepSelf: true });
-  await tearDownNetwork(paths);
+  // A worker node's links and rules go with its namespace. The host's belong to the first node.
+  if (ownNamespace) for (const dir of [paths.cniConfDir, paths.cniStateDir]) await removeTree(dir);
+  else await tearDownNetwork(paths);
   removeCniCacheEntries(paths.instance);
   removeRuntimeDirs(paths);
   if (busyCgroups.length > 0)

@@ -1,4 +1,4 @@
-import { findConflict, pickRanges, readUsedRanges, type UsedRange } from '../../network/range-conflicts.ts';
+import { findConflict, pickRanges, type UsedRange } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Progress } from '../../utils/progress.ts';
 import { finishInterruptedRestore } from '../backup/staging.ts';
@@ -12,10 +12,13 @@ import {
   type ClusterSettings,
   componentArgs,
   flagName,
+  type RequestedSettings,
   rangeSettings,
   settleSettings,
   storeSettings,
 } from '../data-dir/settings.ts';
+import { readForeignRanges, withNodeCidr } from '../nodes/node-cidr.ts';
+import { workersDir } from '../nodes/topology.ts';
 import { isInitialized } from '../storage/store-record.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import {
@@ -34,8 +37,14 @@ import { removeDataDir } from './remove-data-dir.ts';
 export interface UpOptions {
   readonly dataDir: string;
   /** Only what the user asked for. */
-  readonly settings: Partial<ClusterSettings>;
+  readonly settings: RequestedSettings;
   readonly progress: Progress;
+}
+
+interface PrepareRequest extends Omit<UpOptions, 'settings'> {
+  /** A function gets the stored settings, under the lock. */
+  readonly settings: RequestedSettings | ((stored: ClusterSettings | undefined) => RequestedSettings);
+  readonly keepStandalone?: boolean;
 }
 
 export interface Prepared extends Installation {
@@ -48,21 +57,23 @@ export interface Prepared extends Installation {
  * lock. A directory of `skiff server` gets a node added, unless `keepStandalone` is set or it is installed as a service.
  */
 export async function withPrepared(
-  options: UpOptions & { readonly keepStandalone?: boolean },
+  request: PrepareRequest,
   work: (prepared: Prepared) => Promise<void>,
 ): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) checkNode();
   process.umask(0o022);
-  const paths = clusterPaths(options.dataDir);
+  const paths = clusterPaths(request.dataDir);
   requireOwnInstance(paths);
   // Repeats if a concurrent reset removed the directory while this waited for the lock.
   for (let done = false; !done; ) {
     const isNew = findOwnership(paths) === undefined;
     claimDataDir(paths, 'up');
-    const locked = await withLock(paths.dataDir, options.progress, async () => {
+    const locked = await withLock(paths.dataDir, request.progress, async () => {
       finishInterruptedRestore(paths);
       const ownership = claimDataDir(paths, 'up');
       const found = findInstallation(paths);
+      const { settings } = request;
+      const options = { ...request, settings: typeof settings === 'function' ? settings(found?.settings) : settings };
       const standalone = found && isStandalone(found, options.keepStandalone ?? false);
       const preparing = standalone ? prepareStandalone(found, options) : prepareCluster(paths, found, options);
       const prepared = await preparing.catch(async (error: unknown) => {
@@ -113,11 +124,14 @@ async function prepareCluster(
   }
   const stored = found?.settings;
   const running = states.some(({ mode }) => mode !== 'stopped');
-  const used = await readUsedRanges(paths.clusterId);
+  const used = await readForeignRanges(paths);
   let settings = settleSettings(stored, { ...inheritedRanges(found), ...options.settings }, { running });
   // Objects in an existing store have addresses already.
   if (stored || isInitialized(paths)) reportRangeConflicts(settings, used, options.progress);
   else settings = settleSettings(undefined, { ...settings, ...pickRanges(options.settings, used) }, { running });
+  settings = withNodeCidr(settings, used);
+  if (settings.workers && found?.ownership.preexisting.includes('nodes'))
+    throw new ConfigurationError(`${workersDir(paths)} was not created by Skiff. Move it away to add nodes.`);
   if (settings.nodeIp) await checkNodeIp(settings.nodeIp);
   if (states[0]?.mode === 'stopped')
     await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');

@@ -4,16 +4,19 @@ import { nodes } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { untilAborted } from '../../utils/until-aborted.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
-import { withClient } from '../pki/connect.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { connect, withClient } from '../pki/connect.ts';
 import { componentTitles, type Installation, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState } from '../supervisor/supervision.ts';
 import { failureMessage, recentLines } from './log-reader.ts';
 
 const deadlinesMs = { server: 60_000, agent: 120_000 } as const;
 const POLL_MS = 50;
+const PROBE_TIMEOUT_MS = 5000;
 /** One crash may be bad luck; a third start is a crash loop. */
 const MAX_STARTS = 2;
 
@@ -29,16 +32,54 @@ export interface Start {
   readonly logSize: number;
 }
 
+/** A node whose agent runs on this host. */
+export interface NodeTarget {
+  readonly name: string;
+  readonly paths: ClusterPaths;
+  /** With which to read its Node and Lease. */
+  readonly kubeconfig: string | undefined;
+  /** The command that prints its agent's log. */
+  readonly logs: string;
+}
+
+type Detail = (text: string) => void;
+
 /** Waits until a component is ready. Throws a StartError as soon as waiting is pointless. */
-export async function waitUntilReady(
-  installation: Installation,
-  component: Component,
+export function waitUntilReady(installation: Installation, component: Component, start: Start, detail: Detail) {
+  const { paths, settings } = installation;
+  const logs = commandFor(paths, `logs ${component}`);
+  if (component === 'agent') {
+    const { name, kubeconfig } = nodeIdentity(installation);
+    const credentials = settings ? paths.adminKubeconfig : kubeconfig;
+    return waitUntilNodeReady({ name, paths, logs, kubeconfig: credentials }, start, detail);
+  }
+  const probe = () => withClient(paths.adminKubeconfig, (client) => client.raw('/readyz')).then(() => undefined);
+  return waitFor({ paths, component, logs }, start, probe, () => detail('waiting for /readyz'));
+}
+
+export async function waitUntilNodeReady(node: NodeTarget, start: Start, detail: Detail): Promise<void> {
+  // One connection for all polls: TLS handshakes would take CPU from the starting nodes.
+  let client: Client | undefined;
+  const probe = async () => {
+    if (!node.kubeconfig) return 'the node has no credentials';
+    client ??= connect(node.kubeconfig, 'skiff');
+    return untilAborted(whyNodeNotReady(client, node.name, start.time), AbortSignal.timeout(PROBE_TIMEOUT_MS));
+  };
+  try {
+    await waitFor({ ...node, component: 'agent' }, start, probe, detail);
+  } finally {
+    await client?.close();
+  }
+}
+
+/** `probe` resolves with the reason why the component is not ready, or with undefined. */
+async function waitFor(
+  { paths, component, logs }: { readonly paths: ClusterPaths; readonly component: Component; readonly logs: string },
   start: Start,
-  detail: (text: string) => void,
+  probe: () => Promise<string | undefined>,
+  detail: Detail,
 ): Promise<void> {
-  const { paths } = installation;
   const title = componentTitles[component];
-  const logs = `Log: ${commandFor(paths, `logs ${component}`)}`;
   const lastMessage = () => failureMessage(recentLines(logFile(paths, component), start.logSize)).replace(/\.$/, '');
   const deadline = performance.now() + deadlinesMs[component];
   const pids = new Set<number>();
@@ -46,31 +87,18 @@ export async function waitUntilReady(
     const { mode, pid } = await componentState(paths, component);
     if (pid !== undefined) pids.add(pid);
     if (mode === 'stopped' || pids.size > MAX_STARTS)
-      throw new StartError(`The ${title} failed to start: ${lastMessage()}. ${logs}`);
-    const problem = await whyNotReady(installation, component, start.time);
+      throw new StartError(`The ${title} failed to start: ${lastMessage()}. Log: ${logs}`);
+    const problem = await probe().catch((error: unknown) =>
+      isNotFound(error) ? 'the node has not registered yet' : messageOf(error),
+    );
     if (problem === undefined) return;
     if (performance.now() > deadline) {
       throw new Error(
-        `The ${title} is not ready after ${deadlinesMs[component] / 1000} s: ${problem}. Last message: ${lastMessage()}. ${logs}`,
+        `The ${title} is not ready after ${deadlinesMs[component] / 1000} s: ${problem}. Last message: ${lastMessage()}. Log: ${logs}`,
       );
     }
-    detail(component === 'server' ? 'waiting for /readyz' : problem);
+    detail(problem);
     await sleep(POLL_MS);
-  }
-}
-
-async function whyNotReady(installation: Installation, component: Component, since: number) {
-  try {
-    if (component === 'server') {
-      await withClient(installation.paths.adminKubeconfig, (client) => client.raw('/readyz'));
-      return undefined;
-    }
-    const { name, kubeconfig } = nodeIdentity(installation);
-    if (!kubeconfig) return 'the node has no credentials';
-    const credentials = installation.settings ? installation.paths.adminKubeconfig : kubeconfig;
-    return await withClient(credentials, (client) => whyNodeNotReady(client, name, since));
-  } catch (error) {
-    return isNotFound(error) ? 'the node has not registered yet' : messageOf(error);
   }
 }
 

@@ -5,6 +5,7 @@ import { commandFor } from '../data-dir/invocation.ts';
 import { components } from '../data-dir/layout.ts';
 import { withLock } from '../data-dir/lock.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
+import { workersOf } from '../nodes/topology.ts';
 import { findInstallation, launchOf } from '../supervisor/installation.ts';
 import { componentState, stopComponent } from '../supervisor/supervision.ts';
 import {
@@ -20,6 +21,7 @@ import { unitName } from '../supervisor/systemd-unit.ts';
 import type { StopOptions } from './down.ts';
 import { type UpOptions, withPrepared } from './prepare.ts';
 import { startComponents, startInstallation } from './up.ts';
+import { allWorkers, enableWorkerUnit } from './workers.ts';
 
 function requireSystemd(): void {
   if (!findProgram('systemctl'))
@@ -39,12 +41,20 @@ export async function installService(options: UpOptions): Promise<void> {
       await systemctl('enable', unitName(paths.instance, component));
       progress.say(`Installed and enabled ${unitFile(paths, component)}`);
     }
+    const { settings } = installation;
+    const workers = workersOf(paths, settings);
+    for (const node of workers) {
+      if (settings) await enableWorkerUnit(paths, settings, node);
+      progress.say(`Installed and enabled ${unitFile(node.paths, 'agent')} (node ${node.name})`);
+    }
     if (!isSystemdRunning()) {
       const uninitialized = installation.settings && !existsSync(paths.adminKubeconfig);
       progress.say('systemd is not running on this host: the units start at the next boot with systemd.');
       if (uninitialized) progress.say(`Before that, create the cluster: ${commandFor(paths, 'up')}`);
       return;
     }
+    for (const node of workers)
+      if ((await componentState(node.paths, 'agent')).mode !== 'systemd') await stopComponent(node.paths, 'agent');
     for (const component of installed.toReversed())
       if ((await componentState(paths, component)).mode !== 'systemd') await stopComponent(paths, component);
     await startInstallation(installation, progress);
@@ -63,6 +73,10 @@ export async function uninstallService({ dataDir, progress }: StopOptions): Prom
   const uninstall = async () => {
     const installation = findInstallation(paths);
     let wasRunning = false;
+    for (const node of installation ? allWorkers(installation) : []) {
+      if ((await componentState(node.paths, 'agent')).mode === 'systemd') await stopComponent(node.paths, 'agent');
+      for (const file of await removeUnits(node.paths)) progress.say(`Removed ${file}`);
+    }
     for (const component of installed.toReversed()) {
       if ((await componentState(paths, component)).mode !== 'systemd') continue;
       await stopComponent(paths, component);

@@ -8,7 +8,8 @@ import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
-import { componentArgs, flagName, storeSettings } from '../data-dir/settings.ts';
+import { componentArgs, firstNodeIp, flagName, storeSettings } from '../data-dir/settings.ts';
+import { workersOf } from '../nodes/topology.ts';
 import { withClient } from '../pki/connect.ts';
 import { launchOf, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
@@ -20,6 +21,7 @@ import { nextSteps } from './next-steps.ts';
 import { type Prepared, type UpOptions, withPrepared } from './prepare.ts';
 import { StartError, waitUntilReady } from './readiness.ts';
 import { addUserContext } from './user-kubeconfig.ts';
+import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 
 /** For Service rules and DNS endpoints to appear after the node is Ready. */
 const DATA_PATH_DEADLINE_MS = 15_000;
@@ -42,19 +44,32 @@ export async function startInstallation(installation: Prepared, progress: Progre
   if (!settings) return;
   const flags = new Set([...(settings.serverFlags ?? []), ...(settings.agentFlags ?? [])].map(flagName));
   const extra = flags.size > 0 ? ` Stored flags: ${[...flags].join(', ')}.` : '';
-  progress.say(`Pods use ${settings.clusterCidr}, Services ${settings.serviceClusterIpRange}.${extra}`);
+  progress.say(
+    `Pods use ${settings.clusterCidr}, Services ${settings.serviceClusterIpRange}${settings.nodeCidr ? `, nodes ${settings.nodeCidr}` : ''}.${extra}`,
+  );
   for (const paragraph of nextSteps(paths, started)) progress.say(`\n${paragraph}`);
 }
 
 /** Returns whether anything had to be started. */
-export async function startComponents(installation: Prepared, progress: Progress): Promise<boolean> {
-  const { paths, components } = installation;
+export async function startComponents(
+  installation: Prepared,
+  progress: Progress,
+  workerNodes = workersOf(installation.paths, installation.settings),
+): Promise<boolean> {
+  const { paths, components, settings, previous } = installation;
+  const gainsNodeNetwork = settings?.nodeCidr !== undefined && previous?.nodeCidr === undefined;
   const wasDown = !existsSync(paths.runDir);
   claimRunDir(paths);
   // The agent first: it needs the server to shut down cleanly.
-  for (const component of components.toReversed())
-    if ((await componentState(paths, component)).mode === 'orphaned') await stopComponent(paths, component);
+  for (const component of components.toReversed()) {
+    const { mode } = await componentState(paths, component);
+    if (mode !== 'orphaned' && !(gainsNodeNetwork && mode !== 'stopped')) continue;
+    if (gainsNodeNetwork && component === 'agent')
+      progress.say(`Restarting Skiff with node address ${firstNodeIp(settings)}. Containers keep running.`);
+    await stopComponent(paths, component);
+  }
   let startedAny = false;
+  let workers: StartedWorker[] = [];
   for (const component of components) {
     const title = component === 'server' ? 'Control plane' : `Node ${nodeIdentity(installation).name}`;
     const stopped = (await componentState(paths, component)).mode === 'stopped';
@@ -63,6 +78,8 @@ export async function startComponents(installation: Prepared, progress: Progress
       : { time: 0, logSize: 0 };
     try {
       await progress.step(title, async (detail) => {
+        // All agents start at once. This also creates the bridge that has the first node's address.
+        if (component === 'agent') workers = await startWorkers(installation, workerNodes);
         if (stopped) await startComponent(paths, component, launchOf(installation, component));
         await waitUntilReady(installation, component, start, detail);
       });
@@ -78,7 +95,8 @@ export async function startComponents(installation: Prepared, progress: Progress
       await withClient(paths.adminKubeconfig, ensureDefaultStorageClass, 60_000);
     startedAny ||= stopped;
   }
-  return startedAny;
+  await waitForWorkers(paths, workers, progress);
+  return startedAny || workers.some(({ start }) => start);
 }
 
 /** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */

@@ -42,6 +42,15 @@ const anonymousMayRead = 'kubeadm:bootstrap-signer-clusterinfo';
 const nodesMayWatch = 'skiff:cluster-info';
 const group = (name: string) => [{ apiGroup: rbac, kind: 'Group', name }];
 const role = (kind: string, name: string) => ({ apiGroup: rbac, kind, name });
+const csr = 'system:certificates.k8s.io:certificatesigningrequests';
+const read = { apiGroups: [''], resources: ['configmaps'], resourceNames: [clusterInfo.name] };
+
+const binding = (client: Client, name: string, roleName: string, groupName: string) =>
+  ensure(client, clusterrolebindings, '', {
+    metadata: { name },
+    roleRef: role('ClusterRole', roleName),
+    subjects: group(groupName),
+  });
 
 /**
  * Makes what machines need to join with a token, where it is not there yet: the cluster's description, which all may read,
@@ -49,14 +58,7 @@ const role = (kind: string, name: string) => ({ apiGroup: rbac, kind, name });
  * https://kubernetes.io/docs/reference/setup-tools/kubeadm/implementation-details/#configure-tls-bootstrapping-for-node-joining
  */
 export async function ensureJoining(client: Client, server: string, certificateAuthority: string): Promise<void> {
-  const { namespace, name } = clusterInfo;
-  const read = { apiGroups: [''], resources: ['configmaps'], resourceNames: [name] };
-  const binding = (bindingName: string, roleName: string, groupName: string) =>
-    ensure(client, clusterrolebindings, '', {
-      metadata: { name: bindingName },
-      roleRef: role('ClusterRole', roleName),
-      subjects: group(groupName),
-    });
+  const { namespace } = clusterInfo;
   await ensure(client, roles, namespace, {
     metadata: { name: anonymousMayRead },
     rules: [{ ...read, verbs: ['get'] }],
@@ -66,6 +68,14 @@ export async function ensureJoining(client: Client, server: string, certificateA
     roleRef: role('Role', anonymousMayRead),
     subjects: [{ apiGroup: rbac, kind: 'User', name: 'system:anonymous' }],
   });
+  await binding(client, 'kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', joinGroup);
+  await binding(client, 'kubeadm:node-autoapprove-bootstrap', `${csr}:nodeclient`, joinGroup);
+  await ensureNodeAccess(client, server, certificateAuthority);
+}
+
+/** Creates what a node with its own certificate needs: cluster-info, certificate renewal, and the proxy's permissions. */
+export async function ensureNodeAccess(client: Client, server: string, certificateAuthority: string): Promise<void> {
+  const { namespace, name } = clusterInfo;
   await ensure(client, roles, namespace, {
     metadata: { name: nodesMayWatch },
     rules: [{ ...read, verbs: ['get', 'list', 'watch'] }],
@@ -75,12 +85,9 @@ export async function ensureJoining(client: Client, server: string, certificateA
     roleRef: role('Role', nodesMayWatch),
     subjects: group('system:nodes'),
   });
-  const csr = 'system:certificates.k8s.io:certificatesigningrequests';
-  await binding('kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', joinGroup);
-  await binding('kubeadm:node-autoapprove-bootstrap', `${csr}:nodeclient`, joinGroup);
-  await binding('kubeadm:node-autoapprove-certificate-rotation', `${csr}:selfnodeclient`, 'system:nodes');
+  await binding(client, 'kubeadm:node-autoapprove-certificate-rotation', `${csr}:selfnodeclient`, 'system:nodes');
   // Service proxy, routes and name server of a node that joined speak as the node.
-  await binding('skiff:node-proxier', 'system:node-proxier', 'system:nodes');
+  await binding(client, 'skiff:node-proxier', 'system:node-proxier', 'system:nodes');
   await ensure(client, configmaps, namespace, {
     metadata: { name },
     data: { kubeconfig: describeCluster(server, certificateAuthority) },

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { findProgram } from '../../utils/find-program.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { readStateFile, resolveSymlinks, stateFileText } from '../data-dir/files.ts';
 import type { Component } from '../data-dir/layout.ts';
@@ -10,6 +11,14 @@ import { nodeFlags } from './process.ts';
 export interface Launch {
   readonly args: readonly string[];
   readonly cwd: string;
+  /** Set for the agent of a worker node, which runs in namespaces of its own. */
+  readonly worker?: {
+    readonly nsenterArgs: readonly string[];
+    /** The skiff command that creates the namespaces at boot. */
+    readonly provisionArgs: readonly string[];
+    /** The systemd unit of the first node. */
+    readonly after: string;
+  };
 }
 
 /** Needed only to join. A token must not end up in a file or a systemd unit. */
@@ -42,6 +51,13 @@ export function writeLaunch(dataDir: string, component: Component, launch: Launc
 
 /** The program and arguments that run a component with this Node and this Skiff. */
 export function commandLine(dataDir: string, component: Component, launch: Launch): [string, ...string[]] {
-  const script = resolveSymlinks(process.argv[1] ?? '');
-  return [process.execPath, ...nodeFlags, script, component, '--data-dir', dataDir, ...launch.args];
+  const command = skiffCommandLine([component, '--data-dir', dataDir, ...launch.args]);
+  return launch.worker ? [findProgram('nsenter') ?? 'nsenter', ...launch.worker.nsenterArgs, ...command] : command;
 }
+
+export const skiffCommandLine = (args: readonly string[]): [string, ...string[]] => [
+  process.execPath,
+  ...nodeFlags,
+  resolveSymlinks(process.argv[1] ?? ''),
+  ...args,
+];

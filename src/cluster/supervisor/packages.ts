@@ -7,6 +7,7 @@ export const programPackages: Readonly<Record<string, string>> = {
   ip: 'iproute2',
   conntrack: 'conntrack',
   flock: 'util-linux',
+  nsenter: 'util-linux',
   setpriv: 'util-linux',
   unshare: 'util-linux',
 };

@@ -9,6 +9,10 @@ export interface UnitSpec {
   readonly command: readonly string[];
   readonly cwd: string;
   readonly searchPath: string;
+  /** A command to run before each start. */
+  readonly startPre?: readonly string[];
+  /** The unit to start after. Default for an agent: its server's. */
+  readonly after?: string;
 }
 
 export const unitName = (instance: string, component: Component): string => `${instance}-${component}.service`;
@@ -30,6 +34,9 @@ function escapeSpecifiers(text: string): string {
 const quote = (word: string) =>
   /^[\w+=:,./-]+$/.test(word) ? word : `"${escapeSpecifiers(word).replace(/["\\]/g, '\\$&')}"`;
 
+/** The ":" prefix turns off $VARIABLE expansion. */
+const commandText = (words: readonly string[]) => words.map((word, i) => quote(i === 0 ? `:${word}` : word)).join(' ');
+
 export function renderUnit(spec: UnitSpec): string {
   const { instance, dataDir, component } = spec;
   const isAgent = component === 'agent';
@@ -37,14 +44,14 @@ export function renderUnit(spec: UnitSpec): string {
     '[Unit]',
     `Description=Skiff ${isAgent ? 'node agent' : 'control plane'} (${instance})`,
     'Wants=network-online.target',
-    `After=network-online.target${isAgent ? ` ${unitName(instance, 'server')}` : ''}`,
+    `After=network-online.target${isAgent ? ` ${spec.after ?? unitName(instance, 'server')}` : ''}`,
     `RequiresMountsFor=${quote(dataDir)}`,
     'StartLimitIntervalSec=0',
     '',
     '[Service]',
     'Type=exec',
-    // The ":" prefix turns off $VARIABLE expansion.
-    `ExecStart=${spec.command.map((word, i) => quote(i === 0 ? `:${word}` : word)).join(' ')}`,
+    ...(spec.startPre ? [`ExecStartPre=${commandText(spec.startPre)}`] : []),
+    `ExecStart=${commandText(spec.command)}`,
     // This setting has no quoting; the last slash protects a trailing space or backslash.
     ...(spec.cwd === '/' ? [] : [`WorkingDirectory=-${escapeSpecifiers(spec.cwd)}/`]),
     `Environment=${quote(`PATH=${spec.searchPath}`)}`,

@@ -7,7 +7,7 @@ import { replaceFile } from '../../utils/replace-file.ts';
 import { readIfPresent } from '../data-dir/files.ts';
 import { type Component, components } from '../data-dir/layout.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { commandLine, type Launch } from './launch-record.ts';
+import { commandLine, type Launch, skiffCommandLine } from './launch-record.ts';
 import { requiredPrograms } from './packages.ts';
 import { renderUnit, unitHeader, unitName } from './systemd-unit.ts';
 
@@ -38,7 +38,11 @@ export function unitText(paths: ClusterPaths, component: Component, launch: Laun
   const searchPath = [...new Set(extraDirs), ...SYSTEM_PATHS].join(delimiter);
   const { instance, dataDir } = paths;
   const command = commandLine(dataDir, component, launch);
-  return renderUnit({ instance, dataDir, component, command, cwd: launch.cwd, searchPath });
+  const worker = launch.worker && {
+    startPre: skiffCommandLine(launch.worker.provisionArgs),
+    after: launch.worker.after,
+  };
+  return renderUnit({ instance, dataDir, component, command, cwd: launch.cwd, searchPath, ...worker });
 }
 
 export async function writeUnit(paths: ClusterPaths, component: Component, launch: Launch): Promise<void> {

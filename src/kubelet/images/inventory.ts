@@ -34,27 +34,42 @@ export async function listImages({ cri, store }: ImageClients): Promise<ImageSum
  * Removes a tag, and the image with its last tag; an ID or digest removes the image with all its tags. Returns what was
  * removed. Without `force`, an image that a pod's container uses is refused.
  */
-export async function removeImage({ cri, store }: ImageClients, reference: string, force: boolean): Promise<string[]> {
+export async function removeImage(clients: ImageClients, reference: string, force: boolean): Promise<string[]> {
+  const remove = await planRemoval(clients, reference, force);
+  if (remove) return remove();
+  throw new ConfigurationError(`cannot remove image ${reference}: it is not on this node; see "skiff image ls"`);
+}
+
+/** The checks of `removeImage`. Returns the function that removes; undefined if the node does not have the image. */
+export async function planRemoval(
+  { cri, store }: ImageClients,
+  reference: string,
+  force: boolean,
+): Promise<(() => Promise<string[]>) | undefined> {
   const refusal = (why: string) => new ConfigurationError(`cannot remove image ${reference}: ${why}`);
   const images = await cri.listImages();
   const name = qualified(reference);
   const named = images.filter((image) => namesOf(image).includes(name));
   const [image, ...others] = named.length > 0 ? named : images.filter((one) => hasIdPrefix(one, reference));
-  if (!image) throw refusal('it is not on this node; see "skiff image ls"');
+  if (!image) return undefined;
   if (others.length > 0) throw refusal('several IDs begin with it; give more digits');
   if (image.repoTags.includes(pauseImage)) throw refusal('every pod sandbox needs it');
   if (image.repoTags.length > 1 && image.repoTags.includes(name)) {
-    await store.delete(name);
-    await untilCriSynced(async () => !(await cri.imageStatus(name)));
-    return [name];
+    return async () => {
+      await store.delete(name);
+      await untilCriSynced(async () => !(await cri.imageStatus(name)));
+      return [name];
+    };
   }
   const user = (await cri.listContainers()).find(({ imageRef }) => [image.id, ...image.repoDigests].includes(imageRef));
   if (user && !force) {
     const pod = `${user.labels[labels.podNamespace]}/${user.labels[labels.podName]}`;
     throw refusal(`pod ${pod} uses it; delete the pod first, or add --force`);
   }
-  await cri.removeImage(image.id);
-  return image.repoTags.length > 0 ? [...image.repoTags] : [image.id];
+  return async () => {
+    await cri.removeImage(image.id);
+    return image.repoTags.length > 0 ? [...image.repoTags] : [image.id];
+  };
 }
 
 function qualified(reference: string): string {

@@ -1,0 +1,41 @@
+import { findConflict, readUsedRanges, type UsedRange } from '../../network/range-conflicts.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { type ClusterSettings, nodeCidrs, rangeSettings } from '../data-dir/settings.ts';
+import { bridgeName } from './topology.ts';
+
+/** The later prefixes are for hosts that route all of 10/8. */
+const candidates = ['10.200', '172.19', '198.19', '100.96'].flatMap((prefix) =>
+  Array.from({ length: 256 }, (_, i) => `${prefix}.${i}.0/24`),
+);
+
+/** What the host's addresses and routes occupy, leaving out this cluster's own. */
+export async function readForeignRanges(paths: ClusterPaths): Promise<UsedRange[]> {
+  const ownBridge = new RegExp(` on ${bridgeName(paths)}( |$)`);
+  return (await readUsedRanges(paths.clusterId)).filter(({ usedBy }) => !ownBridge.test(usedBy));
+}
+
+/** Picks a free node range for a cluster that needs one. Throws if the range that it has is in use. */
+export function withNodeCidr(settings: ClusterSettings, used: readonly UsedRange[]): ClusterSettings {
+  for (const cidr of nodeCidrs(settings)) {
+    // A wider route, such as a VPN's 10.0.0.0/8, loses to the bridge's.
+    const prefix = (range: string) => Number(range.split('/')[1]);
+    const conflict = findConflict(
+      cidr,
+      used.filter((range) => prefix(range.cidr) >= prefix(cidr)),
+    );
+    if (conflict)
+      throw new ConfigurationError(
+        `The node range ${cidr} overlaps ${conflict.usedBy}: choose another with --node-cidr.`,
+      );
+  }
+  if (settings.nodeCidr || !settings.workers) return settings;
+  const own = rangeSettings.flatMap(({ key, label }) =>
+    settings[key].split(',').map((cidr) => ({ cidr, usedBy: label })),
+  );
+  const nodeCidr = candidates.find((cidr) => !findConflict(cidr, [...used, ...own]));
+  if (nodeCidr) return { ...settings, nodeCidr };
+  throw new ConfigurationError(
+    'No free range for the nodes: set --node-cidr to a /24 that "ip route show table all" does not list.',
+  );
+}

@@ -1,0 +1,71 @@
+import { join } from 'node:path';
+import { addressInRange } from '../../utils/ip.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { type ClusterSettings, firstNodeIp, nodeCidrs } from '../data-dir/settings.ts';
+
+/** A node that `skiff up --nodes` or `skiff node add` runs in its own network namespace. */
+export interface WorkerNode {
+  readonly name: string;
+  /** Host part of its addresses in the node network. The first node has 1. */
+  readonly index: number;
+  /** One per IP family, the primary first. */
+  readonly addresses: readonly string[];
+  /** Of its own data directory, DATA_DIR/nodes/NAME. */
+  readonly paths: ClusterPaths;
+  /** The host end of its veth pair. */
+  readonly veth: string;
+  /** Mount points that keep its namespaces alive while no process is in them. */
+  readonly namespaces: { readonly net: string; readonly uts: string };
+  /** Exists while `skiff node partition` is in force. */
+  readonly partitionFile: string;
+}
+
+/** The bridge that joins a cluster's nodes on one host. */
+export interface NodeNetwork {
+  readonly bridge: string;
+  /** nftables table, in family inet. */
+  readonly table: string;
+  /** One per IP family. The host has the first address of each. */
+  readonly cidrs: readonly string[];
+  readonly podCidrs: readonly string[];
+  /** The bridge's addresses, unless --node-ip is set. */
+  readonly firstNodeIps: readonly string[];
+  readonly workers: readonly WorkerNode[];
+}
+
+/** At most 15 characters, and unlike the name of a cluster's Service interface. */
+export const bridgeName = ({ clusterId }: ClusterPaths): string => `skiffbr${clusterId}`;
+
+export const nodeTableName = ({ instance }: ClusterPaths): string => `${instance}-nodes`;
+
+export const workersDir = ({ dataDir }: ClusterPaths): string => join(dataDir, 'nodes');
+
+export function workerNode(cluster: ClusterPaths, name: string, index: number, cidrs: readonly string[]): WorkerNode {
+  const paths = clusterPaths(join(workersDir(cluster), name));
+  return {
+    name,
+    index,
+    addresses: cidrs.map((cidr) => addressInRange(cidr, index)),
+    paths,
+    veth: `skiff${cluster.clusterId}n${index}`,
+    namespaces: { net: join(paths.runDir, 'netns'), uts: join(paths.runDir, 'utsns') },
+    partitionFile: join(paths.runDir, 'partitioned'),
+  };
+}
+
+export function workersOf(paths: ClusterPaths, settings: ClusterSettings | undefined): WorkerNode[] {
+  return settings?.workers?.map(({ name, index }) => workerNode(paths, name, index, nodeCidrs(settings))) ?? [];
+}
+
+/** Undefined for a cluster whose only node uses the host's address. */
+export function nodeNetworkOf(paths: ClusterPaths, settings: ClusterSettings | undefined): NodeNetwork | undefined {
+  if (!settings?.nodeCidr) return undefined;
+  return {
+    bridge: bridgeName(paths),
+    table: nodeTableName(paths),
+    cidrs: nodeCidrs(settings),
+    podCidrs: settings.clusterCidr.split(','),
+    firstNodeIps: firstNodeIp(settings)?.split(',') ?? [],
+    workers: workersOf(paths, settings),
+  };
+}
