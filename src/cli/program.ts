@@ -93,7 +93,9 @@ function configure(command: Command): void {
 export async function run(argv: readonly string[]): Promise<void> {
   // A closed pipe (`skiff up | head -1`) must not interrupt the command.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error;
+    if (error.code === 'EPIPE') return;
+    console.error(`skiff: cannot write to standard output: ${error.message}`);
+    process.exit(1);
   });
   try {
     await createProgram().parseAsync([...argv]);

@@ -50,6 +50,24 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
     expect(load.stderr).toBe('skiff: No node runs on this machine: start one with "skiff up" first.\n');
   });
 
+  it.each(['logs', 'logs -f', 'token create', 'token list', 'token delete abcdef', 'explain web'])(
+    '%s reports a missing cluster in one line',
+    async (command) => {
+      expect(await cluster.skiff(...command.split(' '))).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/^skiff: (There is no|No) cluster in [^\n]+\n$/),
+      });
+    },
+  );
+
+  it('report a full disk under their output in one line', async () => {
+    const redirected = ['-c', '"$0" "$@" >/dev/full', process.execPath, bundle, '--version'];
+    expect(await cluster.namespace.run('sh', redirected)).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/^skiff: cannot write to standard output: ENOSPC[^\n]+\n$/),
+    });
+  });
+
   it('refuse what makes no sense, and remember nothing of it', async () => {
     for (const [flags, code, message] of [
       [['--secure-port', 'x'], 2, '"x" is not a port (1 to 65535).'],

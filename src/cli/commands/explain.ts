@@ -1,6 +1,7 @@
 import { Argument, Command } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { parseCount } from '../flags/usage-error.ts';
+import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 interface DeniedFlags {
   readonly dataDir: string;
@@ -41,15 +42,13 @@ export function explainCommand(): Command {
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (name: string, flags: PodFlags) => {
       const { namespace, kubeconfig, dataDir } = flags;
-      const [{ explainPod, schedulerConfigurationOf }, { connect }, { clusterPaths }, { realClock }] =
-        await Promise.all([
-          import('../../cluster/explain/pod.ts'),
-          import('../../cluster/pki/connect.ts'),
-          import('../../cluster/data-dir/paths.ts'),
-          import('../../utils/clock.ts'),
-        ]);
+      const [{ explainPod, schedulerConfigurationOf }, { connect }, { realClock }] = await Promise.all([
+        import('../../cluster/explain/pod.ts'),
+        import('../../cluster/pki/connect.ts'),
+        import('../../utils/clock.ts'),
+      ]);
       const options = { ...flags, configuration: schedulerConfigurationOf(flags) };
-      const client = connect(kubeconfig ?? clusterPaths(dataDir).adminKubeconfig, 'skiff');
+      const client = connect(kubeconfig ?? (await requireAdminKubeconfig(dataDir)), 'skiff');
       try {
         for (const line of await explainPod(client, realClock, namespace, name, options)) console.log(line);
       } finally {

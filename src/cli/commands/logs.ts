@@ -23,6 +23,7 @@ export function logsCommand(): Command {
     .option(...dataDirOption)
     .action(async (sources: LogSource[], options: LogsOptions) => {
       const { readLogs } = await import('../../cluster/host/logs.ts');
-      await pipeline(readLogs(sources, options), process.stdout).catch(ignoreErrno('EPIPE'));
+      // Without `end: false`, a read error would also be raised on stdout.
+      await pipeline(readLogs(sources, options), process.stdout, { end: false }).catch(ignoreErrno('EPIPE'));
     });
 }

@@ -2,9 +2,11 @@ import { Command, Option } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { parseWait } from '../flags/usage-error.ts';
 import { table } from '../output/table.ts';
+import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 export function tokenCommand(): Command {
   const token = new Command('token').description('Manage bootstrap tokens for joining nodes and servers');
+  token.hook('preAction', async (_, action) => void (await requireAdminKubeconfig(action.getOptionValue('dataDir'))));
   const dataDir = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;
   token
     .command('create')

@@ -1,0 +1,19 @@
+import { accessSync, constants } from 'node:fs';
+import { clusterPaths } from '../../cluster/data-dir/paths.ts';
+import { isErrno } from '../../utils/errno.ts';
+
+/** The path of a data directory's admin.kubeconfig. Throws with the remedy if there is no cluster, or no permission. */
+export async function requireAdminKubeconfig(dataDir: string): Promise<string> {
+  const paths = clusterPaths(dataDir);
+  const file = paths.adminKubeconfig;
+  try {
+    accessSync(file, constants.R_OK);
+    return file;
+  } catch (error) {
+    if (isErrno(error, 'EACCES')) throw new Error(`Permission denied reading ${file}: try again with sudo.`);
+    if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw error;
+    const { refuseToOverlookSystemCluster } = await import('../../cluster/supervisor/installation.ts');
+    refuseToOverlookSystemCluster(paths);
+    throw new Error(`There is no cluster in ${dataDir} yet: start one with "skiff up".`);
+  }
+}
