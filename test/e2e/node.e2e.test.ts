@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
@@ -124,6 +124,15 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node', { timeout: 240_00
     await becomes(() => sh('edited', 'ip -4 address show eth0'), 'inet 10.244.');
     await becomes(() => get('pod/edited', '..restartCount'), /^1$/);
     expect(await get('pod/confined', '..restartCount')).toBe('0');
+  });
+
+  it('restarts containerd when its socket is deleted, and keeps containers running', async () => {
+    const { socket } = clusterPaths(cluster.dataDir).containerd;
+    const container = await get('pod/edited', '.status.containerStatuses[0].containerID');
+    rmSync(socket);
+    await becomes(async () => (await cluster.skiff('status')).stdout, /✓ runtime/);
+    await becomes(() => sh('edited', 'echo up'), 'up');
+    expect(await get('pod/edited', '.status.containerStatuses[0].containerID')).toBe(container);
   });
 
   it('restores a pod route that is deleted as soon as it appears', async () => {

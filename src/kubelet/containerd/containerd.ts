@@ -1,5 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync, readFileSync, readlinkSync, realpathSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  type FSWatcher,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  watch,
+  writeFileSync,
+} from 'node:fs';
 import { chmod, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { basename, join } from 'node:path';
@@ -53,6 +63,7 @@ const LOOK_EVERY = 1_000;
 export async function startContainerd(options: ContainerdOptions): Promise<Containerd> {
   const supervisor = new Supervisor(options);
   await supervisor.start();
+  supervisor.watchSocket();
   return supervisor;
 }
 
@@ -63,6 +74,7 @@ class Supervisor implements Containerd {
   readonly #config: string;
   readonly #pidFile: string;
   #pid = 0;
+  #socketWatcher: FSWatcher | undefined;
   #watched = true;
   #startedAt = 0;
   #backoff = FIRST_BACKOFF;
@@ -114,12 +126,33 @@ class Supervisor implements Containerd {
     await this.#launch();
   }
 
+  /** containerd never recreates a deleted socket, so it is stopped and then restarted as after a crash. */
+  watchSocket(): void {
+    const { runDir, log } = this.#options;
+    const failed = (error: unknown) => log.warn({ err: error }, "cannot watch containerd's socket");
+    const check = () => {
+      if (!this.#pid || existsSync(this.socket) || this.#running() !== this.#pid) return;
+      log.warn({ socket: this.socket }, "containerd's socket is gone");
+      try {
+        process.kill(this.#pid, 'SIGTERM');
+      } catch {
+        // It removed the socket itself, and has exited since.
+      }
+    };
+    try {
+      this.#socketWatcher = watch(runDir, { persistent: false }, check).on('error', failed);
+    } catch (error) {
+      failed(error);
+    }
+  }
+
   detach(): void {
     this.#watched = false;
+    this.#socketWatcher?.close();
   }
 
   async stop(): Promise<void> {
-    this.#watched = false;
+    this.detach();
     await this.#terminate();
   }
 
