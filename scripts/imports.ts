@@ -18,6 +18,7 @@ export const order = [
   'kubelet',
   'proxy',
   'network',
+  'tunnel',
   'addons',
   'cluster',
   'testing',

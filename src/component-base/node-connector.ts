@@ -1,9 +1,8 @@
 import type { ConnectionOptions } from 'node:tls';
+import type { Destination } from './node-tunnel.ts';
 
 /** How to reach the kubelet of a node. */
-export interface KubeletAddress {
-  readonly host: string;
-  readonly port: number;
+export interface KubeletAddress extends Destination {
   /** The authority that signs kubelets, and the certificate that the API server shows them. */
   readonly tls: Pick<ConnectionOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'>;
 }

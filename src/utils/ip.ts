@@ -102,3 +102,12 @@ export function addressInRange(cidr: string, n: number): string {
   if (value >> shift !== start >> shift) throw new Error(`${cidr} has no address number ${n}`);
   return addressText(value, family);
 }
+
+/** Whether an address is loopback, unspecified, link-local (which includes cloud metadata), multicast or IPv4-mapped. */
+export function isHostLocal(address: string): boolean {
+  return familyOf(address) === 'IPv4'
+    ? /^(?:127\.|169\.254\.|0\.|22[4-9]\.|2[3-5]\d\.)/.test(address)
+    : ['::/127', '::ffff:0:0/96', 'fe80::/10', 'ff00::/8'].some((range) =>
+        rangeContains(range, address.split('%')[0] ?? ''),
+      );
+}

@@ -1,10 +1,11 @@
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
-import { Agent, request } from 'node:https';
+import { type Agent, request } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import type { APIService } from '../../api/apiregistration/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import type { Address, ResolveService } from '../../component-base/webhook/client.ts';
+import { type Destination, TunnelAgent } from '../../component-base/node-tunnel.ts';
+import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { plainHttp, transportProblem } from '../../component-base/webhook/transport-problem.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { KeyPair } from '../../utils/x509.ts';
@@ -47,7 +48,7 @@ export class RemoteServer {
   readonly #resolve: ResolveService;
   readonly #tls: Pick<ConnectionOptions, 'allowPartialTrustChain' | 'ca' | 'rejectUnauthorized' | 'servername'>;
   readonly #client: KeyPair | undefined;
-  readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: MAX_FREE_SOCKETS, scheduling: 'lifo' });
+  readonly #agent = new TunnelAgent({ keepAlive: true, maxFreeSockets: MAX_FREE_SOCKETS, scheduling: 'lifo' });
 
   /**
    * `client` proves to the server that this is the front proxy whose headers it may believe; it is looked at for each
@@ -76,12 +77,12 @@ export class RemoteServer {
     const where = { ...this.#tls, ...this.#client, ...(await this.address()) };
     const length = body && body.length > 0 ? { 'content-length': body.length } : {};
     const headers = { ...headersFor(options, where), ...length };
-    const once = (agent: Agent | false) =>
+    const once = (agent: Agent) =>
       new Promise<IncomingMessage>((resolve, reject) => {
         const sent = request({ ...where, method, path, headers, agent, signal }, resolve);
         sent.on('error', (error: NodeJS.ErrnoException) => {
           const stale = sent.reusedSocket && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
-          if (stale && agent) once(false).then(resolve, reject);
+          if (stale) once(new TunnelAgent()).then(resolve, reject);
           else reject(new RemoteError(plainHttp(error) ?? transportProblem(error, where)));
         });
         sent.end(body);
@@ -100,7 +101,14 @@ export class RemoteServer {
     const { method, path, signal } = options;
     const where = { ...this.#tls, ...this.#client, ...(await this.address()) };
     return new Promise((resolve, reject) => {
-      const sent = request({ ...where, method, path, headers: headersFor(options, where), agent: false, signal });
+      const sent = request({
+        ...where,
+        method,
+        path,
+        headers: headersFor(options, where),
+        agent: new TunnelAgent(),
+        signal,
+      });
       const timer = setTimeout(() => sent.destroy(new Error('i/o timeout')), CONNECT_MS);
       sent.once('socket', (socket) => socket.once('secureConnect', () => clearTimeout(timer)));
       sent.once('upgrade', (answer, socket, head) => {
@@ -124,7 +132,7 @@ export class RemoteServer {
   }
 
   /** Where the service can be reached. Rejects with a RemoteError. */
-  async address(): Promise<Address> {
+  async address(): Promise<Destination> {
     const { namespace = '', name = '', port = 443 } = this.service.spec.service ?? {};
     try {
       return await this.#resolve({ namespace, name, port });
@@ -135,7 +143,7 @@ export class RemoteServer {
 }
 
 /** What a request says of itself; the names of the host come from where it goes. */
-function headersFor({ headers, user }: Question, { host, port }: Address): OutgoingHttpHeaders {
+function headersFor({ headers, user }: Question, { host, port }: Destination): OutgoingHttpHeaders {
   const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   const forwarded = 'x-forwarded-uri' in headers ? { 'x-forwarded-host': authority } : {};
   return { ...headers, ...forwarded, ...userHeaders(user), host: authority };

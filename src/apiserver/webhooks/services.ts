@@ -2,6 +2,7 @@
 
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
+import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
 import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { quote } from '../../schema/quote.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
@@ -13,7 +14,11 @@ const SERVICE_NAME = 'kubernetes.io/service-name';
  * An endpoint that is ready, since this process may be where no proxy translates cluster addresses; the cluster address
  * where none is known. `random` is in [0, 1).
  */
-export function serviceResolver(objects: () => ObjectReader | undefined, random: () => number): ResolveService {
+export function serviceResolver(
+  objects: () => ObjectReader | undefined,
+  random: () => number,
+  podTunnel?: FindPodTunnel,
+): ResolveService {
   const all = async (group: string, resource: string) => {
     const reader = objects();
     const served = reader?.resources.find(group, 'v1', resource);
@@ -40,10 +45,10 @@ export function serviceResolver(objects: () => ObjectReader | undefined, random:
       const target = ports?.find((candidate) => (candidate.name ?? '') === (found.name ?? ''))?.port;
       if (target === undefined) return [];
       const ready = (endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
-      return ready.flatMap(({ addresses }) => addresses.map((host) => ({ host, port: target })));
+      return ready.flatMap(({ addresses, targetRef }) => addresses.map((host) => ({ host, port: target, targetRef })));
     });
     const chosen = choices[Math.floor(random() * choices.length)];
-    if (chosen) return chosen;
+    if (chosen) return { host: chosen.host, port: chosen.port, tunnel: podTunnel?.(chosen.targetRef, chosen.host) };
     if (spec.clusterIP && spec.clusterIP !== 'None') return { host: spec.clusterIP, port };
     throw new Error(`no endpoints available for service ${quote(name)}`);
   };

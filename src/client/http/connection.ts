@@ -100,7 +100,8 @@ export class Connection {
   }
 }
 
-function openSocket(url: URL, { ca, cert, key, serverName, insecureSkipTlsVerify }: ClientConfig): net.Socket {
+export function openSocket(url: URL, config: ClientConfig, protocol: 'h2' | 'http/1.1' = 'h2'): net.Socket {
+  const { ca, cert, key, serverName, insecureSkipTlsVerify } = config;
   const host = url.hostname.replace(/^\[|\]$/g, '');
   if (url.protocol === 'http:') return net.connect({ host, port: Number(url.port || 80) });
   if (url.protocol !== 'https:') throw new Error(`${url.href} is not a URL like https://10.0.0.1:6443`);
@@ -108,7 +109,7 @@ function openSocket(url: URL, { ca, cert, key, serverName, insecureSkipTlsVerify
   return tls.connect({
     host,
     port: Number(url.port || 443),
-    ALPNProtocols: ['h2'],
+    ALPNProtocols: [protocol],
     ...(ca && { ca }),
     ...(cert && { cert }),
     ...(key && { key }),

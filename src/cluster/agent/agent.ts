@@ -9,6 +9,7 @@ import { connectAgent } from './context.ts';
 import { startNodeKubelet } from './node-kubelet.ts';
 import { startNodeNetwork } from './node-network.ts';
 import type { AgentOptions } from './options.ts';
+import { startNodeTunnels } from './tunnel.ts';
 
 /** Starts a node: pod network, Service proxy, add-ons and kubelet. `stop` leaves containers and rules in place. */
 export async function startAgent(options: AgentOptions & { readonly log: Logger }): Promise<Running> {
@@ -24,6 +25,7 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
     const { setDnsServer } = network;
     const parts = nodeParts(addons, { nodeName, clusterCidr, serviceClusterIpRange, resolvConf, setDnsServer });
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);
+    manager.add('tunnels', startNodeTunnels(context));
     await startNodeKubelet(context, network, manager);
     return manager;
   });

@@ -19,6 +19,10 @@ export interface AgentContext extends AgentOptions {
   readonly nodeName: string;
   readonly address: HostAddress;
   readonly credentials: NodeCredentials;
+  /** The API server runs on this host and wrote the node's credentials. */
+  readonly serverIsLocal: boolean;
+  /** URLs of all API servers; empty in a cluster that has only ever had one. */
+  readonly knownServers: () => readonly string[];
   /** Acts as the node. */
   readonly client: Client;
   /** Acts as kube-proxy, as do `informers`. */
@@ -56,5 +60,19 @@ export async function connectAgent(
   servers.follow(informers);
   const clientFor = (impersonate: string, userAgent: string) =>
     createHttpClient({ config: credentials.node, impersonate, userAgent, ...connection });
-  return { ...options, paths, nodeName, address, credentials, client, proxyClient, informers, clientFor, clock, log };
+  return {
+    ...options,
+    serverIsLocal,
+    knownServers: servers.urls,
+    paths,
+    nodeName,
+    address,
+    credentials,
+    client,
+    proxyClient,
+    informers,
+    clientFor,
+    clock,
+    log,
+  };
 }

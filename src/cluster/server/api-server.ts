@@ -1,14 +1,17 @@
-import type { Node } from '../../api/core/v1.gen.ts';
+import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { createAuditor, openDenialLog } from '../../apiserver/audit/flags.ts';
 import { createConnector } from '../../apiserver/http/connect/connector.ts';
+import type { Connector } from '../../apiserver/http/pipeline.ts';
 import { createHttpServer } from '../../apiserver/http/server.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
+import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
+import { TunnelServer } from '../../tunnel/server.ts';
 import { isErrno } from '../../utils/errno.ts';
 import type { ServerConfig } from './config.ts';
 import { type ControlPlane, createControlPlane } from './control-plane.ts';
 import type { ServerHealth } from './health.ts';
 import type { ServerIdentity } from './identity.ts';
-import { kubeletConnector } from './kubelets.ts';
+import { kubeletConnector, podTunnels } from './kubelets.ts';
 import { registerServerMetrics } from './metrics.ts';
 import type { Runtime } from './runtime.ts';
 import type { Storage } from './storage.ts';
@@ -31,13 +34,27 @@ export interface ApiServer {
 export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<ApiServer> {
   const { config, storage, identity } = inputs;
   const { keeper } = identity;
-  const plane = await startPlane(inputs, runtime);
+  const tunnels = new TunnelServer(runtime.clock);
+  const tunnel = (node: string) => tunnels.find(node);
+  let objects: ControlPlane['core']['objects'] | undefined;
+  // Objects stored under pods are Pods, and likewise for nodes.
+  const ofPod = podTunnels(
+    (namespace, name) => objects?.get('', 'v1', 'pods', namespace, name) as Pod | undefined,
+    tunnel,
+  );
+  const plane = await startPlane(inputs, runtime, ofPod);
+  objects = plane.core.objects;
   const kubelets = kubeletConnector({
-    // Objects stored under nodes are Nodes.
+    tunnel,
     node: (name) => plane.core.objects.get('', 'v1', 'nodes', '', name) as Node | undefined,
     credentials: () => ({ certificateAuthority: keeper.current.caBundle, client: keeper.current.kubeletClient }),
   });
-  const http = createListener(inputs, runtime, plane, kubelets);
+  const connector = createConnector({
+    ...plane,
+    nodes: kubelets,
+    tunnels: { accept: tunnels.accept.bind(tunnels), ofPod },
+  });
+  const http = createListener(inputs, runtime, plane, connector);
   registerServerMetrics(runtime.registry, { objects: plane.core.objects, storeBytes: storage.bytes });
   await storage.markInitialized();
   const { securePort, bindAddress } = config.flags;
@@ -48,11 +65,16 @@ export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<
     );
   });
   runtime.manager.defer('listener', () => http.close());
+  runtime.manager.add('tunnels', tunnels);
   identity.onTlsChange(() => http.reload(identity.tls()));
   return { plane, kubelets, port };
 }
 
-async function startPlane({ config, storage, identity }: Inputs, runtime: Runtime): Promise<ControlPlane> {
+async function startPlane(
+  { config, storage, identity }: Inputs,
+  runtime: Runtime,
+  podTunnel: FindPodTunnel,
+): Promise<ControlPlane> {
   const { keeper, trust } = identity;
   const { features, authentication, admission, authorization, seats } = config;
   const plane = await createControlPlane({
@@ -64,6 +86,7 @@ async function startPlane({ config, storage, identity }: Inputs, runtime: Runtim
     log: runtime.log.child({ component: 'apiserver' }),
     serviceAccountKey: keeper.current.serviceAccountKey,
     trust,
+    podTunnel,
     frontProxyClient: {
       get cert() {
         return keeper.current.frontProxyClient.cert;
@@ -84,7 +107,7 @@ async function startPlane({ config, storage, identity }: Inputs, runtime: Runtim
   return plane;
 }
 
-function createListener(inputs: Inputs, runtime: Runtime, plane: ControlPlane, kubelets: NodeConnector) {
+function createListener(inputs: Inputs, runtime: Runtime, plane: ControlPlane, connector: Connector) {
   const { config, storage, identity, health } = inputs;
   const { manager, clock, registry } = runtime;
   const { flags, paths, limits } = config;
@@ -108,7 +131,7 @@ function createListener(inputs: Inputs, runtime: Runtime, plane: ControlPlane, k
       return `${identity.advertise.current}:${flags.securePort}`;
     },
     limits,
-    connector: createConnector({ core, authorizer, nodes: kubelets }),
+    connector,
     health: health.checks(storage.store, storage.encryption),
     registry,
     auditor,

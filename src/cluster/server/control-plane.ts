@@ -34,6 +34,7 @@ import { serviceResolver } from '../../apiserver/webhooks/services.ts';
 import type { Client } from '../../client/client.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { defaultFeatures, type Features } from '../../component-base/features.ts';
+import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
 import { WebhookClient } from '../../component-base/webhook/client.ts';
 import type { Store } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';
@@ -62,6 +63,8 @@ export interface ControlPlaneOptions {
   readonly shared?: boolean;
   /** Who this server is to extension API servers. */
   readonly frontProxyClient?: KeyPair;
+  /** Routes calls of webhooks and extension API servers through node tunnels. */
+  readonly podTunnel?: FindPodTunnel;
   /** First and last. */
   readonly serviceNodePorts: readonly [first: number, last: number];
   /** What API Priority and Fairness shares out; absent: there is none. */
@@ -121,7 +124,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
       (error: unknown) => String(error),
     );
   const webhooks = new WebhookClient(
-    serviceResolver(() => objects, random),
+    serviceResolver(() => objects, random, options.podTunnel),
     clock,
   );
   const core = createCore({
@@ -159,7 +162,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     core,
     clock,
     log,
-    resolve: serviceResolver(() => objects, random),
+    resolve: serviceResolver(() => objects, random, options.podTunnel),
     client: options.frontProxyClient,
   });
   const { seats, trust } = options;

@@ -1,11 +1,13 @@
-import type { Node } from '../../api/core/v1.gen.ts';
+import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
+import type { FindPodTunnel, NodeTunnel } from '../../component-base/node-tunnel.ts';
 import type { KeyPair } from '../../utils/x509.ts';
 
 /** Where kubelets listen, from their Node objects. */
 export function kubeletConnector(options: {
   readonly node: (name: string) => Node | undefined;
+  readonly tunnel: (node: string) => NodeTunnel | undefined;
   /** Asked for each connection, for certificates are renewed. */
   readonly credentials: () => { readonly certificateAuthority: string; readonly client: KeyPair };
 }): NodeConnector {
@@ -22,7 +24,24 @@ export function kubeletConnector(options: {
       if (!address || !port)
         throw errors.unknown(`no preferred addresses found; known addresses: ${JSON.stringify(addresses)}`);
       const { certificateAuthority, client } = options.credentials();
-      return { host: address, port, tls: { ca: certificateAuthority, cert: client.cert, key: client.key } };
+      return {
+        host: address,
+        port,
+        tunnel: options.tunnel(name),
+        tls: { ca: certificateAuthority, cert: client.cert, key: client.key },
+      };
     },
+  };
+}
+
+/** Anyone who writes an EndpointSlice chooses its addresses, so only the pod's own record selects a node. */
+export function podTunnels(
+  findPod: (namespace: string, name: string) => Pod | undefined,
+  tunnel: (node: string) => NodeTunnel | undefined,
+): FindPodTunnel {
+  return ({ kind, namespace = '', name = '' } = {}, address) => {
+    const pod = kind === 'Pod' ? findPod(namespace, name) : undefined;
+    const node = pod?.status.podIPs?.some(({ ip }) => ip === address) ? pod.spec.nodeName : undefined;
+    return node ? tunnel(node) : undefined;
   };
 }

@@ -1,17 +1,18 @@
-import { Agent, request } from 'node:https';
+import { request } from 'node:https';
 import type { KubeletAddress } from '../../component-base/node-connector.ts';
+import { TunnelAgent } from '../../component-base/node-tunnel.ts';
 
 const TIMEOUT_MS = 5_000;
 /** A node with 500 pods sends about half a megabyte. */
 const MAX_BYTES = 32 * 1024 * 1024;
 
-const agent = new Agent({ keepAlive: true, timeout: 30_000 });
+const agent = new TunnelAgent({ keepAlive: true, timeout: 30_000 });
 
 /** Returns the body of a kubelet's /metrics/ENDPOINT. */
-export function scrapeKubelet({ host, port, tls }: KubeletAddress, endpoint: string): Promise<string> {
+export function scrapeKubelet({ tls, ...destination }: KubeletAddress, endpoint: string): Promise<string> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   return new Promise((resolve, reject) => {
-    const sent = request({ host, port, ...tls, path: `/metrics/${endpoint}`, agent, signal }, (response) => {
+    const sent = request({ ...destination, ...tls, path: `/metrics/${endpoint}`, agent, signal }, (response) => {
       const chunks: Buffer[] = [];
       let size = 0;
       response.on('data', (chunk: Buffer) => {

@@ -3,10 +3,11 @@
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#contacting-the-webhook
  */
 
-import { Agent, type RequestOptions } from 'node:https';
+import type { Agent, RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { posix } from 'node:path';
 import type { Clock } from '../../utils/clock.ts';
+import { type Destination, TunnelAgent } from '../node-tunnel.ts';
 import type { KubeconfigUser } from './kubeconfig.ts';
 import { postRequest } from './post.ts';
 import { readWebhookResponse, WebhookCallError } from './response.ts';
@@ -122,7 +123,7 @@ function newClient(
   { url, service, caBundle }: WebhookTarget,
   credentials: ((host: string) => KubeconfigUser | undefined) | undefined,
 ): Client {
-  const agent = new Agent({ keepAlive: true, maxSockets: MAX_SOCKETS, scheduling: 'lifo', timeout: IDLE_MS });
+  const agent = new TunnelAgent({ keepAlive: true, maxSockets: MAX_SOCKETS, scheduling: 'lifo', timeout: IDLE_MS });
   const ca = caBundle ? Buffer.from(caBundle, 'base64') : undefined;
   // As for Go, whatever is in the bundle is trusted: a server's own certificate, too, which is what tests often give.
   const common = { method: 'POST', allowPartialTrustChain: true, ...(ca && { ca }) };
@@ -165,10 +166,5 @@ const certificateOf = (user: KubeconfigUser | undefined): RequestOptions =>
 /** Without doubled and trailing slashes, as kube-apiserver asks for it. */
 const cleanPath = (path: string): string => posix.join('/', path).replace(/(?<=.)\/$/, '');
 
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** Rejects with an Error whose message tells why there is none. */
-export type ResolveService = (service: NonNullable<WebhookTarget['service']>) => Address | Promise<Address>;
+export type ResolveService = (service: NonNullable<WebhookTarget['service']>) => Destination | Promise<Destination>;

@@ -1,5 +1,6 @@
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
+import { TunnelAgent } from '../node-tunnel.ts';
 import { type HttpResponse, WebhookCallError } from './response.ts';
 
 /** Once more where a kept connection turns out to be closed: nobody has read the request. */
@@ -8,7 +9,7 @@ export async function postRequest(options: RequestOptions, body: Buffer, maxByte
     return await post(options, body, maxBytes);
   } catch (error) {
     if (!(error instanceof StaleConnection)) throw error;
-    return await post({ ...options, agent: false }, body, maxBytes);
+    return await post({ ...options, agent: options.protocol === 'http:' ? false : new TunnelAgent() }, body, maxBytes);
   }
 }
 

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../../api/resource.ts';
 import { loopbackUser } from '../../../component-base/authentication/user.ts';
 import { defaultLimits } from '../../../component-base/http/limits.ts';
 import type { KubeletAddress, NodeConnector } from '../../../component-base/node-connector.ts';
+import type { FindPodTunnel } from '../../../component-base/node-tunnel.ts';
 import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';
 import type { ApiCore, ConnectOptions, RequestContext, ServedResource } from '../../interfaces/core.ts';
@@ -18,6 +19,7 @@ import { relay, sendUpstream, upstreamError } from '../upstream/forward.ts';
 import { forwardablePath } from '../upstream/forwardable.ts';
 import { authorityOf, tunnel, type Upstream } from '../upstream/tunnel.ts';
 import { chooseContainer } from './containers.ts';
+import { type AcceptTunnel, serveNodeTunnel } from './node-tunnel.ts';
 import { podUpstream, serviceUpstream, splitSchemeNamePort } from './proxy.ts';
 import { relayProxied } from './proxy-response.ts';
 import { type SessionOptions, type Stream, sessionOptions } from './session-options.ts';
@@ -26,6 +28,8 @@ export interface ConnectorOptions {
   readonly core: ApiCore;
   readonly authorizer: Authorizer;
   readonly nodes: NodeConnector;
+  /** Absent: nodes cannot open tunnels, and pods are reached directly. */
+  readonly tunnels?: { readonly accept: AcceptTunnel; readonly ofPod: FindPodTunnel };
   /** In [0, 1); chooses among endpoints. */
   readonly random?: () => number;
 }
@@ -34,7 +38,7 @@ export interface ConnectorOptions {
 const handled: ReadonlyMap<string, readonly string[]> = new Map([
   ['pods', ['log', 'exec', 'attach', 'portforward', 'proxy']],
   ['services', ['proxy']],
-  ['nodes', ['proxy']],
+  ['nodes', ['proxy', 'tunnel']],
 ]);
 
 /**
@@ -47,6 +51,10 @@ export function createConnector(options: ConnectorOptions): Connector {
     handles: ({ info }) =>
       info.group === '' && info.version === 'v1' && (handled.get(info.resource)?.includes(info.subresource) ?? false),
     async serve(request) {
+      if (request.info.subresource === 'tunnel') {
+        if (!options.tunnels) return request.notFound();
+        return serveNodeTunnel(request, options.authorizer, options.tunnels.accept);
+      }
       await authorize(options.authorizer, request.attributes(), request.observer);
       const { subresource, rest } = request.info;
       const refuseDryRun = () => {
@@ -237,7 +245,7 @@ async function proxy(options: ConnectorOptions, request: Request): Promise<void>
 }
 
 async function upstreamOf(
-  { core, nodes, random = Math.random }: ConnectorOptions,
+  { core, nodes, tunnels, random = Math.random }: ConnectorOptions,
   request: Request,
   resource: ServedResource,
 ): Promise<Upstream> {
@@ -250,7 +258,7 @@ async function upstreamOf(
       return nodes.kubeletFor(id.name);
     }
     case 'pods':
-      return podUpstream(await read<Pod>(core, request, resource, id.name), id.scheme, id.port);
+      return podUpstream(await read<Pod>(core, request, resource, id.name), id.scheme, id.port, tunnels?.ofPod);
     default: {
       const service = await read<Service>(core, request, resource, id.name);
       const slices = core.resources.find('discovery.k8s.io', 'v1', 'endpointslices');
@@ -260,7 +268,7 @@ async function upstreamOf(
       const { items } = await core.list(asServer(request), target, { labelSelector });
       // The resource's objects are of its kind.
       const endpoints = items.map(({ object }) => object as EndpointSlice);
-      return serviceUpstream(service, endpoints, id.scheme, id.port, random());
+      return serviceUpstream(service, endpoints, id.scheme, id.port, random(), tunnels?.ofPod);
     }
   }
 }

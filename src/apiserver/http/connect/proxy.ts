@@ -2,7 +2,9 @@ import { isIP } from 'node:net';
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
 import { type ApiError, errors } from '../../../api/errors.ts';
+import type { FindPodTunnel } from '../../../component-base/node-tunnel.ts';
 import { quote } from '../../../schema/quote.ts';
+import { isHostLocal } from '../../../utils/ip.ts';
 import type { Upstream } from '../upstream/tunnel.ts';
 
 /** `name`, `name:port` or `scheme:name:port` as the path of a proxy names its target; undefined for anything else. */
@@ -17,12 +19,18 @@ export function splitSchemeNamePort(id: string): { scheme: string; name: string;
 const unchecked = { rejectUnauthorized: false };
 
 /** Where a pod listens; its first declared port unless one is named. */
-export function podUpstream(pod: Pod, scheme: string, port: string): Upstream {
+export function podUpstream(pod: Pod, scheme: string, port: string, podTunnel?: FindPodTunnel): Upstream {
   const host = pod.status?.podIP ?? '';
   if (host === '') throw errors.badRequest('address not allowed');
   refuseLocal(host);
   const number = port === '' ? (firstPort(pod) ?? 80) : podPort(pod, port);
-  return { host, port: number, ...(scheme === 'https' && { tls: unchecked }) };
+  const { namespace, name } = pod.metadata;
+  return {
+    host,
+    port: number,
+    tunnel: podTunnel?.({ kind: 'Pod', namespace, name }, host),
+    ...(scheme === 'https' && { tls: unchecked }),
+  };
 }
 
 function firstPort(pod: Pod): number | undefined {
@@ -50,6 +58,7 @@ export function serviceUpstream(
   scheme: string,
   port: string,
   random: number,
+  podTunnel?: FindPodTunnel,
 ): Upstream {
   const { name } = service.metadata;
   const ports = service.spec.ports ?? [];
@@ -64,22 +73,23 @@ export function serviceUpstream(
     if (target === undefined) return [];
     return (slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false)
-      .flatMap(({ addresses }) => addresses.map((host) => ({ host, port: target })));
+      .flatMap(({ addresses, targetRef }) => addresses.map((host) => ({ host, port: target, targetRef })));
   });
   const chosen = choices[Math.floor(random * choices.length)];
   if (!chosen) throw unavailable(`no endpoints available for service ${quote(name ?? '')}`);
   refuseLocal(chosen.host);
-  return { ...chosen, ...(scheme === 'https' && { tls: unchecked }) };
+  const { host, targetRef } = chosen;
+  return {
+    host,
+    port: chosen.port,
+    tunnel: podTunnel?.(targetRef, host),
+    ...(scheme === 'https' && { tls: unchecked }),
+  };
 }
 
 const unavailable = (message: string): ApiError => errors.serviceUnavailable(message);
 
 /** Whoever may make pods could otherwise have the server talk to its own machine, or to a cloud's metadata. */
 function refuseLocal(host: string): void {
-  const bare = host.toLowerCase();
-  const local =
-    isIP(bare) === 4
-      ? /^(?:127\.|169\.254\.|0\.|22[4-9]\.|2[3-5]\d\.)/.test(bare)
-      : /^(?:::1?$|::ffff:|fe[89ab]|ff)/.test(bare);
-  if (isIP(bare) === 0 || local) throw errors.badRequest('address not allowed');
+  if (isIP(host) === 0 || isHostLocal(host)) throw errors.badRequest('address not allowed');
 }

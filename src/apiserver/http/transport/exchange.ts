@@ -52,7 +52,7 @@ export interface Upgrade {
   /** From here on the connection is the caller's. */
   take(): void;
   /** Takes the connection as a WebSocket, the handshake done. `protocol` is one of those that the client named. */
-  webSocket(protocol: string | undefined): Promise<WebSocket>;
+  webSocket(protocol: string | undefined, maxMessageBytes?: number): Promise<WebSocket>;
 }
 
 /** An answer of which the length is not known, or too long to hold in memory. */

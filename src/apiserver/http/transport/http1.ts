@@ -157,13 +157,13 @@ class Http1Exchange implements Exchange {
       this.upgrade = {
         ...upgrade,
         take: () => this.#take(upgrade.socket),
-        webSocket: async (protocol) => {
+        webSocket: async (protocol, maxPayload = MESSAGE_BYTES) => {
           this.#take(upgrade.socket);
           this.status = 101;
           // Few servers are ever asked for one.
           const { WebSocketServer } = await import('ws');
           const handleProtocols = () => protocol ?? false;
-          const server = new WebSocketServer({ noServer: true, maxPayload: MESSAGE_BYTES, handleProtocols });
+          const server = new WebSocketServer({ noServer: true, maxPayload, handleProtocols });
           return new Promise((resolve) => server.handleUpgrade(request, upgrade.socket, upgrade.head, resolve));
         },
       };

@@ -150,8 +150,8 @@ function decode(path: string): string | undefined {
 }
 
 const longVerbs: ReadonlySet<string> = new Set(['watch', 'proxy']);
-const longSubresources: ReadonlySet<string> = new Set(['attach', 'exec', 'proxy', 'log', 'portforward']);
+const longSubresources: ReadonlySet<string> = new Set(['attach', 'exec', 'proxy', 'log', 'portforward', 'tunnel']);
 
-/** Requests that may go on as long as they like: kube-apiserver's list of them. */
+/** Requests that may go on as long as they like: kube-apiserver's list, and node tunnels. */
 export const isLongRunning = ({ verb, isResource, subresource }: RequestInfo): boolean =>
   longVerbs.has(verb) || (isResource && longSubresources.has(subresource));

@@ -2,6 +2,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import { ApiError, errors } from '../../../api/errors.ts';
+import { TunnelAgent } from '../../../component-base/node-tunnel.ts';
 import { readBody } from '../encoding/bodies.ts';
 import { type Exchange, hopByHop, type ResponseHeaders, type ResponseStream } from '../transport/exchange.ts';
 import { forwardedHeaders, type Upstream } from './tunnel.ts';
@@ -24,16 +25,16 @@ export async function sendUpstream(
   );
   delete headers['content-length'];
   if (body) headers['content-length'] = String(body.length);
-  const { host, port, tls } = upstream;
-  const options = { host, port, method, path, headers, signal: exchange.signal };
+  const { host, port, tls, tunnel } = upstream;
+  const options = { host, port, tunnel, method, path, headers, signal: exchange.signal };
   return new Promise((resolve, reject) => {
     const request = tls
-      ? httpsRequest({ ...options, ...tls, agent: false })
-      : httpRequest({ ...options, agent: false });
-    const timer = setTimeout(
-      () => request.destroy(new Error('timed out waiting for the upstream response')),
-      ANSWER_MS,
-    );
+      ? httpsRequest({ ...options, ...tls, agent: new TunnelAgent() })
+      : httpRequest({
+          ...options,
+          ...(tunnel ? { createConnection: () => tunnel.open(host, port) } : { agent: false }),
+        });
+    const timer = setTimeout(() => request.destroy(new Error('timed out waiting for the upstream response')), ANSWER_MS);
     request.once('response', (response) => {
       clearTimeout(timer);
       resolve(response);

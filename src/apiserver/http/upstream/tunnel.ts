@@ -1,16 +1,15 @@
-import { connect as connectTcp } from 'node:net';
+import { connect as connectTcp, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { errors } from '../../../api/errors.ts';
 import type { KubeletAddress } from '../../../component-base/node-connector.ts';
+import type { Destination } from '../../../component-base/node-tunnel.ts';
 import { joinSockets } from '../../../utils/sockets.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { forwardableHeaders } from './forwardable.ts';
 
 /** Where a request is passed on to; without `tls` in the clear. */
-export interface Upstream {
-  readonly host: string;
-  readonly port: number;
+export interface Upstream extends Destination {
   readonly tls?: KubeletAddress['tls'];
 }
 
@@ -51,9 +50,15 @@ export async function tunnel(exchange: Exchange, upstream: Upstream, path: strin
 function dial(upstream: Upstream, signal: AbortSignal): Promise<Duplex> {
   const { host, port, tls } = upstream;
   return new Promise((resolve, reject) => {
-    const socket = tls ? connectTls({ host, port, ...tls }, () => ready()) : connectTcp({ host, port }, () => ready());
+    const tunnelled = upstream.tunnel?.open(host, port);
+    const socket = tls
+      ? connectTls({ host, port, socket: tunnelled, ...tls })
+      : (tunnelled ?? connectTcp({ host, port }));
+    socket.once(tls ? 'secureConnect' : 'connect', () => ready());
+    const timer = setTimeout(() => fail(`no response from ${host}:${port}`), CONNECT_MS);
     const fail = (why: string) => {
       socket.destroy();
+      clearTimeout(timer);
       signal.removeEventListener('abort', gone);
       reject(errors.internal(`error dialing backend: ${why}`));
     };
@@ -61,12 +66,11 @@ function dial(upstream: Upstream, signal: AbortSignal): Promise<Duplex> {
     const refused = (error: Error) => fail(error.message);
     const ready = () => {
       socket.off('error', refused);
-      socket.setTimeout(0);
+      clearTimeout(timer);
       signal.removeEventListener('abort', gone);
       resolve(socket);
     };
-    socket.setTimeout(CONNECT_MS, () => fail(`no response from ${host}:${port}`));
-    socket.setNoDelay(true);
+    if (socket instanceof Socket) socket.setNoDelay(true);
     socket.once('error', refused);
     signal.addEventListener('abort', gone, { once: true });
   });

@@ -1,0 +1,41 @@
+import { Agent, type RequestOptions } from 'node:https';
+import type { Duplex } from 'node:stream';
+import type { ObjectReference } from '../api/core/v1.gen.ts';
+
+/** The WebSocket subprotocol of a tunnel. */
+export const TUNNEL_PROTOCOL = 'skiff-tunnel.v1';
+export const MAX_TUNNEL_MESSAGE_BYTES = 64 * 1024;
+
+/** A connection that a node has opened to this server, through which the server reaches the node and its pods. */
+export interface NodeTunnel {
+  readonly node: string;
+  /** Opens a TCP connection from the node. The stream emits 'connect' or 'error'. */
+  open(host: string, port: number): Duplex;
+}
+
+/** Where the API server connects to. */
+export interface Destination {
+  readonly host: string;
+  readonly port: number;
+  /** Absent: connect directly. */
+  readonly tunnel?: NodeTunnel;
+}
+
+/** Returns the tunnel of the node that runs `pod`, provided that the pod has `address`. */
+export type FindPodTunnel = (pod: ObjectReference | undefined, address: string) => NodeTunnel | undefined;
+
+type Options = RequestOptions & Pick<Destination, 'tunnel'>;
+
+/** An HTTPS agent that honours the `tunnel` of a Destination spread into the request options. TLS runs end to end. */
+export class TunnelAgent extends Agent {
+  override createConnection(options: Options): Duplex | null | undefined {
+    const socket = options.tunnel?.open(options.host ?? '', Number(options.port));
+    const withSocket: Options & { socket?: Duplex } = socket ? { ...options, socket } : options;
+    return super.createConnection(withSocket);
+  }
+
+  /** Nodes behind different NATs may have the same address. */
+  override getName(options: Options = {}): string {
+    return `${super.getName(options)}:${options.tunnel?.node ?? ''}`;
+  }
+}

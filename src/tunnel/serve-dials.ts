@@ -1,0 +1,23 @@
+import { connect, isIP } from 'node:net';
+import { joinSockets } from '../utils/sockets.ts';
+import type { OnOpen } from './multiplexer.ts';
+
+/** Connects each stream that the server opens to its target, if `allows` accepts the address. */
+export function serveDials(allows: (address: string) => boolean): OnOpen {
+  return (stream, target, connected) => {
+    const [host = '', port] = target.split(' ');
+    const refuse = (why: string) => void stream.destroy(new Error(`dial tcp ${host}:${port} from the node: ${why}`));
+    if (!isIP(host) || !allows(host)) return refuse('address not allowed');
+    const socket = connect({ host, port: Number(port), noDelay: true });
+    const abandon = () => socket.destroy();
+    const failed = ({ code = 'failed' }: NodeJS.ErrnoException) =>
+      refuse(code === 'ECONNREFUSED' ? 'connection refused' : code);
+    stream.once('close', abandon);
+    socket.once('error', failed);
+    socket.once('connect', () => {
+      if (stream.destroyed) return abandon();
+      connected();
+      joinSockets(stream.off('close', abandon), socket.off('error', failed));
+    });
+  };
+}
