@@ -6,9 +6,9 @@ import { isHostLocal } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { poll } from '../utils/poll.ts';
-import { serveDials } from './serve-dials.ts';
 import { LIFETIME_MS, SILENCE_MS } from './limits.ts';
 import { Multiplexer } from './multiplexer.ts';
+import { serveDials } from './serve-dials.ts';
 
 export interface TunnelAgentOptions {
   /** URLs of all API servers. Read again every few seconds. */

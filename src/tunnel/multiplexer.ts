@@ -58,7 +58,7 @@ export class Multiplexer {
   #receive(message: Buffer): void {
     const [type, id, payload] = [message.readUInt8(0), message.readUInt32BE(1), message.subarray(HEADER_BYTES)];
     // Frames for a stream that this end has closed may still be on their way.
-    if (type !== FRAME.open) return this.#streams.get(id)?.receive(type, payload);
+    if (type !== FRAME.open) return void this.#streams.get(id)?.receive(type, payload);
     if (!this.#onOpen || this.#streams.has(id)) throw new Error('unexpected request to open a stream');
     const stream = this.#add(id);
     if (!stream.destroyed) this.#onOpen(stream, payload.toString(), () => this.#sender(id)(FRAME.connected));
@@ -69,7 +69,8 @@ export class Multiplexer {
     this.#streams.set(id, stream);
     // An error must not end the process if the stream's user has let go of it.
     stream.on('error', () => {}).once('close', () => this.#streams.delete(id));
-    if (this.#streams.size > MAX_STREAMS) stream.destroy(new Error(`more than ${MAX_STREAMS} connections in one tunnel`));
+    if (this.#streams.size > MAX_STREAMS)
+      stream.destroy(new Error(`more than ${MAX_STREAMS} connections in one tunnel`));
     return stream;
   }
 

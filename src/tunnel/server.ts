@@ -47,7 +47,8 @@ export class TunnelServer {
 
   /** The node's newest tunnel; undefined if it has none. */
   find(node: string): NodeTunnel | undefined {
-    const isUsable = ({ multiplexer, openedAt }: Tunnel) => multiplexer.isOpen && this.#clock.now() - openedAt < LIFETIME_MS;
+    const isUsable = ({ multiplexer, openedAt }: Tunnel) =>
+      multiplexer.isOpen && this.#clock.now() - openedAt < LIFETIME_MS;
     const tunnel = this.#tunnels.get(node)?.findLast(isUsable);
     return tunnel && { node, open: (host, port) => this.#open(tunnel, node, host, port) };
   }

@@ -88,7 +88,8 @@ export class TunnelStream extends Duplex {
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     const complete = this.#peerEnded && this.writableFinished;
-    if (!this.#peerGone && !complete) this.#send(FRAME.reset, Buffer.from(error?.message ?? 'connection reset by peer'));
+    if (!this.#peerGone && !complete)
+      this.#send(FRAME.reset, Buffer.from(error?.message ?? 'connection reset by peer'));
     done(error);
   }
 
@@ -98,7 +99,7 @@ export class TunnelStream extends Duplex {
       const size = this.#peerGone ? chunk.length : Math.min(chunk.length, this.#credit, MAX_FRAME_BYTES);
       const isLast = size === chunk.length;
       this.#pending = isLast ? undefined : { chunk: chunk.subarray(size), done };
-      if (this.#peerGone) return done();
+      if (this.#peerGone) return void done();
       this.#credit -= size;
       this.#send(FRAME.data, chunk.subarray(0, size), isLast ? () => done() : undefined);
     }

@@ -1,18 +1,18 @@
-import { createServer as createHttpServer } from 'node:http';
-import { WebSocket, WebSocketServer } from 'ws';
-import { dialTunnel } from './dial.ts';
-import { FRAME } from './stream.ts';
-import { listenOnLoopback, TestRelay } from '../../test/support/test-relay.ts';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
 import { createServer, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
+import { WebSocket, WebSocketServer } from 'ws';
+import { listenOnLoopback, TestRelay } from '../../test/support/test-relay.ts';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { startTunnelAgent } from './agent.ts';
-import { TunnelServer } from './server.ts';
+import { dialTunnel } from './dial.ts';
 import { LIFETIME_MS, WINDOW_BYTES } from './limits.ts';
+import { TunnelServer } from './server.ts';
+import { FRAME } from './stream.ts';
 
 const cleanups: (() => unknown)[] = [];
 afterEach(() => {

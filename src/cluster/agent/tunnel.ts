@@ -13,9 +13,7 @@ export function startNodeTunnels(context: AgentContext): Running {
   return startTunnelAgent({
     servers: () => [...(serverIsLocal ? [] : [config.server]), ...discovered()],
     dial: (server) =>
-      dialTunnel(
-        server === config.server ? config : { ...config, server, serverName: API_SERVER_NAME },
-        nodeName),
+      dialTunnel(server === config.server ? config : { ...config, server, serverName: API_SERVER_NAME }, nodeName),
     nodeAddress: () => address.current,
     clock,
     log: log.child({ component: 'tunnel' }),

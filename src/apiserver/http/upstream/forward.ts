@@ -34,7 +34,10 @@ export async function sendUpstream(
           ...options,
           ...(tunnel ? { createConnection: () => tunnel.open(host, port) } : { agent: false }),
         });
-    const timer = setTimeout(() => request.destroy(new Error('timed out waiting for the upstream response')), ANSWER_MS);
+    const timer = setTimeout(
+      () => request.destroy(new Error('timed out waiting for the upstream response')),
+      ANSWER_MS,
+    );
     request.once('response', (response) => {
       clearTimeout(timer);
       resolve(response);
