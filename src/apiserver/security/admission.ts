@@ -41,7 +41,7 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
   const settings = options.admission ?? { plugins: new Set([...defaultOnPlugins, 'NodeRestriction' as const]) };
   const clients: WebhookClient[] = [];
   const newClient = (credentials?: WebhookCredentials): WebhookClient => {
-    const resolve = serviceResolver(() => loopback.objects, random);
+    const resolve = serviceResolver(() => loopback.objects, random, options.podTunnel);
     const client = new WebhookClient(resolve, clock, credentials);
     clients.push(client);
     return client;

@@ -1,4 +1,5 @@
 import type { Features } from '../../component-base/features.ts';
+import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
@@ -8,6 +9,8 @@ import type { AuthenticationSettings } from '../authentication/settings.ts';
 import type { AuthorizationSettings } from '../authorization/authorization.ts';
 
 export interface SecurityOptions {
+  /** Routes admission webhook calls through node tunnels. */
+  readonly podTunnel?: FindPodTunnel;
   readonly clock: Clock;
   readonly log: Logger;
   /** Metrics are recorded only if this is set. */

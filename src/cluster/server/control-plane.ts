@@ -112,6 +112,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     serviceAccountKey: options.serviceAccountKey,
     authentication: options.authentication,
     trust: options.trust,
+    podTunnel: options.podTunnel,
     authorization,
     admission: options.admission,
     features,

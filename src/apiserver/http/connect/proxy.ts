@@ -24,11 +24,10 @@ export function podUpstream(pod: Pod, scheme: string, port: string, podTunnel?: 
   if (host === '') throw errors.badRequest('address not allowed');
   refuseLocal(host);
   const number = port === '' ? (firstPort(pod) ?? 80) : podPort(pod, port);
-  const { namespace, name } = pod.metadata;
   return {
     host,
     port: number,
-    tunnel: podTunnel?.({ kind: 'Pod', namespace, name }, host),
+    tunnel: podTunnel?.({ kind: 'Pod', namespace: pod.metadata.namespace, name: pod.metadata.name }, host),
     ...(scheme === 'https' && { tls: unchecked }),
   };
 }
