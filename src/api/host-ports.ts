@@ -1,4 +1,5 @@
 import type { Pod } from './core/v1.gen.ts';
+import { isSidecar } from './pod-containers.ts';
 
 export interface HostPort {
   /** Protocol and port: "TCP:8080". */
@@ -11,7 +12,7 @@ const noPorts: readonly HostPort[] = [];
 
 export function hostPortsOf(pod: Pod): readonly HostPort[] {
   let ports: HostPort[] | undefined;
-  const sidecars = pod.spec.initContainers?.filter((c) => c.restartPolicy === 'Always') ?? [];
+  const sidecars = pod.spec.initContainers?.filter(isSidecar) ?? [];
   for (const container of [...pod.spec.containers, ...sidecars]) {
     for (const p of container.ports ?? []) {
       if (!p.hostPort) continue;

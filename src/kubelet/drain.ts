@@ -1,8 +1,8 @@
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import { isStopped } from './container/state.ts';
 import type { CriClient } from './cri/client.ts';
 import { RuntimeCache } from './runtime/cache.ts';
-import { isStopped } from './runtime/state.ts';
 
 /** Ends every pod of the runtime and takes its remains away. */
 export async function drainRuntime(cri: CriClient, clock: Clock, graceSeconds: number, log: Logger): Promise<void> {

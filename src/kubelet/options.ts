@@ -2,9 +2,10 @@ import type { Taint } from '../api/core/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
-import type { RuntimeOptions } from './containerd/connect.ts';
-import type { StartStreamsServer } from './server/types.ts';
-import type { ResolveEnv, VolumeManager } from './volumes/types.ts';
+import type { StartStreamsServer } from './backend/types.ts';
+import type { ResolveEnv } from './env/types.ts';
+import type { RuntimeOptions } from './runtime/connect.ts';
+import type { VolumeManager } from './volumes/types.ts';
 
 export interface KubeletOptions {
   /** Speaks for the node (system:node:NAME). */

@@ -3,17 +3,17 @@ import { ApiError, isNotFound } from '../api/errors.ts';
 import type { Client } from '../client/client.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
-import type { BindingCycle } from './binding-cycle.ts';
 import type { Cache } from './cache/cache.ts';
 import type { PodGroups } from './cache/pod-groups.ts';
 import type { FailureHandler } from './failure-handler.ts';
-import type { Attempt } from './framework/framework.ts';
+import type { SchedulerMetrics } from './framework/metrics.ts';
+import { writeNomination } from './framework/nomination.ts';
 import type { Status } from './framework/types.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';
-import type { SchedulerMetrics } from './metrics.ts';
-import { writeNomination } from './nomination.ts';
 import type { SchedulingQueue } from './queue/scheduling-queue.ts';
-import { refusedByOne } from './schedule-pod.ts';
+import type { BindingCycle } from './runtime/binding-cycle.ts';
+import type { Attempt } from './runtime/framework.ts';
+import { refusedByOne } from './runtime/schedule-pod.ts';
 
 export interface BinderOptions {
   readonly client: Client;

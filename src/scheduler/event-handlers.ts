@@ -1,14 +1,15 @@
 import { type Node, namespaces, nodes, type Pod, pods } from '../api/core/v1.gen.ts';
+import { isPodTerminal } from '../api/pod-status.ts';
 import { podgroups } from '../api/scheduling/v1alpha2.gen.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import { deepEqual } from '../schema/equal.ts';
 import type { Cache } from './cache/cache.ts';
 import type { GroupMembers, PodGroups } from './cache/pod-groups.ts';
-import type { Framework } from './framework/framework.ts';
-import { podInfo } from './framework/pod-info.ts';
-import { isScaledDown } from './framework/resized-pods.ts';
-import type { ClusterEvent } from './framework/types.ts';
+import type { ClusterEvent } from './model/events.ts';
+import { podInfo } from './model/pod-info.ts';
+import { isScaledDown } from './model/resized-pods.ts';
 import type { SchedulingQueue } from './queue/scheduling-queue.ts';
+import type { Framework } from './runtime/framework.ts';
 
 export interface EventHandlersOptions {
   readonly informers: InformerFactory;
@@ -92,7 +93,7 @@ export class EventHandlers {
   /** The pod as it is now; undefined where it has been bound, has ended, or is gone or going. */
   pending({ metadata: { namespace = '', name, uid } }: Pod): Pod | undefined {
     const pod = this.#pods.get(namespace, name);
-    return pod?.metadata.uid !== uid || pod.spec.nodeName || pod.metadata.deletionTimestamp || isOver(pod)
+    return pod?.metadata.uid !== uid || pod.spec.nodeName || pod.metadata.deletionTimestamp || isPodTerminal(pod)
       ? undefined
       : pod;
   }
@@ -107,8 +108,8 @@ export class EventHandlers {
   #onPod(before: Pod | undefined, pod: Pod): void {
     const { uid } = pod.metadata;
     if (pod.spec.schedulingGroup) this.#onMember(before, pod);
-    if (isOver(pod)) {
-      if (before?.spec.nodeName && !isOver(before)) this.onPlaced('AssignedPod/Delete', before, undefined);
+    if (isPodTerminal(pod)) {
+      if (before?.spec.nodeName && !isPodTerminal(before)) this.onPlaced('AssignedPod/Delete', before, undefined);
       this.#cache.removePod(pod);
       this.withdraw(pod);
       this.#queue.delete(uid);
@@ -143,7 +144,7 @@ export class EventHandlers {
   }
 
   #onMember(before: Pod | undefined, pod: Pod): void {
-    if (isOver(pod)) {
+    if (isPodTerminal(pod)) {
       this.#podGroups.removePod(pod);
       return;
     }
@@ -177,8 +178,6 @@ export class EventHandlers {
     });
   }
 }
-
-export const isOver = (pod: Pod): boolean => pod.status.phase === 'Succeeded' || pod.status.phase === 'Failed';
 
 /** Whether an update left alone what scheduling looks at: of the status, which claims were made for the pod. */
 function sameRequest(a: Pod, b: Pod): boolean {

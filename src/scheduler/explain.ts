@@ -1,8 +1,9 @@
 import { messageOf } from '../utils/message-of.ts';
 import type { NodeInfo } from './cache/node-info.ts';
-import type { PodInfo } from './framework/pod-info.ts';
-import { CycleState, type Status } from './framework/types.ts';
-import { type CompiledProfile, firstRefusal, scoreNodes, scorersFor } from './schedule-pod.ts';
+import type { Status } from './framework/types.ts';
+import { CycleState } from './model/cycle-state.ts';
+import type { PodInfo } from './model/pod-info.ts';
+import { type CompiledProfile, firstRefusal, scoreNodes, scorersFor } from './runtime/schedule-pod.ts';
 
 /** What one plugin gives a node, with its weight. */
 export interface PluginScore {

@@ -6,11 +6,11 @@ import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { messageOf } from '../utils/message-of.ts';
 import type { Cache } from './cache/cache.ts';
-import type { Attempt, PostFilterResult } from './framework/framework.ts';
-import { podInfo } from './framework/pod-info.ts';
 import type { QueuedPodInfo } from './framework/types.ts';
+import { podInfo } from './model/pod-info.ts';
 import type { SchedulingQueue } from './queue/scheduling-queue.ts';
-import { type Failure, failureMessage } from './schedule-pod.ts';
+import type { Attempt, PostFilterResult } from './runtime/framework.ts';
+import { type Failure, failureMessage } from './runtime/schedule-pod.ts';
 
 export interface FailureHandlerOptions {
   readonly client: Client;

@@ -1,8 +1,8 @@
 import type { KubeObject, ResourceType } from '../api/resource.ts';
 import type { InformerFactory, InformerOptions } from '../client/informer.ts';
 import { DefaultSelectors } from './cache/default-selectors.ts';
-import { DeviceCache } from './cache/device-cache.ts';
 import { type OnEvent, VolumeCache } from './cache/volume-cache.ts';
+import { DeviceCache } from './dynamic-resources/device-cache.ts';
 import type { Handle } from './framework/types.ts';
 
 type OfAllProfiles = Omit<Handle, 'schedulerName' | 'recorder'>;

@@ -1,18 +1,16 @@
 /** `skiff/scheduler`: what a plugin of your own is written with. See docs/scheduler-plugins.md. */
+
 import type { Pod } from '../api/core/v1.gen.ts';
 import type { NodeInfo } from './cache/node-info.ts';
-import type { PodInfo } from './framework/pod-info.ts';
 import type * as framework from './framework/types.ts';
+import type { CycleState } from './model/cycle-state.ts';
+import type { PodInfo } from './model/pod-info.ts';
 
 export type { Node, Pod } from '../api/core/v1.gen.ts';
 export type { ResourceType } from '../api/resource.ts';
-export {
-  type ClusterEvent,
-  type CycleState,
-  maxNodeScore,
-  normalizeByMaximum,
-  type QueuedPodInfo,
-} from './framework/types.ts';
+export { maxNodeScore, normalizeByMaximum, type QueuedPodInfo } from './framework/types.ts';
+export type { CycleState } from './model/cycle-state.ts';
+export type { ClusterEvent } from './model/events.ts';
 export type { NodeInfo, PodInfo };
 
 /** Why a pod cannot go somewhere. Undefined in its place means that it can. */
@@ -28,7 +26,7 @@ export interface Handle
   readonly cache: Pick<framework.Handle['cache'], 'nodes' | 'node'>;
 }
 
-type OnNode<Answer> = (state: framework.CycleState, pod: PodInfo, node: NodeInfo) => Answer;
+type OnNode<Answer> = (state: CycleState, pod: PodInfo, node: NodeInfo) => Answer;
 
 /** A plugin has a method for each extension point that it has something to say at. */
 export interface Plugin
@@ -50,7 +48,7 @@ export interface Plugin
   preEnqueue?(pod: Pod): Status | undefined;
   /** Skip leaves out this plugin's `filter`, `reserve`, `permit` and `preBind` for the pod. A status refuses all nodes. */
   preFilter?(
-    state: framework.CycleState,
+    state: CycleState,
     pod: PodInfo,
     nodes: readonly NodeInfo[],
   ): Status | framework.NamedNodes | 'Skip' | undefined;

@@ -1,11 +1,11 @@
 import { messageOf } from '../utils/message-of.ts';
-import type { BindingCycle } from './binding-cycle.ts';
 import type { Cache } from './cache/cache.ts';
-import type { Framework } from './framework/framework.ts';
 import type { QueuedPodInfo, Room, Status } from './framework/types.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';
 import { GANG_SCHEDULING } from './plugins/gang-scheduling.ts';
-import { type Failure, failureMessage, refusedByOne } from './schedule-pod.ts';
+import type { BindingCycle } from './runtime/binding-cycle.ts';
+import type { Framework } from './runtime/framework.ts';
+import { type Failure, failureMessage, refusedByOne } from './runtime/schedule-pod.ts';
 
 /** What is done for a single pod, too. */
 export interface PodSteps extends Pick<Framework, 'decide' | 'findRoom'> {

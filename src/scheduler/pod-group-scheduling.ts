@@ -10,18 +10,18 @@ import { messageOf } from '../utils/message-of.ts';
 import type { Binder } from './binder.ts';
 import type { Cache } from './cache/cache.ts';
 import type { PodGroups } from './cache/pod-groups.ts';
-import type { ExtenderScheduling } from './extenders/extender-scheduling.ts';
-import type { ExtenderAnswers } from './extenders/extenders.ts';
+import type { ExtenderScheduling } from './extender-scheduling.ts';
 import type { FailureHandler } from './failure-handler.ts';
-import type { Attempt, Framework } from './framework/framework.ts';
+import type { GroupResult, SchedulerMetrics } from './framework/metrics.ts';
+import { priorityOf } from './framework/preemption.ts';
 import type { QueuedPodInfo } from './framework/types.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';
-import type { GroupResult, SchedulerMetrics } from './metrics.ts';
 import { GANG_SCHEDULING } from './plugins/gang-scheduling.ts';
 import { type GroupDecision, MemberError, NOT_ENOUGH, type PodSteps, schedulePodGroup } from './pod-group-cycle.ts';
-import { priorityOf } from './preemption.ts';
 import type { SchedulingQueue } from './queue/scheduling-queue.ts';
-import { type Failure, failureMessage } from './schedule-pod.ts';
+import type { ExtenderAnswers } from './runtime/extender-answers.ts';
+import type { Attempt, Framework } from './runtime/framework.ts';
+import { type Failure, failureMessage } from './runtime/schedule-pod.ts';
 
 export interface PodGroupSchedulingOptions {
   readonly client: Client;

@@ -3,14 +3,9 @@ import type { LabelSelector } from '../api/meta/v1.gen.ts';
 import { seededRandom } from '../utils/seeded-random.ts';
 import { Cache } from './cache/cache.ts';
 import type { NodeInfo } from './cache/node-info.ts';
-import { podInfo } from './framework/pod-info.ts';
-import {
-  CycleState,
-  type FilterPlugin,
-  type PreFilterPlugin,
-  type PreScorePlugin,
-  type ScorePlugin,
-} from './framework/types.ts';
+import type { FilterPlugin, PreFilterPlugin, PreScorePlugin, ScorePlugin } from './framework/types.ts';
+import { CycleState } from './model/cycle-state.ts';
+import { podInfo } from './model/pod-info.ts';
 import { makeNode, makePod } from './testing.ts';
 
 const zone = 'topology.kubernetes.io/zone';

@@ -11,17 +11,17 @@ import { Cache } from './cache/cache.ts';
 import { PodGroups } from './cache/pod-groups.ts';
 import { defaultConfiguration, type SchedulerConfiguration } from './config/read.ts';
 import { EventHandlers } from './event-handlers.ts';
-import { ExtenderScheduling } from './extenders/extender-scheduling.ts';
+import { ExtenderScheduling } from './extender-scheduling.ts';
 import { Extenders } from './extenders/extenders.ts';
 import { FailureHandler } from './failure-handler.ts';
-import { Framework } from './framework/framework.ts';
+import { SchedulerMetrics } from './framework/metrics.ts';
 import type { QueuedPodInfo } from './framework/types.ts';
 import { WaitingPods } from './framework/waiting-pods.ts';
 import { createHandle, type SharedHandle } from './handle.ts';
-import { SchedulerMetrics } from './metrics.ts';
 import { PodGroupScheduling } from './pod-group-scheduling.ts';
 import { createProfile } from './profile.ts';
 import { SchedulingQueue } from './queue/scheduling-queue.ts';
+import { Framework } from './runtime/framework.ts';
 
 export interface SchedulerOptions {
   readonly client: Client;

@@ -6,6 +6,7 @@ import { Path } from '../schema/field-error.ts';
 import { nodeResourcesFitArgs } from './config/plugin-args.ts';
 import { type Plugins, scoreWeight, withDefaults } from './config/plugin-sets.ts';
 import { defaultConfiguration, defaultProfile, type SchedulerConfiguration } from './config/read.ts';
+import type { PluginFactory } from './framework/types.ts';
 import { type AnyPlugin, byExtensionPoint, hasPoint, type Profile } from './framework/types.ts';
 import { balancedAllocation } from './plugins/balanced-allocation.ts';
 import { nodeAffinity } from './plugins/node-affinity.ts';
@@ -15,7 +16,6 @@ import { nodeResourcesFit } from './plugins/node-resources-fit.ts';
 import { nodeUnschedulable } from './plugins/node-unschedulable.ts';
 import { prioritySort } from './plugins/priority-sort.ts';
 import { taintToleration } from './plugins/taint-toleration.ts';
-import type { PluginFactory } from './registry.ts';
 
 let serial = 0;
 

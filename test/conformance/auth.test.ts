@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { TokenReview } from '../../src/api/authentication/v1.gen.ts';
 import { configmaps, type Pod, type PodSpec, pods, serviceaccounts } from '../../src/api/core/v1.gen.ts';
 import { tokenreviews } from '../../src/kubelet/server/auth.ts';
-import { fakeMounter } from '../../src/kubelet/volumes/fake-mounter.ts';
+import { fakeMounter } from '../../src/kubelet/volumes/util/fake-mounter.ts';
 import { createVolumeManager } from '../../src/kubelet/volumes/volume-manager.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { realClock } from '../../src/utils/clock.ts';

@@ -1,8 +1,5 @@
-import {
-  type LoadBalancerAddresses,
-  parseLoadBalancerAddresses,
-  rangesContain,
-} from '../../controllers/servicelb/address-ranges.ts';
+import { parseLoadBalancerAddresses, rangesContain } from '../../controllers/servicelb/address-ranges.ts';
+import type { LoadBalancerAddresses } from '../../controllers/shared/load-balancer-addresses.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { addressText, familyOfRange, rangeContains } from '../../utils/ip.ts';
 

@@ -1,4 +1,5 @@
 import { namespaces, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import type { Client } from '../../client/client.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -10,15 +11,15 @@ import {
   readSchedulerConfiguration,
   type SchedulerConfiguration,
 } from '../../scheduler/config/read.ts';
-import { isOver } from '../../scheduler/event-handlers.ts';
 import { explainPlacement, type Verdict } from '../../scheduler/explain.ts';
-import { Extenders, withAnswers } from '../../scheduler/extenders/extenders.ts';
-import { podInfo } from '../../scheduler/framework/pod-info.ts';
+import { Extenders } from '../../scheduler/extenders/extenders.ts';
 import type { Profile } from '../../scheduler/framework/types.ts';
 import { WaitingPods } from '../../scheduler/framework/waiting-pods.ts';
 import { createHandle } from '../../scheduler/handle.ts';
+import { podInfo } from '../../scheduler/model/pod-info.ts';
 import { createProfile } from '../../scheduler/profile.ts';
-import { compileProfile } from '../../scheduler/schedule-pod.ts';
+import { withAnswers } from '../../scheduler/runtime/extender-answers.ts';
+import { compileProfile } from '../../scheduler/runtime/schedule-pod.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { silent as log } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -119,7 +120,7 @@ async function readCluster(
     for (const { metadata } of all.namespaces.store.list()) cache.counts.setNamespace(metadata.name, metadata.labels);
     for (const node of all.nodes.store.list()) cache.setNode(node);
     for (const pod of all.pods.store.list()) {
-      if (pod.metadata.uid === without.metadata.uid || isOver(pod)) continue;
+      if (pod.metadata.uid === without.metadata.uid || isPodTerminal(pod)) continue;
       if (pod.spec.nodeName) cache.setPod(pod);
       else if (pod.status.nominatedNodeName) cache.nominate(podInfo(pod), pod.status.nominatedNodeName);
     }

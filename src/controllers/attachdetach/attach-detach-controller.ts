@@ -9,6 +9,7 @@ import {
   pods,
 } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
+import { isReady as isNodeReady } from '../../api/node-conditions.ts';
 import { claimNamesOf } from '../../api/persistent-volumes.ts';
 import { csidrivers, type VolumeAttachment, volumeattachments } from '../../api/storage/v1.gen.ts';
 import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
@@ -19,7 +20,7 @@ import { quote } from '../../schema/quote.ts';
 import { timeToMs } from '../../schema/time.ts';
 import { labelText } from '../../utils/metrics.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { hasOutOfServiceTaint, isNodeReady } from '../shared/nodes.ts';
+import { hasOutOfServiceTaint } from '../shared/nodes.ts';
 import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 import { hasLetGo, isShared, type WantedVolume, wantedVolumes } from './wanted-volumes.ts';

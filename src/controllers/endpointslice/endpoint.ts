@@ -1,6 +1,7 @@
 import { isIPv6 } from 'node:net';
 import type { Container, Node, Pod, Service, ServicePort } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
+import { isSidecar } from '../../api/pod-containers.ts';
 import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
 import { stable } from '../shared/hash.ts';
 
@@ -110,7 +111,7 @@ function endpointPorts(service: Service, pod: Pod): EndpointPort[] {
 /** What a Service's target port is in a pod: its number, or the number of the container port of that name. */
 export function containerPort(pod: Pod, { targetPort, protocol }: ServicePort): number | undefined {
   if (typeof targetPort === 'number') return targetPort;
-  const sidecars = (pod.spec.initContainers ?? []).filter((container) => container.restartPolicy === 'Always');
+  const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar);
   for (const container of [...pod.spec.containers, ...sidecars] satisfies Container[]) {
     const found = container.ports?.find((port) => port.name === targetPort && port.protocol === protocol);
     if (found) return found.containerPort;

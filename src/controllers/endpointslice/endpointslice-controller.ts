@@ -1,12 +1,12 @@
 import { type Node, nodes, type Pod, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
+import { isReady as isNodeReady } from '../../api/node-conditions.ts';
 import type { Informer } from '../../client/informer.ts';
 import { indexByNode, podsOn } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { isNodeReady } from '../shared/nodes.ts';
 import { listingPause } from '../shared/pauses.ts';
 import { startReconciler } from '../shared/start.ts';
 import { type AddressType, endpointGroups, isEndpoint } from './endpoint.ts';

@@ -1,4 +1,5 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import { isSidecar } from '../../api/pod-containers.ts';
 import { podCondition } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 
@@ -34,7 +35,7 @@ export function remaining({ failures, lastFailure }: BackoffRecord, now: number)
 
 /** When a pod ended, in milliseconds since the epoch, as well as it can be told. */
 export function finishedAt(pod: Pod): number {
-  const sidecars = new Set(pod.spec.initContainers?.filter((c) => c.restartPolicy === 'Always').map((c) => c.name));
+  const sidecars = new Set(pod.spec.initContainers?.filter(isSidecar).map((c) => c.name));
   const containers = [
     ...(pod.status.containerStatuses ?? []),
     ...(pod.status.initContainerStatuses ?? []).filter((status) => sidecars.has(status.name)),

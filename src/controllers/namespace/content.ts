@@ -1,5 +1,6 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound, isReason } from '../../api/errors.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -122,4 +123,4 @@ async function graceLeft(client: Client, namespace: string, deletedAt: number, n
   return now - deletedAt >= longest * 1000 ? 0 : longest;
 }
 
-const runs = ({ status }: Pod): boolean => status.phase !== 'Succeeded' && status.phase !== 'Failed';
+const runs = (pod: Pod): boolean => !isPodTerminal(pod);

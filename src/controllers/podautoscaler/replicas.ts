@@ -2,7 +2,9 @@
  * How many replicas a metric asks for, from what is measured and what is wanted. All amounts are in thousandths.
  * https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/#algorithm-details
  */
+
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
+import { isSidecar } from '../../api/pod-containers.ts';
 import { podTotals } from '../../api/pod-resources.ts';
 import { isPodReady, podCondition } from '../../api/pod-status.ts';
 import { quantityMilliValue } from '../../schema/quantity.ts';
@@ -92,7 +94,7 @@ function requestOf({ metadata, spec }: Pod, resource: string, container: string 
     if (request === undefined) throw new Error(`missing pod-level request for ${resource} in Pod ${name}`);
     return quantityMilliValue(request);
   }
-  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
+  const sidecars = (spec.initContainers ?? []).filter(isSidecar);
   const all: readonly Container[] = [...spec.containers, ...sidecars];
   const counted = container === undefined ? all : all.filter((one) => one.name === container);
   if (counted.length === 0) throw new Error(`container ${container} not found in Pod ${name}`);

@@ -1,5 +1,6 @@
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { isReady as isNodeReady } from '../../api/node-conditions.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
 import { indexByNode, podsOn } from '../../client/node-pods.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
@@ -7,7 +8,7 @@ import type { WorkQueue } from '../../client/work-queue.ts';
 import { formatTime } from '../../schema/time.ts';
 import { labelText } from '../../utils/metrics.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { hasOutOfServiceTaint, isNodeReady } from '../shared/nodes.ts';
+import { hasOutOfServiceTaint } from '../shared/nodes.ts';
 import { byCreation } from '../shared/order.ts';
 import { startReconciler } from '../shared/start.ts';
 

@@ -1,4 +1,5 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import { type PodGroup, podgroups } from '../../api/scheduling/v1alpha2.gen.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
@@ -45,9 +46,8 @@ export function startPodGroupProtectionController(context: ControllerContext): C
   });
 }
 
-/** Of pods that are over, none. */
-function groupOf({ metadata, spec, status }: Pod): string[] {
-  const name = spec.schedulingGroup?.podGroupName;
-  const isOver = status.phase === 'Succeeded' || status.phase === 'Failed';
-  return name === undefined || isOver ? [] : [`${metadata.namespace}/${name}`];
+/** Terminal pods do not protect their group. */
+function groupOf(pod: Pod): string[] {
+  const name = pod.spec.schedulingGroup?.podGroupName;
+  return name === undefined || isPodTerminal(pod) ? [] : [`${pod.metadata.namespace}/${name}`];
 }

@@ -1,14 +1,6 @@
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { addressNumber, addressText, familyOf, familyOfRange } from '../../utils/ip.ts';
-
-/** IPv4 addresses from the first to the last, as numbers. */
-export interface AddressRange {
-  readonly first: bigint;
-  readonly last: bigint;
-}
-
-/** "none": load balancers are somebody else's. */
-export type LoadBalancerAddresses = readonly AddressRange[] | 'none';
+import type { AddressRange, LoadBalancerAddresses } from '../shared/load-balancer-addresses.ts';
 
 /**
  * Reads "none", or ranges and addresses with commas between them: "192.168.1.240/28,192.168.1.100-192.168.1.109".

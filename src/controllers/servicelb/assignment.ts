@@ -1,9 +1,10 @@
 import type { LoadBalancerIngress, Node, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointPort } from '../../api/discovery/v1.gen.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
+import { isReady as isNodeReady } from '../../api/node-conditions.ts';
 import { familyOf } from '../../utils/ip.ts';
-import { isNodeReady } from '../shared/nodes.ts';
-import { type AddressRange, firstFree, rangesContain } from './address-ranges.ts';
+import type { AddressRange } from '../shared/load-balancer-addresses.ts';
+import { firstFree, rangesContain } from './address-ranges.ts';
 
 const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers';
 const GOING = 'ToBeDeletedByClusterAutoscaler';

@@ -9,8 +9,8 @@ import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
+import type { LoadBalancerAddresses } from '../shared/load-balancer-addresses.ts';
 import { startReconciler } from '../shared/start.ts';
-import type { LoadBalancerAddresses } from './address-ranges.ts';
 import { type Assignment, assign, balancerNode, reservedPorts, type Surroundings } from './assignment.ts';
 
 const FINALIZER = 'service.kubernetes.io/load-balancer-cleanup';

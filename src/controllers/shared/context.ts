@@ -7,8 +7,8 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { KeyPair } from '../../utils/x509.ts';
-import type { LoadBalancerAddresses } from '../servicelb/address-ranges.ts';
 import type { ExtensionResources } from './extensions.ts';
+import type { LoadBalancerAddresses } from './load-balancer-addresses.ts';
 
 /** What every controller is given. */
 export interface ControllerContext {

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Container, Node, Pod, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { container, instance, pod, runtime, START } from '../pods/fixtures.ts';
+import { container, instance, pod, runtime, START } from '../container/fixtures.ts';
 import { checkNode, type Refusal } from './admission.ts';
 import { amountsOf } from './amounts.ts';
 import { type Checkpoint, Checkpoints } from './checkpoints.ts';

@@ -1,5 +1,5 @@
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
-import { findContainer, type RuntimePod } from '../runtime/state.ts';
+import { findContainer, type RuntimePod } from '../container/state.ts';
 import { type Amounts, amountsOf, noAmounts, sameAmounts } from './amounts.ts';
 
 export interface ContainerUpdate {

@@ -1,7 +1,7 @@
 import { constants, openSync, statSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { loadProto } from '../../utils/proto.ts';
-import { callUnary, containerdNamespace, methods, openChannel } from '../grpc.ts';
+import { callUnary, containerdNamespace, methods, openChannel } from '../util/grpc.ts';
 
 const PACKAGE = 'containerd.services.tasks.v1';
 const proto = `

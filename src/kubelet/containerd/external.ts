@@ -4,7 +4,7 @@ import { isJsonObject } from '../../schema/json.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { loadProto } from '../../utils/proto.ts';
-import { callUnary, methods, openChannel, RpcError } from '../grpc.ts';
+import { callUnary, methods, openChannel, RpcError } from '../util/grpc.ts';
 
 const proto = `
 service RuntimeService {

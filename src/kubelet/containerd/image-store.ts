@@ -1,7 +1,7 @@
 import type { Client } from '@grpc/grpc-js';
 import { loadProto } from '../../utils/proto.ts';
 import { isCriNotFound } from '../cri/client.ts';
-import { callUnary, containerdNamespace, methods, openChannel, RpcError } from '../grpc.ts';
+import { callUnary, containerdNamespace, methods, openChannel, RpcError } from '../util/grpc.ts';
 
 const PACKAGE = 'containerd.services.images.v1';
 const proto = `

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { canonicalRegistry } from '../images/name.ts';
+import { canonicalRegistry } from '../oci/image-name.ts';
 
 /** The registry flags of `skiff agent`, as given. */
 export interface RegistryFlags {

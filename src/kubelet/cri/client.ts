@@ -1,7 +1,7 @@
 import { type Client, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
 import type { MethodDefinition } from '@grpc/proto-loader';
 import { loadProto } from '../../utils/proto.ts';
-import { callUnary, containerdNamespace, type Methods, methods, openChannel, RpcError } from '../grpc.ts';
+import { callUnary, containerdNamespace, type Methods, methods, openChannel, RpcError } from '../util/grpc.ts';
 import { containerdEventsProto, containerdSnapshotsProto, criProto } from './schema.ts';
 import type {
   AuthConfig,

@@ -1,7 +1,8 @@
 import type { Pod, ResourceFieldSelector } from '../../api/core/v1.gen.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
 import { quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
-import { type AnyContainer, containerSpec } from '../pods/pod.ts';
+import { containerSpec } from '../container/pod.ts';
 
 /** What pods may use of a node, as quantities: the value of a limit that a container does not have. */
 export interface NodeAllocatable {

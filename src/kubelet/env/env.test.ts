@@ -10,10 +10,10 @@ import {
   secrets,
 } from '../../api/core/v1.gen.ts';
 import { Indexer } from '../../client/store.ts';
-import { ContainerConfigError, type ResolveEnv } from '../volumes/types.ts';
 import { resourceField } from './downward-api.ts';
 import { createEnvResolver } from './env.ts';
 import { serviceVariables, visibleServices } from './services.ts';
+import { ContainerConfigError, type ResolveEnv } from './types.ts';
 
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 const allocatable = { cpu: '4', memory: '8Gi', ephemeralStorage: '100Gi' };

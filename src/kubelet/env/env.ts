@@ -9,15 +9,16 @@ import {
   secrets,
 } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { expand } from '../expand.ts';
-import { type AnyContainer, containerSpec } from '../pods/pod.ts';
-import { ContainerConfigError, type ResolveEnv } from '../volumes/types.ts';
+import { containerSpec } from '../container/pod.ts';
+import { expand } from '../util/expand.ts';
 import { metadataField, type NodeAllocatable, resourceField } from './downward-api.ts';
 import { serviceVariables, visibleServices } from './services.ts';
+import { ContainerConfigError, type ResolveEnv } from './types.ts';
 
 export interface EnvOptions {
   readonly client: Client;

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Pod, PodSpec } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { container, pod } from '../pods/fixtures.ts';
+import { container, pod } from '../container/fixtures.ts';
 import { EvictionManager } from './manager.ts';
 import { evictionMessage, rank, storageExcess } from './ranking.ts';
 import { type Observations, shortages } from './thresholds.ts';

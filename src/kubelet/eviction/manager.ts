@@ -5,7 +5,7 @@ import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Refusal } from '../allocation/admission.ts';
-import { isCritical, podDescription, podUid } from '../pods/pod.ts';
+import { isCritical, podDescription, podUid } from '../container/pod.ts';
 import { evictionMessage, hasStorageLimits, rank, storageExcess } from './ranking.ts';
 import { type NodeCondition, type Observations, type Shortage, shortages } from './thresholds.ts';
 import type { MeasuredPod } from './usage.ts';

@@ -1,6 +1,6 @@
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { fullImageName } from './name.ts';
+import { fullImageName } from '../oci/image-name.ts';
 
 const CONTAINERD_NAME = 'io.containerd.image.name';
 const OCI_NAME = 'org.opencontainers.image.ref.name';

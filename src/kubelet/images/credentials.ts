@@ -1,7 +1,7 @@
 import type { Secret } from '../../api/core/v1.gen.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import type { AuthConfig } from '../cri/types.ts';
-import { canonicalRegistry, parseImageName } from './name.ts';
+import { canonicalRegistry, parseImageName } from '../oci/image-name.ts';
 
 export interface Credential {
   readonly secretUid: string;

@@ -1,9 +1,9 @@
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
+import { podUid } from '../container/pod.ts';
 import type { CriClient } from '../cri/client.ts';
-import { podUid } from '../pods/pod.ts';
-import type { Mounter } from '../volumes/mounter.ts';
+import type { Mounter } from '../volumes/util/mounter.ts';
 import type { ImageManager } from './manager.ts';
 
 export interface ImageVolumesOptions {

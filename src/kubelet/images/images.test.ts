@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { Secret } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
+import { container, pod } from '../container/fixtures.ts';
 import type { Image, PodSandboxConfig } from '../cri/types.ts';
-import { RpcError } from '../grpc.ts';
-import { container, pod } from '../pods/fixtures.ts';
+import { parseImageName, withDefaultTag } from '../oci/image-name.ts';
+import { RpcError } from '../util/grpc.ts';
 import { credentialsFor } from './credentials.ts';
 import { ImageError, ImageManager } from './manager.ts';
-import { parseImageName, withDefaultTag } from './name.ts';
 
 describe('names', () => {
   it.each([

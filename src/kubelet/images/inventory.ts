@@ -1,12 +1,12 @@
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { labels } from '../container/labels.ts';
 import type { ImageStore } from '../containerd/image-store.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Image } from '../cri/types.ts';
+import { fullImageName } from '../oci/image-name.ts';
 import { pauseImage } from '../pause/image.ts';
-import { labels } from '../runtime/labels.ts';
 import { untilCriSynced } from './load.ts';
 import { isLoaded, namesOf } from './loaded.ts';
-import { fullImageName } from './name.ts';
 
 export interface ImageClients {
   readonly cri: CriClient;

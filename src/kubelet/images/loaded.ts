@@ -1,6 +1,6 @@
 import type { ImageRecord } from '../containerd/image-store.ts';
 import type { Image } from '../cri/types.ts';
-import { repositoryOf } from './name.ts';
+import { repositoryOf } from '../oci/image-name.ts';
 
 /** Its value is the digest that was loaded, so the label lapses when a pull moves the tag. */
 export const LOADED_LABEL = 'skiff.dev/loaded';

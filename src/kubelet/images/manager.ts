@@ -2,13 +2,13 @@ import type { Pod, Secret } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
-import { KeyedBackoff } from '../backoff.ts';
+import { containerFieldPath, podUid } from '../container/pod.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Image, PodSandboxConfig } from '../cri/types.ts';
-import { rpcMessage } from '../grpc.ts';
-import { containerFieldPath, podUid } from '../pods/pod.ts';
+import { withDefaultTag } from '../oci/image-name.ts';
+import { KeyedBackoff } from '../util/backoff.ts';
+import { rpcMessage } from '../util/grpc.ts';
 import { type Credential, credentialsFor } from './credentials.ts';
-import { withDefaultTag } from './name.ts';
 import type { PullRecords } from './pull-records.ts';
 
 /** The image of a container is not there. `reason` is that of the waiting state. */

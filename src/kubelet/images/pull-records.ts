@@ -6,9 +6,9 @@ import type { Logger } from '../../utils/log.ts';
 import type { ImageStore } from '../containerd/image-store.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Image } from '../cri/types.ts';
+import { fullImageName, repositoryOf } from '../oci/image-name.ts';
 import type { Credential } from './credentials.ts';
 import { hasLoadedLabel, isLoaded, namesOf } from './loaded.ts';
-import { fullImageName, repositoryOf } from './name.ts';
 
 export interface PullRecordsOptions {
   readonly file: string;

@@ -5,7 +5,7 @@ import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import { SyncLoop } from '../sync-loop.ts';
+import { SyncLoop } from '../util/sync-loop.ts';
 import { conditionEvents } from './condition-events.ts';
 import { renewLease } from './node-lease.ts';
 import {

@@ -2,7 +2,7 @@ import type { Clock } from '../../utils/clock.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { RuntimeCondition } from '../cri/types.ts';
 import type { EvictionManager } from '../eviction/manager.ts';
-import { rpcMessage } from '../grpc.ts';
+import { rpcMessage } from '../util/grpc.ts';
 import { type NodeObservation, networkNotReady } from './node-status.ts';
 
 export interface NodeObserverOptions {

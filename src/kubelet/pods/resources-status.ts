@@ -1,11 +1,11 @@
 import type { ContainerStatus, Pod, PodStatus, ResourceRequirements } from '../../api/core/v1.gen.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
 import { podTotals } from '../../api/pod-resources.ts';
 import { quantityMilliValue } from '../../schema/quantity.ts';
 import { cpuQuantity, memoryQuantity } from '../allocation/amounts.ts';
-import type { PodLimits } from '../cgroups.ts';
-import { cpuQuota, milliCpuOfQuota, milliCpuOfShares } from '../resources.ts';
-import type { RuntimeContainer } from '../runtime/state.ts';
-import type { AnyContainer } from './pod.ts';
+import type { PodLimits } from '../cgroups/pod-cgroups.ts';
+import { cpuQuota, milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
+import type { RuntimeContainer } from '../container/state.ts';
 
 /** What the kernel rounds smaller requests and limits up to, in thousandths of a CPU: those are told as they were asked. */
 const LEAST_REQUEST = 2;

@@ -1,11 +1,12 @@
 import { type Pod, type PodStatus, pods } from '../../api/core/v1.gen.ts';
 import { ApiError, isConflict, isNotFound } from '../../api/errors.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
 import type { Logger } from '../../utils/log.ts';
-import { isTerminal, podUid } from './pod.ts';
+import { podUid } from '../container/pod.ts';
 
 /** Conditions that are the kubelet's own; all others in a status are somebody else's. */
 const OWN_CONDITIONS = new Set([
@@ -142,7 +143,8 @@ const isNewer = (a: Pod, b: Pod): boolean => Number(a.metadata.resourceVersion) 
 /** The informer may lag behind our own last write. */
 const latest = ({ pod, sent }: Entry): Pod => (sent && !isNewer(pod, sent.result) ? sent.result : pod);
 
-const endedElsewhere = (pod: Pod, status: PodStatus): boolean => isTerminal(pod) && !isTerminal({ ...pod, status });
+const endedElsewhere = (pod: Pod, status: PodStatus): boolean =>
+  isPodTerminal(pod) && !isPodTerminal({ ...pod, status });
 
 function needsWrite(entry: Entry): boolean {
   const { sent, status } = entry;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod, PodStatus } from '../../api/core/v1.gen.ts';
-import type { RuntimeContainer } from '../runtime/state.ts';
-import { container, instance, pod, runtime, START, sandbox } from './fixtures.ts';
+import { container, instance, pod, runtime, START, sandbox } from '../container/fixtures.ts';
+import type { RuntimeContainer } from '../container/state.ts';
 import { podStatus, type StatusInput } from './status.ts';
 
 const a = container('a');

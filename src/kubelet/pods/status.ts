@@ -1,11 +1,12 @@
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
+import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
 import { qosClass } from '../../api/pod-qos.ts';
 import { formatTime } from '../../schema/time.ts';
-import type { PodLimits } from '../cgroups.ts';
-import { findContainer, isStopped, type RuntimeContainer, type RuntimePod } from '../runtime/state.ts';
-import { type AnyContainer, isSidecar, restartsAfterExit, shouldStart } from './pod.ts';
+import type { PodLimits } from '../cgroups/pod-cgroups.ts';
+import { restartsAfterExit, shouldStart } from '../container/pod.ts';
+import { ALL_RESTARTING, hasRestartAllRule, planRestartAll, removedForRestart } from '../container/restart-all.ts';
+import { findContainer, isStopped, type RuntimeContainer, type RuntimePod } from '../container/state.ts';
 import { containerResourcesStatus, podResourcesStatus } from './resources-status.ts';
-import { ALL_RESTARTING, hasRestartAllRule, planRestartAll, removedForRestart } from './restart-all.ts';
 
 export interface StatusInput {
   readonly pod: Pod;

@@ -5,13 +5,13 @@ import type { Logger } from '../../utils/log.ts';
 import type { Refusal } from '../allocation/admission.ts';
 import type { AllocationManager } from '../allocation/manager.ts';
 import type { ResizePlan } from '../allocation/resize-plan.ts';
-import type { KeyedBackoff } from '../backoff.ts';
-import type { PodCgroups } from '../cgroups.ts';
+import type { PodCgroups } from '../cgroups/pod-cgroups.ts';
 import type { ProbeManager } from '../probes/manager.ts';
 import type { RuntimeCache } from '../runtime/cache.ts';
 import type { Executor } from '../runtime/executor.ts';
 import type { Terminator } from '../runtime/terminator.ts';
 import type { StartGateOptions } from '../support/start-gate.ts';
+import type { KeyedBackoff } from '../util/backoff.ts';
 import type { MountImage, VolumeManager } from '../volumes/types.ts';
 import type { StatusManager } from './status-manager.ts';
 

@@ -1,35 +1,35 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 import type { Timer } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
 import { amountsOf } from '../allocation/amounts.ts';
 import { isEmptyPlan, planResize, type ResizePlan } from '../allocation/resize-plan.ts';
-import { goDuration } from '../backoff.ts';
-import type { PodLimits } from '../cgroups.ts';
-import { RpcError } from '../grpc.ts';
+import type { PodLimits } from '../cgroups/pod-cgroups.ts';
+import { computePodActions } from '../container/actions.ts';
+import { containerSpec, podDescription, podUid } from '../container/pod.ts';
+import { planRestartAll, type RestartAllPlan } from '../container/restart-all.ts';
+import { findContainer, isStopped, type RuntimePod } from '../container/state.ts';
 import { ImageError } from '../images/manager.ts';
-import { StartError } from '../runtime/executor.ts';
-import { containerHash } from '../runtime/labels.ts';
-import { findContainer, isStopped, type RuntimePod } from '../runtime/state.ts';
 import { StartGate } from '../support/start-gate.ts';
+import { RpcError } from '../util/grpc.ts';
 import type { PodVolumes } from '../volumes/types.ts';
-import { computePodActions } from './actions.ts';
-import { type AnyContainer, containerReference, containerSpec, isTerminal, podDescription, podUid } from './pod.ts';
-import { planRestartAll, type RestartAllPlan } from './restart-all.ts';
+import { startContainer } from './start-container.ts';
 import { podStatus } from './status.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 const FIRST_RETRY = 1_000;
 const LONGEST_RETRY = 8_000;
-/** Seconds that an evicted pod gets. */
+/** Grace period of an evicted pod, in seconds. */
 const EVICTION_GRACE = 1;
 
 /**
- * Brings one pod from what it is to what it should be, one step after the other: runs it, ends it, cleans up after it.
- * Level-triggered: `update`, `remove` and `wake` only say that something may have changed; each step looks anew.
+ * Reconciles one pod: runs it, terminates it and cleans up after it, one sync at a time.
+ * Level-triggered: `update`, `remove` and `wake` only request a sync, which reads the current state.
  *
- *     running ---- deleted, done, failed, out of time ---> terminating ---- all stopped ---> terminated
+ *     running ---- deleted, done, failed, past deadline -> terminating ---- all stopped ---> terminated
  */
 export class PodWorker {
   readonly #context: WorkerContext;
@@ -40,9 +40,9 @@ export class PodWorker {
   #stage: 'running' | 'terminating' | 'terminated' = 'running';
   #failed: { reason: string; message: string } | undefined;
   #admitted = false;
-  /** The node did not take the pod. */
+  /** The pod failed node admission. */
   #rejected = false;
-  /** What the pod's control group has. */
+  /** The current limits of the pod's cgroup. */
   #limits: PodLimits | undefined;
   #volumes: PodVolumes | undefined;
   readonly #waiting = new Map<string, { reason: string; message: string }>();
@@ -54,10 +54,10 @@ export class PodWorker {
   #stopped = false;
   #gone = false;
   #step = new AbortController();
-  /** The stopping under way, and the grace (seconds) that it gives. */
+  /** The kill in progress and its grace period in seconds. */
   #killing: { readonly done: Promise<void>; grace: number } | undefined;
   #cleaned = false;
-  /** Ended by the node: what others are told of it, where it is no fault of the pod. */
+  /** Set once evicted. `disruption` is the DisruptionTarget message, unless the pod exceeded its own limits. */
   #evicted: { readonly disruption: string | undefined } | undefined;
 
   constructor(context: WorkerContext, pod: Pod) {
@@ -71,17 +71,17 @@ export class PodWorker {
     return this.#pod;
   }
 
-  /** The pod uses something of the node, or may soon. */
+  /** The pod uses node resources, or may soon. */
   get active(): boolean {
-    return this.#stage !== 'terminated' && !this.#rejected && !isTerminal(this.#pod);
+    return this.#stage !== 'terminated' && !this.#rejected && !isPodTerminal(this.#pod);
   }
 
-  /** Nothing ends the pod yet. */
+  /** The pod is running and not already terminating. */
   get evictable(): boolean {
     return this.active && this.#admitted && this.#stage === 'running' && !this.#failed;
   }
 
-  /** Ends the pod for the node's sake, at once. */
+  /** Terminates the pod with a minimal grace period. */
   evict(message: string, disruption: boolean): void {
     this.#failed ??= { reason: 'Evicted', message };
     this.#evicted ??= { disruption: disruption ? message : undefined };
@@ -95,7 +95,7 @@ export class PodWorker {
     this.wake();
   }
 
-  /** The server does not know the pod any more (or never did). */
+  /** The pod does not exist in the API. */
   remove(): void {
     this.#removed = true;
     this.#step.abort(new Error('the pod has been removed'));
@@ -111,7 +111,7 @@ export class PodWorker {
     });
   }
 
-  /** Lets the pod be as it is. */
+  /** Stops syncing. The pod keeps running. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#timer?.stop();
@@ -143,7 +143,7 @@ export class PodWorker {
     }
   }
 
-  /** One step; answers after how many milliseconds another is due though nothing changes. */
+  /** One sync. Returns the milliseconds until the next one if that is due without any change. */
   async #advance(): Promise<number | undefined> {
     const { allocation, cache, cgroups, statuses } = this.#context;
     const runtime = await cache.refresh(this.#uid);
@@ -181,7 +181,7 @@ export class PodWorker {
         this.#context.recorder.event(pod, 'Normal', 'DeadlineExceeded', message);
       }
     }
-    return this.#removed || !!pod.metadata.deletionTimestamp || !!this.#failed || isTerminal(pod);
+    return this.#removed || !!pod.metadata.deletionTimestamp || !!this.#failed || isPodTerminal(pod);
   }
 
   #end(): void {
@@ -217,7 +217,7 @@ export class PodWorker {
       }
       await untilAborted(terminator.killPod(pod, runtime), signal);
     }
-    // Who deletes the pod meanwhile may give it less time than its containers have now.
+    // A concurrent deletion may shorten the grace period, so the wait is abortable.
     await untilAborted(Promise.all(actions.kill.map((kill) => terminator.kill(pod, kill, podIPs))), signal);
     if (actions.killPod || actions.kill.length) {
       current = await cache.refresh(this.#uid);
@@ -248,7 +248,7 @@ export class PodWorker {
     return waits.length || deadline !== undefined ? Math.min(...waits, deadline ?? Number.MAX_SAFE_INTEGER) : undefined;
   }
 
-  /** Kills without grace or hooks, and removes; the next step finds an empty sandbox. Answers how long the backoff lasts. */
+  /** Kills without grace or hooks, and removes; the next step finds an empty sandbox. Returns the remaining backoff. */
   async #restartAll(pod: Pod, { trigger, remove }: RestartAllPlan): Promise<number | undefined> {
     const { cache, crashes, executor, statuses, terminator } = this.#context;
     const running = remove.filter(({ state }) => state === 'running' || state === 'unknown');
@@ -270,14 +270,14 @@ export class PodWorker {
     return undefined;
   }
 
-  /** Gives running containers what they have been granted; answers when to try again, where that failed. */
+  /** Applies the allocated resources to running containers. Returns the retry delay on failure. */
   async #resize(pod: Pod, plan: ResizePlan): Promise<number | undefined> {
     const { allocation, cgroups, resize } = this.#context;
     let again: number | undefined;
     try {
       await resize(pod, plan);
       if (pod.spec.resources) allocation.setActuatedPod(this.#uid, amountsOf(pod.spec.resources));
-      // What has been done is over once the runtime says so too.
+      // The resize is complete once the next sync sees it in the runtime.
       this.#dirty = true;
     } catch (error) {
       const why = messageOf(error);
@@ -291,7 +291,7 @@ export class PodWorker {
     return again;
   }
 
-  /** The sandbox to start containers in, with everything that must be there before it; undefined: not now. */
+  /** Ensures the cgroup, volumes and sandbox. Returns undefined if one is not ready. */
   async #sandbox(
     pod: Pod,
     id: string | undefined,
@@ -341,53 +341,32 @@ export class PodWorker {
     this.#report(pod, this.#context.cache.get(this.#uid));
   }
 
-  /** Starts a container unless it must wait; answers for how many milliseconds, where it did not start. */
+  /** Returns the milliseconds until the next attempt if the container did not start. */
   async #start(
     pod: Pod,
     container: AnyContainer,
     sandbox: { id: string; attempt: number },
     runtime: RuntimePod | undefined,
   ): Promise<number | undefined> {
-    const { allocation, crashes, executor, recorder, statuses } = this.#context;
-    const { name } = container;
-    const last = runtime?.containers.find((c) => c.name === name && c.state === 'exited');
-    // A container of another size has not failed yet.
-    const key = `${this.#uid}_${name}_${containerHash(container)}_${JSON.stringify(container.resources)}`;
-    if (last) {
-      const left = crashes.remaining(key, last.finishedAt);
-      if (left > 0) {
-        const where = podDescription(pod);
-        const message = `back-off ${goDuration(crashes.get(key))} restarting failed container=${name} pod=${where}`;
-        if (this.#waiting.get(name)?.message !== message) {
-          const text = `Back-off restarting failed container ${name} in pod ${where}`;
-          recorder.event(containerReference(pod, name), 'Warning', 'BackOff', text);
-        }
-        this.#waiting.set(name, { reason: 'CrashLoopBackOff', message });
-        return left;
-      }
-      crashes.next(key, last.finishedAt);
-    }
-    if (!this.#volumes) return undefined; // not so: the sandbox comes with its volumes
-    const podIPs = this.#podIPs(runtime);
-    try {
-      const current = allocation.allocated(statuses.current(this.#pod));
-      await executor.start(
-        { ...current, status: { ...current.status, podIP: podIPs[0], podIPs: podIPs.map((ip) => ({ ip })) } },
-        container,
-        sandbox,
-        runtime,
-        podIPs,
-        this.#volumes,
-        this.#step.signal,
-      );
-      allocation.setActuated(this.#uid, name, amountsOf(container.resources, pod.spec.resources));
-      this.#waiting.delete(name);
+    if (!this.#volumes) return undefined; // #sandbox has mounted them
+    const waiting = await startContainer(this.#context, {
+      pod,
+      latest: this.#pod,
+      container,
+      sandbox,
+      runtime,
+      podIPs: this.#podIPs(runtime),
+      volumes: this.#volumes,
+      previous: this.#waiting.get(container.name),
+      signal: this.#step.signal,
+    });
+    if (!waiting) {
+      this.#waiting.delete(container.name);
       return undefined;
-    } catch (error) {
-      if (!(error instanceof StartError)) throw error;
-      this.#waiting.set(name, { reason: error.reason, message: error.message });
-      return error.retryAfter ?? this.#retryLater();
     }
+    const { reason, message, retryAfter } = waiting;
+    this.#waiting.set(container.name, { reason, message });
+    return retryAfter ?? this.#retryLater();
   }
 
   async #terminate(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
@@ -396,7 +375,7 @@ export class PodWorker {
       if (!this.#removed) this.#report(pod, runtime);
       const grace = this.#grace(pod, runtime);
       if (!this.#killing) {
-        // Nothing bounds the time of a stop but its grace; meanwhile the worker goes on watching.
+        // A kill takes up to the grace period, so the worker keeps syncing meanwhile.
         const unasked = pod.metadata.deletionGracePeriodSeconds === undefined;
         const override = this.#evicted || (unasked && this.#removed) ? grace : undefined;
         const done = terminator
@@ -426,7 +405,7 @@ export class PodWorker {
     return asked ?? Math.max(2, ...runtime.containers.map((c) => c.graceSeconds ?? 0));
   }
 
-  /** Nothing of the pod runs: cleans up, and says so. */
+  /** All containers have stopped: reports the final status and cleans up. */
   async #finish(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
     const { allocation, cgroups, crashes, executor, onGone, probes, statuses, terminator, unmount } = this.#context;
     this.#stage = 'terminated';
@@ -456,7 +435,7 @@ export class PodWorker {
     return undefined;
   }
 
-  /** Reports the pod's status; true when that says that the pod is to end. */
+  /** Reports the pod's status. Returns true if the phase just became terminal. */
   #report(pod: Pod, runtime: RuntimePod | undefined): boolean {
     const { allocation, clock, hostIPs, probes, statuses } = this.#context;
     const status = podStatus({
@@ -502,7 +481,7 @@ export class PodWorker {
   }
 }
 
-/** What the runtime says needs no stack; everything else does. */
+/** Runtime errors are logged without a stack trace. */
 const causeOf = (error: unknown) => (error instanceof RpcError ? { why: error.rpcMessage } : { err: error });
 
 function hasStartupProbe(pod: Pod, runtime: RuntimePod, id: string): boolean {

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Informer } from '../../client/informer.ts';
-import type { RuntimePod } from '../runtime/state.ts';
-import { podUid } from './pod.ts';
+import { podUid } from '../container/pod.ts';
+import type { RuntimePod } from '../container/state.ts';
 import { PodWorker } from './worker.ts';
 import type { WorkerContext } from './worker-context.ts';
 

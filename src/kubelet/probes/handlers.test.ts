@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { container } from '../pods/fixtures.ts';
+import { container } from '../container/fixtures.ts';
 import { probeHttp, probeTcp, resolvePort } from './handlers.ts';
 
 const c = container('a', { ports: [{ name: 'web', containerPort: 8080, protocol: 'TCP' }] });

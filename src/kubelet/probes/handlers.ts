@@ -4,9 +4,9 @@ import { connect } from 'node:net';
 import { Client, credentials } from '@grpc/grpc-js';
 import type { MethodDefinition } from '@grpc/proto-loader';
 import type { GRPCAction, HTTPGetAction, TCPSocketAction } from '../../api/core/v1.gen.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
-import type { AnyContainer } from '../pods/pod.ts';
 
 /** How a check went; `message` is for the Unhealthy event. */
 export interface ProbeOutcome {

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Container, Probe } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
-import { container, instance, pod, runtime } from '../pods/fixtures.ts';
+import { container, instance, pod, runtime } from '../container/fixtures.ts';
 import type { ProbeOutcome } from './handlers.ts';
 import { ProbeManager } from './manager.ts';
 

@@ -1,11 +1,12 @@
 import type { ContainerStatus, Pod, Probe } from '../../api/core/v1.gen.ts';
+import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
+import type { ProbeResults } from '../container/actions.ts';
+import { containerReference, podUid } from '../container/pod.ts';
+import type { RuntimePod } from '../container/state.ts';
 import type { CriClient } from '../cri/client.ts';
-import { rpcMessage } from '../grpc.ts';
-import type { ProbeResults } from '../pods/actions.ts';
-import { type AnyContainer, allContainers, containerReference, podUid } from '../pods/pod.ts';
-import type { RuntimePod } from '../runtime/state.ts';
+import { rpcMessage } from '../util/grpc.ts';
 import { type ProbeOutcome, probeGrpc, probeHttp, probeTcp } from './handlers.ts';
 
 export type ProbeType = 'startup' | 'liveness' | 'readiness';

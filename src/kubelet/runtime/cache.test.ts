@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
+import { labels } from '../container/labels.ts';
 import type { Container, ContainerStatus } from '../cri/types.ts';
 import { RuntimeCache, type RuntimeCacheOptions } from './cache.ts';
-import { labels } from './labels.ts';
 
 const common = {
   id: 'c1',

@@ -1,12 +1,12 @@
 import { open } from 'node:fs/promises';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
+import { annotations, labels } from '../container/labels.ts';
+import type { RuntimeContainer, RuntimeContainerState, RuntimePod, RuntimeSandbox } from '../container/state.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
 import type { Container, ContainerStatus, PodSandbox } from '../cri/types.ts';
-import { milliCpuOfQuota, milliCpuOfShares } from '../resources.ts';
-import { annotations, labels } from './labels.ts';
 import { readLogTail } from './log-tail.ts';
-import type { RuntimeContainer, RuntimeContainerState, RuntimePod, RuntimeSandbox } from './state.ts';
 
 /** A full look is only the fallback: changes come as events. */
 const RELIST_EVERY = 10_000;

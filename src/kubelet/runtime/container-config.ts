@@ -1,10 +1,12 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
+import { containerResources } from '../cgroups/resources.ts';
+import { annotations, containerHash, labels, podLabels } from '../container/labels.ts';
+import { appArmorProfile, podDescription } from '../container/pod.ts';
 import type { ContainerConfig, Image } from '../cri/types.ts';
-import { expand } from '../expand.ts';
-import { type AnyContainer, appArmorProfile, podDescription } from '../pods/pod.ts';
-import { containerResources } from '../resources.ts';
-import { ContainerConfigError, type ContainerDevice, type ContainerMount } from '../volumes/types.ts';
-import { annotations, containerHash, labels, podLabels } from './labels.ts';
+import { ContainerConfigError } from '../env/types.ts';
+import { expand } from '../util/expand.ts';
+import type { ContainerDevice, ContainerMount } from '../volumes/types.ts';
 import { namespaceOptions, podGroups, securityProfile } from './sandbox-config.ts';
 
 export interface ContainerInput {

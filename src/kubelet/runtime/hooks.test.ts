@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
 import { expect, it } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
-import { container, pod } from '../pods/fixtures.ts';
+import { container, pod } from '../container/fixtures.ts';
 import { type HookContext, runHook } from './hooks.ts';
 
 const context: HookContext = {

@@ -1,10 +1,10 @@
 import type { HTTPGetAction, LifecycleHandler, Pod } from '../../api/core/v1.gen.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { podDescription } from '../container/pod.ts';
 import type { CriClient } from '../cri/client.ts';
-import { rpcMessage } from '../grpc.ts';
-import type { AnyContainer } from '../pods/pod.ts';
-import { podDescription } from '../pods/pod.ts';
 import { httpGet, NOT_TLS } from '../probes/handlers.ts';
+import { rpcMessage } from '../util/grpc.ts';
 
 export interface HookContext {
   readonly cri: Pick<CriClient, 'execSync'>;

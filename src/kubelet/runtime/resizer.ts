@@ -1,10 +1,10 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { cpuQuantity, memoryQuantity } from '../allocation/amounts.ts';
 import type { ContainerUpdate, ResizePlan } from '../allocation/resize-plan.ts';
-import { type PodCgroups, type PodLimits, podLimits } from '../cgroups.ts';
+import { type PodCgroups, type PodLimits, podLimits } from '../cgroups/pod-cgroups.ts';
+import { containerResources } from '../cgroups/resources.ts';
 import type { CriClient } from '../cri/client.ts';
-import { rpcMessage } from '../grpc.ts';
-import { containerResources } from '../resources.ts';
+import { rpcMessage } from '../util/grpc.ts';
 
 export interface ResizerOptions {
   readonly cri: Pick<CriClient, 'updateContainerResources'>;

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type { Pod, SeccompProfile } from '../../api/core/v1.gen.ts';
 import { dottedSysctl } from '../../api/sysctls.ts';
+import { podLabels } from '../container/labels.ts';
+import { podUid } from '../container/pod.ts';
 import type { NamespaceOption, PodSandboxConfig, SecurityProfile } from '../cri/types.ts';
-import { podUid } from '../pods/pod.ts';
 import { type DnsSettings, dnsConfig } from './dns.ts';
 import { podHostname } from './hosts-file.ts';
-import { podLabels } from './labels.ts';
 
 export interface SandboxSettings extends DnsSettings {
   readonly logDir: string;

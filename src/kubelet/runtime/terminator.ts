@@ -1,13 +1,14 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import type { ContainerToKill } from '../container/actions.ts';
+import { containerReference, containerSpec } from '../container/pod.ts';
+import type { RuntimeContainer, RuntimePod } from '../container/state.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
-import type { ContainerToKill } from '../pods/actions.ts';
-import { type AnyContainer, containerReference, containerSpec, isSidecar } from '../pods/pod.ts';
 import { runHook } from './hooks.ts';
-import type { RuntimeContainer, RuntimePod } from './state.ts';
 
 export interface TerminatorOptions {
   readonly cri: Pick<CriClient, 'execSync' | 'stopContainer' | 'stopPodSandbox'>;

@@ -1,11 +1,11 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { containerSpec } from '../pods/pod.ts';
+import type { ServerBackend } from '../backend/types.ts';
+import { containerSpec } from '../container/pod.ts';
 import { HttpError } from './http-error.ts';
 import type { LogSource } from './log-follower.ts';
 import { type LogOptions, logTime } from './log-reader.ts';
-import type { ServerBackend } from './types.ts';
 
 /** Where a container's log is, and how to read it. */
 export interface FoundLog {

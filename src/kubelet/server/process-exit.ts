@@ -1,12 +1,9 @@
 import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
+import type { ExitSource } from '../backend/types.ts';
 import { discardExecStdin } from '../containerd/exec-stdin.ts';
-import type { CriClient } from '../cri/client.ts';
 import { eventIds } from '../runtime/cache.ts';
 import type { RuntimeSocket } from './spdy/runtime-socket.ts';
-
-/** Parts that only a real runtime has. */
-export type ExitSource = Partial<Pick<CriClient, 'subscribeEvents' | 'endpoint'>>;
 
 interface Session {
   readonly cri: ExitSource;

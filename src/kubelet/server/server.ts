@@ -8,10 +8,11 @@ import { secureOptions } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { METRICS_TYPE } from '../../utils/metrics.ts';
-import { RpcError } from '../grpc.ts';
+import type { ServerBackend, StartStreamsServer } from '../backend/types.ts';
 import { family } from '../stats/prometheus.ts';
 import { resourceMetrics } from '../stats/resource-metrics.ts';
 import { StatsSummary } from '../stats/summary.ts';
+import { RpcError } from '../util/grpc.ts';
 import { ServerAuth } from './auth.ts';
 import { HttpError } from './http-error.ts';
 import { createLimitedServer, defaultServerLimits, type ServerLimits } from './limits.ts';
@@ -19,7 +20,6 @@ import { type ListenerOptions, listen } from './listener.ts';
 import { openLog, readLog } from './log-reader.ts';
 import { findLog } from './logs.ts';
 import { findContainer, serveStreams } from './streams.ts';
-import type { ServerBackend, StartStreamsServer } from './types.ts';
 
 export interface ServerTls {
   /** PEM; the node's serving certificate. */

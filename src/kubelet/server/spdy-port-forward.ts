@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../utils/clock.ts';
 import { whenClosed } from '../../utils/sockets.ts';
-import { rpcMessage } from '../grpc.ts';
+import { rpcMessage } from '../util/grpc.ts';
 import { serveSpdy } from './spdy/server.ts';
 import { SpdySession } from './spdy/session.ts';
 

@@ -4,8 +4,9 @@ import { createWebSocketStream, type WebSocket } from 'ws';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { RpcError } from '../grpc.ts';
-import { containerSpec } from '../pods/pod.ts';
+import type { ContainerRef, ServerBackend } from '../backend/types.ts';
+import { containerSpec } from '../container/pod.ts';
+import { RpcError } from '../util/grpc.ts';
 import { Bridge } from './bridge.ts';
 import { HttpError } from './http-error.ts';
 import { bridgePortForward } from './port-forward.ts';
@@ -14,7 +15,6 @@ import { bridgeCommand, type StreamFlags } from './remote-command.ts';
 import { dialSpdy, StreamRefusedError } from './spdy/dial.ts';
 import { relaySpdyCommand } from './spdy-command.ts';
 import { serveSpdyPortForward } from './spdy-port-forward.ts';
-import type { ContainerRef, ServerBackend } from './types.ts';
 import {
   acceptWebSocket,
   type ChannelProtocol,

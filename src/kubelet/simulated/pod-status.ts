@@ -1,8 +1,10 @@
 /** What a kubelet would say of a pod at each turn of its life, as merge patches of its status. `now` in milliseconds. */
+
 import type { Container, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
+import { isSidecar } from '../../api/pod-containers.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { Refusal } from '../allocation/admission.ts';
-import { goDuration } from '../backoff.ts';
+import { goDuration } from '../util/backoff.ts';
 
 export interface PodPlace {
   readonly hostIP: string;
@@ -23,7 +25,7 @@ export function running(pod: Pod, place: PodPlace, now: number): PodStatus {
     podIPs: [{ ip: place.podIP }],
     startTime: startedAt,
     initContainerStatuses: pod.spec.initContainers?.map((c) =>
-      containerStatus(pod, c, c.restartPolicy === 'Always' ? { running: { startedAt } } : exited({}, 0, now)),
+      containerStatus(pod, c, isSidecar(c) ? { running: { startedAt } } : exited({}, 0, now)),
     ),
     containerStatuses: pod.spec.containers.map((c) => containerStatus(pod, c, { running: { startedAt } })),
   };

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { podUid } from '../container/pod.ts';
 import { diskUsage } from '../eviction/usage.ts';
-import { podUid } from '../pods/pod.ts';
 
 /** FsStats of k8s.io/kubelet's stats API. */
 export interface FsStats {

@@ -1,7 +1,8 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { allContainers } from '../../api/pod-containers.ts';
 import { timeToMs } from '../../schema/time.ts';
-import type { ServerBackend } from '../server/types.ts';
-import type { GroupUsage } from './group-usage.ts';
+import type { ServerBackend } from '../backend/types.ts';
+import type { GroupUsage } from '../cgroups/usage.ts';
 
 export interface ContainerUsage {
   readonly name: string;
@@ -23,9 +24,8 @@ export interface PodUsage {
 export async function usageOfPods(backend: Pick<ServerBackend, 'pods' | 'container' | 'usage'>): Promise<PodUsage[]> {
   const all = await Promise.all(
     backend.pods().map(async (pod): Promise<PodUsage[]> => {
-      const { initContainers = [], containers, ephemeralContainers = [] } = pod.spec;
       const measured = await Promise.all(
-        [...initContainers, ...containers, ...ephemeralContainers].map(async ({ name }) => {
+        allContainers(pod).map(async ({ name }) => {
           const found = backend.container(pod, name);
           if (found?.state !== 'CONTAINER_RUNNING') return [];
           const usage = await backend.usage(pod, found.id);

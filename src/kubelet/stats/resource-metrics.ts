@@ -1,5 +1,5 @@
-import type { ServerBackend } from '../server/types.ts';
-import type { GroupUsage } from './group-usage.ts';
+import type { ServerBackend } from '../backend/types.ts';
+import type { GroupUsage } from '../cgroups/usage.ts';
 import { machineUsage } from './machine-usage.ts';
 import { usageOfPods } from './pod-usage.ts';
 import { family, type Sample } from './prometheus.ts';

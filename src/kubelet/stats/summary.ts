@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { Clock } from '../../utils/clock.ts';
+import type { ServerBackend } from '../backend/types.ts';
+import type { GroupUsage } from '../cgroups/usage.ts';
+import { podUid } from '../container/pod.ts';
 import type { FilesystemUsage } from '../cri/types.ts';
 import { diskUsage } from '../eviction/usage.ts';
-import { podUid } from '../pods/pod.ts';
 import { podLogDir } from '../runtime/sandbox-config.ts';
-import type { ServerBackend } from '../server/types.ts';
 import { type FsStats, fsStats, PodVolumes, type Used } from './disks.ts';
-import type { GroupUsage } from './group-usage.ts';
 import { type MachineUsage, machineUsage, type NetworkInterface, networkOf } from './machine-usage.ts';
 import { type ContainerUsage, type PodUsage, usageOfPods } from './pod-usage.ts';
 

@@ -1,8 +1,8 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { computePodActions } from '../pods/actions.ts';
-import { container, instance, pod, runtime, sandbox } from '../pods/fixtures.ts';
-import type { RuntimePod } from '../runtime/state.ts';
+import { computePodActions } from '../container/actions.ts';
+import { container, instance, pod, runtime, sandbox } from '../container/fixtures.ts';
+import type { RuntimePod } from '../container/state.ts';
 import { StartGate } from './start-gate.ts';
 
 let events: string[];

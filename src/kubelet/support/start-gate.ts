@@ -1,10 +1,10 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { allContainers } from '../../api/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Refusal } from '../allocation/admission.ts';
-import type { PodActions } from '../pods/actions.ts';
-import { allContainers } from '../pods/pod.ts';
-import { isStopped, type RuntimePod } from '../runtime/state.ts';
+import type { PodActions } from '../container/actions.ts';
+import { isStopped, type RuntimePod } from '../container/state.ts';
 import type { NodeSupport } from './node-support.ts';
 import { containerRefusal, podRefusal, podWarning } from './unsupported.ts';
 

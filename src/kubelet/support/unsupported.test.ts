@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Container, PodSpec } from '../../api/core/v1.gen.ts';
-import { container, pod } from '../pods/fixtures.ts';
+import { container, pod } from '../container/fixtures.ts';
 import { sysctlAllowlist } from './sysctls.ts';
 import { containerRefusal, podRefusal, podWarning } from './unsupported.ts';
 

@@ -1,8 +1,9 @@
 /** Pod fields that the API accepts and this node cannot honour. Pure; docs/nodes.md has the same list for users. */
 import type { Pod, SELinuxOptions } from '../../api/core/v1.gen.ts';
+import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Refusal } from '../allocation/admission.ts';
-import { type AnyContainer, allContainers, appArmorProfile } from '../pods/pod.ts';
+import { appArmorProfile } from '../container/pod.ts';
 import type { NodeSupport } from './node-support.ts';
 import { forbiddenSysctl } from './sysctls.ts';
 

@@ -15,7 +15,7 @@ import {
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { removeTree } from '../../utils/remove-tree.ts';
-import { makeDirectories } from '../make-directories.ts';
+import { makeDirectories } from '../util/make-directories.ts';
 
 /** One file of a volume. */
 export interface FileProjection {

@@ -1,13 +1,15 @@
 import { lstat, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
 import type { Pod, VolumeMount } from '../../api/core/v1.gen.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
 import { quote } from '../../schema/quote.ts';
-import { expand } from '../expand.ts';
-import { type AnyContainer, containerSpec, podUid } from '../pods/pod.ts';
-import type { Mounter } from './mounter.ts';
+import { containerSpec, podUid } from '../container/pod.ts';
+import { ContainerConfigError } from '../env/types.ts';
+import { expand } from '../util/expand.ts';
 import type { MountedVolume } from './set-up.ts';
 import { bindWithin, makeDirectoryWithin } from './sub-path.ts';
-import { ContainerConfigError, type ContainerDevice, type ContainerMount } from './types.ts';
+import type { ContainerDevice, ContainerMount } from './types.ts';
+import type { Mounter } from './util/mounter.ts';
 
 const propagations = {
   None: 'PROPAGATION_PRIVATE',

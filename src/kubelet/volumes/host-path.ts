@@ -1,6 +1,6 @@
 import { appendFile, chmod, stat } from 'node:fs/promises';
 import type { HostPathVolumeSource } from '../../api/core/v1.gen.ts';
-import { makeDirectories } from '../make-directories.ts';
+import { makeDirectories } from '../util/make-directories.ts';
 
 /** Makes or checks what a hostPath volume points at. https://kubernetes.io/docs/concepts/storage/volumes/#hostpath */
 export async function checkHostPath({ path, type = '' }: HostPathVolumeSource): Promise<void> {

@@ -10,7 +10,7 @@ import { WorkQueue } from '../../client/work-queue.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
-import type { Mounter } from './mounter.ts';
+import type { Mounter } from './util/mounter.ts';
 
 /** Where a node keeps volumes that are directories. */
 export interface LocalPathStorage {

@@ -6,12 +6,12 @@ import type {
   Secret,
   VolumeProjection,
 } from '../../api/core/v1.gen.ts';
+import { allContainers } from '../../api/pod-containers.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { metadataField, type NodeAllocatable, resourceField } from '../env/downward-api.ts';
-import { allContainers } from '../pods/pod.ts';
 import type { FileProjection, Payload } from './atomic-writer.ts';
 import { MissingObjectError, type ObjectCache } from './object-cache.ts';
-import type { ServiceAccountTokens } from './tokens.ts';
+import type { ServiceAccountTokens } from './util/tokens.ts';
 
 /** Of files whose volume says nothing (the server fills it in). */
 export const DEFAULT_MODE = 0o644;

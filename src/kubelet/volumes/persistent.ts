@@ -9,7 +9,7 @@ import {
 import { claimNameOf, ephemeralClaimProblem } from '../../api/persistent-volumes.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/quote.ts';
-import { UnresolvedVolumeError } from './errors.ts';
+import { UnresolvedVolumeError } from './util/errors.ts';
 
 /**
  * The claim behind a volume of a pod (its own or the one made for it), and the persistent volume that it is bound to.

@@ -1,5 +1,5 @@
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
-import { allContainers } from '../pods/pod.ts';
+import { allContainers } from '../../api/pod-containers.ts';
 import type { ObjectReference } from './object-cache.ts';
 
 /** The volumes that some container mounts (or is given as a device): no others are set up. */

@@ -5,16 +5,13 @@ import type { Client } from '../../client/client.ts';
 import { quantityNumber } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { NotAttachedError } from '../csi/attachment.ts';
-import { type CsiSource, inlineSource, persistentSource } from '../csi/source.ts';
-import type { CsiVolumes } from '../csi/volumes.ts';
-import { podUid } from '../pods/pod.ts';
-import { podResources } from '../resources.ts';
+import { podResources } from '../cgroups/resources.ts';
+import { podUid } from '../container/pod.ts';
 import { type Payload, writeAtomically } from './atomic-writer.ts';
-import { noPlugin, notAttached, UnresolvedVolumeError, VolumeError } from './errors.ts';
+import { NotAttachedError } from './csi/attachment.ts';
+import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts';
+import type { CsiVolumes } from './csi/volumes.ts';
 import { checkHostPath, ownPlace, type Places } from './host-path.ts';
-import type { Mounter } from './mounter.ts';
-import { giveToPod, setGroup } from './ownership.ts';
 import {
   configMapPayload,
   DEFAULT_MODE,
@@ -24,6 +21,9 @@ import {
   secretPayload,
 } from './payload.ts';
 import { boundVolume } from './persistent.ts';
+import { noPlugin, notAttached, UnresolvedVolumeError, VolumeError } from './util/errors.ts';
+import type { Mounter } from './util/mounter.ts';
+import { giveToPod, setGroup } from './util/ownership.ts';
 
 /** A volume that is ready on the node. */
 export interface MountedVolume {

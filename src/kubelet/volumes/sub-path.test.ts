@@ -2,8 +2,8 @@ import { mkdir, mkdtemp, readFile, readlink, rm, stat, symlink, writeFile } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { fakeMounter } from './fake-mounter.ts';
 import { bindWithin, makeDirectoryWithin } from './sub-path.ts';
+import { fakeMounter } from './util/fake-mounter.ts';
 
 let dir: string;
 let volume: string;

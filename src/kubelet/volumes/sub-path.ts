@@ -4,7 +4,7 @@ import { dirname, join, relative, sep } from 'node:path';
 import { isWithin } from '../../utils/mount-table.ts';
 import { O_PATH } from '../../utils/pinned-file.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
-import type { Mounter } from './mounter.ts';
+import type { Mounter } from './util/mounter.ts';
 
 /**
  * Makes the directory `path` of a volume unless something is there. A volume's contents are the pod's, so links are

@@ -1,7 +1,7 @@
 import { readdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { removeTree, StillMountedError } from '../../utils/remove-tree.ts';
-import type { Mounter } from './mounter.ts';
+import type { Mounter } from './util/mounter.ts';
 
 /**
  * Takes down whatever is mounted in a pod's directory, and only then removes what is in it: a mount that is left may

@@ -20,8 +20,9 @@ import type { Client } from '../../client/client.ts';
 import { formatTime } from '../../schema/time.ts';
 import { settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { type FakeMounter, fakeMounter } from './fake-mounter.ts';
-import { ContainerConfigError, type VolumeManager } from './types.ts';
+import { ContainerConfigError } from '../env/types.ts';
+import type { VolumeManager } from './types.ts';
+import { type FakeMounter, fakeMounter } from './util/fake-mounter.ts';
 import { createVolumeManager } from './volume-manager.ts';
 
 const root = process.getuid?.() === 0;

@@ -1,22 +1,23 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
+import { isPodTerminal } from '../../api/pod-status.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { CsiVolumes } from '../csi/volumes.ts';
+import { podDescription, podUid } from '../container/pod.ts';
 import type { NodeAllocatable } from '../env/downward-api.ts';
-import { isTerminal, podDescription, podUid } from '../pods/pod.ts';
 import { containerMounts } from './container-mounts.ts';
+import type { CsiVolumes } from './csi/volumes.ts';
 import type { Places } from './host-path.ts';
-import { type Mounter, systemMounter } from './mounter.ts';
 import { ObjectCache } from './object-cache.ts';
 import { isLive, mayBeCsi, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
-import { ServiceAccountTokens } from './tokens.ts';
 import type { MountImage, PodVolumes, VolumeManager } from './types.ts';
+import { type Mounter, systemMounter } from './util/mounter.ts';
+import { ServiceAccountTokens } from './util/tokens.ts';
 
 export interface VolumeManagerOptions {
   /** Speaks for the node. */
@@ -196,7 +197,7 @@ class NodeVolumes implements VolumeManager {
 
   /** After a restart of the agent pods go on running, and their files must go on changing. */
   #adopt(pod: Pod): void {
-    if (this.#stopped || isTerminal(pod) || pod.metadata.deletionTimestamp) return;
+    if (this.#stopped || isPodTerminal(pod) || pod.metadata.deletionTimestamp) return;
     const uid = podUid(pod);
     const volumes = usedVolumes(pod);
     if (!volumes.some((volume) => isLive(volume) || mayBeCsi(volume))) return;

@@ -1,10 +1,10 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { type PodInfo, podInfo } from '../framework/pod-info.ts';
-import { withEffectiveRequests } from '../framework/resized-pods.ts';
-import type { NodeIndex } from '../framework/types.ts';
+import { type PodInfo, podInfo } from '../model/pod-info.ts';
+import { withEffectiveRequests } from '../model/resized-pods.ts';
 import { ChangeLog } from './change-log.ts';
 import { NodeColumns } from './node-columns.ts';
+import type { NodeIndex } from './node-index.ts';
 import { NodeInfo } from './node-info.ts';
 import { Offers } from './offers.ts';
 import { PodCounts } from './pod-counts.ts';

@@ -5,7 +5,7 @@ import { controllerOf } from '../../api/owner-references.ts';
 import { resolveControllerRef } from '../../client/controller-ref.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { indexBySelector } from '../../client/selector-index.ts';
-import { readSelector } from '../framework/pod-selector.ts';
+import { readSelector } from '../model/pod-selector.ts';
 
 /** Which pods are of one kind with a pod that does not say so itself: those that its services and its owner select. */
 export class DefaultSelectors {

@@ -1,8 +1,8 @@
 import type { Node, Taint } from '../../api/core/v1.gen.ts';
 import { type HostPort, HostPortSet } from '../../api/host-ports.ts';
 import { addTo, type Resources, readResources } from '../../api/resource-amounts.ts';
-import { isMigrated } from '../framework/csi-migration.ts';
-import type { PodInfo } from '../framework/pod-info.ts';
+import { isMigrated } from '../model/csi-migration.ts';
+import type { PodInfo } from '../model/pod-info.ts';
 import { NodeColumns, NodeResources } from './node-columns.ts';
 import type { PodCounts } from './pod-counts.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { labelSet } from '../../api/labels.ts';
-import { podInfo } from '../framework/pod-info.ts';
-import { podSelector } from '../framework/pod-selector.ts';
+import { podInfo } from '../model/pod-info.ts';
+import { podSelector } from '../model/pod-selector.ts';
 import { makeNode, makePod } from '../testing.ts';
 import { Cache } from './cache.ts';
 

@@ -1,4 +1,4 @@
-import type { NodeClasses } from '../framework/types.ts';
+import type { NodeClasses } from './node-index.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { Topology } from './topology.ts';
 

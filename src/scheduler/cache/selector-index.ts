@@ -1,4 +1,4 @@
-import type { PodSelector, Selectable } from '../framework/pod-selector.ts';
+import type { PodSelector, Selectable } from '../model/pod-selector.ts';
 
 const EVERYWHERE = '';
 

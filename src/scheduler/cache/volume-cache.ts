@@ -20,7 +20,7 @@ import { AssumeCache } from '../../client/assume-cache.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';
 import { indexByUse } from '../../client/volume-index.ts';
-import type { ClusterEvent } from '../framework/types.ts';
+import type { ClusterEvent } from '../model/events.ts';
 import { Watchers } from './watchers.ts';
 
 const BY_NODE = 'node';

@@ -8,8 +8,8 @@ import { quote } from '../../schema/quote.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { readTextFile } from '../../utils/text-file.ts';
+import type { PluginFactory } from '../framework/types.ts';
 import { loadPluginModule } from '../plugin-modules/load.ts';
-import { type PluginFactory, registry } from '../registry.ts';
 import {
   type KubeSchedulerConfiguration,
   type KubeSchedulerProfile,
@@ -19,6 +19,7 @@ import {
 import { type ExtenderConfiguration, ignoredResources, readExtenders } from './extenders.ts';
 import { type LeaderElection, readLeaderElection } from './leader-election.ts';
 import { enabledPlugins, type Plugins, withDefaults } from './plugin-sets.ts';
+import { registry } from './registry.ts';
 
 /** How a scheduler works, with the defaults where nothing else was said. */
 export interface SchedulerConfiguration {

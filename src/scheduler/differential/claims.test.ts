@@ -7,15 +7,15 @@ import { csidrivers, csinodes, csistoragecapacities, storageclasses } from '../.
 import type { Client } from '../../client/client.ts';
 import { Cache } from '../cache/cache.ts';
 import { explainPlacement } from '../explain.ts';
-import { podInfo } from '../framework/pod-info.ts';
 import type { Handle } from '../framework/types.ts';
+import { podInfo } from '../model/pod-info.ts';
 import { dynamicResources } from '../plugins/dynamic-resources.ts';
 import { nodeVolumeLimits } from '../plugins/node-volume-limits.ts';
 import { volumeBinding } from '../plugins/volume-binding.ts';
 import { volumeRestrictions } from '../plugins/volume-restrictions.ts';
 import { volumeZone } from '../plugins/volume-zone.ts';
 import { RandomCluster } from '../random-cluster.ts';
-import { compileProfile } from '../schedule-pod.ts';
+import { compileProfile } from '../runtime/schedule-pod.ts';
 import { startScheduler } from '../scheduler.ts';
 import { makeNode, makePod, nodeProfile, withPlugins } from '../testing.ts';
 

@@ -3,7 +3,7 @@ import type { DeviceClass, DeviceRequest, ResourceClaim } from '../../api/resour
 import { extendedResourceClaimAnnotation } from '../../api/resource-claims.ts';
 import { quantityValue } from '../../schema/quantity.ts';
 import { timeToMs } from '../../schema/time.ts';
-import type { CycleState } from '../framework/types.ts';
+import type { CycleState } from '../model/cycle-state.ts';
 
 /** Every class can be asked for by such a name. */
 const IMPLICIT = 'deviceclass.resource.kubernetes.io/';

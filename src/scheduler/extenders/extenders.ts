@@ -3,9 +3,9 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { type ExtenderConfiguration, isCalled, type Verb } from '../config/extenders.ts';
-import type { BindPlugin, Code, FilterPlugin, ScorePlugin, Status } from '../framework/types.ts';
-import type { Candidate } from '../preemption.ts';
-import type { CompiledProfile } from '../schedule-pod.ts';
+import type { Candidate } from '../framework/preemption.ts';
+import type { Code, Status } from '../framework/types.ts';
+import type { ExtenderAnswers } from '../runtime/extender-answers.ts';
 import { HttpExtender } from './http-extender.ts';
 
 /** Stands for all extenders where a plugin is named. It lists no events, so any brings back a pod that it refused. */
@@ -13,22 +13,6 @@ const EXTENDER = 'Extender';
 
 /** Of a node that no extender was asked about, or that one left out without a reason. */
 const leftOut: Status = { code: 'UnschedulableAndUnresolvable', plugin: EXTENDER, reasons: [] };
-
-/** What extenders said about one pod, as a plugin that says the same without I/O. */
-export interface ExtenderAnswers extends FilterPlugin, ScorePlugin, BindPlugin {
-  /** The nodes that all of them let through. */
-  readonly accepted: readonly NodeInfo[];
-}
-
-/** Extenders filter after the plugins, add to their scores, and bind in their place. */
-export const withAnswers = (profile: CompiledProfile, answers: ExtenderAnswers): CompiledProfile => ({
-  ...profile,
-  // The nodes that extenders were asked about are a sample already.
-  percentageOfNodesToScore: 100,
-  filter: [...profile.filter, answers],
-  score: [...profile.score, { plugin: answers, weight: 1 }],
-  bind: [answers, ...profile.bind],
-});
 
 /** All extenders of a scheduler. Methods reject where one fails that is not ignorable. */
 export class Extenders {

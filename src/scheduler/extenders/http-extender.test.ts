@@ -4,8 +4,8 @@ import { testAuthority, testServerCertificate } from '../../../test/support/x509
 import { FakeClock } from '../../utils/clock.ts';
 import { NodeInfo } from '../cache/node-info.ts';
 import { parseSchedulerConfiguration } from '../config/read.ts';
-import { podInfo } from '../framework/pod-info.ts';
-import { candidate } from '../preemption.ts';
+import { candidate } from '../framework/preemption.ts';
+import { podInfo } from '../model/pod-info.ts';
 import { makeNode, makePod } from '../testing.ts';
 import { HttpExtender } from './http-extender.ts';
 import { startExtender } from './testing.ts';

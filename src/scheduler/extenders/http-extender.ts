@@ -10,8 +10,8 @@ import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { ExtenderConfiguration, Verb } from '../config/extenders.ts';
+import { type Candidate, candidate } from '../framework/preemption.ts';
 import { maxNodeScore } from '../framework/types.ts';
-import { type Candidate, candidate } from '../preemption.ts';
 import { type FilterResult, readFilterResult, readPriorities, readVictims, throwIfFailed } from './results.ts';
 
 /** Extenders score from 0 to this. */

@@ -1,4 +1,4 @@
-import type { NodeClasses } from './types.ts';
+import type { NodeClasses } from '../cache/node-index.ts';
 
 /** Nodes are the same where they are the same to each of `all`; without any, all nodes are. */
 export function joinClasses(all: readonly NodeClasses[]): NodeClasses {

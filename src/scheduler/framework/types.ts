@@ -6,14 +6,17 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Cache } from '../cache/cache.ts';
 import type { DefaultSelectors } from '../cache/default-selectors.ts';
-import type { DeviceCache } from '../cache/device-cache.ts';
+import type { NodeClasses, NodeIndex } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { PodCounts } from '../cache/pod-counts.ts';
 import type { PodGroups } from '../cache/pod-groups.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
-import type { SchedulerMetrics } from '../metrics.ts';
-import type { Candidate } from '../preemption.ts';
-import type { PodInfo } from './pod-info.ts';
+import type { DeviceCache } from '../dynamic-resources/device-cache.ts';
+import type { CycleState } from '../model/cycle-state.ts';
+import type { ClusterEvent } from '../model/events.ts';
+import type { PodInfo } from '../model/pod-info.ts';
+import type { SchedulerMetrics } from './metrics.ts';
+import type { Candidate } from './preemption.ts';
 import type { WaitingPods } from './waiting-pods.ts';
 
 /** https://kubernetes.io/docs/concepts/scheduling-eviction/scheduling-framework/ */
@@ -59,59 +62,6 @@ export interface Status {
   readonly plugin: string;
   readonly reasons: readonly string[];
 }
-
-/** What a plugin's PreFilter or PreScore keeps for the rest of one pod's cycle, by plugin name. */
-export class CycleState {
-  #data: Map<string, unknown> | undefined;
-
-  write(key: string, value: unknown): void {
-    this.#data ??= new Map();
-    this.#data.set(key, value);
-  }
-
-  /** The caller wrote it, so the caller knows its type. */
-  read<T>(key: string): T | undefined {
-    return this.#data?.get(key) as T | undefined;
-  }
-}
-
-/** Something that happened in the cluster and may make a pod schedulable. */
-export type ClusterEvent = (typeof clusterEvents)[number];
-export const clusterEvents = [
-  'Node/Add',
-  'Node/UpdateAllocatable',
-  'Node/UpdateLabel',
-  'Node/UpdateTaint',
-  'Node/UpdateCondition',
-  'Node/UpdateAnnotation',
-  'Node/UpdateDeclaredFeature',
-  'Node/Delete',
-  'AssignedPod/Add',
-  'AssignedPod/Update',
-  'AssignedPod/UpdateLabel',
-  'AssignedPod/Delete',
-  'Pod/Update',
-  'UnscheduledPod/Add',
-  'PodGroup/Add',
-  'PersistentVolumeClaim/Add',
-  'PersistentVolumeClaim/Update',
-  'PersistentVolume/Add',
-  'PersistentVolume/Update',
-  'StorageClass/Add',
-  'StorageClass/Update',
-  'CSINode/Add',
-  'CSINode/Update',
-  'CSIDriver/Update',
-  'CSIStorageCapacity/Add',
-  'CSIStorageCapacity/Update',
-  'VolumeAttachment/Delete',
-  'ResourceClaim/Add',
-  'ResourceClaim/Update',
-  'ResourceSlice/Add',
-  'ResourceSlice/Update',
-  'DeviceClass/Add',
-  'DeviceClass/Update',
-] as const;
 
 /** What plugins are given that have to know more than pods and nodes, or to write. */
 export interface Handle {
@@ -161,13 +111,6 @@ interface Plugin {
   classes?(state: CycleState, pod: PodInfo): NodeClasses | undefined;
 }
 
-export interface NodeClasses {
-  /** The same only where `of` is. */
-  readonly key: string;
-  /** May change only with the node itself and its own pods. */
-  of(node: NodeInfo): string;
-}
-
 export interface PreEnqueuePlugin extends Plugin {
   /** A status keeps the pod out of the queue until it changes, or until one of the plugin's events. */
   preEnqueue(pod: Pod): Status | undefined;
@@ -198,13 +141,6 @@ export type PreFilterResult = Status | NamedNodes | 'Skip' | undefined;
 /** No other nodes are looked at. */
 export interface NamedNodes {
   readonly nodeNames: ReadonlySet<string>;
-}
-
-/** Finds nodes without a look at each. */
-export interface NodeIndex {
-  node(name: string): NodeInfo | undefined;
-  /** The nodes that have any of an extended resource. */
-  offering(resource: string): readonly NodeInfo[];
 }
 
 export interface PreFilterPlugin extends Plugin {
@@ -361,3 +297,6 @@ export function normalizeByMaximum(scores: Float64Array, reverse: boolean): void
     scores[i] = reverse ? maxNodeScore - scaled : scaled;
   }
 }
+
+/** Makes a plugin for one profile. */
+export type PluginFactory = (handle: Handle) => AnyPlugin;

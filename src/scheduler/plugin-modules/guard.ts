@@ -2,11 +2,9 @@ import { inspect } from 'node:util';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { PluginError } from '../binding-cycle.ts';
 import { NodeInfo } from '../cache/node-info.ts';
 import {
   type AnyPlugin,
-  clusterEvents,
   extensionPoints,
   hasPoint,
   maxNodeScore,
@@ -14,6 +12,8 @@ import {
   type Room,
   type Status,
 } from '../framework/types.ts';
+import { clusterEvents } from '../model/events.ts';
+import { PluginError } from '../runtime/binding-cycle.ts';
 
 type Method = (...args: readonly unknown[]) => unknown;
 

@@ -5,7 +5,7 @@ import { isJsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import type { PluginFactory } from '../registry.ts';
+import type { PluginFactory } from '../framework/types.ts';
 import { guard } from './guard.ts';
 
 /** What to do about Node's errors, by their code. */

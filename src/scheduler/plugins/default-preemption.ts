@@ -3,10 +3,17 @@ import { type PodDisruptionBudget, poddisruptionbudgets } from '../../api/policy
 import { evict } from '../../client/evict.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import type { PodInfo } from '../framework/pod-info.ts';
+import { writeNomination } from '../framework/nomination.ts';
+import {
+  bestCandidate,
+  type Candidate,
+  findCandidates,
+  NO_VICTIMS,
+  priorityOf,
+  Trials,
+} from '../framework/preemption.ts';
 import type { Handle, NoRoom, PostFilterPlugin, Room, Unplaced } from '../framework/types.ts';
-import { writeNomination } from '../nomination.ts';
-import { bestCandidate, type Candidate, findCandidates, NO_VICTIMS, priorityOf, Trials } from '../preemption.ts';
+import type { PodInfo } from '../model/pod-info.ts';
 
 const SORTS_KEPT = 16;
 const PREEMPTED = 'PreemptionByScheduler';

@@ -17,8 +17,9 @@ import {
 } from '../dynamic-resources/claim-writes.ts';
 import { delegate, type ResourceClasses } from '../dynamic-resources/extended-resources.ts';
 import { AllocationError } from '../dynamic-resources/selectors.ts';
-import type { PodInfo } from '../framework/pod-info.ts';
-import { type AnyPlugin, type CycleState, type Handle, normalizeByMaximum, type Status } from '../framework/types.ts';
+import { type AnyPlugin, type Handle, normalizeByMaximum, type Status } from '../framework/types.ts';
+import type { CycleState } from '../model/cycle-state.ts';
+import type { PodInfo } from '../model/pod-info.ts';
 
 const plugin = 'DynamicResources';
 /** How many nodes may take all the time that one may take, for one pod: other work of the process waits as long. */

@@ -1,10 +1,11 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts } from '../cache/pod-tally.ts';
-import { affinityTerms } from '../framework/affinity-terms.ts';
 import { joinClasses } from '../framework/node-classes.ts';
-import type { PodInfo } from '../framework/pod-info.ts';
-import { type AnyPlugin, type CycleState, type Handle, maxNodeScore, type Status } from '../framework/types.ts';
+import { type AnyPlugin, type Handle, maxNodeScore, type Status } from '../framework/types.ts';
+import { affinityTerms } from '../model/affinity-terms.ts';
+import type { CycleState } from '../model/cycle-state.ts';
+import type { PodInfo } from '../model/pod-info.ts';
 
 const name = 'InterPodAffinity';
 const refusal = (code: Status['code'], reason: string): Status => ({ code, plugin: name, reasons: [reason] });

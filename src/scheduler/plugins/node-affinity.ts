@@ -6,7 +6,8 @@ import {
   nodesNamedBy,
   requiredNodes,
 } from '../../api/node-affinity.ts';
-import { type AnyPlugin, type CycleState, normalizeByMaximum, type Status } from '../framework/types.ts';
+import { type AnyPlugin, normalizeByMaximum, type Status } from '../framework/types.ts';
+import type { CycleState } from '../model/cycle-state.ts';
 
 const name = 'NodeAffinity';
 const refusal: Status = {

@@ -1,8 +1,9 @@
 import { isNative } from '../../api/validation/resources.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { isDelegated } from '../dynamic-resources/extended-resources.ts';
-import type { PodInfo } from '../framework/pod-info.ts';
-import type { AnyPlugin, CycleState, Status } from '../framework/types.ts';
+import type { AnyPlugin, Status } from '../framework/types.ts';
+import type { CycleState } from '../model/cycle-state.ts';
+import type { PodInfo } from '../model/pod-info.ts';
 import { nodeScorer, type ScoringStrategy } from './resource-scoring.ts';
 
 const plugin = 'NodeResourcesFit';

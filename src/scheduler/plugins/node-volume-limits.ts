@@ -2,8 +2,8 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { claimNamesOf } from '../../api/persistent-volumes.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
-import { type CsiVolume, driverOf, isMigrated, migratedVolume } from '../framework/csi-migration.ts';
 import type { AnyPlugin, Handle, Status } from '../framework/types.ts';
+import { type CsiVolume, driverOf, isMigrated, migratedVolume } from '../model/csi-migration.ts';
 
 const name = 'NodeVolumeLimits';
 const refusal: Status = { code: 'Unschedulable', plugin: name, reasons: ['node(s) exceed max volume count'] };

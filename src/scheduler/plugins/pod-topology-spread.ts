@@ -2,19 +2,14 @@ import type { Pod, PodSpec, TopologySpreadConstraint } from '../../api/core/v1.g
 import { labelSet, Selector } from '../../api/labels.ts';
 import { requiredNodes } from '../../api/node-affinity.ts';
 import { untolerated } from '../../api/tolerations.ts';
+import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts, PodTally } from '../cache/pod-tally.ts';
 import { joinClasses } from '../framework/node-classes.ts';
-import type { PodInfo } from '../framework/pod-info.ts';
-import { podSelector, readSelector } from '../framework/pod-selector.ts';
-import {
-  type AnyPlugin,
-  type CycleState,
-  type Handle,
-  maxNodeScore,
-  type NodeClasses,
-  type Status,
-} from '../framework/types.ts';
+import { type AnyPlugin, type Handle, maxNodeScore, type Status } from '../framework/types.ts';
+import type { CycleState } from '../model/cycle-state.ts';
+import type { PodInfo } from '../model/pod-info.ts';
+import { podSelector, readSelector } from '../model/pod-selector.ts';
 
 const name = 'PodTopologySpread';
 const uneven: Status = {

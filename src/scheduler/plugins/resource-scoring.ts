@@ -1,7 +1,7 @@
 import { amountOf, isScalar } from '../../api/resource-amounts.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
-import type { PodInfo } from '../framework/pod-info.ts';
 import { maxNodeScore } from '../framework/types.ts';
+import type { PodInfo } from '../model/pod-info.ts';
 
 export const scoringStrategies = ['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio'] as const;
 

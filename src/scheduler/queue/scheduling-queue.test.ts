@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
-import type { ClusterEvent } from '../framework/types.ts';
+import type { ClusterEvent } from '../model/events.ts';
 import { prioritySort } from '../plugins/priority-sort.ts';
 import { makePod } from '../testing.ts';
 import { SchedulingQueue } from './scheduling-queue.ts';

@@ -1,9 +1,10 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import { Heap } from '../../utils/heap.ts';
-import { podInfo } from '../framework/pod-info.ts';
-import type { ClusterEvent, QueuedPodInfo } from '../framework/types.ts';
-import type { QueueName } from '../metrics.ts';
+import type { QueueName } from '../framework/metrics.ts';
+import type { QueuedPodInfo } from '../framework/types.ts';
+import type { ClusterEvent } from '../model/events.ts';
+import { podInfo } from '../model/pod-info.ts';
 import { PodsByPlugin } from './pods-by-plugin.ts';
 
 export interface SchedulingQueueOptions {

@@ -1,0 +1,70 @@
+import { APPARMOR_PREFIX, profileOfAnnotation } from '../../api/app-armor.ts';
+import type { AppArmorProfile, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
+import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
+import type { RuntimeContainer } from './state.ts';
+
+/** "name_namespace(uid)": how the kubelet's messages name a pod. */
+export function podDescription(pod: Pod): string {
+  return `${pod.metadata.name}_${pod.metadata.namespace}(${pod.metadata.uid})`;
+}
+
+export const podUid = (pod: Pod): string => pod.metadata.uid ?? '';
+
+export function containerSpec(pod: Pod, name: string): AnyContainer | undefined {
+  return allContainers(pod).find((c) => c.name === name);
+}
+
+/** Where events about a container point: `spec.containers{name}`. */
+export function containerFieldPath(pod: Pod, name: string): string {
+  const within = (list: readonly { readonly name: string }[] | undefined) => list?.some((c) => c.name === name);
+  const field = within(pod.spec.initContainers)
+    ? 'initContainers'
+    : within(pod.spec.ephemeralContainers)
+      ? 'ephemeralContainers'
+      : 'containers';
+  return `spec.${field}{${name}}`;
+}
+
+/** The action of the first of a container's restart rules that matches an exit code. */
+export function restartAction(container: AnyContainer, exitCode: number): string | undefined {
+  return container.restartPolicyRules?.find(({ exitCodes }) => {
+    const isListed = exitCodes?.values?.includes(exitCode) ?? false;
+    return exitCodes?.operator === 'NotIn' ? !isListed : isListed;
+  })?.action;
+}
+
+/**
+ * Whether a container that exited is to run again, by the container's own rules, its own policy, or the pod's.
+ * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#individual-container-restart-policy-and-rules
+ */
+export function restartsAfterExit(pod: Pod, container: AnyContainer, exitCode: number): boolean {
+  if (restartAction(container, exitCode)) return true;
+  const policy = container.restartPolicy ?? pod.spec.restartPolicy ?? 'Always';
+  return policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
+}
+
+/** The same for a container that is there in whatever state, or not at all. */
+export function shouldStart(pod: Pod, container: AnyContainer, status: RuntimeContainer | undefined): boolean {
+  if (pod.metadata.deletionTimestamp) return false;
+  if (!status) return true;
+  if (status.state === 'running') return false;
+  if (status.state !== 'exited') return true;
+  return restartsAfterExit(pod, container, status.exitCode);
+}
+
+/** What the node (or the cluster) cannot do without. */
+export const isCritical = (pod: Pod): boolean =>
+  (pod.spec.priority ?? 0) >= 2_000_000_000 || pod.metadata.annotations?.['kubernetes.io/config.source'] === 'file';
+
+/** A pod's container as the subject of events. */
+export function containerReference(pod: Pod, container: string): ObjectReference {
+  const { name, namespace, uid, resourceVersion } = pod.metadata;
+  const fieldPath = containerFieldPath(pod, container);
+  return { kind: 'Pod', apiVersion: 'v1', name, namespace, uid, resourceVersion, fieldPath };
+}
+
+/** The container's field wins over its legacy annotation, and that over the pod's field. */
+export function appArmorProfile(pod: Pod, { name, securityContext }: AnyContainer): AppArmorProfile | undefined {
+  const annotated = profileOfAnnotation(pod.metadata.annotations?.[APPARMOR_PREFIX + name] ?? '');
+  return securityContext?.appArmorProfile ?? annotated ?? pod.spec.securityContext?.appArmorProfile;
+}

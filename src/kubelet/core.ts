@@ -1,0 +1,91 @@
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Node, nodes, type Pod, pods } from '../api/core/v1.gen.ts';
+import { Informer } from '../client/informer.ts';
+import { createEventRecorder, type EventRecorder } from '../client/recorder.ts';
+import type { ComponentManager } from '../component-base/component.ts';
+import type { Clock } from '../utils/clock.ts';
+import type { Logger } from '../utils/log.ts';
+import { messageOf } from '../utils/message-of.ts';
+import { PodCgroups } from './cgroups/pod-cgroups.ts';
+import type { RuntimePod } from './container/state.ts';
+import type { CriClient } from './cri/client.ts';
+import { followMachineResources, type MachineResources } from './node/machine.ts';
+import type { KubeletOptions } from './options.ts';
+import { StatusManager } from './pods/status-manager.ts';
+import { PodWorkers } from './pods/workers.ts';
+import { RuntimeCache } from './runtime/cache.ts';
+import { connectRuntime, type RuntimeConnection } from './runtime/connect.ts';
+import { checkResolvConf } from './runtime/host-resolvers.ts';
+import { podLogDir } from './runtime/sandbox-config.ts';
+import { detectNodeSupport, type NodeSupport } from './support/node-support.ts';
+import { ensureSharedMount } from './volumes/shared-mount.ts';
+
+/** The connections, caches and directories that all parts of the kubelet share. */
+export interface KubeletCore {
+  readonly options: KubeletOptions;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly recorder: EventRecorder;
+  readonly support: NodeSupport;
+  readonly podsDir: string;
+  /** A directory on the filesystem that holds images. */
+  readonly imageDir: string;
+  readonly runtime: RuntimeConnection;
+  readonly cri: CriClient;
+  readonly cache: RuntimeCache;
+  readonly cgroups: PodCgroups;
+  /** Pods bound to this node. */
+  readonly podInformer: Informer<Pod>;
+  /** This node only. */
+  readonly nodeInformer: Informer<Node>;
+  readonly workers: PodWorkers;
+  readonly statuses: StatusManager;
+  readonly machine: () => MachineResources;
+  /** Follows the host's addresses. */
+  nodeIPs: readonly string[];
+}
+
+/** Prepares the directories and connects to the container runtime. Informers and caches are not started yet. */
+export async function createCore(options: KubeletOptions, manager: ComponentManager): Promise<KubeletCore> {
+  const { client, clock, nodeName, rootDir, logDir, random } = options;
+  const log = options.log.child({ component: 'kubelet' });
+  const support = await detectNodeSupport(options.allowedUnsafeSysctls ?? []);
+  if (options.resolvConf) checkResolvConf(options.resolvConf);
+  const podsDir = join(rootDir, 'pods');
+  for (const dir of [podsDir, logDir]) await mkdir(dir, { recursive: true, mode: 0o750 });
+  await ensureSharedMount(rootDir).catch((error: unknown) =>
+    log.warn(`mount propagation is unavailable: ${messageOf(error)}`),
+  );
+
+  const runtime = await connectRuntime(options.runtime, clock, log);
+  manager.defer('container runtime', () => runtime.close());
+  const recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log, random });
+  manager.add('event recorder', recorder);
+
+  const workers = new PodWorkers();
+  // A runtime that Skiff did not start may also hold another kubelet's pods.
+  const isOwn = (pod: RuntimePod) =>
+    runtime.containerd !== undefined || existsSync(podLogDir(logDir, { metadata: pod }));
+  const dependencies = { clock, log, random };
+  return {
+    options,
+    clock,
+    log,
+    recorder,
+    support,
+    podsDir,
+    imageDir: 'dataDir' in options.runtime ? options.runtime.dataDir : rootDir,
+    runtime,
+    cri: runtime.cri,
+    cache: new RuntimeCache({ cri: runtime.cri, clock, log, onChange: (uid) => workers.wake(uid), isOwn }),
+    cgroups: new PodCgroups(options.cgroupRoot, log),
+    podInformer: new Informer(client.resource(pods), { fieldSelector: `spec.nodeName=${nodeName}` }, dependencies),
+    nodeInformer: new Informer(client.resource(nodes), { fieldSelector: `metadata.name=${nodeName}` }, dependencies),
+    workers,
+    statuses: new StatusManager(client, clock, log),
+    machine: followMachineResources(rootDir),
+    nodeIPs: options.nodeIPs,
+  };
+}

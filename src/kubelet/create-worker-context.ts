@@ -1,0 +1,112 @@
+import { join } from 'node:path';
+import { nodes, type Pod } from '../api/core/v1.gen.ts';
+import type { Refusal } from './allocation/admission.ts';
+import type { AllocationManager } from './allocation/manager.ts';
+import type { KubeletCore } from './core.ts';
+import { ImageVolumes } from './images/image-volumes.ts';
+import { ImageManager } from './images/manager.ts';
+import { PullRecords } from './images/pull-records.ts';
+import { pullSecrets } from './images/pull-secrets.ts';
+import type { NodeManagers } from './node-managers.ts';
+import type { WorkerContext } from './pods/worker-context.ts';
+import { ProbeManager, runProbe } from './probes/manager.ts';
+import { Executor } from './runtime/executor.ts';
+import { resizePod } from './runtime/resizer.ts';
+import { runtimeHandler } from './runtime/runtime-class.ts';
+import { Terminator } from './runtime/terminator.ts';
+import { KeyedBackoff } from './util/backoff.ts';
+import { systemMounter } from './volumes/util/mounter.ts';
+
+const INITIAL_CRASH_BACKOFF_MS = 10_000;
+const MAX_CRASH_BACKOFF_MS = 300_000;
+
+/** Builds the managers that pod workers use to run pods. */
+export async function createWorkerContext(core: KubeletCore, managers: NodeManagers): Promise<WorkerContext> {
+  const { options, clock, log, recorder, cri, podsDir, cgroups, workers } = core;
+  const { client, volumes, random = Math.random } = options;
+  const { allocation, observer } = managers;
+  const hostIPs = () => core.nodeIPs;
+  const images = await createImageManager(core);
+  const { snapshotter } = core.runtime;
+  const imageVolumes = new ImageVolumes({ cri, images, mounter: systemMounter, snapshotter, podsDir });
+  const terminator = new Terminator({ cri, recorder, clock, hostIPs });
+  return {
+    clock,
+    log,
+    recorder,
+    hostIPs,
+    cgroups,
+    volumes,
+    allocation,
+    terminator,
+    cache: core.cache,
+    support: core.support,
+    statuses: core.statuses,
+    executor: createExecutor(core, images, terminator),
+    probes: new ProbeManager({ run: runProbe(cri), recorder, clock, random, onChange: (uid) => workers.wake(uid) }),
+    crashes: new KeyedBackoff(clock, INITIAL_CRASH_BACKOFF_MS, MAX_CRASH_BACKOFF_MS),
+    runtimeHandler: (pod) => runtimeHandler(client, pod),
+    admit: (pod, isRunning) => admit(core, allocation, pod, isRunning),
+    networkError: () => observer.networkError(),
+    cgroupError: () => cgroups.check(core.machine().milliCpu),
+    mountImage: (pod, volume) => imageVolumes.mount(pod, volume),
+    async unmount(uid) {
+      const mounted = await imageVolumes.mounted(uid);
+      await volumes.unmount(uid);
+      await imageVolumes.release(uid, mounted);
+    },
+    resize(pod, plan) {
+      const onActuated = allocation.setActuated.bind(allocation);
+      return resizePod({ cri, cgroups, memoryCapacity: core.machine().memoryBytes, onActuated }, pod, plan);
+    },
+    onGone(uid) {
+      images.forget(uid);
+      workers.forget(uid);
+    },
+  };
+}
+
+async function createImageManager({ options, cri, runtime, recorder, clock, log }: KubeletCore): Promise<ImageManager> {
+  const file = join(options.rootDir, 'image-pulls.json');
+  return new ImageManager({
+    cri,
+    recorder,
+    clock,
+    pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, log }),
+    pullSecrets: (pod) => pullSecrets(options.client, recorder, pod),
+  });
+}
+
+function createExecutor(core: KubeletCore, images: ImageManager, terminator: Terminator): Executor {
+  const { options, cri, recorder, clock, podsDir } = core;
+  return new Executor({
+    cri,
+    images,
+    recorder,
+    clock,
+    terminator,
+    podsDir,
+    settings: options,
+    resolveEnv: options.resolveEnv,
+    ensureSandboxImage: core.runtime.ensureSandboxImage,
+    seccompDir: join(options.rootDir, 'seccomp'),
+    runtimeHandler: (pod) => runtimeHandler(options.client, pod),
+    hostIPs: () => core.nodeIPs,
+    memoryCapacity: core.machine().memoryBytes,
+    cgroupPath: (pod) => core.cgroups.path(pod),
+  });
+}
+
+async function admit(
+  { options, nodeInformer }: KubeletCore,
+  allocation: AllocationManager,
+  pod: Pod,
+  isRunning: boolean,
+): Promise<Refusal | undefined> {
+  await nodeInformer.hasSynced;
+  if (isRunning) allocation.adopt(pod);
+  const refusal = allocation.admit(pod);
+  if (refusal?.reason !== 'NodeAffinity' && refusal?.reason !== 'InvalidNodeInfo') return refusal;
+  // The informer's copy of the Node may have stale labels.
+  return allocation.admit(pod, await options.client.resource(nodes).get('', options.nodeName));
+}

@@ -1,0 +1,108 @@
+import { Readable } from 'node:stream';
+import type { Clock } from '../../utils/clock.ts';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
+import type { Logger } from '../../utils/log.ts';
+import { type Containerd, type ContainerdOptions, startContainerd } from '../containerd/containerd.ts';
+import { inspectRuntime, shareCniConfig, socketPath } from '../containerd/external.ts';
+import { ImageStore } from '../containerd/image-store.ts';
+import { configuredSnapshotter } from '../containerd/snapshotter.ts';
+import { CriClient } from '../cri/client.ts';
+import { hostMachine, packPauseImage, pauseImage } from '../pause/image.ts';
+import { rpcMessage } from '../util/grpc.ts';
+
+type ManagedOptions = Omit<ContainerdOptions, 'clock' | 'log'>;
+
+interface ExternalOptions extends Partial<Pick<ContainerdOptions, 'cniConfDir' | 'registries'>> {
+  /** A path or a unix:// URL. */
+  readonly socket: string;
+}
+
+/** The socket of a running CRI runtime, or what is needed to start containerd. */
+export type RuntimeOptions = ExternalOptions | ManagedOptions;
+
+export interface RuntimeConnection {
+  /** Set when Skiff runs containerd itself. */
+  readonly containerd: Containerd | undefined;
+  readonly socket: string;
+  readonly cri: CriClient;
+  readonly imageStore: ImageStore;
+  /** "containerd://1.6.20" */
+  readonly version: string;
+  readonly snapshotter: string;
+  /** Imports Skiff's pause image if it is missing: no registry has it. Absent for an external runtime. */
+  readonly ensureSandboxImage?: () => Promise<void>;
+  /** The runtime and its containers keep running. */
+  close(): void;
+}
+
+const RETRY = 1_000;
+
+/** Starts or finds the container runtime and waits until it can run pods. */
+export function connectRuntime(options: RuntimeOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
+  return 'dataDir' in options ? connectManaged(options, clock, log) : connectExternal(options, clock, log);
+}
+
+async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
+  const { dataDir } = options;
+  const containerd = await startContainerd({ ...options, clock, log });
+  const clients = await openClients(containerd.socket, clock);
+  const importIfMissing = async () => {
+    if (await clients.cri.imageStatus(pauseImage)) return;
+    const { importArchive } = await import('../images/load.ts');
+    await importArchive({ socket: containerd.socket, dataDir }, () => Readable.from(packPauseImage(hostMachine())));
+  };
+  let pending: Promise<void> | undefined;
+  const ensureSandboxImage = () => {
+    pending ??= importIfMissing().finally(() => {
+      pending = undefined;
+    });
+    return pending;
+  };
+  await ensureSandboxImage();
+  const close = () => {
+    containerd.detach();
+    clients.close();
+  };
+  return { ...clients, containerd, snapshotter: await configuredSnapshotter(dataDir), ensureSandboxImage, close };
+}
+
+async function connectExternal(options: ExternalOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
+  const { registryMirror, insecureRegistry, registryCa } = options.registries ?? {};
+  if (registryMirror?.length || insecureRegistry?.length || registryCa?.length) {
+    throw new ConfigurationError(
+      'Registry flags cannot be combined with --container-runtime-endpoint: configure registries in that runtime.',
+    );
+  }
+  const clients = await openClients(socketPath(options.socket), clock);
+  const { cniConfDir, snapshotter } = await inspectRuntime(clients.socket);
+  const unshare = options.cniConfDir ? shareCniConfig(options.cniConfDir, cniConfDir, log) : undefined;
+  const close = () => {
+    unshare?.();
+    clients.close();
+  };
+  return { ...clients, containerd: undefined, snapshotter, close };
+}
+
+async function openClients(socket: string, clock: Clock) {
+  const cri = new CriClient(socket);
+  const imageStore = new ImageStore(socket);
+  const close = () => {
+    cri.close();
+    imageStore.close();
+  };
+  return { socket, cri, imageStore, version: await criReady(cri, clock), close };
+}
+
+/** Waits until the runtime answers; resolves with "containerd://1.6.20". */
+async function criReady(cri: CriClient, clock: Clock): Promise<string> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const { runtimeName, runtimeVersion } = await cri.version();
+      return `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`;
+    } catch (error) {
+      if (attempt === 30)
+        throw new Error(`the container runtime at ${cri.endpoint} does not answer: ${rpcMessage(error)}`);
+      await clock.sleep(RETRY);
+    }
+  }
+}

@@ -1,0 +1,17 @@
+import { expect, it, vi } from 'vitest';
+import { FakeClock } from '../../utils/clock.ts';
+import { watchClockJumps } from './clock-jumps.ts';
+
+it.each([3_600_000, -3_600_000])('notices a jump of %i ms once', async (jump) => {
+  const clock = new FakeClock();
+  let offset = 0;
+  const jumped = vi.fn();
+  const watch = watchClockJumps({ now: () => clock.now() + offset, after: (ms, run) => clock.after(ms, run) }, jumped);
+  await clock.advance(10_000);
+  expect(jumped).not.toHaveBeenCalled();
+  offset = jump;
+  await clock.advance(10_000);
+  expect(jumped).toHaveBeenCalledOnce();
+  watch.stop();
+  expect(clock.pending).toBe(0);
+});

@@ -1,0 +1,20 @@
+import type { Clock, Timer } from '../../utils/clock.ts';
+
+const INTERVAL = 2_000;
+const TOLERANCE = 5_000;
+
+/**
+ * Calls `jumped` when the date moves apart from timers: after a suspend, a pause or a step of the clock. Timers set for
+ * a date (token refresh, pod deadlines) are wrong from then on.
+ */
+export function watchClockJumps(clock: Pick<Clock, 'now' | 'after'>, jumped: () => void): Timer {
+  const arm = (): Timer => {
+    const expected = clock.now() + INTERVAL;
+    return clock.after(INTERVAL, () => {
+      timer = arm();
+      if (Math.abs(clock.now() - expected) > TOLERANCE) jumped();
+    });
+  };
+  let timer = arm();
+  return { stop: () => timer.stop() };
+}

@@ -1,0 +1,96 @@
+import { Client, credentials, status as grpcStatus, Metadata, type ServiceError } from '@grpc/grpc-js';
+import type { MethodDefinition, PackageDefinition } from '@grpc/proto-loader';
+import { messageOf } from '../../utils/message-of.ts';
+
+/** Who was asked on a socket of the node said no, or could not be asked. `message` is the other side's own. */
+export class RpcError extends Error {
+  /** A gRPC code's name: "NotFound", "Unavailable", "DeadlineExceeded", ... */
+  readonly code: string;
+
+  constructor(code: string, message: string) {
+    super(message);
+    this.name = 'RpcError';
+    this.code = code;
+  }
+
+  /** As Go's gRPC prints it, which is what Kubernetes puts in events: `rpc error: code = NotFound desc = ...`. */
+  get rpcMessage(): string {
+    return `rpc error: code = ${this.code} desc = ${this.message}`;
+  }
+}
+
+/** The words of an error for an event or a status. */
+export function rpcMessage(error: unknown): string {
+  if (error instanceof RpcError) return error.rpcMessage;
+  return messageOf(error);
+}
+
+/** To a UNIX socket. Connects lazily and again after a loss. */
+export function openChannel(socket: string): Client {
+  return new Client(`unix:${socket}`, credentials.createInsecure(), {
+    'grpc.max_receive_message_length': 64 * 1024 * 1024,
+    'grpc.initial_reconnect_backoff_ms': 100,
+    'grpc.min_reconnect_backoff_ms': 100,
+    'grpc.max_reconnect_backoff_ms': 1_000,
+    'grpc.default_authority': 'localhost',
+    'grpc.enable_retries': 0,
+  });
+}
+
+/** For calls to containerd's own services: selects the namespace of its CRI plugin. */
+export function containerdNamespace(): Metadata {
+  const metadata = new Metadata();
+  metadata.set('containerd-namespace', 'k8s.io');
+  return metadata;
+}
+
+export type Methods = Readonly<Record<string, MethodDefinition<object, object>>>;
+
+export function methods(loaded: PackageDefinition, service: string): Methods {
+  return loaded[service] as unknown as Methods; // proto-loader types services and messages as one union
+}
+
+/** Rejects with RpcError. The caller knows what the service's schema makes of the answer. */
+export function callUnary<R>(
+  channel: Client,
+  service: Methods,
+  name: string,
+  request: object,
+  timeoutMs: number,
+  metadata = new Metadata(),
+): Promise<R> {
+  const method = service[name] as MethodDefinition<object, object>;
+  return new Promise((resolve, reject) => {
+    channel.makeUnaryRequest(
+      method.path,
+      method.requestSerialize,
+      method.responseDeserialize,
+      request,
+      metadata,
+      { deadline: Date.now() + timeoutMs },
+      (error: ServiceError | null, answer?: object) => (error ? reject(rpcError(error)) : resolve(answer as R)),
+    );
+  });
+}
+
+const codeNames = new Map(
+  Object.entries(grpcStatus)
+    .filter(([, v]) => typeof v === 'number')
+    .map(([name, code]) => [code as number, goName(name)]),
+);
+
+/** NOT_FOUND -> NotFound, OK -> OK. */
+function goName(name: string): string {
+  if (name === 'CANCELLED') return 'Canceled';
+  return name === 'OK'
+    ? name
+    : name
+        .toLowerCase()
+        .split('_')
+        .map((w) => w.charAt(0).toUpperCase() + w.slice(1))
+        .join('');
+}
+
+function rpcError(error: ServiceError): RpcError {
+  return new RpcError(codeNames.get(error.code) ?? 'Unknown', error.details || error.message);
+}

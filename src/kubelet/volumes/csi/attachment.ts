@@ -1,0 +1,107 @@
+import { type Node, nodes } from '../../../api/core/v1.gen.ts';
+import { volumeattachments } from '../../../api/storage/v1.gen.ts';
+import { attachmentName, uniqueVolumeName } from '../../../api/volume-attachments.ts';
+import type { Client } from '../../../client/client.ts';
+import type { Informer } from '../../../client/informer.ts';
+import type { Clock } from '../../../utils/clock.ts';
+import type { VolumeRecord } from './records.ts';
+
+/** As long as a kubelet waits for the volumes of a pod. */
+const TIMEOUT = 123_000;
+
+/** A volume has not been attached to the node in time. */
+export class NotAttachedError extends Error {
+  override readonly name = 'NotAttachedError';
+}
+
+/**
+ * What the node and the attach-detach controller tell each other in the node's status: which volumes the node uses, so
+ * that they are not taken from it, and which are attached to it, so that they can be mounted.
+ */
+export class Attachments {
+  readonly #client: Client;
+  readonly #nodes: Informer<Node>;
+  readonly #nodeName: string;
+  readonly #clock: Clock;
+  readonly #inUse: Set<string>;
+  #writing: Promise<void> = Promise.resolve();
+
+  /** `inUse`: what an earlier agent left mounted. */
+  constructor(options: {
+    readonly client: Client;
+    readonly nodes: Informer<Node>;
+    readonly nodeName: string;
+    readonly clock: Clock;
+    readonly inUse: readonly Pick<VolumeRecord, 'driverName' | 'volumeHandle'>[];
+  }) {
+    this.#client = options.client;
+    this.#nodes = options.nodes;
+    this.#nodeName = options.nodeName;
+    this.#clock = options.clock;
+    this.#inUse = new Set(
+      options.inUse.map(({ driverName, volumeHandle }) => uniqueVolumeName(driverName, volumeHandle)),
+    );
+  }
+
+  /** Resolves when the volume is attached, with what its attacher says about it. */
+  async wait(driver: string, handle: string, signal: AbortSignal): Promise<Readonly<Record<string, string>>> {
+    const name = uniqueVolumeName(driver, handle);
+    await this.#use(name, true);
+    await this.#untilAttached(name, signal);
+    const attachment = attachmentName(driver, handle, this.#nodeName);
+    return (await this.#client.resource(volumeattachments).get('', attachment)).status.attachmentMetadata ?? {};
+  }
+
+  /** The node has unmounted a volume: it may be taken away. */
+  release(driver: string, handle: string): Promise<void> {
+    return this.#use(uniqueVolumeName(driver, handle), false);
+  }
+
+  #use(name: string, isUsed: boolean): Promise<void> {
+    if (this.#inUse.has(name) === isUsed) return this.#writing;
+    if (isUsed) this.#inUse.add(name);
+    else this.#inUse.delete(name);
+    return this.#write();
+  }
+
+  /** Restores status.volumesInUse if the Node was overwritten or re-created: the volumes could be detached otherwise. */
+  async repair({ metadata, status }: Node): Promise<void> {
+    if (metadata.name !== this.#nodeName) return;
+    if ([...this.#inUse].some((name) => !status.volumesInUse?.includes(name))) await this.#write();
+  }
+
+  #write(): Promise<void> {
+    const write = async () => {
+      const body = { status: { volumesInUse: [...this.#inUse].sort() } };
+      await this.#client.resource(nodes).patch('', this.#nodeName, { type: 'merge', body }, { subresource: 'status' });
+    };
+    this.#writing = this.#writing.then(write, write);
+    return this.#writing;
+  }
+
+  async #untilAttached(name: string, signal: AbortSignal): Promise<void> {
+    const isAttached = (node: Node | undefined) => node?.status.volumesAttached?.some((one) => one.name === name);
+    if (isAttached(this.#nodes.store.get('', this.#nodeName))) return;
+    let remove = () => {};
+    const attached = new Promise<void>((resolve) => {
+      const look = (node: Node) => {
+        if (node.metadata.name === this.#nodeName && isAttached(node)) resolve();
+      };
+      remove = this.#nodes.addHandler({ onAdd: look, onUpdate: (_, node) => look(node) });
+    });
+    const over = new AbortController();
+    const timeout = this.#clock.sleep(TIMEOUT, over.signal).then(() => {
+      if (!over.signal.aborted) throw new NotAttachedError();
+    });
+    const aborted = new Promise<never>((_, reject) => {
+      signal.addEventListener('abort', () => reject(signal.reason), { once: true, signal: over.signal });
+    });
+    try {
+      if (signal.aborted) throw signal.reason;
+      await Promise.race([attached, timeout, aborted]);
+    } finally {
+      remove();
+      over.abort();
+    }
+  }
+}

@@ -1,0 +1,127 @@
+import type { Client } from '@grpc/grpc-js';
+import { loadProto } from '../../../utils/proto.ts';
+import { callUnary, methods, openChannel } from '../../util/grpc.ts';
+import { csiProto } from './schema.ts';
+
+/** What a driver's node service can do beside mounting. */
+export type Capability =
+  | 'STAGE_UNSTAGE_VOLUME'
+  | 'EXPAND_VOLUME'
+  | 'VOLUME_MOUNT_GROUP'
+  | 'SINGLE_NODE_MULTI_WRITER_CAPABILITY';
+
+export interface VolumeCapability {
+  /** One of the two. */
+  readonly block?: Readonly<Record<string, never>>;
+  readonly mount?: {
+    readonly fsType: string;
+    readonly mountFlags: readonly string[];
+    readonly volumeMountGroup: string;
+  };
+  readonly accessMode: { readonly mode: string };
+}
+
+type Texts = Readonly<Record<string, string>>;
+
+interface VolumeRequest {
+  readonly volumeId: string;
+  /** What the attacher said of the volume. */
+  readonly publishContext: Texts;
+  readonly volumeCapability: VolumeCapability;
+  readonly secrets: Texts;
+  readonly volumeContext: Texts;
+}
+
+export interface StageRequest extends VolumeRequest {
+  readonly stagingTargetPath: string;
+}
+
+export interface PublishRequest extends VolumeRequest {
+  /** "" where the driver does not stage. */
+  readonly stagingTargetPath: string;
+  readonly targetPath: string;
+  readonly readonly: boolean;
+}
+
+export interface ExpandRequest {
+  readonly volumeId: string;
+  readonly volumePath: string;
+  readonly stagingTargetPath: string;
+  readonly capacityRange: { readonly requiredBytes: string };
+  readonly volumeCapability: VolumeCapability;
+  readonly secrets: Texts;
+}
+
+export interface NodeInfo {
+  readonly nodeId: string;
+  /** As decimal text; "0" where there is no limit. */
+  readonly maxVolumesPerNode: string;
+  readonly accessibleTopology: { readonly segments: Texts } | null;
+}
+
+const TIMEOUT = 120_000;
+
+/** A CSI driver on this node, asked on its socket. All calls may be repeated, and reject with RpcError. */
+export class CsiDriver {
+  readonly #channel: Client;
+  readonly #seen: (path: string) => string;
+  readonly #node = methods(loadProto('csi.v1', csiProto), 'csi.v1.Node');
+  #capabilities: ReadonlySet<Capability> | undefined;
+
+  /** `seen` makes a path of the node what it is in the driver's own file system. */
+  constructor(socket: string, seen: (path: string) => string) {
+    this.#channel = openChannel(socket);
+    this.#seen = seen;
+  }
+
+  close(): void {
+    this.#channel.close();
+  }
+
+  async capabilities(): Promise<ReadonlySet<Capability>> {
+    if (!this.#capabilities) {
+      const answer = await this.#call<{ capabilities: { rpc: { type: Capability } | null }[] }>(
+        'NodeGetCapabilities',
+        {},
+      );
+      this.#capabilities = new Set(answer.capabilities.flatMap(({ rpc }) => (rpc ? [rpc.type] : [])));
+    }
+    return this.#capabilities;
+  }
+
+  info(): Promise<NodeInfo> {
+    return this.#call('NodeGetInfo', {});
+  }
+
+  async stage(request: StageRequest): Promise<void> {
+    await this.#call('NodeStageVolume', { ...request, stagingTargetPath: this.#seen(request.stagingTargetPath) });
+  }
+
+  async unstage(volumeId: string, stagingTargetPath: string): Promise<void> {
+    await this.#call('NodeUnstageVolume', { volumeId, stagingTargetPath: this.#seen(stagingTargetPath) });
+  }
+
+  async publish(request: PublishRequest): Promise<void> {
+    await this.#call('NodePublishVolume', {
+      ...request,
+      stagingTargetPath: this.#seen(request.stagingTargetPath),
+      targetPath: this.#seen(request.targetPath),
+    });
+  }
+
+  async unpublish(volumeId: string, targetPath: string): Promise<void> {
+    await this.#call('NodeUnpublishVolume', { volumeId, targetPath: this.#seen(targetPath) });
+  }
+
+  async expand(request: ExpandRequest): Promise<void> {
+    await this.#call('NodeExpandVolume', {
+      ...request,
+      stagingTargetPath: this.#seen(request.stagingTargetPath),
+      volumePath: this.#seen(request.volumePath),
+    });
+  }
+
+  #call<R>(name: string, request: object): Promise<R> {
+    return callUnary(this.#channel, this.#node, name, request, TIMEOUT);
+  }
+}

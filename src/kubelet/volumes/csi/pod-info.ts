@@ -1,0 +1,72 @@
+import { type Pod, type SecretReference, secrets } from '../../../api/core/v1.gen.ts';
+import { isNotFound } from '../../../api/errors.ts';
+import { type CSIDriver, csidrivers } from '../../../api/storage/v1.gen.ts';
+import type { Client } from '../../../client/client.ts';
+import { formatTime } from '../../../schema/time.ts';
+import { VolumeError } from '../util/errors.ts';
+import type { ServiceAccountTokens } from '../util/tokens.ts';
+import type { CsiSource } from './source.ts';
+
+const PREFIX = 'csi.storage.k8s.io';
+const TOKEN_SECONDS = 3600;
+
+type Texts = Readonly<Record<string, string>>;
+
+/**
+ * What a driver asks to be told of the pod that mounts a volume, beside the volume's own attributes and secrets.
+ * https://kubernetes-csi.github.io/docs/pod-info.html
+ */
+export async function podInfo(
+  pod: Pod,
+  isEphemeral: boolean,
+  { spec }: CSIDriver,
+  tokens: Pick<ServiceAccountTokens, 'get'>,
+): Promise<{ readonly attributes: Texts; readonly secrets: Texts }> {
+  const { name, namespace = '', uid = '' } = pod.metadata;
+  const about = spec.podInfoOnMount && {
+    [`${PREFIX}/pod.name`]: name,
+    [`${PREFIX}/pod.namespace`]: namespace,
+    [`${PREFIX}/pod.uid`]: uid,
+    [`${PREFIX}/serviceAccount.name`]: pod.spec.serviceAccountName ?? '',
+    [`${PREFIX}/ephemeral`]: String(isEphemeral),
+  };
+  const issued: Record<string, object> = {};
+  for (const { audience, expirationSeconds = TOKEN_SECONDS } of spec.tokenRequests ?? []) {
+    const { token, expires } = await tokens.get(pod, audience, expirationSeconds);
+    issued[audience] = { token, expirationTimestamp: formatTime(expires) };
+  }
+  const credentials = spec.tokenRequests?.length && { [`${PREFIX}/serviceAccount.tokens`]: JSON.stringify(issued) };
+  return spec.serviceAccountTokenInSecrets
+    ? { attributes: { ...about }, secrets: { ...credentials } }
+    : { attributes: { ...about, ...credentials }, secrets: {} };
+}
+
+/**
+ * What the cluster knows of a volume's driver. Rejects where the driver has no volumes of the kind: those that live and die
+ * with a pod must be announced.
+ */
+export async function driverObject(
+  client: Client,
+  { driver, name, persistent }: CsiSource,
+): Promise<CSIDriver | undefined> {
+  const found = await client
+    .resource(csidrivers)
+    .get('', driver)
+    .catch((error: unknown) => {
+      if (isNotFound(error)) return undefined;
+      throw error;
+    });
+  const mode = persistent ? 'Persistent' : 'Ephemeral';
+  const modes = found?.spec.volumeLifecycleModes ?? ['Persistent'];
+  if (modes.includes(mode)) return found;
+  const why = found ? `only supports ${JSON.stringify(modes)}` : 'no CSIDriver object';
+  const cause = `volume mode "${mode}" not supported by driver ${driver} (${why})`;
+  throw new VolumeError('MountVolume.NewMounter initialization', name, cause);
+}
+
+/** What is in a secret, as text; nothing where none is meant. */
+export async function secretData(client: Client, reference: SecretReference | undefined): Promise<Texts> {
+  if (!reference?.name) return {};
+  const { data = {} } = await client.resource(secrets).get(reference.namespace ?? '', reference.name);
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]));
+}

@@ -1,0 +1,231 @@
+import { mkdir, rmdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { Pod } from '../../../api/core/v1.gen.ts';
+import { attachmentName } from '../../../api/volume-attachments.ts';
+import type { Client } from '../../../client/client.ts';
+import type { EventRecorder } from '../../../client/recorder.ts';
+import { quantityValue } from '../../../schema/quantity.ts';
+import type { Clock } from '../../../utils/clock.ts';
+import { KeyedLock } from '../../../utils/keyed-lock.ts';
+import { podUid } from '../../container/pod.ts';
+import { VolumeError } from '../util/errors.ts';
+import type { Mounter } from '../util/mounter.ts';
+import { giveToPod } from '../util/ownership.ts';
+import { ServiceAccountTokens } from '../util/tokens.ts';
+import type { Attachments } from './attachment.ts';
+import type { CsiDriver } from './driver.ts';
+import { grow, mustGrow } from './expansion.ts';
+import type { CsiPaths } from './paths.ts';
+import { driverObject, podInfo, secretData } from './pod-info.ts';
+import { type VolumeRecord, VolumeRecords } from './records.ts';
+import { type CsiSource, capabilityOf, takesGroup } from './source.ts';
+
+/** How often drivers that want to be asked again are, and volumes are looked at that may have grown. */
+const REFRESH = 60_000;
+
+export interface CsiVolumesOptions {
+  readonly client: Client;
+  readonly nodeName: string;
+  readonly drivers: { get(name: string): CsiDriver | undefined };
+  readonly attachments: Attachments;
+  readonly paths: CsiPaths;
+  readonly recorder: EventRecorder;
+  readonly mounter: Pick<Mounter, 'mountsBelow'>;
+  readonly clock: Clock;
+  readonly random?: () => number;
+}
+
+interface Identity {
+  readonly driver: string;
+  readonly handle: string;
+}
+
+type Texts = Readonly<Record<string, string>>;
+
+/** Mounts and unmounts volumes of CSI drivers. Level-triggered: what is mounted already is left as it is. */
+export class CsiVolumes {
+  readonly #options: CsiVolumesOptions;
+  readonly #records: VolumeRecords;
+  readonly #tokens: ServiceAccountTokens;
+  /** By volume: the pods of a node share its staging. */
+  readonly #lock = new KeyedLock();
+  readonly #staged = new Set<string>();
+  /** By target path: whether the driver wants to be asked again and again. */
+  readonly #published = new Map<string, boolean>();
+
+  constructor(options: CsiVolumesOptions) {
+    this.#options = options;
+    this.#records = new VolumeRecords(options.paths);
+    this.#tokens = new ServiceAccountTokens(options.client, options.clock, options.random ?? Math.random);
+  }
+
+  /** Answers with the volume's path, and when to call again. Rejects with the message of a FailedMount event. */
+  async mount(
+    pod: Pod,
+    source: CsiSource,
+    signal: AbortSignal,
+  ): Promise<{ readonly path: string; readonly refreshAt: number | undefined }> {
+    const { clock, paths } = this.#options;
+    const path = paths.target(podUid(pod), source.name, source.isBlock);
+    if (this.#published.get(path) ?? true) await this.#setUp(pod, source, path, signal);
+    const canGrow = !!source.persistent && (await this.#driver(source.driver).capabilities()).has('EXPAND_VOLUME');
+    if (canGrow && mustGrow(source)) await this.#serialize(source, () => this.#grow(pod, source, path));
+    return { path, refreshAt: canGrow || this.#published.get(path) ? clock.now() + REFRESH : undefined };
+  }
+
+  /** Takes a pod's volumes down. Nothing of the pod may use them. */
+  async unmount(podUid: string): Promise<void> {
+    for (const record of await this.#records.of(podUid)) {
+      const { driverName: driver, specVolID, volumeHandle: handle, volumeMode } = record;
+      const path = this.#options.paths.target(podUid, specVolID, volumeMode === 'Block');
+      await this.#serialize({ driver, handle }, async () => {
+        await (await this.#driverBehind(driver, path))?.unpublish(handle, path);
+        this.#published.delete(path);
+        if (volumeMode === 'Block') await removeEmpty(dirname(path));
+        if (record.volumeLifecycleMode === 'Persistent') await this.#unstage(podUid, record);
+        await this.#records.remove(podUid, record);
+      });
+    }
+    this.#tokens.forget(podUid);
+  }
+
+  async #setUp(pod: Pod, source: CsiSource, path: string, signal: AbortSignal): Promise<void> {
+    const { attachments, client, nodeName } = this.#options;
+    const { driver, handle, isBlock, name, persistent } = source;
+    const about = await driverObject(client, source);
+    const isAttached = !!persistent && (about?.spec.attachRequired ?? true);
+    const record: VolumeRecord = {
+      specVolID: name,
+      volumeHandle: handle,
+      driverName: driver,
+      nodeName,
+      attachmentID: isAttached ? attachmentName(driver, handle, nodeName) : '',
+      volumeLifecycleMode: persistent ? 'Persistent' : 'Ephemeral',
+      volumeMode: isBlock ? 'Block' : 'Filesystem',
+    };
+    // From now on the volume is in use, whatever happens.
+    await this.#serialize(source, () => this.#records.write(podUid(pod), record));
+    const context = isAttached ? await attachments.wait(driver, handle, signal) : {};
+    await this.#serialize(source, async () => {
+      const staging = await this.#stage(pod, source, context).catch((error: unknown) => {
+        throw new VolumeError(isBlock ? 'MapVolume.SetUpDevice' : 'MountVolume.MountDevice', name, error);
+      });
+      await this.#publish(pod, source, { context, staging, path, about }).catch((error: unknown) => {
+        throw new VolumeError(isBlock ? 'MapVolume.MapPodDevice' : 'MountVolume.SetUp', name, error);
+      });
+      this.#published.set(path, about?.spec.requiresRepublish ?? false);
+    });
+  }
+
+  /** Makes a volume ready for all pods of the node. Answers with its path; "" where the driver knows no such thing. */
+  async #stage(pod: Pod, source: CsiSource, publishContext: Texts): Promise<string> {
+    const { client, paths } = this.#options;
+    const { attributes, driver: driverName, handle, isBlock, name, persistent, stageSecret } = source;
+    const driver = this.#driver(driverName);
+    const capabilities = await driver.capabilities();
+    if (!persistent || !capabilities.has('STAGE_UNSTAGE_VOLUME')) return '';
+    const path = paths.staging(driverName, handle, name, isBlock);
+    if (this.#staged.has(path)) return path;
+    await mkdir(path, { recursive: true, mode: 0o750 });
+    await driver.stage({
+      volumeId: handle,
+      publishContext,
+      stagingTargetPath: path,
+      volumeCapability: capabilityOf(source, capabilities, pod.spec.securityContext?.fsGroup),
+      secrets: await secretData(client, stageSecret),
+      volumeContext: attributes,
+    });
+    this.#staged.add(path);
+    return path;
+  }
+
+  async #publish(
+    pod: Pod,
+    source: CsiSource,
+    {
+      context,
+      staging,
+      path,
+      about,
+    }: {
+      readonly context: Texts;
+      readonly staging: string;
+      readonly path: string;
+      readonly about: Awaited<ReturnType<typeof driverObject>>;
+    },
+  ): Promise<void> {
+    const driver = this.#driver(source.driver);
+    const capabilities = await driver.capabilities();
+    const info = about && (await podInfo(pod, !source.persistent, about, this.#tokens));
+    await mkdir(dirname(path), { recursive: true, mode: 0o750 });
+    await driver.publish({
+      volumeId: source.handle,
+      publishContext: context,
+      stagingTargetPath: staging,
+      targetPath: path,
+      volumeCapability: capabilityOf(source, capabilities, pod.spec.securityContext?.fsGroup),
+      readonly: source.readOnly,
+      secrets: { ...(await secretData(this.#options.client, source.publishSecret)), ...info?.secrets },
+      volumeContext: { ...source.attributes, ...info?.attributes },
+    });
+    if (takesGroup(source, about) && !capabilities.has('VOLUME_MOUNT_GROUP')) await giveToPod(pod, path);
+  }
+
+  /** When the last pod of the node has left a volume, the node does. */
+  async #unstage(podUid: string, record: VolumeRecord): Promise<void> {
+    const { attachments, paths } = this.#options;
+    const { attachmentID, driverName, specVolID, volumeHandle, volumeMode } = record;
+    const others = await this.#records.all(podUid);
+    if (others.some((other) => other.driverName === driverName && other.volumeHandle === volumeHandle)) return;
+    const path = paths.staging(driverName, volumeHandle, specVolID, volumeMode === 'Block');
+    const driver = await this.#driverBehind(driverName, path);
+    if ((await driver?.capabilities())?.has('STAGE_UNSTAGE_VOLUME')) await driver?.unstage(volumeHandle, path);
+    this.#staged.delete(path);
+    await removeEmpty(path);
+    if (volumeMode !== 'Block') await removeEmpty(dirname(path));
+    if (attachmentID) await attachments.release(driverName, volumeHandle);
+  }
+
+  #grow(pod: Pod, source: CsiSource, path: string): Promise<void> {
+    const { client, paths } = this.#options;
+    const { driver: driverName, expandSecret, handle, isBlock, name, persistent } = source;
+    const capacity = persistent?.volume.spec.capacity?.storage ?? '0';
+    return grow(this.#options, pod, source, async () => {
+      const driver = this.#driver(driverName);
+      const capabilities = await driver.capabilities();
+      await driver.expand({
+        volumeId: handle,
+        volumePath: path,
+        stagingTargetPath: capabilities.has('STAGE_UNSTAGE_VOLUME')
+          ? paths.staging(driverName, handle, name, isBlock)
+          : '',
+        capacityRange: { requiredBytes: String(quantityValue(capacity)) },
+        volumeCapability: capabilityOf(source, capabilities, pod.spec.securityContext?.fsGroup),
+        secrets: await secretData(client, expandSecret),
+      });
+    });
+  }
+
+  #driver(name: string): CsiDriver {
+    const driver = this.#options.drivers.get(name);
+    if (driver) return driver;
+    throw new Error(`kubernetes.io/csi: driver name ${name} not found in the list of registered CSI drivers`);
+  }
+
+  /** The driver of what may be mounted; undefined where it is gone, or never came, and holds up no pod. */
+  async #driverBehind(name: string, path: string): Promise<CsiDriver | undefined> {
+    const { drivers, mounter } = this.#options;
+    return drivers.get(name) ?? ((await mounter.mountsBelow(path)).length > 0 ? this.#driver(name) : undefined);
+  }
+
+  #serialize<T>({ driver, handle }: Identity, work: () => Promise<T>): Promise<T> {
+    return this.#lock.run(`${driver}^${handle}`, work);
+  }
+}
+
+/** What a driver has left there is its own. */
+async function removeEmpty(dir: string): Promise<void> {
+  await rmdir(dir).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ENOENT' && error.code !== 'ENOTEMPTY') throw error;
+  });
+}

@@ -1,0 +1,31 @@
+import { quote } from '../../../schema/quote.ts';
+import { rpcMessage } from '../../util/grpc.ts';
+
+const unable = (volume: string, unattached: string, unresolved: string, why: string) =>
+  `Unable to attach or mount volumes: unmounted volumes=[${volume}], unattached volumes=[${unattached}], failed to process volumes=[${unresolved}]: ${why}`;
+
+/** The pod's volumes are not all known; the message is that of a FailedMount event. */
+export class UnresolvedVolumeError extends Error {
+  constructor(volume: string, why: string) {
+    super(unable(volume, '', volume, why));
+    this.name = 'UnresolvedVolumeError';
+  }
+}
+
+/** In the same words: nobody has attached the volume to the node. */
+export const notAttached = (volume: string): Error =>
+  new Error(unable(volume, volume, '', 'context deadline exceeded'));
+
+/** A step for one volume went wrong, in the words of a FailedMount event. */
+export class VolumeError extends Error {
+  constructor(step: string, volume: string, cause: unknown) {
+    super(`${step} failed for volume ${quote(volume)} : ${rpcMessage(cause)}`);
+    this.name = 'VolumeError';
+  }
+}
+
+export const noPlugin = (volume: string): Error =>
+  new UnresolvedVolumeError(
+    volume,
+    `failed to get Plugin from volumeSpec for volume ${quote(volume)} err=no volume plugin matched`,
+  );

@@ -1,0 +1,40 @@
+import { mount, unmountBelow } from '../../../utils/mount.ts';
+import { canonicalPath, mountsBelow } from '../../../utils/mount-table.ts';
+import type { SnapshotMount } from '../../cri/types.ts';
+
+/** The mount operations that volumes need. */
+export interface Mounter {
+  /** Mount points at and below `dir`. They start with `dir` as it is given, even if it contains symlinks. */
+  mountsBelow(dir: string): Promise<readonly string[]>;
+  /** `size` in bytes. */
+  tmpfs(target: string, size: number): Promise<void>;
+  bind(source: string, target: string): Promise<void>;
+  /** Mounts a snapshot of an image's layers, read-only and noexec. */
+  image(snapshot: SnapshotMount, target: string): Promise<void>;
+  /** Unmounts everything at and below `target`. */
+  unmount(target: string): Promise<void>;
+}
+
+/** Needs root. */
+export const systemMounter: Mounter = {
+  async mountsBelow(dir) {
+    const real = await canonicalPath(dir);
+    return (await mountsBelow(real)).map(({ point }) => dir + point.slice(real.length));
+  },
+  async tmpfs(target, size) {
+    const mountWith = (options: string) => mount('-t', 'tmpfs', '-o', options, 'tmpfs', target);
+    // Secrets must not reach a swap device. Kernels before 6.4 and user namespaces reject noswap.
+    await mountWith(`size=${size},noswap`).catch(() => mountWith(`size=${size}`));
+  },
+  bind: (source, target) => mount('--bind', source, target),
+  async image({ type, source, options }, target) {
+    if (type === 'bind') {
+      await mount('--bind', source, target);
+      await mount('-o', 'remount,bind,ro,noexec', target);
+      return;
+    }
+    const all = [...options.filter((option) => option !== 'rw' && option !== 'ro'), 'ro', 'noexec'];
+    await mount('-t', type, '-o', all.join(','), source, target);
+  },
+  unmount: (target) => unmountBelow(target),
+};

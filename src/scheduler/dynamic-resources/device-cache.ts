@@ -1,0 +1,161 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import {
+  type AllocationResult,
+  type DeviceClass,
+  deviceclasses,
+  type ResourceClaim,
+  resourceclaims,
+  resourceslices,
+} from '../../api/resource/v1.gen.ts';
+import { isForExtendedResources } from '../../api/resource-claims.ts';
+import { AssumeCache } from '../../client/assume-cache.ts';
+import type { Informer, InformerFactory } from '../../client/informer.ts';
+import { keyOf } from '../../client/store.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import type { OnEvent } from '../cache/volume-cache.ts';
+import { Watchers } from '../cache/watchers.ts';
+import { AllocatedDevices } from './allocated-devices.ts';
+import { classesByResource } from './extended-resources.ts';
+import { claimsOf } from './pod-claims.ts';
+import { ResourcePools } from './pools.ts';
+
+const BY_POD = 'pod with extended resources';
+
+/** What the scheduler knows of devices, with what it has just given away itself. */
+export class DeviceCache {
+  readonly claims: AssumeCache<ResourceClaim>;
+  readonly pools = new ResourcePools();
+  readonly allocated = new AllocatedDevices();
+  /** Who waits for something to become of a claim, by its key. */
+  readonly watchers = new Watchers();
+  readonly hasSynced: Promise<unknown>;
+  readonly #classes: Informer<DeviceClass>;
+  #byResource: ReadonlyMap<string, DeviceClass> | undefined;
+  /** Devices of claims whose status does not say so yet, by the claim's uid. */
+  readonly #reserved = new Map<string, AllocationResult>();
+  readonly #onEvent: OnEvent;
+  readonly #removeHandlers: (() => void)[];
+
+  constructor(informers: InformerFactory, onEvent: OnEvent) {
+    this.#onEvent = onEvent;
+    const claims = informers.informer(resourceclaims).addIndex(BY_POD, podOfExtendedResources);
+    // Before the handler below, so that it sees what is new.
+    this.claims = new AssumeCache(claims);
+    this.#classes = informers.informer(deviceclasses);
+    const slices = informers.informer(resourceslices);
+    this.#removeHandlers = [
+      claims.addHandler({
+        onAdd: (claim) => this.#onClaim(undefined, claim),
+        onUpdate: (before, claim) => this.#onClaim(before, claim),
+        onDelete: (claim) => {
+          this.#account(claim);
+          this.watchers.wake(keyOf(claim));
+          // As if it had lost its devices first.
+          if (claim.status.allocation) this.#onEvent('ResourceClaim/Update');
+        },
+      }),
+      slices.addHandler({
+        onAdd: (slice) => {
+          this.pools.set(slice);
+          onEvent('ResourceSlice/Add');
+        },
+        onUpdate: (before, slice) => {
+          // A slice does not change its pool, but may have been made anew under its name.
+          this.pools.delete(before);
+          this.pools.set(slice);
+          onEvent('ResourceSlice/Update');
+        },
+        onDelete: (slice) => this.pools.delete(slice),
+      }),
+      this.#classes.addHandler({
+        onAdd: () => this.#onClass('DeviceClass/Add'),
+        onUpdate: () => this.#onClass('DeviceClass/Update'),
+        onDelete: () => {
+          this.#byResource = undefined;
+        },
+      }),
+    ];
+    this.hasSynced = Promise.all([claims, slices, this.#classes].map((informer) => informer.hasSynced));
+  }
+
+  classNamed(name: string): DeviceClass | undefined {
+    return this.#classes.store.get('', name);
+  }
+
+  /** The class whose devices are given to who asks for an extended resource. */
+  classFor(resource: string): DeviceClass | undefined {
+    this.#byResource ??= classesByResource(this.#classes.store.list());
+    return this.#byResource.get(resource);
+  }
+
+  /** The claim that was made for a pod's extended resources, if there is one. */
+  extendedClaimOf({ metadata }: Pod): ResourceClaim | undefined {
+    return this.claims.byIndex(BY_POD, metadata.uid)[0];
+  }
+
+  claimsOf(pod: Pod): readonly ResourceClaim[] | string {
+    return claimsOf(pod, (namespace, name) => this.claims.get(namespace, name));
+  }
+
+  /** The devices are the claim's from now on, though nobody else knows yet. */
+  reserve({ metadata }: ResourceClaim, allocation: AllocationResult): void {
+    this.#reserved.set(metadata.uid, allocation);
+    this.allocated.set(metadata.uid, allocation);
+  }
+
+  isReserved({ metadata }: ResourceClaim): boolean {
+    return this.#reserved.has(metadata.uid);
+  }
+
+  /** The status of a claim says it now. It may have been reserved under another uid, before it was made. */
+  settle(claim: ResourceClaim, { metadata }: ResourceClaim): void {
+    this.claims.assume(claim);
+    this.#reserved.delete(metadata.uid);
+    this.#account(claim);
+    if (metadata.uid !== claim.metadata.uid) this.allocated.set(metadata.uid, undefined);
+  }
+
+  /** The claim does not get the devices after all: others may have them. */
+  release(claim: ResourceClaim): void {
+    if (!this.#reserved.delete(claim.metadata.uid)) return;
+    this.#account(claim);
+    this.#onEvent('ResourceClaim/Update');
+  }
+
+  stop(): void {
+    for (const remove of this.#removeHandlers) remove();
+    this.claims.stop();
+  }
+
+  #onClaim(before: ResourceClaim | undefined, claim: ResourceClaim): void {
+    if (before && before.metadata.uid !== claim.metadata.uid) this.allocated.set(before.metadata.uid, undefined);
+    this.#account(claim);
+    this.watchers.wake(keyOf(claim));
+    this.#onEvent(before ? 'ResourceClaim/Update' : 'ResourceClaim/Add', (pod) => this.#helps(pod, before, claim));
+  }
+
+  #account({ metadata: { uid, namespace = '', name } }: ResourceClaim): void {
+    const current = this.claims.get(namespace, name);
+    const written = current?.metadata.uid === uid ? current.status.allocation : undefined;
+    this.allocated.set(uid, this.#reserved.get(uid) ?? written);
+  }
+
+  #onClass(event: 'DeviceClass/Add' | 'DeviceClass/Update'): void {
+    this.#byResource = undefined;
+    this.#onEvent(event);
+  }
+
+  /** Whether a change of a claim may help a pod that could not have its devices. */
+  #helps(pod: Pod, before: ResourceClaim | undefined, claim: ResourceClaim): boolean {
+    const claims = this.claimsOf(pod);
+    if (typeof claims === 'string') return false;
+    if (before?.status.allocation && !claim.status.allocation) return true;
+    const isOwn = claims.some(({ metadata }) => metadata.uid === claim.metadata.uid);
+    return isOwn && (!before || !deepEqual(before.status, claim.status));
+  }
+}
+
+const podOfExtendedResources = (claim: ResourceClaim): string[] =>
+  isForExtendedResources(claim)
+    ? (claim.metadata.ownerReferences ?? []).filter(({ controller }) => controller).map(({ uid }) => uid)
+    : [];

@@ -1,0 +1,156 @@
+import type { Pod } from '../api/core/v1.gen.ts';
+import { Heap } from '../utils/heap.ts';
+import type { Binder } from './binder.ts';
+import type { Cache } from './cache/cache.ts';
+import type { Extenders } from './extenders/extenders.ts';
+import type { FailureHandler } from './failure-handler.ts';
+import type { SchedulerMetrics } from './framework/metrics.ts';
+import type { QueuedPodInfo } from './framework/types.ts';
+import type { SchedulingQueue } from './queue/scheduling-queue.ts';
+import type { ExtenderAnswers } from './runtime/extender-answers.ts';
+import type { Attempt, Framework, Unplaceable } from './runtime/framework.ts';
+
+export interface ExtenderSchedulingOptions {
+  readonly extenders: Extenders;
+  readonly cache: Cache;
+  readonly queue: SchedulingQueue;
+  readonly binder: Binder;
+  readonly failures: FailureHandler;
+  readonly metrics: SchedulerMetrics | undefined;
+  /** The order of the queue. */
+  readonly less: (a: QueuedPodInfo, b: QueuedPodInfo) => boolean;
+  /** The pod as it is now; undefined where it needs no node any more. */
+  readonly pending: (pod: Pod) => Pod | undefined;
+  /** Takes work that the scheduler waits for when it stops. */
+  readonly track: (work: Promise<void>) => void;
+}
+
+/** How often extenders are asked in one attempt, where other pods keep taking the nodes that they accept. */
+const MOST_ROUNDS = 3;
+
+interface GroupSteps {
+  /** Takes the pods from the queue, when it is the group's turn. */
+  members(): readonly QueuedPodInfo[];
+  /** One of these two is called with the pods that still need a node, if there are any. */
+  place(items: readonly QueuedPodInfo[], answers: ReadonlyMap<Pod, ExtenderAnswers>): void;
+  fail(items: readonly QueuedPodInfo[], error: unknown): void;
+}
+
+interface Cycle {
+  readonly item: QueuedPodInfo;
+  run(): Promise<void>;
+}
+
+/**
+ * The scheduling cycles of pods that extenders are interested in. They run one at a time, as extenders expect, while other
+ * pods are placed. So the cache changes during a call, and the node is chosen after the last one: by a whole cycle without I/O,
+ * in which the answers are one more plugin.
+ */
+export class ExtenderScheduling {
+  readonly #options: ExtenderSchedulingOptions;
+  readonly #waiting: Heap<Cycle>;
+  #isRunning = false;
+  #isStopped = false;
+
+  constructor(options: ExtenderSchedulingOptions) {
+    this.#options = options;
+    this.#waiting = new Heap(
+      (a, b) => options.less(a.item, b.item),
+      ({ item }) => item.pod.metadata.uid,
+    );
+  }
+
+  get extenders(): Extenders {
+    return this.#options.extenders;
+  }
+
+  /** The pod was popped from the queue. */
+  schedule(item: QueuedPodInfo, profile: Framework): void {
+    this.#enqueue(item, async () => {
+      const attempt = { item, profile, began: performance.now() };
+      try {
+        if (this.#goesOn(item)) await this.#place(attempt);
+      } catch (error) {
+        if (this.#goesOn(item)) this.#options.failures.retry(attempt, error);
+      }
+    });
+  }
+
+  /** Asks about each pod of a group before any is placed, since the group's cycle cannot wait. */
+  scheduleGroup(first: QueuedPodInfo, profile: Framework, { members, place, fail }: GroupSteps): void {
+    this.#enqueue(first, async () => {
+      const items = members();
+      const withPending = (then: (left: readonly QueuedPodInfo[]) => void) => {
+        const left = items.filter((item) => this.#goesOn(item));
+        if (left.length > 0) then(left);
+      };
+      const answers = new Map<Pod, ExtenderAnswers>();
+      try {
+        for (const { pod, info } of items) {
+          if (this.extenders.areInterested(pod))
+            answers.set(info.pod, await this.extenders.ask(pod, profile.possibleNodes(info)));
+        }
+        withPending((left) => place(left, answers));
+      } catch (error) {
+        withPending((left) => fail(left, error));
+      }
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.extenders.close();
+  }
+
+  #enqueue(item: QueuedPodInfo, run: Cycle['run']): void {
+    this.#waiting.push({ item, run });
+    if (!this.#isRunning) this.#options.track(this.#runAll());
+  }
+
+  async #runAll(): Promise<void> {
+    this.#isRunning = true;
+    for (let cycle = this.#waiting.pop(); cycle && !this.#isStopped; cycle = this.#waiting.pop()) {
+      await cycle.run();
+      // A cycle without feasible nodes calls nobody, and a thousand of them must not hold up the process.
+      await new Promise(setImmediate);
+    }
+    this.#isRunning = false;
+  }
+
+  async #place(attempt: Attempt): Promise<void> {
+    const { cache, binder, metrics } = this.#options;
+    const { item, profile, began } = attempt;
+    // Where room was made for it, it is looked for first.
+    let only = cache.nominatedNode(item.pod.metadata.uid);
+    for (let round = 1; round <= MOST_ROUNDS; round++) {
+      const answers = await this.extenders.ask(item.pod, profile.feasibleNodes(item.info, only));
+      if (!this.#goesOn(item)) return;
+      const decision = profile.decideWith(answers, item.info);
+      if (decision.node || (!only && answers.accepted.length === 0)) {
+        metrics?.chosen(performance.now() - began);
+        return decision.node ? binder.begin(attempt, decision.cycle) : this.#preempt(attempt, decision);
+      }
+      only = undefined;
+    }
+    throw new Error('the nodes that extenders accepted were no longer feasible when they had answered');
+  }
+
+  async #preempt(attempt: Attempt, decision: Unplaceable): Promise<void> {
+    const { item, profile } = attempt;
+    let result = profile.findRoom(item.info, decision);
+    const { review } = result;
+    if (review && this.extenders.reviewPreemption(item.pod)) {
+      const agreed = await this.extenders.preempt(item.pod, review.candidates);
+      if (!this.#goesOn(item)) return;
+      result = review.choose(agreed);
+    }
+    this.#options.failures.makeRoom(attempt, decision.failure, result);
+  }
+
+  /** False ends the attempt: the pod was bound or deleted meanwhile, or the scheduler stopped. */
+  #goesOn({ pod }: QueuedPodInfo): boolean {
+    if (!this.#isStopped && this.#options.pending(pod)) return true;
+    this.#options.queue.done(pod.metadata.uid);
+    return false;
+  }
+}

@@ -1,0 +1,172 @@
+import { getOrMake } from '../../utils/get-or-make.ts';
+import { exponential, type Histogram, labelText, type Registry, Values } from '../../utils/metrics.ts';
+import type { QueuedPodInfo } from './types.ts';
+
+/** The parts in which pods wait, as kube-scheduler names them. */
+export type QueueName = 'active' | 'backoff' | 'unschedulable' | 'gated';
+export type AttemptResult = 'scheduled' | 'unschedulable' | 'error';
+export type GroupResult = 'scheduled' | 'unschedulable' | 'waiting_on_preemption' | 'error';
+export type ExtensionPoint = 'PreFilter' | 'Filter' | 'Score' | 'Bind';
+
+/** In seconds, kube-scheduler's. */
+const attemptBounds = exponential(0.001, 2, 15);
+const sliBounds = exponential(0.01, 2, 20);
+const pointBounds = exponential(0.0001, 2, 12);
+/** So many attempts and more are counted as one number. */
+const MOST_ATTEMPTS = 15;
+
+/** Writing labels out costs more than choosing a node. For arguments that have few values. */
+function memoized<K, V>(make: (key: K) => V): (key: K) => V {
+  const made = new Map<K, V>();
+  return (key) => getOrCreate(made, key, make);
+}
+
+/** What the scheduler does, under kube-scheduler's names. Milliseconds come in, seconds go out. */
+export class SchedulerMetrics {
+  readonly #attempts: Values;
+  readonly #duration: Histogram;
+  readonly #points: Histogram;
+  readonly #sli: Histogram;
+  readonly #tries: Histogram;
+  readonly #incoming: Values;
+  readonly #algorithm: Histogram;
+  readonly #preemptions: Values;
+  readonly #victims: Histogram;
+  readonly #groupAttempts: Values;
+  readonly #groupDuration: Histogram;
+  readonly #incomingOf = memoized((queue: QueueName) =>
+    memoized((event: string) => this.#incoming.of(labelText({ event, queue }))),
+  );
+  readonly #sliOf = memoized((attempts: number) =>
+    this.#sli.of(labelText({ attempts: attempts === MOST_ATTEMPTS ? `${attempts}+` : attempts })),
+  );
+
+  constructor(registry: Registry, pending: () => Readonly<Record<QueueName, number>>) {
+    this.#attempts = registry.counter(
+      'scheduler_schedule_attempts_total',
+      '[STABLE] Attempts to schedule pods, by what came of them.',
+    );
+    this.#duration = registry.histogram(
+      'scheduler_scheduling_attempt_duration_seconds',
+      '[STABLE] Seconds that attempts took, from the choice of a node to its binding.',
+      attemptBounds,
+    );
+    this.#algorithm = registry.histogram(
+      'scheduler_scheduling_algorithm_duration_seconds',
+      '[ALPHA] Seconds that the choice of a node took.',
+      attemptBounds,
+    );
+    this.#points = registry.histogram(
+      'scheduler_framework_extension_point_duration_seconds',
+      '[STABLE] Seconds that all plugins of an extension point took.',
+      pointBounds,
+    );
+    this.#sli = registry.histogram(
+      'scheduler_pod_scheduling_sli_duration_seconds',
+      '[BETA] Seconds from when a pod could be scheduled to its node.',
+      sliBounds,
+    );
+    this.#tries = registry.histogram(
+      'scheduler_pod_scheduling_attempts',
+      '[STABLE] Attempts that pods took that have a node.',
+      exponential(1, 2, 5),
+    );
+    this.#incoming = registry.counter(
+      'scheduler_queue_incoming_pods_total',
+      '[STABLE] Pods that came into a queue, by what brought them.',
+    );
+    this.#preemptions = registry.counter('scheduler_preemption_attempts_total', '[STABLE] Attempts to make room.');
+    this.#preemptions.set('', 0);
+    this.#victims = registry.histogram(
+      'scheduler_preemption_victims',
+      '[STABLE] Pods that had to go from a node for another one.',
+      exponential(1, 2, 7),
+    );
+    this.#groupAttempts = registry.counter(
+      'scheduler_podgroup_schedule_attempts_total',
+      '[ALPHA] Attempts to schedule pod groups, by what came of them.',
+    );
+    this.#groupDuration = registry.histogram(
+      'scheduler_podgroup_scheduling_attempt_duration_seconds',
+      '[ALPHA] Seconds that attempts to schedule pod groups took.',
+      attemptBounds,
+    );
+    registry.add({
+      render(lines) {
+        const waiting = new Values('gauge', 'scheduler_pending_pods', '[STABLE] Pods that wait for a node, by queue.');
+        for (const [queue, count] of Object.entries(pending())) waiting.set(labelText({ queue }), count);
+        waiting.render(lines);
+      },
+    });
+  }
+
+  incoming(queue: QueueName, event: string): void {
+    this.#incomingOf(queue)(event).value++;
+  }
+
+  /** A node was chosen, or none was found. */
+  chosen(milliseconds: number): void {
+    this.#algorithm.observe('', milliseconds / 1000);
+  }
+
+  /** `now` as the clock of the queue has it. */
+  bound({ attempts, added }: QueuedPodInfo, now: number): void {
+    this.#tries.observe('', attempts);
+    this.#sliOf(Math.min(attempts, MOST_ATTEMPTS)).observe((now - added) / 1000);
+  }
+
+  /** Somebody looks for pods that could make room. */
+  preemption(): void {
+    this.#preemptions.add('');
+  }
+
+  /** So many have to go. */
+  preempted(victims: number): void {
+    this.#victims.observe('', victims);
+  }
+
+  group(profile: string, result: GroupResult, milliseconds: number): void {
+    const labels = labelText({ profile, result });
+    this.#groupAttempts.add(labels);
+    this.#groupDuration.observe(labels, milliseconds / 1000);
+  }
+
+  of(profile: string): ProfileMetrics {
+    return new ProfileMetrics(profile, this.#attempts, this.#duration, this.#points);
+  }
+}
+
+/** What is counted for each profile by itself. */
+export class ProfileMetrics {
+  readonly #profile: string;
+  readonly #attempts: Values;
+  readonly #duration: Histogram;
+  readonly #points: Histogram;
+  readonly #pointOf = memoized((point: ExtensionPoint) =>
+    memoized((status: string) =>
+      this.#points.of(labelText({ extension_point: point, profile: this.#profile, status })),
+    ),
+  );
+  readonly #labelsOf = memoized((result: AttemptResult) => labelText({ profile: this.#profile, result }));
+
+  constructor(profile: string, attempts: Values, duration: Histogram, points: Histogram) {
+    this.#profile = profile;
+    this.#attempts = attempts;
+    this.#duration = duration;
+    this.#points = points;
+  }
+
+  readonly point = (
+    point: ExtensionPoint,
+    milliseconds: number,
+    status: 'Success' | 'Unschedulable' | 'Error',
+  ): void => {
+    this.#pointOf(point)(status).observe(milliseconds / 1000);
+  };
+
+  attempt(result: AttemptResult, milliseconds: number): void {
+    const labels = this.#labelsOf(result);
+    this.#attempts.add(labels);
+    this.#duration.observe(labels, milliseconds / 1000);
+  }
+}

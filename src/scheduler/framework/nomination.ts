@@ -1,0 +1,15 @@
+import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import type { Handle } from './types.ts';
+
+/** Sets status.nominatedNodeName, or with null takes it away. It is only a hint to others, so this never rejects. */
+export async function writeNomination(
+  { client, log }: Pick<Handle, 'client' | 'log'>,
+  { metadata }: Pod,
+  nominatedNodeName: string | null,
+): Promise<void> {
+  const { namespace = '', name } = metadata;
+  await client
+    .resource(pods)
+    .patch(namespace, name, { type: 'merge', body: { status: { nominatedNodeName } } }, { subresource: 'status' })
+    .catch((error: unknown) => log.debug({ err: error, pod: `${namespace}/${name}` }, 'could not write a nomination'));
+}

@@ -1,0 +1,175 @@
+import { labelSelector } from '../../api/labels.ts';
+import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
+import type { NodeInfo } from '../cache/node-info.ts';
+import type { PodInfo } from '../model/pod-info.ts';
+import type { Status } from './types.ts';
+
+/** Room on a node, and whom it costs their place there. */
+export interface Candidate {
+  readonly node: NodeInfo;
+  /** The most important one first. */
+  readonly victims: readonly PodInfo[];
+  /** How many of them a disruption budget protects. */
+  readonly violations: number;
+  /** To be compared number by number: the one with less is better. */
+  readonly cost: readonly number[];
+}
+
+export function candidate(node: NodeInfo, victims: readonly PodInfo[], violations: number): Candidate {
+  return { node, victims: victims.toSorted(byImportance), violations, cost: costOf(victims, violations) };
+}
+
+export const NO_VICTIMS = 'No preemption victims found for incoming pod';
+
+/** A candidate, or why there is no room to be made on the node. */
+type Trial = Candidate | readonly string[];
+
+export interface PreemptionOptions {
+  readonly pod: PodInfo;
+  /** Nodes that refused the pod for a reason that fewer pods might do away with. */
+  readonly nodes: readonly NodeInfo[];
+  /** On how many of them a way to make room is found before the best is taken. */
+  readonly candidates: number;
+  /** Why a node would not take the pod, with the pods that it has now. */
+  readonly refusal: (node: NodeInfo) => Status | undefined;
+  readonly budgets: readonly PodDisruptionBudget[];
+  /** What was found for pods that are alike, where it depends on nothing but the node. */
+  readonly trials?: Trials;
+  /** In [0, 1). */
+  readonly random: () => number;
+}
+
+/** What trying to make room on nodes came to, for as long as they do not change. */
+export class Trials {
+  readonly #known = new WeakMap<NodeInfo, { readonly generation: number; readonly trial: Trial }>();
+
+  get(node: NodeInfo, make: () => Trial): Trial {
+    const known = this.#known.get(node);
+    if (known?.generation === node.generation) return known.trial;
+    const trial = make();
+    this.#known.set(node, { generation: node.generation, trial });
+    return trial;
+  }
+}
+
+/** How many nodes each reason spoke against. */
+export type Reasons = ReadonlyMap<string, number>;
+
+/**
+ * Where the pod would fit if pods of lower priority went, and at whose cost; and why that does not help elsewhere.
+ * In the steps of kube-scheduler's DefaultPreemption:
+ * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
+ */
+export function findCandidates(options: PreemptionOptions): {
+  readonly candidates: readonly Candidate[];
+  readonly reasons: Reasons;
+} {
+  const { pod, nodes, candidates, random } = options;
+  const first = Math.floor(random() * nodes.length);
+  const found: Candidate[] = [];
+  const reasons = new Map<string, number>();
+  // The search goes on for as long as all that was found would break a budget.
+  let keepsBudgets = false;
+  for (let i = 0; i < nodes.length && !(keepsBudgets && found.length >= candidates); i++) {
+    const node = nodes[(first + i) % nodes.length];
+    if (!node) continue;
+    // Where room is being made for this very pod, the node says something else to it than to others.
+    const trials = node.nominated.has(pod.pod.metadata.uid) ? undefined : options.trials;
+    const trial = trials ? trials.get(node, () => tryNode(node, options)) : tryNode(node, options);
+    if ('victims' in trial) {
+      found.push(trial);
+      keepsBudgets ||= trial.violations === 0 && trial.victims.length > 0;
+    } else for (const reason of trial) reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
+  }
+  return { candidates: found, reasons };
+}
+
+/** The cheapest. One without victims, a node that only an extender refused, makes no room. */
+export function bestCandidate(candidates: readonly Candidate[]): Candidate | undefined {
+  let best: Candidate | undefined;
+  for (const one of candidates) if (one.victims.length > 0 && (!best || isBetter(one, best))) best = one;
+  return best;
+}
+
+/** Takes all pods of lower priority off the node, and gives back as many as there is room for, the important ones first. */
+function tryNode(node: NodeInfo, { pod, refusal, budgets }: PreemptionOptions): Trial {
+  const priority = priorityOf(pod);
+  const lower = [...node.pods.values()].filter((other) => priorityOf(other) < priority).sort(byImportance);
+  if (lower.length === 0) return [NO_VICTIMS];
+  for (const other of lower) node.removePod(other.pod.metadata.uid);
+  const victims = new Set(lower);
+  try {
+    const refused = refusal(node);
+    if (refused) return refused.reasons;
+    const { violating, others } = byBudgets(lower, budgets);
+    const spare = (other: PodInfo): void => {
+      node.addPod(other);
+      victims.delete(other);
+      if (!refusal(node)) return;
+      node.removePod(other.pod.metadata.uid);
+      victims.add(other);
+    };
+    for (const other of [...violating, ...others]) spare(other);
+    const violations = violating.filter((other) => victims.has(other)).length;
+    return candidate(node, [...victims], violations);
+  } finally {
+    for (const other of victims) node.addPod(other);
+  }
+}
+
+/** Those that a budget protects, once it has no disruptions left, and the others; each in their order. */
+function byBudgets(
+  pods: readonly PodInfo[],
+  budgets: readonly PodDisruptionBudget[],
+): { readonly violating: readonly PodInfo[]; readonly others: readonly PodInfo[] } {
+  const violating: PodInfo[] = [];
+  const others: PodInfo[] = [];
+  const left = new Map(budgets.map((budget) => [budget, budget.status?.disruptionsAllowed ?? 0]));
+  for (const info of pods) {
+    const { metadata } = info.pod;
+    let isViolating = false;
+    for (const [budget, allowed] of left) {
+      const { selector } = budget.spec;
+      if (budget.metadata.namespace !== metadata.namespace || !metadata.labels || !selector) continue;
+      // One that selects nothing in particular protects nobody here.
+      if (!selector.matchLabels && !selector.matchExpressions) continue;
+      if (!labelSelector(selector).matches(metadata.labels)) continue;
+      // On its way out already, and counted.
+      if (budget.status?.disruptedPods?.[metadata.name]) continue;
+      left.set(budget, allowed - 1);
+      if (allowed <= 0) isViolating = true;
+    }
+    (isViolating ? violating : others).push(info);
+  }
+  return { violating, others };
+}
+
+/** Budgets broken, the most important victim, the victims' priorities, their number, and how long they have run. */
+const costOf = (victims: readonly PodInfo[], violations: number): readonly number[] => [
+  violations,
+  Math.max(...victims.map(priorityOf)),
+  // So that many victims of negative priority do not count as none.
+  victims.reduce((sum, victim) => sum + priorityOf(victim) + 2 ** 31, 0),
+  victims.length,
+  -earliestStart(victims),
+];
+
+function isBetter({ cost: a }: Candidate, { cost: b }: Candidate): boolean {
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return (a[i] ?? 0) < (b[i] ?? 0);
+  return false;
+}
+
+/** Of the most important victims. Milliseconds since the epoch. */
+function earliestStart(victims: readonly PodInfo[]): number {
+  const highest = Math.max(...victims.map(priorityOf));
+  return Math.min(...victims.filter((victim) => priorityOf(victim) === highest).map(startOf));
+}
+
+export const priorityOf = ({ priority }: PodInfo): number => priority;
+
+/** Those that do not run yet count as the youngest. */
+const startOf = ({ pod }: PodInfo): number =>
+  pod.status.startTime ? Date.parse(pod.status.startTime) : Number.MAX_SAFE_INTEGER;
+
+/** The most important first: higher priority, then who has run for longer. */
+const byImportance = (a: PodInfo, b: PodInfo): number => priorityOf(b) - priorityOf(a) || startOf(a) - startOf(b);

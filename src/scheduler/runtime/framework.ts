@@ -1,0 +1,185 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import type { EventRecorder } from '../../client/recorder.ts';
+import type { Cache } from '../cache/cache.ts';
+import type { NodeInfo } from '../cache/node-info.ts';
+import type { ProfileMetrics } from '../framework/metrics.ts';
+import type { AnyPlugin, NoRoom, Profile, QueuedPodInfo, Review, Room } from '../framework/types.ts';
+import { CycleState } from '../model/cycle-state.ts';
+import type { ClusterEvent } from '../model/events.ts';
+import type { PodInfo } from '../model/pod-info.ts';
+import { BindingCycle } from './binding-cycle.ts';
+import { type ExtenderAnswers, withAnswers } from './extender-answers.ts';
+import { Rankings } from './rankings.ts';
+import {
+  type CompiledProfile,
+  compileProfile,
+  type Decision,
+  failureMessage,
+  feasibleNodes,
+  type Rotation,
+  refuserFor,
+  schedulePod,
+} from './schedule-pod.ts';
+
+export interface FrameworkOptions {
+  readonly profile: Profile;
+  readonly cache: Cache;
+  readonly random: () => number;
+  /** Shared by all profiles. */
+  readonly rotation: Rotation;
+  /** Speaks as the profile's scheduler. */
+  readonly recorder: EventRecorder;
+  readonly metrics: ProfileMetrics | undefined;
+}
+
+/** What is known of an attempt to place a pod, from when it was taken from the queue (milliseconds of `performance`). */
+export interface Attempt {
+  readonly item: QueuedPodInfo;
+  readonly profile: Framework;
+  readonly began: number;
+}
+
+export type Unplaceable = Extract<Decision, { readonly node: undefined }>;
+
+/** What all PostFilter plugins together made of a pod; the message says why it waits. */
+export interface PostFilterResult extends Pick<NoRoom, 'message' | 'coming' | 'clearsNomination'> {
+  readonly room?: Room;
+  readonly review?: Review<PostFilterResult>;
+}
+
+/** The plugins of one profile at work: all that is decided about its pods, without I/O. */
+export class Framework {
+  readonly schedulerName: string;
+  readonly recorder: EventRecorder;
+  readonly metrics: ProfileMetrics | undefined;
+  readonly #options: FrameworkOptions;
+  readonly #compiled: CompiledProfile;
+  readonly #rankings: Rankings;
+  readonly #plugins: ReadonlyMap<string, AnyPlugin>;
+
+  constructor(options: FrameworkOptions) {
+    this.#options = options;
+    this.schedulerName = options.profile.schedulerName;
+    this.recorder = options.recorder;
+    this.metrics = options.metrics;
+    this.#compiled = compileProfile(options.profile);
+    this.#rankings = new Rankings(this.#compiled, options.cache);
+    const all = Object.values(options.profile.plugins).flat();
+    this.#plugins = new Map(all.map((plugin) => [plugin.name, plugin]));
+  }
+
+  /** Whether the first is to be scheduled before the second. */
+  less(a: QueuedPodInfo, b: QueuedPodInfo): boolean {
+    return this.#options.profile.plugins.queueSort[0]?.less?.(a, b) ?? a.timestamp < b.timestamp;
+  }
+
+  /** The plugin that says that the pod may not be looked at yet. */
+  gateOf(pod: Pod): string | undefined {
+    return this.#options.profile.plugins.preEnqueue.find((plugin) => plugin.preEnqueue?.(pod))?.name;
+  }
+
+  /** After which events a pod that a plugin refused is worth another look, by plugin; any for those not named. */
+  get events(): ReadonlyMap<string, ReadonlySet<ClusterEvent>> {
+    return new Map([...this.#plugins].flatMap(([name, { events }]) => (events ? [[name, new Set(events)]] : [])));
+  }
+
+  /** Whether what became of a pod on its node may help another one that the plugin refused. */
+  isHelpedBy(plugin: string, pod: Pod, before: Pod | undefined, after: Pod | undefined): boolean {
+    return this.#plugins.get(plugin)?.isHelpedBy?.(pod, before, after) ?? true;
+  }
+
+  /** Finds the pod a node, or says why there is none. `only`: the one that will do. */
+  decide(info: PodInfo, only?: NodeInfo): Decision {
+    const { cache, random, rotation } = this.#options;
+    const { nodes } = cache;
+    const point = this.metrics?.point;
+    if (only) return this.#decideOn(only, this.#compiled, info);
+    // Where room was made for it, it is looked for first.
+    const nominated = cache.nominatedNode(info.pod.metadata.uid);
+    if (nominated?.node) {
+      const decision = this.#decideOn(nominated, this.#compiled, info);
+      if (decision.node) return decision;
+    }
+    const best = this.#rankings.best(info, random);
+    if (best) {
+      // There is a ranking only where all plugins with a PreFilter that look further than one node have said Skip.
+      const cycle = new BindingCycle(this.#compiled, new CycleState(), info, best, ({ preFilter }) => !preFilter);
+      return { node: best, cycle };
+    }
+    return schedulePod(this.#compiled, info, nodes, rotation, random, point, cache);
+  }
+
+  /** The nodes that extenders are asked about: as many that pass all filters as would be scored. */
+  feasibleNodes(info: PodInfo, only?: NodeInfo): readonly NodeInfo[] {
+    const { cache, rotation } = this.#options;
+    if (!only) return feasibleNodes(this.#compiled, info, cache.nodes, rotation);
+    return only.node && !refuserFor(this.#compiled, info, cache.nodes)(only) ? [only] : [];
+  }
+
+  /** The same for a pod of a group: all nodes that may pass once others of the group are placed, or pods are preempted. */
+  possibleNodes(info: PodInfo): readonly NodeInfo[] {
+    const { nodes } = this.#options.cache;
+    const refusal = refuserFor(this.#compiled.perNode, info, nodes);
+    return nodes.filter((node) => refusal(node)?.code !== 'UnschedulableAndUnresolvable');
+  }
+
+  /** As `decide`, among the nodes that extenders have accepted. */
+  decideWith(answers: ExtenderAnswers, info: PodInfo, only?: NodeInfo): Decision {
+    const { cache, random } = this.#options;
+    const profile = withAnswers(this.#compiled, answers);
+    if (only) return this.#decideOn(only, profile, info);
+    return schedulePod(profile, info, cache.nodes, { next: 0 }, random, this.metrics?.point, cache);
+  }
+
+  /** Only one node is filtered, but PreFilter is shown all: it may look for pods on the others. */
+  #decideOn({ name }: NodeInfo, profile: CompiledProfile, info: PodInfo): Decision {
+    const { cache, random } = this.#options;
+    const preFilter = [
+      ...profile.preFilter,
+      { name: 'NominatedNode', preFilter: () => ({ nodeNames: new Set([name]) }) },
+    ];
+    return schedulePod({ ...profile, preFilter }, info, cache.nodes, { next: 0 }, random, this.metrics?.point, cache);
+  }
+
+  /** Asks the plugins that may make room (PostFilter), and says why the pod waits. */
+  findRoom(info: PodInfo, { failure, state }: Unplaceable): PostFilterResult {
+    const { nodes } = this.#options.cache;
+    const message = failureMessage(failure);
+    if (nodes.length === 0) return { message };
+    const { resolvable, preFilter, plugins } = failure;
+    const unplaced = {
+      nodes,
+      resolvable,
+      refusal: refuserFor(this.#compiled, info, nodes),
+      state,
+      refusedBy: preFilter === undefined ? undefined : [...plugins][0],
+      ...(this.#rankings.judgesNodesAlone(info) && { sort: info.sort }),
+    };
+    const results: (Room | NoRoom)[] = [];
+    for (const plugin of this.#compiled.postFilter) {
+      const result = plugin.postFilter(info, unplaced);
+      if ('message' in result && result.isFinal) return combine(message, [result]);
+      results.push(result);
+      if ('nominated' in result) break;
+    }
+    return combine(message, results);
+  }
+}
+
+function combine(why: string, results: readonly (Room | NoRoom)[]): PostFilterResult {
+  const at = results.findIndex(({ review }) => review);
+  const open = results[at]?.review;
+  const review: PostFilterResult['review'] = open && {
+    candidates: open.candidates,
+    choose: (agreed) => combine(why, results.with(at, open.choose(agreed))),
+  };
+  const room = results.find((result) => 'nominated' in result);
+  if (room) return { message: why, room, review };
+  const refusals = results.filter((result) => 'message' in result);
+  return {
+    message: `${why} ${refusals.flatMap(({ message }) => message || []).join(', ')}`.trimEnd(),
+    coming: refusals.find(({ coming }) => coming)?.coming,
+    clearsNomination: refusals.some(({ clearsNomination }) => clearsNomination),
+    review,
+  };
+}

@@ -1,0 +1,416 @@
+import type { NodeIndex } from '../cache/node-index.ts';
+import type { NodeInfo } from '../cache/node-info.ts';
+import type { ProfileMetrics } from '../framework/metrics.ts';
+import { priorityOf } from '../framework/preemption.ts';
+import type {
+  AnyPlugin,
+  BindPlugin,
+  FilterPlugin,
+  NamedNodes,
+  PermitPlugin,
+  PostBindPlugin,
+  PostFilterPlugin,
+  PreBindPlugin,
+  PreFilterPlugin,
+  PreScorePlugin,
+  Profile,
+  ReservePlugin,
+  ScorePlugin,
+  Status,
+} from '../framework/types.ts';
+import { CycleState } from '../model/cycle-state.ts';
+import type { PodInfo } from '../model/pod-info.ts';
+import { BindingCycle, type BindingPoints } from './binding-cycle.ts';
+
+/** Clusters up to this size are searched whole. */
+const minFeasibleNodes = 100;
+const minPercentage = 5;
+
+/**
+ * How many feasible nodes are enough: all of small clusters, `percentageOfNodesToScore` of larger ones; where that is 0, 50 %
+ * less one per 125 nodes.
+ */
+export function numFeasibleNodesToFind(nodes: number, percentageOfNodesToScore = 0): number {
+  if (nodes < minFeasibleNodes) return nodes;
+  const percentage = percentageOfNodesToScore || Math.max(50 - Math.floor(nodes / 125), minPercentage);
+  return Math.max(Math.floor((nodes * percentage) / 100), minFeasibleNodes);
+}
+
+/** A node, with what comes next for the pod; or why there is none. */
+export type Decision =
+  | { readonly node: NodeInfo; readonly cycle: BindingCycle }
+  /** With what plugins noted meanwhile. */
+  | { readonly node: undefined; readonly failure: Failure; readonly state: CycleState };
+
+/** Why no node would do. */
+export interface Failure {
+  readonly nodes: number;
+  /** How many nodes each reason kept out. */
+  readonly reasons: ReadonlyMap<string, number>;
+  readonly plugins: ReadonlySet<string>;
+  /** Nodes that might take it if they had fewer pods. */
+  readonly resolvable: readonly NodeInfo[];
+  /** What kept the pod from all nodes before any was looked at. */
+  readonly preFilter?: string;
+}
+
+/** Where the search for nodes begins, so that none is asked first every time. */
+export interface Rotation {
+  next: number;
+}
+
+/**
+ * One pod's scheduling cycle, without I/O: which nodes would take it (PreFilter, Filter), which of them is best
+ * (PreScore, Score, normalise, weights), and by chance which of the equally good ones. With an index, those that cannot
+ * take it are not looked at where that is plain.
+ */
+export function schedulePod(
+  profile: CompiledProfile,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+  rotation: Rotation,
+  random: () => number,
+  point?: ProfileMetrics['point'],
+  index?: NodeIndex,
+): Decision {
+  const began = point ? performance.now() : 0;
+  const state = new CycleState();
+  const { skipped, refusal, named } = preFilter(profile, state, pod, nodes);
+  if (refusal) {
+    point?.('PreFilter', performance.now() - began, 'Unschedulable');
+    const { reasons, plugin } = refusal;
+    const none = { nodes: nodes.length, reasons: new Map(), plugins: new Set([plugin]), resolvable: [] };
+    return { node: undefined, failure: { ...none, preFilter: reasons.join(', ') }, state };
+  }
+  const filtering = point ? performance.now() : 0;
+  point?.('PreFilter', filtering - began, 'Success');
+  const filters = profile.filter.filter((plugin) => !skipped.has(plugin.name));
+  const eligible = named ? nodesNamed(named.nodeNames, nodes, index) : nodes;
+  const few = named || !index ? undefined : fewestCandidates(filters, state, pod, index);
+  // Where nobody prefers one to another, the first will do.
+  const enough = (all: number) =>
+    profile.score.length > 0 ? numFeasibleNodesToFind(all, profile.percentageOfNodesToScore) : 1;
+  const lookAt = (some: readonly NodeInfo[]) => search(filters, state, pod, some, rotation, enough(some.length));
+  let found = few && lookAt(few);
+  // Only a look at each tells why none would do.
+  if (!found?.feasible.length) found = lookAt(eligible);
+  rotation.next %= nodes.length || 1;
+  const { feasible } = found;
+  const [only] = feasible;
+  const scoring = point ? performance.now() : 0;
+  point?.('Filter', scoring - filtering, only ? 'Success' : 'Unschedulable');
+  if (!only) return { node: undefined, failure: failureOf(found, nodes.length, named), state };
+  const decided = (node: NodeInfo): Decision => ({
+    node,
+    cycle: new BindingCycle(profile, state, pod, node, ({ name }) => !skipped.has(name)),
+  });
+  if (feasible.length === 1) return decided(only);
+  const totals = scoreNodes(scorersFor(profile, state, pod, feasible), state, pod, feasible);
+  point?.('Score', performance.now() - scoring, 'Success');
+  return decided(best(feasible, totals, random));
+}
+
+/** The first half of a cycle alone: enough nodes that would take the pod. */
+export function feasibleNodes(
+  profile: CompiledProfile,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+  rotation: Rotation,
+): readonly NodeInfo[] {
+  const state = new CycleState();
+  const { skipped, refusal, named } = preFilter(profile, state, pod, nodes);
+  if (refusal) return [];
+  const filters = profile.filter.filter(({ name }) => !skipped.has(name));
+  const eligible = named ? nodesNamed(named.nodeNames, nodes, undefined) : nodes;
+  const enough = numFeasibleNodesToFind(eligible.length, profile.percentageOfNodesToScore);
+  return search(filters, state, pod, eligible, rotation, enough).feasible;
+}
+
+interface Named extends NamedNodes {
+  /** Who named them. */
+  readonly plugins: readonly string[];
+}
+
+/** Asks each plugin what it thinks of the pod, until one refuses it. */
+export function preFilter(
+  profile: ExtensionPoints,
+  state: CycleState,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+): { readonly skipped: ReadonlySet<string>; readonly refusal?: Status; readonly named?: Named } {
+  const skipped = new Set<string>();
+  let named: Named | undefined;
+  for (const plugin of profile.preFilter) {
+    const result = plugin.preFilter(state, pod, nodes);
+    if (result === 'Skip') skipped.add(plugin.name);
+    else if (result && 'code' in result) return { skipped, refusal: result };
+    else if (result) {
+      const before = named?.nodeNames;
+      const nodeNames = before ? new Set([...result.nodeNames].filter((name) => before.has(name))) : result.nodeNames;
+      named = { nodeNames, plugins: [...(named?.plugins ?? []), plugin.name] };
+    }
+  }
+  return { skipped, ...(named && { named }) };
+}
+
+function nodesNamed(
+  names: ReadonlySet<string>,
+  nodes: readonly NodeInfo[],
+  index: NodeIndex | undefined,
+): readonly NodeInfo[] {
+  if (!index) return nodes.filter(({ name }) => names.has(name));
+  return [...names].map((name) => index.node(name)).filter((node) => node?.node !== undefined) as readonly NodeInfo[];
+}
+
+function fewestCandidates(
+  filters: readonly FilterPlugin[],
+  state: CycleState,
+  pod: PodInfo,
+  index: NodeIndex,
+): readonly NodeInfo[] | undefined {
+  let fewest: readonly NodeInfo[] | undefined;
+  for (const plugin of filters) {
+    const nodes = plugin.candidates?.(state, pod, index);
+    if (nodes && nodes.length < (fewest?.length ?? Number.POSITIVE_INFINITY)) fewest = nodes;
+  }
+  return fewest;
+}
+
+interface Found {
+  readonly feasible: readonly NodeInfo[];
+  readonly refusals: readonly Status[];
+  readonly resolvable: readonly NodeInfo[];
+  readonly evaluated: number;
+}
+
+/** Looks at nodes until there are enough that would do. */
+function search(
+  filters: readonly FilterPlugin[],
+  state: CycleState,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+  rotation: Rotation,
+  wanted: number,
+): Found {
+  const feasible: NodeInfo[] = [];
+  const refusals: Status[] = [];
+  const resolvable: NodeInfo[] = [];
+  let evaluated = 0;
+  let at = nodes.length ? rotation.next % nodes.length : 0;
+  for (; evaluated < nodes.length && feasible.length < wanted; evaluated++) {
+    const node = nodes[at] as NodeInfo;
+    if (++at === nodes.length) at = 0;
+    const status = firstRefusal(filters, state, pod, node);
+    if (!status) feasible.push(node);
+    else {
+      refusals.push(status);
+      if (status.code === 'Unschedulable') resolvable.push(node);
+    }
+  }
+  rotation.next += evaluated;
+  return { feasible, refusals, resolvable, evaluated };
+}
+
+/** Says why a node would not take the pod, as things are whenever it is asked. */
+export function refuserFor(
+  profile: ExtensionPoints,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+): (node: NodeInfo) => Status | undefined {
+  const state = new CycleState();
+  const { skipped, refusal } = preFilter(profile, state, pod, nodes);
+  if (refusal) return () => refusal;
+  const filters = profile.filter.filter(({ name }) => !skipped.has(name));
+  return (node) => firstRefusal(filters, state, pod, node);
+}
+
+/**
+ * Why the node will not do. Where room is being made on it for others, there must be room beside them, unless they are
+ * less important; and without them too, since they may not come.
+ */
+export function firstRefusal(
+  filters: readonly FilterPlugin[],
+  state: CycleState,
+  pod: PodInfo,
+  node: NodeInfo,
+): Status | undefined {
+  const beside = node.nominated.size > 0 ? refusalBesideNominated(filters, state, pod, node) : undefined;
+  return beside ?? refusalAlone(filters, state, pod, node);
+}
+
+function refusalBesideNominated(
+  filters: readonly FilterPlugin[],
+  state: CycleState,
+  pod: PodInfo,
+  node: NodeInfo,
+): Status | undefined {
+  const coming = [...node.nominated.values()].filter(
+    (other) => priorityOf(other) >= priorityOf(pod) && other.pod.metadata.uid !== pod.pod.metadata.uid,
+  );
+  for (const other of coming) node.addPod(other);
+  try {
+    return coming.length > 0 ? refusalAlone(filters, state, pod, node) : undefined;
+  } finally {
+    for (const other of coming) node.removePod(other.pod.metadata.uid);
+  }
+}
+
+function refusalAlone(
+  filters: readonly FilterPlugin[],
+  state: CycleState,
+  pod: PodInfo,
+  node: NodeInfo,
+): Status | undefined {
+  for (let i = 0; i < filters.length; i++) {
+    const status = filters[i]?.filter(state, pod, node);
+    if (status) return status;
+  }
+  return undefined;
+}
+
+/** The plugins that have something to say about which nodes will do; none of them refuses all at once. */
+export function filtersFor(
+  profile: ExtensionPoints,
+  state: CycleState,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+): readonly FilterPlugin[] {
+  const { skipped } = preFilter(profile, state, pod, nodes);
+  return profile.filter.filter(({ name }) => !skipped.has(name));
+}
+
+/** The plugins that have something to say about which of the nodes is best. */
+export function scorersFor(
+  profile: ExtensionPoints,
+  state: CycleState,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+  sizes?: readonly number[],
+): readonly Scorer[] {
+  const skipped = new Set<string>();
+  for (const plugin of profile.preScore)
+    if (plugin.preScore(state, pod, nodes, sizes) === 'Skip') skipped.add(plugin.name);
+  return profile.score.filter(({ plugin }) => !skipped.has(plugin.name));
+}
+
+/** The weighted sum of the plugins' scores, by position in `nodes`. */
+export function scoreNodes(
+  scorers: readonly Scorer[],
+  state: CycleState,
+  pod: PodInfo,
+  nodes: readonly NodeInfo[],
+): Float64Array {
+  const totals = new Float64Array(nodes.length);
+  const scores = new Float64Array(nodes.length);
+  for (const { plugin, weight } of scorers) {
+    plugin.score(state, pod, nodes, scores);
+    plugin.normalize?.(scores);
+    for (let i = 0; i < totals.length; i++) totals[i] = (totals[i] ?? 0) + weight * (scores[i] ?? 0);
+  }
+  return totals;
+}
+
+/** The node with the highest total; each of several has the same chance. */
+function best(nodes: readonly NodeInfo[], totals: Float64Array, random: () => number): NodeInfo {
+  let most = Number.NEGATIVE_INFINITY;
+  let equals = 0;
+  for (let i = 0; i < totals.length; i++) {
+    const total = totals[i] ?? 0;
+    if (total === most) equals++;
+    else if (total > most) {
+      most = total;
+      equals = 1;
+    }
+  }
+  let left = Math.floor(random() * equals);
+  let chosen = 0;
+  while (chosen < totals.length && (totals[chosen] !== most || left-- > 0)) chosen++;
+  const node = nodes[chosen];
+  if (!node) throw new RangeError('no node to choose from');
+  return node;
+}
+
+function failureOf({ refusals, resolvable, evaluated }: Found, nodes: number, named: Named | undefined): Failure {
+  const reasons = new Map<string, number>();
+  const plugins = new Set<string>(named?.plugins);
+  // Plugins share their statuses, so that most come in long runs.
+  let run = 0;
+  refusals.forEach((status, i) => {
+    run++;
+    if (status === refusals[i + 1]) return;
+    plugins.add(status.plugin);
+    for (const reason of status.reasons) reasons.set(reason, (reasons.get(reason) ?? 0) + run);
+    run = 0;
+  });
+  if (named && nodes > evaluated)
+    reasons.set(`node(s) didn't satisfy plugin(s) [${named.plugins.join(' ')}]`, nodes - evaluated);
+  return { nodes, reasons, plugins, resolvable };
+}
+
+/** Why the one node that was chosen will not do after all. */
+export const refusedByOne = ({ reasons, plugin }: Status): Failure => ({
+  nodes: 1,
+  reasons: new Map(reasons.map((reason) => [reason, 1])),
+  plugins: new Set([plugin]),
+  resolvable: [],
+});
+
+/** `0/5 nodes are available: 2 Insufficient cpu, 3 node(s) had untolerated taint(s).` */
+export function failureMessage({ nodes, reasons, preFilter }: Failure): string {
+  if (nodes === 0) return 'no nodes available to schedule pods';
+  // Sorted as text, as Kubernetes sorts them: "10 ..." before "2 ...".
+  const parts = preFilter ? [preFilter] : [...reasons].map(([reason, count]) => `${count} ${reason}`).sort();
+  return `0/${nodes} nodes are available:${parts.length > 0 ? ` ${parts.join(', ')}.` : ''}`;
+}
+
+/** Plugins by what they are asked for each pod. */
+export interface ExtensionPoints {
+  readonly preFilter: readonly PreFilterPlugin[];
+  readonly filter: readonly FilterPlugin[];
+  readonly preScore: readonly PreScorePlugin[];
+  readonly score: readonly Scorer[];
+}
+
+export interface CompiledProfile extends ExtensionPoints, BindingPoints {
+  readonly percentageOfNodesToScore: number;
+  readonly postFilter: readonly PostFilterPlugin[];
+  /** Those that look at one node at a time, those that look further and tell classes of nodes, and all but the first. */
+  readonly perNode: ExtensionPoints;
+  readonly byClass: ExtensionPoints;
+  readonly others: readonly AnyPlugin[];
+}
+
+export interface Scorer {
+  readonly plugin: ScorePlugin;
+  readonly weight: number;
+}
+
+export function compileProfile({ plugins, weights, percentageOfNodesToScore }: Profile): CompiledProfile {
+  const those = (keep: (plugin: AnyPlugin) => boolean): ExtensionPoints => ({
+    preFilter: plugins.preFilter.filter(keep).filter((p): p is PreFilterPlugin => p.preFilter !== undefined),
+    filter: plugins.filter.filter(keep).filter((p): p is FilterPlugin => p.filter !== undefined),
+    preScore: plugins.preScore.filter(keep).filter((p): p is PreScorePlugin => p.preScore !== undefined),
+    score: plugins.score
+      .filter(keep)
+      .filter((p): p is ScorePlugin => p.score !== undefined)
+      .map((plugin) => ({ plugin, weight: weights[plugin.name] ?? 1 })),
+  });
+  const choosing = new Set([...plugins.preFilter, ...plugins.filter, ...plugins.score]);
+  return {
+    ...those(() => true),
+    percentageOfNodesToScore,
+    postFilter: plugins.postFilter.filter((p): p is PostFilterPlugin => p.postFilter !== undefined),
+    reserve: plugins.reserve.filter((p): p is ReservePlugin => p.reserve !== undefined),
+    permit: plugins.permit.filter((p): p is PermitPlugin => p.permit !== undefined),
+    preBind: plugins.preBind.filter((p): p is PreBindPlugin => p.preBind !== undefined),
+    bind: plugins.bind.filter((p): p is BindPlugin => p.bind !== undefined),
+    postBind: plugins.postBind.filter((p): p is PostBindPlugin => p.postBind !== undefined),
+    perNode: those(isPerNode),
+    byClass: those(({ classes }) => classes !== undefined),
+    others: [...choosing].filter((p) => !isPerNode(p)),
+  };
+}
+
+/** Without what PreFilter finds out for one pod, those that are asked about it again could not answer. */
+const isPerNode = ({ perNode, preFilter, reserve, permit, preBind }: AnyPlugin): boolean =>
+  perNode === true && !(preFilter && (reserve ?? permit ?? preBind));
