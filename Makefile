@@ -15,7 +15,7 @@ test: install-test ## everything that can be checked here; ends with "N passed, 
 test-long: install-test ## the suites that are too slow for CI
 	@$(NODE) scripts/test.ts --long
 
-check: install ## types, lint and the import rule only
+check: install ## types, lint, floating promises, generated types and import rules
 	@$(NODE) scripts/check.ts
 
 build: install

@@ -6,6 +6,7 @@ export default defineConfig({
   test: {
     include: [
       'src/**/*.test.ts',
+      'scripts/*.test.ts',
       'examples/**/*.test.ts',
       'test/{attacks,conformance,durability,etcd-faults,integration,scheduler-faults}/**/*.test.ts',
     ],

@@ -1,27 +1,30 @@
-// Types, lint and the import rule. Prints what is wrong; exits 1 when anything is.
+// The static checks. Prints each problem, and exits 1 if there are any.
 import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { importViolations } from './imports.ts';
 
-const root = new URL('..', import.meta.url).pathname;
+const root = join(import.meta.dirname, '..');
 
-/** The checks that failed, by name. */
-export function check(): string[] {
-  const failed: string[] = [];
-  const run = (name: string, command: string, args: readonly string[]) => {
-    const { status } = spawnSync(`node_modules/.bin/${command}`, args, { cwd: root, stdio: 'inherit' });
-    if (status !== 0) failed.push(name);
-  };
-  run('types', 'tsc', ['-p', '.']);
-  run('lint', 'biome', ['check', '--error-on-warnings', '.']);
-  const wrong = importViolations(root);
-  for (const line of wrong) console.error(line);
-  if (wrong.length) failed.push('import rule');
-  return failed;
-}
+const run = (command: string, ...args: string[]): boolean =>
+  spawnSync(`node_modules/.bin/${command}`, args, { cwd: root, stdio: 'inherit' }).status === 0;
+
+/** Each check returns whether it passed. */
+export const checks: Readonly<Record<string, () => boolean>> = {
+  types: () => run('tsc', '-p', '.'),
+  lint: () => run('biome', 'check', '--error-on-warnings', '.'),
+  // Not in biome.json: the rule infers types across the project, which would slow down linting a single file.
+  'floating promises': () => run('biome', 'lint', '--error-on-warnings', '--config-path=biome.promises.json', '.'),
+  'generated types': () => run('node', 'scripts/generate-types.ts', '--check'),
+  'import rules': () => {
+    const violations = importViolations(root);
+    for (const line of violations) console.error(line);
+    return violations.length === 0;
+  },
+};
 
 if (import.meta.main) {
-  const failed = check();
-  if (failed.length) {
+  const failed = Object.entries(checks).flatMap(([name, passes]) => (passes() ? [] : name));
+  if (failed.length > 0) {
     console.error(`failed: ${failed.join(', ')}`);
     process.exit(1);
   }

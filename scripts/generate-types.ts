@@ -1,6 +1,6 @@
 // Writes src/api/GROUP/VERSION.gen.ts: TypeScript interfaces and resource constants, from the type model.
-// Run with: npm run generate
-import { writeFileSync } from 'node:fs';
+// Run with: npm run generate. With --check it writes nothing, and fails if a file is stale.
+import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { groupVersions } from '../src/api/groups.ts';
 import type { FieldData, GroupVersionData, TypeData } from '../src/schema/model.ts';
 
@@ -27,7 +27,7 @@ const alwaysInMeta = new Set(['name', 'uid', 'resourceVersion', 'creationTimesta
 const directory = (gv: GroupVersionData) => gv.package.split('.').at(-2)?.replace('_', '') ?? '';
 const pathOf = (gv: GroupVersionData) => `${directory(gv)}/${gv.version}`;
 
-for (const gv of groupVersions) {
+function generate(gv: GroupVersionData): string {
   const imports = new Map<string, Set<string>>();
   const kinds = new Set(gv.resources.map((r) => r.kind));
   const reference = (name: string): string => {
@@ -93,5 +93,17 @@ for (const gv of groupVersions) {
     head.push(`import type { ${[...names].sort().join(', ')} } from '../${file}.gen.ts';`);
   }
   if (constants.length) head.push(`import type { ResourceType } from '../meta/types.ts';`);
-  writeFileSync(`src/api/${pathOf(gv)}.gen.ts`, `${[...head, '', ...body, ...constants].join('\n')}\n`);
+  return `${[...head, '', ...body, ...constants].join('\n')}\n`;
 }
+
+const expected = new Map(groupVersions.map((gv) => [`src/api/${pathOf(gv)}.gen.ts`, generate(gv)]));
+const problems = globSync('src/api/**/*.gen.ts')
+  .filter((file) => !expected.has(file))
+  .map((file) => `${file} has no group version in the type model: delete it`);
+for (const [file, text] of expected) {
+  if (existsSync(file) && readFileSync(file, 'utf8') === text) continue;
+  if (process.argv.includes('--check')) problems.push(`${file} is stale: run "npm run generate"`);
+  else writeFileSync(file, text);
+}
+for (const problem of problems) console.error(problem);
+process.exitCode = problems.length > 0 ? 1 : 0;

@@ -72,3 +72,9 @@ if [ "$purpose" = test ]; then
     fi
   fi
 fi
+
+# The oldest supported Node, for the test of the installed package.
+if [ "$purpose" = test ] && [ ! -x .tools/oldest-node/node_modules/node/bin/node ]; then
+  echo "Installing Node 22.12 into .tools"
+  npm install --prefix .tools/oldest-node --no-audit --no-fund --loglevel=error node@22.12.0
+fi

@@ -1,4 +1,4 @@
-// Everything that can be checked on this machine: types, lint, the import rule, unit tests, the build, and the
+// Everything that can be checked on this machine: the static checks, unit tests, the build, and the
 // end-to-end tests. Ends with the line "N passed, N failed, N skipped"; exits 1 when anything failed.
 // With --long it runs the suites in test/long instead of the unit and end-to-end tests.
 import { spawnSync } from 'node:child_process';
@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { missingTestTools } from '../test/e2e/requirements.ts';
-import { check } from './check.ts';
+import { checks } from './check.ts';
 
 const root = new URL('..', import.meta.url).pathname;
 const scratch = mkdtempSync(join(tmpdir(), 'skiff-test-'));
@@ -59,8 +59,7 @@ process.env.PATH = [join(root, '.tools', 'bin'), process.env.PATH].join(delimite
 try {
   // Tests skip without their tools, which in CI would hide them for good.
   if (process.env.CI) for (const reason of missingTestTools()) count(`test prerequisite: ${reason}`, false);
-  const failed = check();
-  for (const name of ['types', 'lint', 'import rule']) count(name, !failed.includes(name));
+  for (const [name, passes] of Object.entries(checks)) count(name, passes());
   count('build', spawnSync(process.execPath, ['scripts/build.ts'], { cwd: root, stdio: 'inherit' }).status === 0);
   if (process.argv.includes('--long')) vitest('long', 'vitest.long.config.ts');
   else {

@@ -1,14 +1,12 @@
 import type { Draft, KubeList, KubeObject, ResourceType } from '../api/resource.ts';
 
 /**
- * The one way in which anything but the API server reaches objects. Two transports implement it: `InProcessClient`
- * (a function call through the same authentication, admission and registry) and `HttpClient`. Objects that come out
- * are shared and deeply immutable; build changed ones by copying.
- * Every call rejects with `ApiError` when the server says no, and with another Error when it could not be asked.
+ * Access to an API server, over HTTP/2 or in process. Returned objects are shared and must not be modified: copy them.
+ * Calls reject with `ApiError` when the server refuses the request, and with another Error when it cannot be reached.
  */
 export interface Client {
   resource<T extends KubeObject>(type: ResourceType<T>): ResourceClient<T>;
-  /** The same server, seen as another user agent (its name shows in managedFields and audit). */
+  /** A client with the same connection and another User-Agent, which shows in managedFields and audit logs. */
   as(userAgent: string): Client;
   /** A GET of a path that is not a resource: "/version", "/apis". Parsed when the answer is JSON. */
   raw(path: string, signal?: AbortSignal): Promise<unknown>;
@@ -21,7 +19,7 @@ export interface ResourceClient<T extends KubeObject> {
   get(namespace: string, name: string, options?: GetOptions): Promise<T>;
   /** `namespace` "" lists all namespaces. */
   list(namespace: string, options?: ListOptions): Promise<KubeList<T>>;
-  /** Events until the iterator is returned, the signal aborts, or the server ends the watch. */
+  /** Delivers events until the session is stopped or the server ends the watch. Informers also resume it. */
   watch(namespace: string, options: WatchOptions, handler: WatchHandler<T>): WatchSession;
   create(namespace: string, object: Draft<T>, options?: WriteOptions): Promise<T>;
   update(object: T, options?: WriteOptions): Promise<T>;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { errors } from '../api/errors.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { runController } from './controller.ts';
-import { NoAnswerError } from './no-answer-error.ts';
+import { NoAnswerError } from './no-response-error.ts';
 import { WorkQueue } from './work-queue.ts';
 
 async function logged(error: Error): Promise<Record<string, unknown>[]> {

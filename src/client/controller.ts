@@ -1,32 +1,44 @@
 import { ApiError, isConflict } from '../api/errors.ts';
 import type { Logger } from '../utils/log.ts';
-import { NoAnswerError } from './no-answer-error.ts';
+import { NoAnswerError } from './no-response-error.ts';
 import type { WorkQueue } from './work-queue.ts';
 
-/** Until a server that does not answer is asked again. */
+/** Retry delay while the API server is unreachable. */
 const ABSENCE_MS = 1000;
 
 export interface ControllerOptions {
   readonly name: string;
   readonly queue: WorkQueue;
-  /** How many keys are worked on at a time. */
+  /** Maximum number of concurrent reconciles. A key is never reconciled twice at once. */
   readonly workers: number;
   /**
-   * Brings the world one step nearer to what the object of that key asks for. Throwing has the key tried again, rate
-   * limited; returning forgets its failures. The signal aborts when the controller stops.
+   * Drives the object with this key towards its desired state. A rejection requeues the key with backoff; success resets
+   * the backoff. The signal aborts when the controller stops.
    */
   readonly reconcile: (key: string, signal: AbortSignal) => Promise<void>;
   readonly log: Logger;
 }
 
 export interface RunningController {
-  /** Starts no more work and resolves when what is running has ended. */
+  /** Takes no more work, and resolves when the work in progress has finished. */
   stop(): Promise<void>;
 }
 
-/** The loop that all controllers share. Start it after the informers it reads have synced. */
+/**
+ * Runs workers that reconcile the keys of a queue. Start it after the informers that it reads have synced. Stopping it
+ * shuts the queue down.
+ *
+ * @example
+ * const controller = runController({ name: 'mine', queue, workers: 4, log, async reconcile(key) {
+ *   const { namespace, name } = splitKey(key);
+ *   const pod = informer.store.get(namespace, name); // undefined once deleted
+ * } });
+ */
 export function runController(options: ControllerOptions): RunningController {
   const { name, queue, reconcile, log } = options;
+  if (!Number.isInteger(options.workers) || options.workers < 1) {
+    throw new RangeError(`controller ${name}: workers must be a positive integer`);
+  }
   const abort = new AbortController();
 
   const work = async (): Promise<void> => {
@@ -39,13 +51,13 @@ export function runController(options: ControllerOptions): RunningController {
       } catch (error) {
         if (!abort.signal.aborted) {
           const about = { controller: name, key };
-          // Somebody else wrote first: the informer brings their version, there is nothing to tell anybody.
+          // Conflicts are routine: the informer will deliver the newer version.
           if (isConflict(error)) log.debug({ ...about, error: error.message }, 'write conflict, trying again');
-          // An answer says all there is to say; where in this process it was read does not matter.
+          // A rejected request needs no stack trace.
           else if (error instanceof ApiError && error.code < 500)
             log.warn({ ...about, reason: error.reason, error: error.message }, 'request refused, trying again');
           else log.warn({ ...about, err: error }, 'reconcile failed, trying again');
-          // A server that is away says nothing about the key, and is back soon.
+          // An outage is not the key's fault, so its backoff does not grow.
           if (error instanceof NoAnswerError) queue.addAfter(key, ABSENCE_MS);
           else queue.addRateLimited(key);
         }

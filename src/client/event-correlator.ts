@@ -1,118 +1,106 @@
-import { crc32 } from 'node:zlib';
+import { hash } from 'node:crypto';
 import type { Event } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/resource.ts';
-import { formatTime } from '../schema/time.ts';
 import type { Clock } from '../utils/clock.ts';
 import { LruMap } from '../utils/lru-map.ts';
 import { TokenBucket } from './rate-limiter.ts';
 
-/** What is to be written for an event: nothing, a new object, or one more occurrence of a known object. */
 export interface Correlated {
-  readonly key: string;
   readonly event: Draft<Event>;
-  /** The event written before for the same thing, to be patched. */
+  /** The Event exists already, and is to be patched. */
   readonly known: boolean;
 }
 
-const RECORDS = 4096;
-/** So many different messages of one reason about one object within the interval are told as one event. */
-const AGGREGATE_MESSAGES = 10;
-const AGGREGATE_INTERVAL_MS = 600_000;
-/** A component tells at most so many events about one object in a burst, then one every five minutes. */
-const SPAM_BURST = 25;
-const SPAM_PER_SECOND = 1 / 300;
+const MAX_SUBJECTS = 4096;
+const MAX_EVENTS_PER_SUBJECT = 64;
+/** Further messages with the same reason within the window are combined. */
+const MAX_DISTINCT_MESSAGES = 9;
+const COMBINE_WINDOW_MS = 600_000;
+const BURST = 25;
+const REFILL_PER_SECOND = 1 / 300;
 
-interface Observation {
-  readonly name: string;
-  readonly count: number;
-  readonly firstTimestamp: string;
+/** An Event object in the API, and how often it has occurred. */
+interface Occurrences {
+  readonly name: string | undefined;
+  readonly firstTimestamp: string | undefined;
+  readonly reason: string | undefined;
+  count: number;
+  lastSeen: number;
+  isWritten: boolean;
+}
+
+/** What one component has reported about one object, with one event type. */
+interface Subject {
+  readonly budget: TokenBucket;
+  /** By digest of reason, field path and message, least recently seen first. */
+  readonly events: Map<string, Occurrences>;
 }
 
 /**
- * Keeps events few: drops what one component says too often about one object, folds events that differ only in their
- * message into one, and counts repetitions instead of writing them again (client-go's EventCorrelator, same numbers).
+ * Limits core/v1 Events as Kubernetes components do: repetitions raise the count of one Event, many different messages
+ * with one reason are combined, and each component gets a burst of 25 writes per object, then one every five minutes.
  */
 export class EventCorrelator {
   readonly #clock: Clock;
-  readonly #spam = new LruMap<string, TokenBucket>(RECORDS);
-  readonly #aggregates = new LruMap<string, { messages: Set<number>; at: number }>(RECORDS);
-  readonly #observed = new LruMap<string, Observation>(RECORDS);
+  readonly #subjects = new LruMap<string, Subject>(MAX_SUBJECTS);
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Undefined when the event is not to be written. */
+  /** Returns undefined if the occurrence is only counted, to be written with a later one. */
   correlate(event: Draft<Event>): Correlated | undefined {
-    const speaker = identity(event);
-    const { key, event: told } = this.#aggregate(event, `${speaker} ${event.reason}`);
-    const before = this.#observed.get(key);
-    const result: Draft<Event> = before
-      ? {
-          ...told,
-          metadata: { ...told.metadata, name: before.name },
-          firstTimestamp: before.firstTimestamp,
-          count: before.count + 1,
-        }
-      : told;
-    this.#observed.set(key, {
-      name: result.metadata?.name ?? '',
-      count: result.count ?? 1,
-      firstTimestamp: result.firstTimestamp ?? '',
-    });
-    if (this.#isSpam(speaker)) return undefined;
-    return { key, event: result, known: before !== undefined };
-  }
-
-  /** The object that was to be patched is gone: the next occurrence counts from one again. */
-  forget(key: string): void {
-    this.#observed.delete(key);
-  }
-
-  #isSpam(key: string): boolean {
-    let bucket = this.#spam.get(key);
-    if (!bucket) {
-      bucket = new TokenBucket(this.#clock, SPAM_PER_SECOND, SPAM_BURST);
-      this.#spam.set(key, bucket);
-    }
-    return !bucket.tryAccept();
-  }
-
-  #aggregate(event: Draft<Event>, key: string): { key: string; event: Draft<Event> } {
     const now = this.#clock.now();
-    let record = this.#aggregates.get(key);
-    if (!record || now - record.at > AGGREGATE_INTERVAL_MS) {
-      record = { messages: new Set(), at: now };
-      this.#aggregates.set(key, record);
-    }
-    record.at = now;
-    // Only the number of different messages matters, and they can be long.
-    record.messages.add(crc32(event.message ?? ''));
-    if (record.messages.size < AGGREGATE_MESSAGES) {
-      return {
-        key: `${key} ${event.involvedObject?.fieldPath ?? ''} ${event.message}`,
-        event,
-      };
-    }
-    const oldest = record.messages.values().next();
-    if (!oldest.done) record.messages.delete(oldest.value);
-    const time = formatTime(now);
+    const { budget, events } = this.#subjectOf(event);
+    const { reason, involvedObject, firstTimestamp } = event;
+    const ownKey = digest([reason, involvedObject?.fieldPath, event.message]);
+    const isCombined = !events.has(ownKey) && isFlooded(events, reason, now);
+    const key = isCombined ? digest([reason]) : ownKey;
+
+    const created = { name: event.metadata?.name, firstTimestamp, reason, count: 0, lastSeen: now, isWritten: false };
+    const record = events.get(key) ?? created;
+    record.count++;
+    record.lastSeen = now;
+    events.delete(key);
+    events.set(key, record);
+    for (const oldest of events.keys().take(Math.max(0, events.size - MAX_EVENTS_PER_SUBJECT))) events.delete(oldest);
+
+    if (!budget.tryAccept()) return undefined;
+    const known = record.isWritten;
+    record.isWritten = true;
+    const metadata = { ...event.metadata, name: record.name };
+    const message = isCombined ? `(combined from similar events): ${event.message ?? ''}` : event.message;
     return {
-      key,
-      event: {
-        ...event,
-        message: `(combined from similar events): ${event.message ?? ''}`,
-        firstTimestamp: time,
-        lastTimestamp: time,
-        count: 1,
-      },
+      known,
+      event: { ...event, metadata, message, firstTimestamp: record.firstTimestamp, count: record.count },
     };
   }
+
+  #subjectOf({ source, involvedObject: object, type }: Draft<Event>): Subject {
+    const key = [
+      source?.component,
+      source?.host,
+      object?.kind,
+      object?.namespace,
+      object?.name,
+      object?.uid,
+      type,
+    ].join();
+    const known = this.#subjects.get(key);
+    if (known) return known;
+    const subject = { budget: new TokenBucket(this.#clock, REFILL_PER_SECOND, BURST), events: new Map() };
+    this.#subjects.set(key, subject);
+    return subject;
+  }
 }
 
-function identity(event: Draft<Event>): string {
-  const { source, involvedObject: about } = event;
-  const { kind, namespace, name, uid, apiVersion } = about ?? {};
-  // Nothing here has a space in it.
-  return [source?.component, source?.host, kind, namespace, name, uid, apiVersion, event.type].join(' ');
+/** Whether the reason had too many different messages within the window, or is still being combined. */
+function isFlooded(events: Subject['events'], reason: string | undefined, now: number): boolean {
+  if (events.size < MAX_DISTINCT_MESSAGES) return false;
+  const recent = [...events.values()].filter((one) => one.reason === reason && now - one.lastSeen <= COMBINE_WINDOW_MS);
+  const combined = events.get(digest([reason]));
+  return recent.length >= MAX_DISTINCT_MESSAGES || (combined !== undefined && recent.includes(combined));
 }
+
+/** Messages can be long, and are not kept. */
+const digest = (parts: readonly (string | undefined)[]): string => hash('sha1', JSON.stringify(parts), 'base64');

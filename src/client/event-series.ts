@@ -28,15 +28,15 @@ export class EventSeries {
   /** Undefined when nothing is to be written now. */
   correlate(event: Draft<Event>): Correlated | undefined {
     const key = `${event.involvedObject?.uid} ${event.reportingComponent} ${event.reason} ${event.message}`;
-    if (event.series) return { key, event, known: true };
+    if (event.series) return { event, known: true };
     const seen = this.#seen.get(key);
     if (!seen) {
       this.#seen.set(key, { event, isDue: false });
-      return { key, event, known: false };
+      return { event, known: false };
     }
     const count = (seen.event.series?.count ?? 1) + 1;
     seen.event = { ...seen.event, series: { count, lastObservedTime: event.eventTime } };
-    if (count === 2) return { key, event: seen.event, known: true };
+    if (count === 2) return { event: seen.event, known: true };
     if (!seen.isDue) {
       seen.isDue = true;
       this.#clock.after(FLUSH_MS, () => {

@@ -7,7 +7,7 @@ import type { Client, ListOptions, ResourceClient } from './client.ts';
 import { type IndexedPart, Indexer, type IndexFunction, type Lister } from './store.ts';
 import type { Tally } from './tally.ts';
 
-/** Told of changes, synchronously, in the order in which the server made them. A handler that throws is logged. */
+/** Called synchronously, in the order of the changes. Exceptions are logged. */
 export interface ResourceEventHandler<T> {
   /** `initial`: the object was there when the informer (or this handler) started. */
   onAdd?(object: T, initial: boolean): void;
@@ -30,7 +30,7 @@ export interface InformerDependencies {
   readonly clock: Clock;
   readonly log: Logger;
   readonly random?: () => number;
-  /** Hears of each failure before an informer has its first list; it tries again all the same. */
+  /** Called for each failure before the first successful list, such as 403 Forbidden. The informer keeps retrying. */
   readonly onSyncError?: (error: unknown, resource: string) => void;
   /** Lets a factory borrow informers that another factory starts and stops. */
   readonly shared?: <T extends KubeObject>(type: ResourceType<T>, options: InformerOptions) => Informer<T> | undefined;
@@ -43,9 +43,8 @@ interface Listener<T> {
 }
 
 /**
- * Keeps a local copy of a resource: one list, then a watch from there for as long as it lasts. A watch that ends is
- * taken up where it ended; one that the server has forgotten (410) or that failed starts over with a list, and what
- * was missed meanwhile reaches the handlers as the difference (client-go's Reflector and SharedIndexInformer).
+ * Keeps a local cache of a resource by listing and then watching. A watch that ends is resumed. After a failure or a
+ * 410 Gone the informer relists, and handlers get the difference as ordinary events.
  */
 export class Informer<T extends KubeObject> {
   readonly type: ResourceType<T>;
@@ -117,7 +116,7 @@ export class Informer<T extends KubeObject> {
     return this;
   }
 
-  /** A handler added late is first given every object as an addition. Returns what removes it again. */
+  /** Replays the cached objects to `onAdd`. Returns a function that removes the handler. */
   addHandler(handler: ResourceEventHandler<T>): () => void {
     const listener = { handler, gone: false };
     this.#listeners = [...this.#listeners, listener];
@@ -263,7 +262,16 @@ export class Informer<T extends KubeObject> {
   }
 }
 
-/** Shares one informer among all who want the same selection of a resource. */
+/**
+ * Creates informers, and shares one among all callers that ask for the same resource and selectors.
+ *
+ * @example
+ * const informers = new InformerFactory(client, { clock: realClock, log });
+ * const webPods = informers.informer(pods, { labelSelector: 'app=web' });
+ * webPods.addHandler({ onAdd: (pod) => console.log(pod.metadata.name) });
+ * informers.start();
+ * await informers.waitForSync();
+ */
 export class InformerFactory {
   readonly #client: Client;
   readonly #dependencies: InformerDependencies;
@@ -304,7 +312,7 @@ export class InformerFactory {
     return known as unknown as Informer<T> | undefined;
   }
 
-  /** Starts what was asked for so far; informers asked for later start at once. */
+  /** Starts all informers. Those created later start immediately. */
   start(): void {
     this.#started = true;
     for (const informer of this.#informers.values()) informer.start();

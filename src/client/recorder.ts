@@ -10,10 +10,10 @@ import type { Client } from './client.ts';
 import { type Correlated, EventCorrelator } from './event-correlator.ts';
 import { EventSeries, noteOf } from './event-series.ts';
 
-/** Tells people what happens to an object, as Events beside it. */
+/** Records Events about objects, which `kubectl describe` shows. */
 export interface EventRecorder {
   /**
-   * Never blocks and never fails: what cannot be written is logged and dropped. `reason` is one UpperCamelCase word.
+   * Never blocks and never fails: an event that cannot be written is logged and dropped. `reason` is one UpperCamelCase word.
    * Pass an ObjectReference to say which part of an object is meant (fieldPath). With `details` it is an event of
    * events.k8s.io/v1, as the scheduler's are: it has an eventTime, and repetitions are counted in its series.
    */
@@ -24,14 +24,14 @@ export interface EventRecorder {
     message: string,
     details?: EventDetails,
   ): void;
-  /** The same, speaking as another component. */
+  /** A recorder with the same queue and another source component. */
   as(component: string): EventRecorder;
 }
 
 export interface EventDetails {
-  /** What was done, or tried: "Binding". */
+  /** The action taken or attempted: "Binding". */
   readonly action: string;
-  /** A second object that has a part in it. */
+  /** A secondary object of the action. */
   readonly related?: KubeObject;
 }
 
@@ -47,25 +47,33 @@ export interface EventRecorderOptions {
 }
 
 /**
- * Of each type. Events are written one at a time, so that they take little from the work they tell of; those of a rollout of
- * thousands of pods follow it by seconds.
+ * Per event type. Events are written one at a time so that they do not compete with real work; in a rollout of thousands
+ * of pods they lag by seconds.
  */
 const QUEUE_LENGTH = 20_000;
-/** Of the messages of each type. */
+/** Total message size per event type. */
 const QUEUE_BYTES = 8 * 1024 * 1024;
 
 type Queued = Correlated & { readonly bytes: number };
 
-/** Of each type, the newest: a process that stops does not wait for more. */
+/** How many of the newest events of each type are flushed at shutdown. */
 const WRITTEN_AT_STOP = 500;
 const TRIES = 12;
 const RETRY_MS = 10_000;
 
-/** An EventRecorder with the queue behind it; `stop` writes the newest of those queued unless the server cannot be reached. */
+/** An EventRecorder that owns its queue. `stop` flushes the newest events, if the server is reachable. */
 export interface EventBroadcaster extends EventRecorder {
   stop(): Promise<void>;
 }
 
+/**
+ * Creates a recorder that writes Events in the background. Repetitions are counted, and floods are rate limited.
+ *
+ * @example
+ * const recorder = createEventRecorder({ client, component: 'my-controller', clock: realClock, log });
+ * recorder.event(deployment, 'Warning', 'InvalidAnnotation', 'expected a number');
+ * await recorder.stop();
+ */
 export function createEventRecorder(options: EventRecorderOptions): EventBroadcaster {
   const { clock, log, random = Math.random } = options;
   const resource = options.client.resource(events);
@@ -170,7 +178,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     }
   }
 
-  async function writeOnce({ event, known, key }: Correlated): Promise<void> {
+  async function writeOnce({ event, known }: Correlated): Promise<void> {
     const namespace = event.metadata?.namespace ?? 'default';
     const name = event.metadata?.name ?? '';
     if (known) {
@@ -181,7 +189,6 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
         return;
       } catch (error) {
         if (!isNotFound(error)) throw error;
-        correlator.forget(key);
       }
     }
     await resource.create(namespace, event);

@@ -2,9 +2,9 @@ import type { Clock, Timer } from '../utils/clock.ts';
 import { Heap } from '../utils/heap.ts';
 import { defaultRateLimiter, type RateLimiter } from './rate-limiter.ts';
 
-/** Where a queue reports to; names as client-go's workqueue metrics. */
+/** Receives the measurements behind Kubernetes' workqueue_* metrics. */
 export interface WorkQueueMetrics {
-  /** A queue is there; `ages` tells how many seconds ago the work began that is under way. */
+  /** Called once per queue. `ages` returns how many seconds each key in progress has been running. */
   opened?(queue: string, ages: () => readonly number[]): void;
   depth(queue: string, depth: number): void;
   added(queue: string): void;
@@ -18,11 +18,12 @@ export interface WorkQueueMetrics {
 export interface WorkQueueOptions {
   readonly name: string;
   readonly clock: Clock;
+  /** Default: 5 ms doubling to 1000 s per key, and 10 retries a second overall with a burst of 100. */
   readonly rateLimiter?: RateLimiter;
   readonly metrics?: WorkQueueMetrics;
 }
 
-/** A key that is to be added at a time (`#time`); of those of one time the first goes first. */
+/** A key to add at a `#time`. `serial` keeps ties in order. */
 interface Delayed {
   readonly key: string;
   readonly at: number;
@@ -30,9 +31,13 @@ interface Delayed {
 }
 
 /**
- * Keys that want work, first come first served. A key waiting twice is worked on once; a key added while it is being
- * worked on comes again when that work is done, so that no two workers ever have the same key (client-go's workqueue).
- * It holds at most one entry for each key, so its size is bounded by the number of objects.
+ * A deduplicating FIFO queue of keys, with delays and rate-limited retries. A key that is added while it is being processed
+ * is queued again after `done`, so no two workers have the same key. Its size is bounded by the number of distinct keys.
+ *
+ * @example
+ * const queue = new WorkQueue({ name: 'mine', clock: realClock });
+ * informer.addHandler({ onAdd: (pod) => queue.add(keyOf(pod)) });
+ * queue.addAfter('default/web', 30_000);
  */
 export class WorkQueue {
   readonly name: string;
@@ -87,7 +92,7 @@ export class WorkQueue {
     else this.#enqueue(key);
   }
 
-  /** Adds the key `ms` milliseconds from now; of several delays for a key the one that ends first counts. */
+  /** Adds the key `ms` milliseconds from now; the earliest pending delay of a key wins. */
   addAfter(key: string, ms: number): void {
     if (this.#shutDown) return;
     if (ms <= 0) {
@@ -102,8 +107,8 @@ export class WorkQueue {
   }
 
   /**
-   * For who is working on the key: it is not handed out again for `ms` milliseconds, and then once for all additions
-   * meanwhile. Unlike a delay for each event, this costs nothing where a change comes alone.
+   * Sets a minimum interval between reconciles; call it while processing the key. Adds during the next `ms` milliseconds
+   * are coalesced. Unlike delaying every add, this leaves an isolated change undelayed.
    */
   pause(key: string, ms: number): void {
     if (this.#shutDown || ms <= 0 || this.#paused.has(key)) return;
@@ -117,13 +122,13 @@ export class WorkQueue {
     this.#paused.set(key, pause);
   }
 
-  /** Adds the key when its rate limiter allows: later with each failure in a row. */
+  /** Adds the key after its backoff, which grows with each call until `forget`. */
   addRateLimited(key: string): void {
     this.#metrics?.retried(this.name);
     this.addAfter(key, this.#limiter.when(key));
   }
 
-  /** The key's failures no longer count. */
+  /** Resets the key's backoff. */
   forget(key: string): void {
     this.#limiter.forget(key);
   }
@@ -132,7 +137,7 @@ export class WorkQueue {
     return this.#limiter.numRequeues(key);
   }
 
-  /** The next key, to be given back with `done`; undefined when the queue is shut down. */
+  /** Waits for the next key, which must be passed to `done` afterwards; undefined when the queue is shut down. */
   get(): Promise<string | undefined> {
     this.#head ??= this.#queue.keys();
     const first = this.#head.next();
@@ -150,7 +155,7 @@ export class WorkQueue {
     if (this.#again.delete(key)) this.#enqueue(key);
   }
 
-  /** Takes nothing more and forgets what waits; keys being worked on are given back as ever. */
+  /** Drops the queued keys and ignores further adds. */
   shutDown(): void {
     this.#shutDown = true;
     this.#timer?.timer.stop();
@@ -160,7 +165,7 @@ export class WorkQueue {
     for (const resolve of this.#waiting.splice(0)) resolve(undefined);
   }
 
-  /** The clock's time, but that it never goes back: a system's clock that is set back would hold up what is delayed. */
+  /** Monotonic time: a system clock that is set back must not postpone delayed keys. */
   #time(): number {
     const now = this.#clock.now();
     if (now < this.#lastNow) this.#setBack += this.#lastNow - now;

@@ -28,12 +28,12 @@ import { waitFor } from './wait-for.ts';
 
 export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../api/errors.ts';
 export type { Draft, KubeList, KubeObject, ResourceType } from '../api/resource.ts';
+export * from '../client/api.ts';
 export type { Client } from '../client/client.ts';
 export { InformerFactory } from '../client/informer.ts';
 export type { Simulation } from '../kubelet/simulated/simulation.ts';
 export { int64, toBigInt } from '../schema/int64.ts';
 export { type Clock, FakeClock, realClock } from '../utils/clock.ts';
-export * from './api.ts';
 
 export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels'> {
   /** How many simulated nodes; default 1. */

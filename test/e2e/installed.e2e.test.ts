@@ -1,10 +1,21 @@
-import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
+import { componentProcesses } from '../../src/cluster/supervisor/component-processes.ts';
+import { controllerExample, exerciseExampleController } from './example-controller.ts';
 import { installTarball, packTarball, pathWithNode } from './package.ts';
 import { startRegistry, type TestRegistry } from './registry.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';
+import { oldestNode, whyNoContainers, whyNoKubectl, whyNoOldestNode, whyNoProgram } from './requirements.ts';
 import { eventually, SkiffCluster } from './skiff-cluster.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('docker-registry', 'skopeo');
@@ -49,6 +60,7 @@ describe.skipIf(reason !== undefined)(
     let cluster: SkiffCluster;
     let registry: TestRegistry;
     let disk: string;
+    let project: string;
     let networkBefore: string;
 
     async function onHost(script: string) {
@@ -62,7 +74,9 @@ describe.skipIf(reason !== undefined)(
 
     beforeAll(async () => {
       cluster = await SkiffCluster.create('installed');
-      cluster.command = await installTarball(await packTarball(cluster.home), join(cluster.home, 'project'));
+      project = join(cluster.home, 'project');
+      cluster.command = await installTarball(await packTarball(cluster.home), project);
+      cpSync(join(controllerExample, 'pdb-controller.mts'), join(project, 'pdb-controller.mts'));
       cluster.env.PATH = pathWithNode;
       registry = await startRegistry(cluster.namespace);
       disk = join(cluster.home, 'big disk');
@@ -103,6 +117,45 @@ describe.skipIf(reason !== undefined)(
       expect(await onHost('"$0" --version')).toMatch(/^skiff \d/);
       const script = 'source <("$0" completion bash); COMP_WORDS=(skiff image loa) COMP_CWORD=2; _skiff "$0" loa';
       expect(await onHost(`${script}; echo $COMPREPLY`)).toBe('load\n');
+    });
+
+    it('has type declarations that the example controller compiles against', async () => {
+      const modules = join(import.meta.dirname, '../../node_modules');
+      const flags = `--noEmit --strict --module nodenext --types node --typeRoots '${modules}/@types' --skipLibCheck`;
+      expect(await onHost(`cd '${project}'; '${modules}/.bin/tsc' ${flags} pdb-controller.mts >&2`)).toBe('');
+    });
+
+    describe.skipIf(whyNoOldestNode() !== undefined)('on the oldest supported Node', () => {
+      it('restarts the cluster and serves the application', async () => {
+        expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
+        const oldest = `PATH='${dirname(oldestNode)}':$PATH; cd`;
+        expect(await onHost(`${oldest}; "$0" --version`)).toContain('Node v22.12.0');
+        await onHost(`${oldest}; "$0" up --data-dir data`);
+        const executables = componentProcesses(cluster.dataDir).map(({ pid }) => readlinkSync(`/proc/${pid}/exe`));
+        expect(executables).toEqual(Array(2).fill(realpathSync(oldestNode)));
+        await eventually(async () => expect(await page()).toBe('started\nstarted\nstarted\n'));
+      });
+
+      it('runs skiff/testing together with skiff/client', async () => {
+        const script = `import { startCluster } from 'skiff/testing';
+          import { isNotFound, pods } from 'skiff/client';
+          const cluster = await startCluster();
+          console.log(await cluster.client.resource(pods).get('default', 'none').catch(isNotFound));
+          await cluster.stop();`;
+        writeFileSync(join(project, 'libraries.js'), script);
+        expect(await onHost(`'${oldestNode}' '${project}/libraries.js'`)).toBe('true\n');
+      });
+
+      it('runs the example controller with leader election', () =>
+        exerciseExampleController({
+          dir: project,
+          kubectl: (args) => cluster.kubectl(args),
+          start: (KUBECONFIG) =>
+            cluster.namespace.spawn(oldestNode, ['--experimental-strip-types', join(project, 'pdb-controller.mts')], {
+              ...cluster.env,
+              KUBECONFIG,
+            }),
+        }));
     });
 
     it("resets without a trace and keeps the user's files", async () => {

@@ -1,4 +1,6 @@
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { missingPackages } from '../../src/cluster/host/preflight.ts';
 import { findProgram } from '../../src/utils/find-program.ts';
 
@@ -39,6 +41,13 @@ export function whyNoRelease(): string | undefined {
   return status === 0 ? undefined : `commit ${releaseCommit} is not in this clone (git fetch --unshallow)`;
 }
 
+/** The oldest Node that package.json allows, installed by `make test`. */
+export const oldestNode = join(import.meta.dirname, '../../.tools/oldest-node/node_modules/node/bin/node');
+
+export function whyNoOldestNode(): string | undefined {
+  return existsSync(oldestNode) ? undefined : 'no Node 22.12 in .tools (sh scripts/install.sh test)';
+}
+
 export function whyNoProgram(...names: string[]): string | undefined {
   const missing = names.filter((name) => !findProgram(name));
   return missing.length ? `no ${missing.join(', ')}` : undefined;
@@ -47,7 +56,12 @@ export function whyNoProgram(...names: string[]): string | undefined {
 /** Every reason for which tests would skip on this machine. */
 export function missingTestTools(): string[] {
   const programs = ['etcd', 'etcdctl', 'docker-registry', 'skopeo', 'zstd', 'curl', 'systemd-analyze'];
-  return [whyNoContainers(), whyNoKubectl(), whyNoHelm(), whyNoRelease(), whyNoProgram(...programs)].filter(
-    (reason) => reason !== undefined,
-  );
+  return [
+    whyNoContainers(),
+    whyNoKubectl(),
+    whyNoHelm(),
+    whyNoRelease(),
+    whyNoOldestNode(),
+    whyNoProgram(...programs),
+  ].filter((reason) => reason !== undefined);
 }

@@ -1,6 +1,6 @@
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
 import type { Client, ResourceClient, WatchHandler, WatchOptions, WatchSession } from '../../src/client/client.ts';
-import { NoAnswerError } from '../../src/client/no-answer-error.ts';
+import { NoAnswerError } from '../../src/client/no-response-error.ts';
 import { isJsonObject } from '../../src/schema/json.ts';
 import type { Clock } from '../../src/utils/clock.ts';
 

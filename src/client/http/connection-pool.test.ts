@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { listenOnLoopback, TestRelay } from '../../../test/support/test-relay.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
-import { NoAnswerError } from '../no-answer-error.ts';
+import { NoAnswerError } from '../no-response-error.ts';
 import { createHttpClient } from './http-client.ts';
 
 async function apiServer(name: string) {

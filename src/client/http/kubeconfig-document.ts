@@ -40,13 +40,19 @@ export class KubeconfigDocument {
     return value || undefined;
   }
 
-  entry(kind: 'context' | 'cluster' | 'user', name = ''): JsonObject {
+  find(kind: 'context' | 'cluster' | 'user', name: string): JsonObject | undefined {
     const entries = this.root[`${kind}s`];
     for (const entry of Array.isArray(entries) ? entries : []) {
       const found = isJsonObject(entry) && entry.name === name && (entry[kind] ?? {});
       if (isJsonObject(found)) return found;
     }
-    throw this.error(`there is no ${kind} ${quote(name)}`);
+    return undefined;
+  }
+
+  entry(kind: 'context' | 'cluster' | 'user', name = ''): JsonObject {
+    const found = this.find(kind, name);
+    if (!found) throw this.error(`there is no ${kind} ${quote(name)}`);
+    return found;
   }
 
   /** The PEM text in `KEY-data`, or in the file that `KEY` names. */
@@ -63,19 +69,15 @@ export class KubeconfigDocument {
     }
   }
 
+  /** A command with a slash is relative to the kubeconfig; others are looked up on PATH. */
+  command(name: string): string {
+    return name.includes('/') ? resolve(this.#directory, name) : name;
+  }
+
   /** The current content of a user's `tokenFile`, if it has one. */
   tokenFile(user: JsonObject): (() => string) | undefined {
     const file = this.string(user, 'tokenFile');
-    if (file === undefined) return undefined;
-    let token = '';
-    let readAt = Number.NEGATIVE_INFINITY;
-    return () => {
-      if (performance.now() - readAt > TOKEN_AGE_MS) {
-        token = this.#read('tokenFile', file).trim();
-        readAt = performance.now();
-      }
-      return token;
-    };
+    return file === undefined ? undefined : rereadToken(() => this.#read('tokenFile', file));
   }
 
   #read(key: string, file: string): string {
@@ -84,4 +86,17 @@ export class KubeconfigDocument {
       throw this.error(`${key} must be a path: put inline content in ${key === 'tokenFile' ? 'token' : `${key}-data`}`);
     return readTextFile(resolve(this.#directory, file), `${this.#source}: ${key}`);
   }
+}
+
+/** Caches a token file's content briefly. */
+export function rereadToken(read: () => string): () => string {
+  let token = '';
+  let readAt = Number.NEGATIVE_INFINITY;
+  return () => {
+    if (performance.now() - readAt > TOKEN_AGE_MS) {
+      token = read().trim();
+      readAt = performance.now();
+    }
+    return token;
+  };
 }

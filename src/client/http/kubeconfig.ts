@@ -1,4 +1,5 @@
 import { dirname, resolve } from 'node:path';
+import type { JsonObject } from '../../schema/json.ts';
 import { readBounded } from '../../utils/text-file.ts';
 import type { ClientConfig } from './config.ts';
 import { KubeconfigDocument } from './kubeconfig-document.ts';
@@ -29,33 +30,60 @@ export interface KubeconfigOptions {
 }
 
 export function parseKubeconfig(text: string, options: KubeconfigOptions): ClientConfig {
-  const config = new KubeconfigDocument(text, options.source ?? 'kubeconfig', options.directory);
-  const contextName = options.context ?? config.string(config.root, 'current-context');
-  if (!contextName) throw config.error('current-context is not set');
-  const context = config.entry('context', contextName);
-  const cluster = config.entry('cluster', config.string(context, 'cluster') ?? '');
-  const userName = config.string(context, 'user');
-  const user = userName ? config.entry('user', userName) : {};
-  for (const unsupported of ['exec', 'auth-provider', 'username']) {
-    if (user[unsupported]) {
-      throw config.error(`user "${userName}" signs in by "${unsupported}", which is not supported`);
-    }
-  }
-  const server = config.string(cluster, 'server');
-  if (!server) throw config.error(`cluster "${config.string(context, 'cluster')}" has no server`);
-  const ca = config.pem(cluster, 'certificate-authority');
-  const cert = config.pem(user, 'client-certificate');
-  const key = config.pem(user, 'client-key');
-  const token = config.tokenFile(user) ?? config.string(user, 'token');
-  const serverName = config.string(cluster, 'tls-server-name');
+  const document = new KubeconfigDocument(text, options.source ?? 'kubeconfig', options.directory);
+  const selected = selectContext([document], options.context);
+  refuseFields(selected.user, ['exec', 'auth-provider', 'username']);
+  return clientConfigOf(selected);
+}
+
+/** A named context, cluster or user, and the file that defines it. */
+export interface KubeconfigSection {
+  readonly document: KubeconfigDocument;
+  /** For error messages: `user "alice"`. */
+  readonly title: string;
+  readonly fields: JsonObject;
+}
+
+export type SelectedContext = Readonly<Record<'context' | 'cluster' | 'user', KubeconfigSection>>;
+
+/** As in kubectl, the first document that defines a name or `current-context` wins. */
+export function selectContext(
+  documents: readonly [KubeconfigDocument, ...KubeconfigDocument[]],
+  name = documents.map((one) => one.string(one.root, 'current-context')).find(Boolean),
+): SelectedContext {
+  const [first] = documents;
+  if (!name) throw first.error('current-context is not set');
+  const section = (kind: keyof SelectedContext, name = ''): KubeconfigSection => {
+    const document = documents.find((one) => one.find(kind, name)) ?? first;
+    const isAnonymous = kind === 'user' && name === '';
+    return { document, title: `${kind} "${name}"`, fields: isAnonymous ? {} : document.entry(kind, name) };
+  };
+  const context = section('context', name);
+  const linked = (kind: 'cluster' | 'user') => section(kind, context.document.string(context.fields, kind));
+  return { context, cluster: linked('cluster'), user: linked('user') };
+}
+
+export function refuseFields({ document, title, fields }: KubeconfigSection, names: readonly string[]): void {
+  const used = names.find((name) => fields[name]);
+  if (used) throw document.error(`${title} uses "${used}", which is not supported`);
+}
+
+export function clientConfigOf({ context, cluster, user }: SelectedContext): ClientConfig {
+  const server = cluster.document.string(cluster.fields, 'server');
+  if (!server) throw cluster.document.error(`${cluster.title} has no server`);
+  const ca = cluster.document.pem(cluster.fields, 'certificate-authority');
+  const cert = user.document.pem(user.fields, 'client-certificate');
+  const key = user.document.pem(user.fields, 'client-key');
+  const token = user.document.tokenFile(user.fields) ?? user.document.string(user.fields, 'token');
+  const serverName = cluster.document.string(cluster.fields, 'tls-server-name');
   return {
     server: server.replace(/\/+$/, ''),
-    namespace: config.string(context, 'namespace') ?? 'default',
+    namespace: context.document.string(context.fields, 'namespace') ?? 'default',
     ...(ca && { ca }),
     ...(cert && { cert }),
     ...(key && { key }),
     ...(token && { token }),
     ...(serverName && { serverName }),
-    ...(cluster['insecure-skip-tls-verify'] === true && { insecureSkipTlsVerify: true }),
+    ...(cluster.fields['insecure-skip-tls-verify'] === true && { insecureSkipTlsVerify: true }),
   };
 }

@@ -3,7 +3,7 @@ import { ApiError } from '../../api/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { parseExactJson } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { NoAnswerError } from '../no-answer-error.ts';
+import { NoAnswerError } from '../no-response-error.ts';
 import type { ClientConfig } from './config.ts';
 import { ConnectionLostError, type ConnectionPool } from './connection-pool.ts';
 

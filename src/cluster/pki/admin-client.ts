@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Client } from '../../client/client.ts';
-import { NoAnswerError } from '../../client/no-answer-error.ts';
+import { NoAnswerError } from '../../client/no-response-error.ts';
 import { withClient } from './connect.ts';
 
 /** `withClient` for commands that manage a running cluster: its errors say what to do. */

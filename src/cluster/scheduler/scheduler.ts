@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { InformerFactory } from '../../client/informer.ts';
-import { runWhileLeading } from '../../client/leadership.ts';
+import { runWhileLeading } from '../../client/leader-election.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import { readLeaderElection } from '../../scheduler/config/leader-election.ts';

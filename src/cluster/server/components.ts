@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import type { Service } from '../../api/core/v1.gen.ts';
 import { NodePortRepair } from '../../apiserver/registry/node-port-repair.ts';
 import { InformerFactory } from '../../client/informer.ts';
-import { type LeadershipOptions, runWhileLeading } from '../../client/leadership.ts';
+import { type LeaderElectionOptions, runWhileLeading } from '../../client/leader-election.ts';
 import { createEventRecorder, type EventRecorder } from '../../client/recorder.ts';
 import type { Addon } from '../../component-base/addon.ts';
 import type { Component, ComponentManager, Running } from '../../component-base/component.ts';
@@ -100,7 +100,12 @@ export async function startComponents(
 }
 
 /** Runs `start` in one server of the cluster at a time. */
-function singleton(context: Context, name: string, start: () => Running, lease?: Partial<LeadershipOptions>): Running {
+function singleton(
+  context: Context,
+  name: string,
+  start: () => Running,
+  lease?: Partial<LeaderElectionOptions>,
+): Running {
   if (!context.shared) return start();
   const { plane, clock, instance } = context;
   const identity = `${hostname()}_${instance}`;

@@ -1,8 +1,11 @@
 import type { FieldErrorList } from '../../api/validation/values.ts';
-import { JITTER, type LeaderElectionOptions } from '../../client/lease.ts';
+import type { LeaderElectionOptions } from '../../client/leader-election.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import type { LeaderElectionConfiguration } from './configuration.ts';
 import { readDuration } from './plugin-args.ts';
+
+/** kube-scheduler validates the renew deadline against this multiple of the retry period. */
+const JITTER = 1.2;
 
 /** The Lease that a scheduler holds while it places pods. */
 export type LeaderElection = Required<

@@ -5,29 +5,30 @@ import type { KubeObject, ResourceType } from '../api/resource.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import type { Client, ResourceClient } from './client.ts';
-import { LeaderElector } from './lease.ts';
+import { runWhileLeading } from './leader-election.ts';
 
 async function setUp() {
   const clock = new FakeClock();
   const { client } = await memoryServer({ clock, namespaces: ['kube-system'] });
   const told: string[] = [];
-  const candidate = (identity: string, through: Client = client, random = 0) =>
-    new LeaderElector({
-      client: through,
-      namespace: 'kube-system',
-      name: 'lock',
-      identity,
-      clock,
-      log: silent,
-      random: () => random,
-      onStartedLeading: () => told.push(`${identity} leads`),
-      onStoppedLeading: () => told.push(`${identity} stops`),
+  const candidate = (identity: string, through: Client = client, random = 0, stopped = Promise.resolve()) => {
+    const timing = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000 };
+    const options = { client: through, name: 'lock', identity, clock, log: silent, random: () => random, ...timing };
+    return runWhileLeading(options, () => {
+      told.push(`${identity} leads`);
+      return {
+        stop() {
+          told.push(`${identity} stops`);
+          return stopped;
+        },
+      };
     });
+  };
   const spec = async () => (await client.resource(leases).get('kube-system', 'lock')).spec;
   return { clock, client, told, candidate, spec };
 }
 
-/** A client whose server can be made to hang up. */
+/** A client whose connection can be broken. */
 class Breakable implements Client {
   broken = false;
   readonly #client: Client;
@@ -54,16 +55,14 @@ class Breakable implements Client {
   }
 }
 
-test('the first to come leads; who stops gives the lease away at once', async () => {
+test('the first candidate leads, and releases the lease when it stops', async () => {
   const { clock, told, candidate, spec } = await setUp();
-  const [a, b] = [candidate('a'), candidate('b')];
-  void a.run();
+  const a = candidate('a');
   await settle();
-  void b.run();
+  const b = candidate('b');
   await clock.advance(60_000);
   expect(told).toEqual(['a leads']);
   expect(await spec()).toMatchObject({ holderIdentity: 'a', leaseDurationSeconds: 15, leaseTransitions: 0 });
-  expect(b.leader).toBe('a');
   await a.stop();
   await clock.advance(2_000);
   expect(told).toEqual(['a leads', 'a stops', 'b leads']);
@@ -74,27 +73,24 @@ test('the first to come leads; who stops gives the lease away at once', async ()
 test('a leader that cannot renew stops before another may begin', async () => {
   const { clock, client, told, candidate } = await setUp();
   const broken = new Breakable(client);
-  const [a, b] = [candidate('a', broken), candidate('b')];
-  const ran = a.run();
+  candidate('a', broken);
   await settle();
-  void b.run();
+  const b = candidate('b');
   await clock.advance(20_000);
   broken.broken = true;
   await clock.advance(12_000);
   expect(told).toEqual(['a leads', 'a stops']);
-  await ran;
   await clock.advance(8_000);
   expect(told).toEqual(['a leads', 'a stops', 'b leads']);
   await b.stop();
 });
 
-test('a lease from a clock that is far ahead is waited for by the own clock', async () => {
+test('expiry is measured on the local clock, not from renewTime', async () => {
   const { clock, client, told, candidate } = await setUp();
   const renewTime = '2030-01-01T00:00:00.000000Z';
   const spec = { holderIdentity: 'dead', leaseDurationSeconds: 15, renewTime, acquireTime: renewTime };
   await client.resource(leases).create('kube-system', { metadata: { name: 'lock' }, spec });
   const a = candidate('a');
-  void a.run();
   await clock.advance(14_000);
   expect(told).toEqual([]);
   await clock.advance(4_000);
@@ -105,10 +101,9 @@ test('a lease from a clock that is far ahead is waited for by the own clock', as
 test.each([0, 0.5, 0.99])('a takeover comes 15 to 17 s after the last renewal (jitter %d)', async (jitter) => {
   const { clock, client, told, candidate } = await setUp();
   const broken = new Breakable(client);
-  const b = candidate('b', client, jitter);
-  void candidate('a', broken).run();
+  candidate('a', broken);
   await clock.advance(1_900);
-  void b.run();
+  const b = candidate('b', client, jitter);
   await clock.advance(8_100);
   broken.broken = true;
   await clock.advance(14_999);
@@ -120,11 +115,38 @@ test.each([0, 0.5, 0.99])('a takeover comes 15 to 17 s after the last renewal (j
 
 test('a leader that finds another holder stops at once', async () => {
   const { clock, client, told, candidate } = await setUp();
-  void candidate('a').run();
+  candidate('a');
   await settle();
   await client
     .resource(leases)
     .patch('kube-system', 'lock', { type: 'merge', body: { spec: { holderIdentity: 'b' } } });
   await clock.advance(2_000);
   expect(told).toEqual(['a leads', 'a stops']);
+});
+
+test('the lease is released only after the work has stopped', async () => {
+  const { client, candidate, spec } = await setUp();
+  const work = Promise.withResolvers<void>();
+  const a = candidate('a', client, 0, work.promise);
+  await settle();
+  const stopped = a.stop();
+  await settle();
+  expect((await spec()).holderIdentity).toBe('a');
+  work.resolve();
+  await stopped;
+  expect((await spec()).holderIdentity).toBeUndefined();
+});
+
+test('a leader that lost the lease leads again once it can renew', async () => {
+  const { clock, client, told, candidate } = await setUp();
+  const broken = new Breakable(client);
+  const a = candidate('a', broken);
+  await settle();
+  broken.broken = true;
+  await clock.advance(10_000);
+  expect(told).toEqual(['a leads', 'a stops']);
+  broken.broken = false;
+  await clock.advance(2_000);
+  expect(told).toEqual(['a leads', 'a stops', 'a leads']);
+  await a.stop();
 });
