@@ -27,3 +27,12 @@ test('of starts that were missed only the last is due', () => {
   expect(untilNext(cronJob(), minutes(5), schedule)).toBe(5 * 60_000 + 100);
   expect(untilNext(cronJob(), minutes(35), schedule)).toBe(5 * 60_000 + 100);
 });
+
+test.each(['0,1 3 * * *', '30 9-17 * * 1-5', '@every 7m'])('finds the latest of many missed runs of %j', (text) => {
+  const schedule = parseSchedule(text, 'Etc/UTC');
+  const cronJob = { metadata: { creationTimestamp: '2026-01-01T00:00:00Z' }, spec: {}, status: {} } as CronJob;
+  const now = Date.UTC(2026, 2, 8, 12, 34);
+  let latest = Date.UTC(2026, 0, 1);
+  for (let at = schedule.next(latest); at && at <= now; at = schedule.next(at)) latest = at;
+  expect(mostRecent(cronJob, now, schedule, true)).toEqual({ at: latest, missed: 'many' });
+});

@@ -2,51 +2,56 @@ import type { CronJob } from '../../api/batch/v1.gen.ts';
 import type { Schedule } from '../../api/cron-schedule.ts';
 import { timeToMs } from '../../schema/time.ts';
 
-/** More than so many missed starts are told of. */
+/** More missed runs than this are reported as a warning. */
 const MANY = 100;
-/** Room for clocks that differ a little. */
+/** Tolerates slightly different clocks. */
 const DELTA_MS = 100;
 
 export interface Due {
-  /** Since when starts are counted. */
-  readonly earliest: number;
-  /** The last start that was due and has not been made; absent when none is. */
+  /** The latest scheduled time that has passed without a run, if any. */
   readonly at?: number;
-  /** How many starts before that one were due and not made. */
+  /** How many earlier runs were missed as well. */
   readonly missed: 'none' | 'few' | 'many';
 }
 
-/** Which start is due. Only the last of several missed ones is made up for. Throws for a schedule that never comes. */
+/** The run that is due. Of several missed runs only the latest is started. Throws if the schedule never fires. */
 export function mostRecent(cronJob: CronJob, now: number, schedule: Schedule, withDeadline: boolean): Due {
-  const { startingDeadlineSeconds: deadline } = cronJob.spec;
-  let earliest = timeToMs(cronJob.status.lastScheduleTime ?? cronJob.metadata.creationTimestamp);
-  if (withDeadline && deadline !== undefined) earliest = Math.max(earliest, now - deadline * 1000);
-  const first = schedule.next(earliest);
-  if (first === undefined) throw new Error('time difference between two schedules is less than 1 second');
-  if (now < first) return { earliest, missed: 'none' };
-  const second = schedule.next(first);
-  if (second === undefined || now < second) return { earliest, at: first, missed: 'none' };
-  const interval = second - first;
-  const count = Math.floor((now - first) / interval) + 1;
-  // Skips the bulk of what was missed, and finds the exact time from one interval before.
-  let at: number | undefined;
-  for (let next = schedule.next(first + (count - 2) * interval); next !== undefined && next <= now; ) {
-    at = next;
-    next = schedule.next(next);
-  }
-  const missed = count > MANY ? 'many' : 'few';
-  return { earliest, missed, ...(at !== undefined && { at }) };
+  const deadline = withDeadline ? cronJob.spec.startingDeadlineSeconds : undefined;
+  const since = Math.max(lastHandled(cronJob), now - (deadline ?? Number.POSITIVE_INFINITY) * 1000);
+  // Kubernetes' message for such a schedule.
+  if (schedule.next(since) === undefined)
+    throw new Error('time difference between two schedules is less than 1 second');
+  const runs = [...runsBetween(schedule, since, now).take(MANY + 1)];
+  if (runs.length <= MANY) return { at: runs.at(-1), missed: runs.length > 1 ? 'few' : 'none' };
+  return { at: latestRun(schedule, runs, now), missed: 'many' };
 }
 
-/** Milliseconds until the CronJob is to be looked at again; undefined when its schedule has no further time. */
+/** Milliseconds until the next reconcile; undefined if the schedule has no further run. */
 export function untilNext(cronJob: CronJob, now: number, schedule: Schedule): number | undefined {
-  let from = now;
-  try {
-    const { earliest, at, missed } = mostRecent(cronJob, now, schedule, false);
-    from = at ?? (missed === 'none' ? earliest : now);
-  } catch {
-    // From now on, then.
-  }
-  const next = schedule.next(from);
+  const since = lastHandled(cronJob);
+  if (schedule.next(since) === undefined) return undefined;
+  const next = schedule.next(mostRecent(cronJob, now, schedule, false).at ?? since);
   return next === undefined ? undefined : next + DELTA_MS - now;
+}
+
+const lastHandled = ({ status, metadata }: CronJob): number =>
+  timeToMs(status.lastScheduleTime ?? metadata.creationTimestamp);
+
+function* runsBetween(schedule: Schedule, after: number, until: number): Generator<number> {
+  for (let at = schedule.next(after); at !== undefined && at <= until; at = schedule.next(at)) yield at;
+}
+
+/**
+ * Finds the last run up to `now` by bisection, given the first few. Probes are multiples of the shortest gap after the
+ * first run, because an "@every" schedule takes its phase from where it is asked.
+ */
+function latestRun(schedule: Schedule, [origin = 0, ...later]: readonly number[], now: number): number | undefined {
+  const step = Math.min(...later.map((at, i) => at - (later[i - 1] ?? origin)));
+  let [low, high] = [0, Math.ceil((now - origin) / step)];
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (runsBetween(schedule, origin + middle * step, now).next().done) high = middle;
+    else low = middle;
+  }
+  return [...runsBetween(schedule, origin + low * step, now)].at(-1);
 }

@@ -1,18 +1,18 @@
 import type { DaemonSet } from '../../api/apps/v1.gen.ts';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
-import { isPodAvailable, isPodReady, isPodTerminal } from '../../api/pod-status.ts';
+import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '../../api/pod-status.ts';
 import { scaledValue } from '../../schema/int-or-string.ts';
 import { byCreation } from '../shared/order.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 import { placement, targetNode } from './placement.ts';
 
-/** What is there, as one pass sees it. */
+/** The input of one reconcile. */
 export interface View {
   readonly set: DaemonSet;
   readonly nodes: readonly Node[];
   /** The DaemonSet's pods by the node they are on or meant for. */
   readonly pods: ReadonlyMap<string, readonly Pod[]>;
-  /** Of the current template. */
+  /** Hash of the current template. */
   readonly hash: string;
   readonly now: number;
 }
@@ -56,130 +56,100 @@ function updateLimits(set: DaemonSet, wanted: number): { surge: number; unavaila
 const surges = (set: DaemonSet): boolean => updateLimits(set, 1).surge > 0;
 
 /**
- * Brings one pod to every node that is to have one, and takes away what is too much. `failed` is asked for each pod
- * that has failed, and says whether it is to be deleted now.
+ * Gives each eligible node one pod, and removes all others. `failed` is called for each failed pod, and returns whether
+ * its backoff has expired.
  */
 export function planPlacement(view: View, failed: (pod: Pod, node: string) => boolean): Plan {
   const create: string[] = [];
   const remove: Pod[] = [];
+  const canSurge = surges(view.set);
+  const withoutNode = new Map(view.pods);
   for (const node of view.nodes) {
     const { name } = node.metadata;
+    withoutNode.delete(name);
     const { shouldRun, mayStay } = placement(view.set, node);
     const present = view.pods.get(name) ?? [];
-    if (!mayStay) {
-      remove.push(...present.filter((pod) => !isGoing(pod)));
-    } else if (present.length === 0) {
-      if (shouldRun) create.push(name);
-    } else {
-      const running: Pod[] = [];
-      for (const pod of present) {
-        if (isGoing(pod)) continue;
-        if (pod.status.phase === 'Succeeded') remove.push(pod);
-        else if (pod.status.phase !== 'Failed') running.push(pod);
-        else if (failed(pod, name)) remove.push(pod);
-      }
-      running.sort(byAge);
-      if (!surges(view.set)) remove.push(...running.slice(1));
-      else if (running.length === 0) {
-        if (shouldRun) create.push(name);
-      } else remove.push(...surplusOfSurge(view, running));
-    }
+    const active = present.filter(isPodActive).sort(byAge);
+    // Without surge, a replacement waits until its predecessor is gone from the API.
+    if (shouldRun && (canSurge ? active : present).length === 0) create.push(name);
+    const keepers = canSurge ? surgePair(view, active) : active.slice(0, 1);
+    const stays = (pod: Pod) => mayStay && (pod.status.phase === 'Failed' ? !failed(pod, name) : keepers.includes(pod));
+    remove.push(...present.filter((pod) => !isGoing(pod) && !stays(pod)));
   }
-  // Nobody else deletes pods that wait for a node which does not exist.
-  const known = new Set(view.nodes.map((node) => node.metadata.name));
-  for (const [name, pods] of view.pods) {
-    if (!known.has(name)) remove.push(...pods.filter((pod) => !pod.spec.nodeName && !isGoing(pod)));
-  }
-  return { create, remove };
+  // Nothing else deletes pods that wait for a node that does not exist.
+  const stranded = [...withoutNode.values()].flat().filter((pod) => !pod.spec.nodeName && !isGoing(pod));
+  return { create, remove: [...remove, ...stranded] };
 }
 
-/** While a node is being updated it may have an old and a new pod: until the new one is available or the old one fails. */
-function surplusOfSurge({ set, hash, now }: View, running: readonly Pod[]): Pod[] {
-  const [current, ...moreCurrent] = running.filter((pod) => isCurrent(pod, hash));
-  const [old, ...moreOld] = running.filter((pod) => !isCurrent(pod, hash));
-  const surplus = [...moreCurrent, ...moreOld];
-  if (current && old && (!isPodReady(old) || isPodAvailable(current, set.spec.minReadySeconds ?? 0, now))) {
-    surplus.push(old);
-  }
-  return surplus;
+/** The oldest current pod, and the oldest outdated one for as long as it serves in its place. */
+function surgePair({ set, hash, now }: View, active: readonly Pod[]): (Pod | undefined)[] {
+  const current = active.find((pod) => isCurrent(pod, hash));
+  const old = active.find((pod) => !isCurrent(pod, hash));
+  const isOldNeeded =
+    !current || (old && isPodReady(old) && !isPodAvailable(current, set.spec.minReadySeconds ?? 0, now));
+  return isOldNeeded ? [current, old] : [current];
 }
 
-interface Pair {
+/** How far the update of one node is. */
+type Stage =
+  | 'empty'
+  /** Several pods of one revision, which `planPlacement` resolves first. */
+  | 'duplicates'
+  | 'old-serving'
+  | 'old-broken'
+  /** An old pod beside a new one that is not available yet. */
+  | 'surging'
+  /** An old pod beside an available new one. */
+  | 'surged'
+  | 'new-starting'
+  | 'new-serving';
+
+interface NodeUpdate {
   readonly node: string;
-  readonly current: Pod | undefined;
-  readonly old: Pod | undefined;
-  /** More pods than an update accounts for; `planPlacement` sorts that out first. */
-  readonly crowded: boolean;
+  readonly stage: Stage;
+  readonly old: readonly Pod[];
+  /** Whether the node counts as having an available pod. */
+  readonly serves: boolean;
 }
 
-function pairs(view: View, wanted: readonly string[]): Pair[] {
-  return [...new Set([...view.pods.keys(), ...wanted])].map((node) => {
-    const staying = (view.pods.get(node) ?? []).filter((pod) => !isGoing(pod));
-    const current = staying.filter((pod) => isCurrent(pod, view.hash));
-    const old = staying.filter((pod) => !isCurrent(pod, view.hash));
-    return { node, current: current[0], old: old[0], crowded: current.length > 1 || old.length > 1 };
-  });
+function nodeUpdate({ set, pods, hash, now }: View, node: string): NodeUpdate {
+  const { old = [], current = [] } = Object.groupBy(pods.get(node) ?? [], (pod) =>
+    isGoing(pod) ? 'terminating' : isCurrent(pod, hash) ? 'current' : 'old',
+  );
+  const at = (stage: Stage, serves = false) => ({ node, stage, old, serves });
+  if (old.length > 1 || current.length > 1) return at('duplicates');
+  const [oldServes, newServes] = [old, current].map(
+    ([pod]) => pod && isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now),
+  );
+  if (newServes === undefined)
+    return oldServes === undefined ? at('empty') : at(oldServes ? 'old-serving' : 'old-broken', oldServes);
+  if (oldServes === undefined) return at(newServes ? 'new-serving' : 'new-starting', newServes);
+  return at(newServes ? 'surged' : 'surging', oldServes);
 }
 
-/** The next steps of a rolling update, within its limits. */
+/** The next step of a rolling update. Broken old pods are replaced at once, and serving ones within the limits. */
 export function planUpdate(view: View): Plan {
-  const wanted = view.nodes.filter((node) => placement(view.set, node).shouldRun).map((node) => node.metadata.name);
-  const { surge, unavailable } = updateLimits(view.set, wanted.length);
-  const nodes = pairs(view, wanted);
-  return surge === 0
-    ? { create: [], remove: replaceInPlace(view, nodes, unavailable) }
-    : replaceBySurge(view, nodes, wanted, surge);
-}
+  const eligible = new Set(
+    view.nodes.filter((node) => placement(view.set, node).shouldRun).map(({ metadata }) => metadata.name),
+  );
+  const { surge, unavailable } = updateLimits(view.set, eligible.size);
+  const updates = [...new Set([...view.pods.keys(), ...eligible])].map((node) => nodeUpdate(view, node));
+  const at = (...stages: Stage[]) => updates.filter(({ stage }) => stages.includes(stage));
+  const first = (count: number, some: NodeUpdate[]) => some.slice(0, Math.max(0, count));
+  const oldPods = (...some: NodeUpdate[][]) => some.flat().flatMap(({ old }) => old);
 
-/** Old pods to delete now; `planPlacement` starts their successors. */
-function replaceInPlace({ set, now }: View, nodes: readonly Pair[], limit: number): Pod[] {
-  const available = (pod: Pod) => isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
-  let missing = 0;
-  const broken: Pod[] = [];
-  const candidates: Pod[] = [];
-  for (const { current, old, crowded } of nodes) {
-    if (crowded || (current === undefined) === (old === undefined)) missing++;
-    else if (current) missing += available(current) ? 0 : 1;
-    else if (old && available(old)) candidates.push(old);
-    else if (old) {
-      broken.push(old); // Nothing is lost with it.
-      missing++;
-    }
+  if (surge === 0) {
+    const down = updates.length - at('old-serving', 'new-serving').length;
+    return { create: [], remove: oldPods(at('old-broken'), first(unavailable - down, at('old-serving'))) };
   }
-  return [...broken, ...candidates.slice(0, Math.max(0, limit - missing))];
-}
-
-function replaceBySurge(view: View, nodes: readonly Pair[], wanted: readonly string[], limit: number): Plan {
-  const { set, now } = view;
-  const available = (pod: Pod) => isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
-  const runs = new Set(wanted);
-  const remove: Pod[] = [];
-  const misplaced: Pod[] = [];
-  const urgent: string[] = [];
-  const candidates: string[] = [];
-  let surging = 0;
-  let serving = 0;
-  for (const { node, current, old, crowded } of nodes) {
-    if (crowded) {
-      surging++;
-      continue;
-    }
-    const counts = old ?? current;
-    if (counts && available(counts)) serving++;
-    if (!old) continue;
-    if (current) {
-      if (available(current)) remove.push(old);
-      else surging++;
-    } else if (!runs.has(node)) {
-      if (available(old)) misplaced.push(old);
-      else remove.push(old);
-    } else if (available(old)) {
-      candidates.push(node);
-    } else {
-      urgent.push(node);
-    }
-  }
-  // A pod on a node that is no longer wanted goes when another one serves in its place.
-  remove.push(...misplaced.slice(0, Math.max(0, serving - wanted.length)));
-  return { create: [...urgent, ...candidates.slice(0, Math.max(0, limit - surging))], remove };
+  const isEligible = ({ node }: NodeUpdate) => eligible.has(node);
+  const room = surge - at('surging', 'duplicates').length;
+  const starting = [...at('old-broken').filter(isEligible), ...first(room, at('old-serving').filter(isEligible))];
+  // A serving pod on a node that is no longer eligible goes once another node serves in its place.
+  const spare = updates.filter(({ serves }) => serves).length - eligible.size;
+  const retired = (stage: Stage) => at(stage).filter((update) => !isEligible(update));
+  return {
+    create: starting.map(({ node }) => node),
+    remove: oldPods(at('surged'), retired('old-broken'), first(spare, retired('old-serving'))),
+  };
 }

@@ -71,24 +71,14 @@ export function annotationsFor(
   present: Readonly<Record<string, string>>,
   revision: bigint,
 ): Record<string, string> {
-  const annotations = { ...present };
-  let changed = false;
-  for (const [name, value] of Object.entries(deployment.metadata.annotations ?? {})) {
-    if (isOwnAnnotation(name) || annotations[name] === value) continue;
-    annotations[name] = value;
-    changed = true;
-  }
-  const before = present[REVISION];
-  if (before === undefined || parseRevision(before) < revision) {
-    annotations[REVISION] = String(revision);
-    changed = true;
-  }
-  if (before !== undefined && changed && parseRevision(before) < revision) {
-    const history = [...(present[REVISION_HISTORY]?.split(',').filter(Boolean) ?? []), before];
-    while (history.join(',').length > LONGEST_HISTORY) history.shift();
-    annotations[REVISION_HISTORY] = history.join(',');
-  }
-  return annotations;
+  const inherited = Object.entries(deployment.metadata.annotations ?? {}).filter(([name]) => !isOwnAnnotation(name));
+  const annotations = { ...present, ...Object.fromEntries(inherited) };
+  const previous = present[REVISION];
+  if (previous === undefined) return { ...annotations, [REVISION]: String(revision) };
+  if (parseRevision(previous) >= revision) return annotations;
+  const history = [...(present[REVISION_HISTORY]?.split(',').filter(Boolean) ?? []), previous];
+  while (history.join(',').length > LONGEST_HISTORY) history.shift();
+  return { ...annotations, [REVISION]: String(revision), [REVISION_HISTORY]: history.join(',') };
 }
 
 /** Old ReplicaSets beyond the history limit, oldest revision first, that have no pods left and are settled. */

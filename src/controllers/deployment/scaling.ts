@@ -3,7 +3,7 @@ import { scaledValue } from '../../schema/int-or-string.ts';
 import { byCreation } from '../shared/order.ts';
 import { DESIRED_REPLICAS, type Generations, MAX_REPLICAS } from './revisions.ts';
 
-/** A ReplicaSet is to have so many replicas. */
+/** The desired size of a ReplicaSet. */
 export interface Scaling {
   readonly set: ReplicaSet;
   readonly replicas: number;
@@ -15,7 +15,7 @@ export const isActive = (set: ReplicaSet): boolean => replicasOf(set) > 0;
 export const sumReplicas = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + replicasOf(set), 0);
 export const allOf = ({ current, old }: Generations): readonly ReplicaSet[] => (current ? [...old, current] : old);
 
-/** A count that a ReplicaSet remembers in an annotation; undefined where there is none, or nothing that can be read. */
+/** The int32 in an annotation; undefined if it is absent or malformed. */
 function noted(set: ReplicaSet, annotation: string): number | undefined {
   const text = set.metadata.annotations?.[annotation] ?? '';
   return /^\d{1,10}$/.test(text) && Number(text) < 2 ** 31 ? Number(text) : undefined;
@@ -23,7 +23,7 @@ function noted(set: ReplicaSet, annotation: string): number | undefined {
 
 const isRolling = (deployment: Deployment): boolean => deployment.spec.strategy.type === 'RollingUpdate';
 
-/** How far a rolling update may go above and below the wanted number; never nowhere at all. */
+/** maxSurge and maxUnavailable as pod counts. They are never both zero. */
 export function limits(deployment: Deployment): { surge: number; unavailable: number } {
   if (!isRolling(deployment)) return { surge: 0, unavailable: 0 };
   const replicas = replicasOf(deployment);
@@ -34,7 +34,7 @@ export function limits(deployment: Deployment): { surge: number; unavailable: nu
   return { surge, unavailable: surge === 0 && unavailable === 0 ? 1 : unavailable };
 }
 
-/** How many pods may be missing, which is none of those that are not asked for. */
+/** maxUnavailable, capped at the desired replicas. */
 export function maxUnavailable(deployment: Deployment): number {
   return Math.min(limits(deployment).unavailable, replicasOf(deployment));
 }
@@ -58,90 +58,76 @@ export function scaleCurrent(deployment: Deployment, generations: Generations): 
   return replicas === replicasOf(set) ? undefined : { set, replicas };
 }
 
+/** Serves the requests in order until the budget is spent. Returns what each one gets. */
+function allot(budget: number, requests: readonly number[]): number[] {
+  let left = budget;
+  return requests.map((request) => {
+    const granted = left > 0 ? Math.min(request, left) : 0;
+    left -= granted;
+    return granted;
+  });
+}
+
+const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
+
 /**
- * The next steps down of the old ReplicaSets in a rolling update. What is taken away never brings the available pods
- * below the minimum, and pods of the current ReplicaSet that are not available yet count as missing. Pods that are
- * not available go first, since nothing is lost with them.
+ * The new sizes of the old ReplicaSets in a rolling update, oldest first. Unavailable pods may go while enough old pods
+ * remain to reach the minimum together with the available new ones. Available pods may go while enough are available.
  */
-export function scaleOld(deployment: Deployment, generations: Generations): Scaling[] {
-  const { current } = generations;
-  const old = generations.old.filter(isActive);
-  if (!current || old.length === 0) return [];
-  const all = [...old, current];
-  const minimum = replicasOf(deployment) - maxUnavailable(deployment);
-  const budget = sumReplicas(all) - minimum - (replicasOf(current) - availableOf(current));
-  if (budget <= 0) return [];
-  const steps: Scaling[] = [];
-  const size = new Map(old.map((set) => [set, replicasOf(set)]));
-
-  const take = (set: ReplicaSet, count: number) => {
-    const replicas = (size.get(set) ?? 0) - count;
-    size.set(set, replicas);
-    steps.push({ set, replicas });
-  };
-
-  let unhealthy = budget;
-  for (const set of old) {
-    const count = Math.min(unhealthy, replicasOf(set) - availableOf(set));
-    if (count <= 0) continue;
-    take(set, count);
-    unhealthy -= count;
-  }
-  let spare = all.reduce((sum, set) => sum + availableOf(set), 0) - minimum;
-  for (const set of old) {
-    const count = Math.min(spare, size.get(set) ?? 0);
-    if (count <= 0) continue;
-    take(set, count);
-    spare -= count;
-  }
-  return steps;
+export function scaleOld(deployment: Deployment, { current, old }: Generations): Scaling[] {
+  if (!current) return [];
+  const sets = old.filter(isActive);
+  const stillNeeded = replicasOf(deployment) - maxUnavailable(deployment) - availableOf(current);
+  const excess = sumReplicas(sets) - stillNeeded;
+  if (excess <= 0) return [];
+  const unavailable = allot(
+    excess,
+    sets.map((set) => Math.max(0, replicasOf(set) - availableOf(set))),
+  );
+  const remaining = sets.map((set, i) => replicasOf(set) - (unavailable[i] ?? 0));
+  const available = allot(sum(sets.map(availableOf)) - stillNeeded, remaining);
+  return sets
+    .map((set, i) => ({ set, replicas: (remaining[i] ?? 0) - (available[i] ?? 0) }))
+    .filter(({ set, replicas }) => replicas !== replicasOf(set));
 }
 
 /**
- * What a change of `replicas` (or a pause in the middle of a rollout) means: all to the one ReplicaSet there is, or
- * to each its part, so that a rollout goes on with the proportions it had.
+ * The new sizes after a change of `replicas`, or while paused. A rollout in progress keeps its proportions.
  * https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#proportional-scaling
  */
 export function scaleProportionally(deployment: Deployment, generations: Generations): Scaling[] {
   const { current, old } = generations;
-  const wanted = replicasOf(deployment);
+  const desired = replicasOf(deployment);
   const active = allOf(generations).filter(isActive);
-  if (active.length <= 1) {
-    const only = active[0] ?? current ?? old.at(-1);
-    return only && replicasOf(only) !== wanted ? [{ set: only, replicas: wanted }] : [];
-  }
-  if (current && isSaturated(deployment, current)) {
-    return old.filter(isActive).map((set) => ({ set, replicas: 0 }));
-  }
-  if (!isRolling(deployment)) return [];
-  const { surge } = limits(deployment);
-  const change = (wanted > 0 ? wanted + surge : 0) - sumReplicas(active);
-  // The largest gives or gets what rounding leaves over; of equals the newer gets and the older gives.
-  const sets = [...active].sort(
-    (a, b) => replicasOf(b) - replicasOf(a) || (change > 0 ? byCreation(b, a) : byCreation(a, b)),
+  const sole = current && isSaturated(deployment, current) ? current : undefined;
+  if (active.length > 1 && !sole) return isRolling(deployment) ? apportion(deployment, active) : [];
+  // One ReplicaSet gets all replicas, and the others none.
+  const owner = sole ?? active[0] ?? current ?? old.at(-1);
+  return allOf(generations)
+    .map((set) => ({ set, replicas: set === owner ? desired : 0 }))
+    .filter(({ set, replicas }) => replicas !== replicasOf(set));
+}
+
+/**
+ * Divides the Deployment's capacity (replicas plus surge) among the sets. Each is scaled relative to the capacity
+ * recorded on it, so a pass that is repeated after a failed write does not scale a set twice.
+ */
+function apportion(deployment: Deployment, active: readonly ReplicaSet[]): Scaling[] {
+  const desired = replicasOf(deployment);
+  if (desired === 0) return active.map((set) => ({ set, replicas: 0 }));
+  const capacity = desired + limits(deployment).surge;
+  const direction = Math.sign(capacity - sumReplicas(active));
+  const distance = Math.abs(capacity - sumReplicas(active));
+  // Rounding errors fall on the largest set. Among equals, growth favours the newer one.
+  const sets = active.toSorted((a, b) => replicasOf(b) - replicasOf(a) || (direction > 0 ? -1 : 1) * byCreation(a, b));
+  const ideal = (set: ReplicaSet) =>
+    Math.round((replicasOf(set) * capacity) / (noted(set, MAX_REPLICAS) || deployment.status.replicas || capacity));
+  const moves = allot(
+    distance,
+    sets.map((set) => direction * (ideal(set) - replicasOf(set))),
   );
-  let left = change;
-  const sizes = sets.map((set) => {
-    const part = proportion(deployment, set, change, left);
-    left -= part;
-    return replicasOf(set) + part;
-  });
-  return sets.map((set, i) => ({ set, replicas: Math.max(0, (sizes[i] ?? 0) + (i === 0 ? left : 0)) }));
-}
-
-/** A set's part of the change, no more than what is left of it. */
-function proportion(deployment: Deployment, set: ReplicaSet, change: number, left: number): number {
-  if (change === 0 || left === 0) return 0;
-  const part = fraction(deployment, set);
-  return change > 0 ? Math.min(part, left) : Math.max(part, left);
-}
-
-function fraction(deployment: Deployment, set: ReplicaSet): number {
-  const size = replicasOf(set);
-  if (replicasOf(deployment) === 0) return -size;
-  const before = noted(set, MAX_REPLICAS) || (deployment.status.replicas ?? 0);
-  if (!before) return 0;
-  return Math.round((size * (replicasOf(deployment) + limits(deployment).surge)) / before) - size;
+  moves[0] = distance - sum(moves.slice(1));
+  return sets.map((set, i) => ({ set, replicas: Math.max(0, replicasOf(set) + direction * (moves[i] ?? 0)) }));
 }
 
 function isSaturated(deployment: Deployment, set: ReplicaSet): boolean {

@@ -85,40 +85,40 @@ class Planner implements SlicePlan {
     this.removed += slice.endpoints?.length ?? 0;
   }
 
-  /** Brings the endpoints of a group into slices; `existing` are those with the group's ports. */
+  /** Distributes a group's endpoints. `existing` are the slices with the group's ports. */
   fill(existing: readonly EndpointSlice[], group: EndpointGroup): void {
-    const missing = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));
-    const unchanged: EndpointSlice[] = [];
-    const changed: { readonly slice: EndpointSlice; readonly endpoints: Endpoint[] }[] = [];
-    for (const slice of existing) {
-      const before = slice.endpoints ?? [];
-      const endpoints: Endpoint[] = [];
-      let same = deepEqual(slice.metadata.labels, this.#labels);
-      for (const endpoint of before) {
-        const key = endpointKey(endpoint);
-        const wanted = missing.get(key);
-        if (!wanted || !deepEqual(wanted, withoutHints(endpoint))) same = false;
-        if (wanted) endpoints.push(wanted);
-        missing.delete(key);
-      }
-      if (endpoints.length === 0 && before.length > 0) {
-        this.drop(slice);
-        continue;
-      }
-      this.removed += before.length - endpoints.length;
-      if (same) unchanged.push(slice);
-      else changed.push({ slice, endpoints });
+    const unplaced = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));
+    const bins = existing.flatMap((slice) => this.#reconcileSlice(slice, unplaced) ?? []);
+    const queue = [...unplaced.values()];
+    this.added += queue.length;
+    while (queue.length > 0) {
+      const bin = cheapestBin(bins, queue.length);
+      const batch = queue.splice(0, MAX_ENDPOINTS - (bin?.endpoints.length ?? 0));
+      if (bin) Object.assign(bin, { endpoints: [...bin.endpoints, ...batch], isDirty: true });
+      else this.create.push(this.#newSlice(group.ports, batch));
     }
-    const left = [...missing.values()];
-    this.added += left.length;
-    changed.sort((a, b) => b.endpoints.length - a.endpoints.length);
-    for (const { endpoints } of changed) endpoints.push(...left.splice(0, MAX_ENDPOINTS - endpoints.length));
-    while (left.length >= MAX_ENDPOINTS) this.create.push(this.#newSlice(group.ports, left.splice(0, MAX_ENDPOINTS)));
-    const room = left.length > 0 ? fullest(unchanged, MAX_ENDPOINTS - left.length) : undefined;
-    if (room) changed.push({ slice: room, endpoints: [...(room.endpoints ?? []), ...left] });
-    else if (left.length > 0) this.create.push(this.#newSlice(group.ports, left));
-    for (const { slice, endpoints } of changed) this.update.push(this.#changed(slice, endpoints));
-    this.unchanged.push(...unchanged.filter((slice) => slice !== room));
+    for (const { slice, endpoints, isDirty } of bins) {
+      if (isDirty) this.update.push(this.#changed(slice, endpoints));
+      else this.unchanged.push(slice);
+    }
+  }
+
+  /** Takes the slice's endpoints out of `unplaced`. A slice that loses all of them is dropped. */
+  #reconcileSlice(slice: EndpointSlice, unplaced: Map<string, Endpoint>): Bin | undefined {
+    const before = slice.endpoints ?? [];
+    const endpoints = before.flatMap((endpoint) => {
+      const key = endpointKey(endpoint);
+      const desired = unplaced.get(key);
+      unplaced.delete(key);
+      return desired ?? [];
+    });
+    if (endpoints.length === 0 && before.length > 0) {
+      this.drop(slice);
+      return undefined;
+    }
+    this.removed += before.length - endpoints.length;
+    const isDirty = !deepEqual(slice.metadata.labels, this.#labels) || !deepEqual(endpoints, before.map(withoutHints));
+    return { slice, endpoints: isDirty ? endpoints : before, isDirty };
   }
 
   /** A Service without endpoints has one slice that says so. */
@@ -166,14 +166,22 @@ class Planner implements SlicePlan {
   }
 }
 
-/** The slice with most endpoints of those that have at most `limit`. */
-function fullest(slices: readonly EndpointSlice[], limit: number): EndpointSlice | undefined {
-  let best: EndpointSlice | undefined;
-  for (const slice of slices) {
-    const count = slice.endpoints?.length ?? 0;
-    if (count <= limit && (!best || count > (best.endpoints?.length ?? 0))) best = slice;
-  }
-  return best;
+/** An existing slice and the endpoints that it is to have. */
+interface Bin {
+  readonly slice: EndpointSlice;
+  readonly endpoints: readonly Endpoint[];
+  /** The slice will be written anyway. */
+  readonly isDirty: boolean;
+}
+
+/**
+ * Where the next of `count` endpoints go; undefined means a new slice. A dirty slice costs no extra write. A clean one is
+ * only worth its write if it takes them all. The fullest wins a tie.
+ */
+function cheapestBin(bins: readonly Bin[], count: number): Bin | undefined {
+  return bins
+    .filter(({ endpoints, isDirty }) => endpoints.length + (isDirty ? 1 : count) <= MAX_ENDPOINTS)
+    .sort((a, b) => Number(b.isDirty) - Number(a.isDirty) || b.endpoints.length - a.endpoints.length)[0];
 }
 
 /** The Service's labels, and those that say whose slice it is. */

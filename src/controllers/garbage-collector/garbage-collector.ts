@@ -20,6 +20,7 @@ import {
   ORPHAN,
 } from './graph.ts';
 import { Monitors } from './monitors.ts';
+import { type OwnerState, planCollection } from './plan.ts';
 
 const WORKERS = 20;
 const TRIES = 5;
@@ -56,14 +57,6 @@ export function startGarbageCollector(context: ControllerContext): ControllerHan
       await Promise.all(running.map((controller) => controller.stop()));
     },
   };
-}
-
-/** An object's references by what has become of the owners. */
-interface Classified {
-  readonly solid: readonly OwnerReference[];
-  readonly dangling: readonly OwnerReference[];
-  /** The owner is deleted in the foreground and waits for this object. */
-  readonly waiting: readonly OwnerReference[];
 }
 
 class GarbageCollector {
@@ -158,31 +151,18 @@ class GarbageCollector {
   }
 
   async #collect(node: Node, type: CatalogEntry, latest: KubeObject): Promise<void> {
-    const { ownerReferences = [], finalizers = [] } = latest.metadata;
-    if (ownerReferences.length === 0) return;
-    const found = await this.#classify(node.identity, ownerReferences);
-    if (!found) return;
-    const { solid, dangling, waiting } = found;
-    if (solid.length > 0) {
-      // An owner that waits for this object would wait forever.
-      const gone = new Set([...dangling, ...waiting].map(({ uid }) => uid));
-      if (gone.size > 0) await this.#dropOwners(node.identity, gone);
+    const owners = new Map<string, OwnerState>();
+    for (const reference of latest.metadata.ownerReferences ?? []) {
+      owners.set(reference.uid, await this.#ownerState(this.#graph.ownerIdentity(node.identity, reference)));
+    }
+    const plan = planCollection(owners, latest.metadata.finalizers ?? [], [...node.dependents]);
+    if (plan.keep) {
       this.#graces.delete(node.key);
-      return;
+      if (plan.staleOwners.size > 0) await this.#dropOwners(node.identity, plan.staleOwners);
+    } else if (plan.isAwaited || !this.#hasGrace(node.key)) {
+      if (plan.breaksCycle) await this.#unblock(node.identity);
+      await this.#remove(node, type, latest, plan.propagationPolicy);
     }
-    if (waiting.length > 0 && node.dependents.size > 0) {
-      // A circle in which everybody waits for everybody is broken here.
-      if ([...node.dependents].some((dependent) => dependent.deletingDependents)) await this.#unblock(node.identity);
-      await this.#remove(node, type, latest, 'Foreground');
-      return;
-    }
-    const policy = finalizers.includes(ORPHAN)
-      ? 'Orphan'
-      : finalizers.includes(FOREGROUND)
-        ? 'Foreground'
-        : 'Background';
-    if (waiting.length === 0 && this.#hasGrace(node.key)) return;
-    await this.#remove(node, type, latest, policy);
   }
 
   /** Whether an object is not to be deleted yet; it is looked at again when it is. */
@@ -198,33 +178,16 @@ class GarbageCollector {
     return clock.now() < until;
   }
 
-  /** Undefined when it cannot be said of an owner whether it exists. */
-  async #classify(dependent: Identity, references: readonly OwnerReference[]): Promise<Classified | undefined> {
-    const solid: OwnerReference[] = [];
-    const dangling: OwnerReference[] = [];
-    const waiting: OwnerReference[] = [];
-    for (const reference of references) {
-      const owner = this.#graph.ownerIdentity(dependent, reference);
-      if (this.#absent.has(keyOf(owner)) || this.#absent.has(keyOf({ ...owner, namespace: '' }))) {
-        dangling.push(reference);
-        continue;
-      }
-      const type = this.#catalog.byKind(owner.group, owner.kind);
-      if (!type || (type.namespaced && !owner.namespace)) return undefined;
-      const object = await this.#live(type, owner);
-      if (!object && this.#context.unseenOwnersStay) {
-        // Once seen, its deletion will be seen as well.
-        solid.push(reference);
-      } else if (!object) {
-        this.#absent.add(keyOf(owner));
-        dangling.push(reference);
-      } else if (object.metadata.deletionTimestamp && object.metadata.finalizers?.includes(FOREGROUND)) {
-        waiting.push(reference);
-      } else {
-        solid.push(reference);
-      }
-    }
-    return { solid, dangling, waiting };
+  async #ownerState(owner: Identity): Promise<OwnerState> {
+    if ([owner, { ...owner, namespace: '' }].some((one) => this.#absent.has(keyOf(one)))) return 'gone';
+    const type = this.#catalog.byKind(owner.group, owner.kind);
+    if (!type || (type.namespaced && !owner.namespace)) return 'unknown';
+    const { metadata } = (await this.#live(type, owner)) ?? {};
+    if (metadata) return metadata.deletionTimestamp && metadata.finalizers?.includes(FOREGROUND) ? 'waiting' : 'alive';
+    // The deletion of an owner that was seen is in `#absent`.
+    if (this.#context.unseenOwnersStay) return 'alive';
+    this.#absent.add(keyOf(owner));
+    return 'gone';
   }
 
   async #remove(

@@ -4,7 +4,7 @@
  */
 import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from '../../api/autoscaling/v2.gen.ts';
 
-interface Recommendation {
+interface PastRecommendation {
   readonly replicas: number;
   readonly at: number;
 }
@@ -18,12 +18,12 @@ interface ScaleEvent {
 /** What an autoscaler remembers. All times are milliseconds since the epoch. */
 export interface History {
   /** As the metrics asked for. */
-  readonly recommendations: readonly Recommendation[];
+  readonly recommendations: readonly PastRecommendation[];
   readonly scaledUp: readonly ScaleEvent[];
   readonly scaledDown: readonly ScaleEvent[];
 }
 
-/** Of one that knows nothing yet: the number it finds counts as recommended, so that a restart takes nothing away. */
+/** The current size counts as a recommendation, so that a controller restart does not scale down. */
 export const newHistory = (replicas: number, at: number): History => ({
   recommendations: [{ replicas, at }],
   scaledUp: [],
@@ -88,62 +88,64 @@ const tooFastDown: Reason = {
   message: 'the desired replica count is decreasing faster than the maximum scale rate',
 };
 
-/** What comes of a wish, by the rules of `behavior` or, without one, by the defaults. */
+/** The replica counts that one rule allows, and the reasons to report when it applies. */
+interface Bounds {
+  readonly low: number;
+  readonly high: number;
+  readonly belowLow: Reason;
+  readonly aboveHigh: Reason;
+}
+
+/** Stabilizes the metrics' recommendation, then clamps it by the scaling rate and by the replica limits. */
 export function decide(wish: Wish, behavior: HorizontalPodAutoscalerBehavior | undefined, history: History): Decision {
-  const stable = behavior ? stableWithin(wish, behavior, history) : highestRecent(wish, history);
-  const [replicas, limit] = behavior
-    ? limitedByRules({ ...wish, desired: stable }, behavior, history)
-    : limitedByDefault({ ...wish, desired: stable });
-  const stabilized = behavior && wish.desired >= wish.current ? stabilizedUp : stabilizedDown;
+  const { current, desired, min, max } = wish;
+  const stable = stabilize(wish, behavior, history);
+  const rules = [rateBounds(wish, behavior, history), { low: min, high: max, belowLow: tooFew, aboveHigh: tooMany }];
+  const replicas = rules.reduce((count, { low, high }) => clamp(count, low, high), stable);
+  // If both rules stop at the same count, the replica limit is the one to report.
+  const binding = rules.findLast(({ low, high }) => replicas === (replicas > stable ? low : high));
+  const limited = replicas !== stable;
   return {
     replicas,
-    stabilized: stable === wish.desired ? undefined : stabilized,
-    limited: replicas !== stable,
-    limit,
+    stabilized: stable === desired ? undefined : behavior && desired >= current ? stabilizedUp : stabilizedDown,
+    limited,
+    limit: limited && binding ? binding[replicas > stable ? 'belowLow' : 'aboveHigh'] : withinRange,
   };
 }
 
-function highestRecent({ desired, now }: Wish, { recommendations }: History): number {
-  return Math.max(desired, ...since(recommendations, now, DOWN_WINDOW_SECONDS).map(({ replicas }) => replicas));
-}
+const clamp = (value: number, low: number, high: number): number => Math.min(Math.max(value, low), high);
 
-/** The current number, or the nearest to it of what was recommended in the windows. */
-function stableWithin(
+/** Scales up only as far as all recommendations of the scale-up window agree, and down likewise. */
+function stabilize(
   { current, desired, now }: Wish,
-  { scaleUp, scaleDown }: HorizontalPodAutoscalerBehavior,
+  behavior: HorizontalPodAutoscalerBehavior | undefined,
   { recommendations }: History,
 ): number {
-  const recent = (seconds: number) => {
-    const since = now - seconds * 1000;
-    return [desired, ...recommendations.filter(({ at }) => at > since).map(({ replicas }) => replicas)];
-  };
-  const lowest = Math.min(...recent(scaleUp?.stabilizationWindowSeconds ?? 0));
-  const highest = Math.max(...recent(scaleDown?.stabilizationWindowSeconds ?? DOWN_WINDOW_SECONDS));
-  return Math.min(Math.max(current, lowest), highest);
+  const window = (seconds: number) => [
+    desired,
+    ...recommendations.filter(({ at }) => at > now - seconds * 1000).map(({ replicas }) => replicas),
+  ];
+  if (!behavior)
+    return Math.max(desired, ...since(recommendations, now, DOWN_WINDOW_SECONDS).map((one) => one.replicas));
+  return clamp(
+    current,
+    Math.min(...window(behavior.scaleUp?.stabilizationWindowSeconds ?? 0)),
+    Math.max(...window(behavior.scaleDown?.stabilizationWindowSeconds ?? DOWN_WINDOW_SECONDS)),
+  );
 }
 
-function limitedByDefault({ current, desired, min, max }: Wish): [number, Reason] {
-  const fastest = Math.max(UP_FACTOR * current, UP_MINIMUM);
-  if (desired < min) return [min, tooFew];
-  if (desired <= Math.min(max, fastest)) return [desired, withinRange];
-  return max > fastest ? [fastest, tooFast] : [max, tooMany];
-}
-
-function limitedByRules(
-  { current, desired, min, max, now }: Wish,
-  { scaleUp, scaleDown }: HorizontalPodAutoscalerBehavior,
+function rateBounds(
+  { current, now }: Wish,
+  behavior: HorizontalPodAutoscalerBehavior | undefined,
   history: History,
-): [number, Reason] {
-  if (desired > current) {
-    const fastest = Math.max(current, rateLimit(current, scaleUp, 'up', history, now));
-    const [most, why] = max > fastest ? [fastest, tooFast] : [max, tooMany];
-    if (desired > most) return [most, why];
-  } else if (desired < current) {
-    const fastest = Math.min(current, rateLimit(current, scaleDown, 'down', history, now));
-    const [least, why] = min < fastest ? [fastest, tooFastDown] : [min, tooFew];
-    if (desired < least) return [least, why];
-  }
-  return [desired, withinRange];
+): Bounds {
+  const reasons = { belowLow: tooFastDown, aboveHigh: tooFast };
+  if (!behavior) return { ...reasons, low: 0, high: Math.max(UP_FACTOR * current, UP_MINIMUM) };
+  return {
+    ...reasons,
+    low: Math.min(current, rateLimit(current, behavior.scaleDown, 'down', history, now)),
+    high: Math.max(current, rateLimit(current, behavior.scaleUp, 'up', history, now)),
+  };
 }
 
 /** The number that the policies allow; where there are none, the current one. */
@@ -169,7 +171,7 @@ function rateLimit(
 const changes = (events: readonly ScaleEvent[], since: number): number =>
   events.reduce((sum, { change, at }) => (at > since ? sum + change : sum), 0);
 
-/** The history after a decision on a wish, without what the rules do not ask for any more. */
+/** Adds a recommendation to the history, and drops those outside all stabilization windows. */
 export function remember(
   history: History,
   { desired, now }: Wish,

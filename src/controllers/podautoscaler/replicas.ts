@@ -121,54 +121,41 @@ export interface Measured {
 }
 
 /**
- * From what each pod uses. Pods of which nothing is known, and those that are starting, are taken to use so much or so
- * little that they dampen the change. `gaugeOf` is called when there is something to read. Throws where nothing can be said.
+ * The proposal for a per-pod metric. Pods without a usable sample are assumed to use whatever dampens the change.
+ * `gaugeOf` is only called if there are samples. Throws if there are no pods or no samples.
  */
 export function replicasForPods(measured: Measured, gaugeOf: () => Gauge): Proposal {
   const { pods, samples, current, tolerances } = measured;
   if (pods.length === 0) throw new Error('no pods returned by selector while calculating replica count');
-  const { ready, unready, missing, ignored } = grouped(measured);
-  const amounts = new Map([...samples].map(([name, { value }]) => [name, value]));
-  for (const name of [...unready, ...ignored]) amounts.delete(name);
-  if (amounts.size === 0) throw new Error('did not receive metrics for targeted pods (pods might be unready)');
+  const states = new Map(pods.map((pod) => [pod.metadata.name, sampleState(pod, measured)]));
+  const usable = [...samples]
+    .filter(([name]) => (states.get(name) ?? 'usable') === 'usable')
+    .map(([name, { value }]) => [name, value] as const);
+  if (usable.length === 0) throw new Error('did not receive metrics for targeted pods (pods might be unready)');
 
   const gauge = gaugeOf();
-  const { ratio, ...seen } = gauge.read(amounts);
-  const growsWithUnready = unready.length > 0 && ratio > 1;
-  if (!growsWithUnready && missing.length === 0) {
-    return { ...seen, replicas: isWithin(ratio, tolerances) ? current : roundUp(ratio * ready) };
+  const { ratio, ...reported } = gauge.read(new Map(usable));
+  const direction = Math.sign(ratio - 1);
+  const assumed = [...states].flatMap(([name, state]) => {
+    if (direction > 0) return state === 'missing' || state === 'starting' ? [[name, 0n] as const] : [];
+    return state === 'missing' ? [[name, gauge.assumed(name)] as const] : [];
+  });
+  if (assumed.length === 0) {
+    const count = [...states.values()].filter((state) => state === 'usable').length;
+    return { ...reported, replicas: isWithin(ratio, tolerances) ? current : roundUp(ratio * count) };
   }
-  if (ratio < 1) for (const name of missing) amounts.set(name, gauge.assumed(name));
-  if (ratio > 1) for (const name of [...missing, ...unready]) amounts.set(name, 0n);
-  const { ratio: dampened } = gauge.read(amounts);
-  const replicas = roundUp(dampened * amounts.size);
-  const turned = (ratio < 1 && dampened > 1) || (ratio > 1 && dampened < 1);
-  const against = (dampened < 1 && replicas > current) || (dampened > 1 && replicas < current);
-  return { ...seen, replicas: isWithin(dampened, tolerances) || turned || against ? current : replicas };
+  // Assumptions may shrink the change to nothing, but never reverse it.
+  const dampened = gauge.read(new Map([...usable, ...assumed])).ratio;
+  const change = roundUp(dampened * (usable.length + assumed.length)) - current;
+  const holds = !isWithin(dampened, tolerances) && [dampened - 1, change].every((n) => Math.sign(n) === direction);
+  return { ...reported, replicas: holds ? current + change : current };
 }
 
-interface Groups {
-  ready: number;
-  /** Starting, or not well since they started. */
-  readonly unready: string[];
-  /** Running, and nothing was measured. */
-  readonly missing: string[];
-  /** Going or failed. */
-  readonly ignored: string[];
-}
-
-function grouped({ pods, samples, isCpu, now }: Measured): Groups {
-  const groups: Groups = { ready: 0, unready: [], missing: [], ignored: [] };
-  for (const pod of pods) {
-    const { name, deletionTimestamp } = pod.metadata;
-    const sample = samples.get(name);
-    if (deletionTimestamp !== undefined || pod.status.phase === 'Failed') groups.ignored.push(name);
-    else if (pod.status.phase === 'Pending') groups.unready.push(name);
-    else if (!sample) groups.missing.push(name);
-    else if (isCpu && isStarting(pod, sample, now)) groups.unready.push(name);
-    else groups.ready++;
-  }
-  return groups;
+function sampleState(pod: Pod, { samples, isCpu, now }: Measured): 'usable' | 'starting' | 'missing' | 'gone' {
+  if (pod.metadata.deletionTimestamp !== undefined || pod.status.phase === 'Failed') return 'gone';
+  const sample = samples.get(pod.metadata.name);
+  if (pod.status.phase === 'Pending' || (sample && isCpu && isStarting(pod, sample, now))) return 'starting';
+  return sample ? 'usable' : 'missing';
 }
 
 function isStarting(pod: Pod, { time, window }: Sample, now: number): boolean {

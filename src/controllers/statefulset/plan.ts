@@ -1,7 +1,7 @@
 import type { StatefulSet } from '../../api/apps/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
-import { isPodAvailable, isPodTerminal } from '../../api/pod-status.ts';
+import { isPodActive, isPodAvailable, isPodTerminal } from '../../api/pod-status.ts';
 import { scaledValue } from '../../schema/int-or-string.ts';
 import { isInRange, ordinalOf, ordinalRange, revisionOf } from './identity.ts';
 
@@ -55,45 +55,30 @@ export function plan(
   now: number,
   gates: FeatureGates,
 ): Plan {
-  const create: number[] = [];
-  const remove: Pod[] = [];
-  const pending: Pod[] = [];
-  const members: Pod[] = [];
-  const soFar = { create, remove, pending, members, leaving: [], outdated: [] };
   const ordered = set.spec.podManagementPolicy !== 'Parallel';
   const available = (pod: Pod | undefined) =>
-    pod !== undefined && isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now) && !isTerminating(pod);
+    pod !== undefined && isPodActive(pod) && isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
+
+  // OrderedReady is Parallel cut off after the first replica that is not available.
+  const blocker = ordered ? replicas.findIndex((pod) => !available(pod)) : -1;
+  const reached = blocker < 0 ? replicas : replicas.slice(0, blocker + 1);
+  const existing = reached.filter((pod) => pod !== undefined);
+  const leaving = blocker < 0 ? condemned : [];
+  const surplus = ordered ? nextToScaleDown(leaving, available) : leaving;
+  const remove = [...existing.filter(isPodTerminal), ...surplus].filter((pod) => !isTerminating(pod));
   const { start } = ordinalRange(set);
-
-  for (const [index, pod] of replicas.entries()) {
-    if (!pod) {
-      create.push(start + index);
-      if (ordered) return soFar;
-      continue;
-    }
-    if (isPodTerminal(pod)) {
-      if (!isTerminating(pod)) remove.push(pod);
-      if (ordered) return soFar;
-      continue;
-    }
-    if (pod.status.phase === 'Pending') pending.push(pod);
-    if (ordered && !available(pod)) return soFar;
-    members.push(pod);
-  }
-
-  const result = { ...soFar, leaving: condemned };
-  const lowestUnavailable = condemned.findLast((pod) => !available(pod));
-  for (const pod of condemned) {
-    if (!isTerminating(pod)) {
-      if (ordered && !available(pod) && pod !== lowestUnavailable) return result;
-      remove.push(pod);
-    }
-    if (ordered) return result;
-  }
+  const result: Plan = {
+    create: reached.flatMap((pod, index) => (pod ? [] : start + index)),
+    pending: existing.filter((pod) => pod.status.phase === 'Pending'),
+    members: existing.filter((pod) => !isPodTerminal(pod) && pod !== replicas[blocker]),
+    leaving,
+    remove,
+    outdated: [],
+  };
 
   const { type, rollingUpdate } = set.spec.updateStrategy;
-  if (type === 'OnDelete') return result;
-  const isOutdated = (pod: Pod) => revisionOf(pod) !== updateRevision && !isTerminating(pod) && !remove.includes(pod);
+  if (type === 'OnDelete' || blocker >= 0 || (ordered && condemned.length > 0)) return result;
+  const isOutdated = (pod: Pod) => revisionOf(pod) !== updateRevision && isPodActive(pod);
   if (gates.has('MaxUnavailableStatefulSet')) {
     const allowed = Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, replicas.length, false));
     const room = Math.max(0, allowed - replicas.filter((pod) => !available(pod)).length);
@@ -105,10 +90,13 @@ export function plan(
     // Those that are unavailable anyway cost nothing; left alone, a broken revision would hold up its own repair.
     return { ...result, outdated: [...old.filter((pod) => !available(pod)), ...old.filter(available).slice(0, room)] };
   }
-  for (let index = replicas.length - 1; index >= (rollingUpdate?.partition ?? 0); index--) {
-    const pod = replicas[index];
-    if (pod && isOutdated(pod)) return { ...result, outdated: [pod] };
-    if (!available(pod)) return result;
-  }
-  return result;
+  const frontier = replicas
+    .slice(rollingUpdate?.partition ?? 0)
+    .findLast((pod) => !pod || !available(pod) || isOutdated(pod));
+  return { ...result, outdated: frontier && isOutdated(frontier) ? [frontier] : [] };
+}
+
+/** The highest ordinal, unless it is unavailable and a lower one is too. */
+function nextToScaleDown([highest, ...lower]: readonly Pod[], available: (pod: Pod) => boolean): Pod[] {
+  return highest && (available(highest) || lower.every(available)) ? [highest] : [];
 }

@@ -35,203 +35,115 @@ export interface ProbeResults {
   startup(containerId: string): boolean | undefined;
 }
 
-interface Plan {
-  readonly start: AnyContainer[];
-  readonly kill: ContainerToKill[];
-  readonly resizes: ReadonlySet<string>;
-  killPod: boolean;
+/** What one container needs, regardless of the others. */
+interface Step {
+  readonly container: AnyContainer;
+  readonly status: RuntimeContainer | undefined;
+  readonly kill?: ContainerToKill | undefined;
+  readonly start?: boolean;
+  /** The next init container may start: this one has succeeded, or is a sidecar that has started. */
+  readonly unblocks?: boolean;
 }
 
-const NONE: ReadonlySet<string> = new Set();
+/** The exit code of a killed container, as restart rules see it. */
+const KILLED = 137;
 
 /**
- * The kubelet's decision about a pod that is to run, without doing anything: sandbox, init containers in order,
- * sidecars, ordinary and ephemeral containers. Backoff is not in it: what is to start may still have to wait.
- * `resizes` are ids of containers that must be made anew to get the resources that they have been granted.
+ * Decides what a running pod needs, without I/O. Backoff is not applied, so a container to start may still have to wait.
+ * `resizes` are the IDs of containers that must restart to get their allocated resources.
  * https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/
  */
 export function computePodActions(
   pod: Pod,
   runtime: RuntimePod | undefined,
   probes: ProbeResults,
-  resizes: ReadonlySet<string> = NONE,
+  resizes: ReadonlySet<string> = new Set(),
 ): PodActions {
-  const sandbox = sandboxState(pod, runtime);
-  if (sandbox.create) return computeNewSandbox(pod, runtime, sandbox.attempt);
-
-  const plan: Plan = { start: [], kill: [], killPod: false, resizes };
-  for (const container of pod.spec.ephemeralContainers ?? []) {
-    if (!findContainer(runtime, container.name)) plan.start.push(container);
+  const [sandbox, ...older] = runtime?.sandboxes ?? [];
+  const hasNetwork = pod.spec.hostNetwork || sandbox?.ips.length;
+  if (!sandbox?.ready || !hasNetwork || older.some(({ ready }) => ready)) {
+    const start = firstInNewSandbox(pod, runtime);
+    const attempt = sandbox ? sandbox.attempt + 1 : 0;
+    return { killPod: true, createSandbox: start.length > 0, sandboxId: undefined, attempt, start, kill: [] };
   }
-  const ephemeral = [...plan.start];
-  const initialized = planInit(pod, runtime, sandbox.id, probes, plan);
-  if (initialized && !plan.killPod) planContainers(pod, runtime, probes, plan);
+
+  const stepOf = (role: Role, container: AnyContainer, status: RuntimeContainer | undefined): Step =>
+    status?.state === 'running' && role !== 'init'
+      ? runningStep(pod, role, container, status, probes, resizes)
+      : idleStep(pod, role, container, status);
+  // Init containers run again in a new sandbox.
+  const inSandbox = ({ name }: AnyContainer) =>
+    runtime?.containers.find((c) => c.name === name && c.sandboxId === sandbox.id);
+  const init = (pod.spec.initContainers ?? []).map((c) => stepOf(isSidecar(c) ? 'sidecar' : 'init', c, inSandbox(c)));
+  const position = pod.spec.containers.some(inSandbox) ? init.length : initPosition(init);
+  const initStep = init[position];
+  const foreground = initStep
+    ? [initStep]
+    : pod.spec.containers.map((c) => stepOf('main', c, findContainer(runtime, c.name)));
+  // Sidecars and ephemeral containers do not keep a pod alive.
+  const killPod = !foreground.some(({ start, status }) => start || status?.state === 'running');
+  const sidecars = init.slice(0, position).filter(({ container }) => isSidecar(container));
+  const ephemeral = (pod.spec.ephemeralContainers ?? []).filter(({ name }) => !findContainer(runtime, name));
+  const steps = [...sidecars, ...foreground];
   return {
-    killPod: plan.killPod,
+    killPod,
     createSandbox: false,
     sandboxId: sandbox.id,
     attempt: sandbox.attempt,
-    start: plan.killPod ? [] : plan.start.length ? plan.start : ephemeral,
-    kill: plan.killPod ? [] : plan.kill,
+    start: killPod ? [] : [...ephemeral, ...steps.flatMap(({ start, container }) => (start ? container : []))],
+    kill: killPod ? [] : steps.flatMap(({ kill }) => kill ?? []),
   };
 }
 
-/** Whether the pod's sandbox can be used, and which it is. */
-function sandboxState(
-  pod: Pod,
-  runtime: RuntimePod | undefined,
-): { create: true; attempt: number; id?: undefined } | { create: false; attempt: number; id: string } {
-  const newest = runtime?.sandboxes[0];
-  if (!runtime || !newest) return { create: true, attempt: 0 };
-  const ready = runtime.sandboxes.filter((s) => s.ready).length;
-  const lostNetwork = !pod.spec.hostNetwork && newest.ips.length === 0;
-  if (ready > 1 || !newest.ready || lostNetwork) return { create: true, attempt: newest.attempt + 1 };
-  return { create: false, attempt: newest.attempt, id: newest.id };
+type Role = 'init' | 'sidecar' | 'main';
+
+/** The index of the init container that the pod waits for, or their number once all are through. */
+function initPosition(init: readonly Step[]): number {
+  const newest = init.findLastIndex(({ status }) => status);
+  return newest < 0 || init[newest]?.unblocks ? newest + 1 : newest;
 }
 
-function computeNewSandbox(pod: Pod, runtime: RuntimePod | undefined, attempt: number): PodActions {
-  const actions = (createSandbox: boolean, start: readonly AnyContainer[]): PodActions => ({
-    killPod: true,
-    createSandbox,
-    sandboxId: undefined,
-    attempt,
-    start,
-    kill: [],
-  });
-  const restarts =
-    pod.spec.restartPolicy !== 'Never' || pod.spec.containers.some((c) => c.restartPolicy || c.restartPolicyRules);
-  const ran = runtime !== undefined && runtime.containers.length > 0;
-  if (!restarts && attempt !== 0 && ran) return actions(false, []);
-  const start = pod.spec.containers.filter((container) => {
+/** The containers to start in a new sandbox. None if the pod has nothing left to run. */
+function firstInNewSandbox(pod: Pod, runtime: RuntimePod | undefined): readonly AnyContainer[] {
+  const { containers, initContainers = [], restartPolicy } = pod.spec;
+  const runsOnce = restartPolicy === 'Never' && !containers.some((c) => c.restartPolicy || c.restartPolicyRules);
+  if (runsOnce && runtime?.sandboxes.length && runtime.containers.length) return [];
+  const unfinished = containers.filter((container) => {
     const status = findContainer(runtime, container.name);
     return status?.state !== 'exited' || restartsAfterExit(pod, container, status.exitCode);
   });
-  const anyCreated = pod.spec.containers.some((c) => findContainer(runtime, c.name));
-  if (start.length === 0 && anyCreated) return actions(false, []);
-  const [firstInit] = pod.spec.initContainers ?? [];
-  return actions(true, firstInit ? [firstInit] : start);
+  return unfinished.length > 0 && initContainers.length > 0 ? initContainers.slice(0, 1) : unfinished;
 }
 
-/** Plans for init containers; answers whether the ordinary containers may start. */
-function planInit(
+/** For a container that is not running, or an init container, which has no probes. */
+function idleStep(pod: Pod, role: Role, container: AnyContainer, status: RuntimeContainer | undefined): Step {
+  const step = { container, status };
+  if (role === 'init' && status?.state === 'running') return step;
+  if (role === 'init' && status?.state === 'exited') {
+    if (status.exitCode === 0) return { ...step, unblocks: true };
+    return { ...step, start: restartsAfterExit(pod, container, status.exitCode) };
+  }
+  if (role === 'main' && !shouldStart(pod, container, status)) return step;
+  return { ...step, start: true, kill: status?.state === 'unknown' ? unknown(container, status) : undefined };
+}
+
+function runningStep(
   pod: Pod,
-  runtime: RuntimePod | undefined,
-  sandboxId: string,
-  probes: ProbeResults,
-  plan: Plan,
-): boolean {
-  const list = pod.spec.initContainers ?? [];
-  // Only what ran in this sandbox counts: a new sandbox starts over.
-  const here = (name: string) => runtime?.containers.find((c) => c.name === name && c.sandboxId === sandboxId);
-  const initialized = pod.spec.containers.some((c) => here(c.name));
-  let last = list.length - 1;
-  while (last >= 0 && !here(list[last]?.name ?? '')) last--;
-  if (initialized) {
-    for (const container of list) if (isSidecar(container)) keepSidecar(container, here(container.name), probes, plan);
-    return true;
-  }
-  for (let i = 0; i < last; i++) {
-    const container = list[i];
-    if (container && isSidecar(container)) keepSidecar(container, here(container.name), probes, plan);
-  }
-  const current = list[last];
-  if (!current) {
-    if (list[0]) plan.start.push(list[0]);
-    return list.length === 0;
-  }
-  const status = here(current.name);
-  if (!status) return false; // not so: `last` was chosen by its being there
-  const done = isSidecar(current)
-    ? keepSidecar(current, status, probes, plan)
-    : advanceInit(pod, current, status, plan);
-  if (!done) return false;
-  const next = list[last + 1];
-  if (next) plan.start.push(next);
-  return !next;
-}
-
-/** Plans for an init container that runs to its end; answers whether it has succeeded. */
-function advanceInit(pod: Pod, container: AnyContainer, status: RuntimeContainer, plan: Plan): boolean {
-  switch (status.state) {
-    case 'running':
-      return false;
-    case 'exited': {
-      if (status.exitCode === 0) return true;
-      const policy = container.restartPolicy ?? pod.spec.restartPolicy;
-      if (policy === 'Never' && !restartsAfterExit(pod, container, status.exitCode)) plan.killPod = true;
-      else plan.start.push(container);
-      return false;
-    }
-    case 'unknown':
-      plan.kill.push(unknown(container, status));
-      plan.start.push(container);
-      return false;
-    case 'created': // the runtime failed to start it
-      plan.start.push(container);
-      return false;
-  }
-}
-
-/** Plans for a sidecar; answers whether it has started, so that the next container may. */
-function keepSidecar(
+  role: Role,
   container: AnyContainer,
-  status: RuntimeContainer | undefined,
+  status: RuntimeContainer,
   probes: ProbeResults,
-  plan: Plan,
-): boolean {
-  if (status?.state !== 'running') {
-    if (status?.state === 'unknown') plan.kill.push(unknown(container, status));
-    plan.start.push(container);
-    return false;
-  }
-  const kill = reasonToKill(container, status, probes, 'Init container');
+  resizes: ReadonlySet<string>,
+): Step {
+  const step = { container, status };
+  const kill = reasonToKill(container, status, probes, role === 'main' ? 'Container' : 'Init container');
   if (kill) {
-    plan.kill.push({ ...kill, message: `${kill.message}, will be restarted` });
-    plan.start.push(container);
-    return false;
+    const isProbeFailure = role === 'main' && kill.reason !== '';
+    const start = !isProbeFailure || (restartsAfterExit(pod, container, KILLED) && !restartsAll(container, KILLED));
+    return { ...step, start, kill: start ? { ...kill, message: `${kill.message}, will be restarted` } : kill };
   }
-  if (plan.resizes.has(status.id)) {
-    plan.kill.push(resized(container, status));
-    plan.start.push(container);
-    return false;
-  }
-  return !container.startupProbe || probes.startup(status.id) === true;
-}
-
-function planContainers(pod: Pod, runtime: RuntimePod | undefined, probes: ProbeResults, plan: Plan): void {
-  let keep = 0;
-  const sidecarsOnly = plan.start.filter((c) => isSidecar(c));
-  const before = plan.start.length;
-  for (const container of pod.spec.containers) {
-    const status = findContainer(runtime, container.name);
-    if (status?.state !== 'running') {
-      if (!shouldStart(pod, container, status)) continue;
-      plan.start.push(container);
-      if (status?.state === 'unknown') plan.kill.push(unknown(container, status));
-      continue;
-    }
-    const kill = reasonToKill(container, status, probes, 'Container');
-    if (!kill && plan.resizes.has(status.id)) {
-      plan.kill.push(resized(container, status));
-      plan.start.push(container);
-      continue;
-    }
-    if (!kill) {
-      keep++;
-      continue;
-    }
-    const changed = kill.reason === '';
-    // 137 is what the kill will look like to the restart rules.
-    const restart = changed || (restartsAfterExit(pod, container, 137) && !restartsAll(container, 137));
-    if (restart) plan.start.push(container);
-    plan.kill.push(restart ? { ...kill, message: `${kill.message}, will be restarted` } : kill);
-    if (!restart) keep++; // the pod ends when the container has, not before
-  }
-  if (keep === 0 && plan.start.length === before) {
-    // Sidecars do not keep a pod alive whose own containers are done.
-    plan.killPod = true;
-    for (const sidecar of sidecarsOnly) plan.start.splice(plan.start.indexOf(sidecar), 1);
-  }
+  if (resizes.has(status.id)) return { ...step, start: true, kill: resized(container, status) };
+  return { ...step, unblocks: !container.startupProbe || probes.startup(status.id) === true };
 }
 
 /** Why a running container cannot stay as it is, if so. */

@@ -236,44 +236,29 @@ function podPhase(
   containers: readonly ContainerStatus[],
   terminal: boolean,
 ): Phase {
-  const begun = containers.some((c) => !c.state.waiting || lastExit(c));
-  let pendingInit = false;
-  let sidecarRuns = false;
-  for (const [i, spec] of (pod.spec.initContainers ?? []).entries()) {
-    const status = init[i];
-    if (isSidecar(spec)) {
-      if (status?.state.running) sidecarRuns = true;
-      if (!status?.started && !begun) pendingInit = true;
-      continue;
-    }
-    const exit = status?.state.terminated ?? (status && lastExit(status));
-    if (status?.state.terminated?.exitCode === 0) continue;
-    if (begun) continue;
-    if (exit && exit.exitCode !== 0 && !restartsAfterExit(pod, spec, exit.exitCode)) return 'Failed';
-    pendingInit = true;
-  }
-  let running = 0;
-  let waiting = 0;
-  let stopped = 0;
-  let succeeded = 0;
-  let restarting = 0;
-  for (const [i, status] of containers.entries()) {
-    const exit = status.state.terminated ?? (status.state.waiting ? lastExit(status) : undefined);
-    if (status.state.running) running++;
-    else if (!exit) waiting++;
-    else {
-      stopped++;
-      if (exit.exitCode === 0) succeeded++;
-      const spec = pod.spec.containers[i];
-      if (spec && restartsAfterExit(pod, spec, exit.exitCode)) restarting++;
-    }
-  }
-  if (terminal && running === 0) return stopped > 0 && stopped === succeeded && waiting === 0 ? 'Succeeded' : 'Failed';
-  if (pendingInit || waiting > 0) return 'Pending';
-  if (running > 0) return 'Running';
-  if (stopped === 0) return 'Pending';
-  if (sidecarRuns || restarting > 0) return 'Running';
-  return stopped === succeeded ? 'Succeeded' : 'Failed';
+  const { initContainers = [] } = pod.spec;
+  const hasBegun = containers.some((c) => !c.state.waiting || lastExit(c));
+  const exitOf = (status: ContainerStatus | undefined) => status?.state.terminated ?? (status && lastExit(status));
+  const isFinal = (spec: AnyContainer | undefined, code: number) => !spec || !restartsAfterExit(pod, spec, code);
+  const unfinishedInit = initContainers
+    .map((spec, i) => ({ spec, status: init[i], exitCode: exitOf(init[i])?.exitCode }))
+    .filter(
+      ({ spec, status }) =>
+        !hasBegun && (isSidecar(spec) ? !status?.started : status?.state.terminated?.exitCode !== 0),
+    );
+  if (unfinishedInit.some(({ spec, exitCode }) => !isSidecar(spec) && exitCode && isFinal(spec, exitCode)))
+    return 'Failed';
+
+  // Undefined for a container that is running or has never run.
+  const exitCodes = containers.map((status) => (status.state.running ? undefined : exitOf(status)?.exitCode));
+  const result = exitCodes.length > 0 && exitCodes.every((code) => code === 0) ? 'Succeeded' : 'Failed';
+  if (terminal && !containers.some(({ state }) => state.running)) return result;
+  const hasAllStarted = containers.length > 0 && containers.every((status) => status.state.running || exitOf(status));
+  if (unfinishedInit.length > 0 || !hasAllStarted) return 'Pending';
+  const isOver =
+    exitCodes.every((code, i) => code !== undefined && isFinal(pod.spec.containers[i], code)) &&
+    !initContainers.some((spec, i) => isSidecar(spec) && init[i]?.state.running);
+  return isOver ? result : 'Running';
 }
 
 function podConditions(input: StatusInput, status: PodStatus): PodCondition[] {

@@ -4,7 +4,7 @@ import type { NodeInfo } from '../cache/node-info.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import type { Status } from './types.ts';
 
-/** Room on a node, and whom it costs their place there. */
+/** A node on which the pod fits once the victims are evicted. */
 export interface Candidate {
   readonly node: NodeInfo;
   /** The most important one first. */
@@ -39,7 +39,7 @@ export interface PreemptionOptions {
   readonly random: () => number;
 }
 
-/** What trying to make room on nodes came to, for as long as they do not change. */
+/** Caches each node's dry run until the node changes. */
 export class Trials {
   readonly #known = new WeakMap<NodeInfo, { readonly generation: number; readonly trial: Trial }>();
 
@@ -56,8 +56,7 @@ export class Trials {
 export type Reasons = ReadonlyMap<string, number>;
 
 /**
- * Where the pod would fit if pods of lower priority went, and at whose cost; and why that does not help elsewhere.
- * In the steps of kube-scheduler's DefaultPreemption:
+ * The nodes on which evicting lower-priority pods makes the pod fit, and why it does not help on the others.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  */
 export function findCandidates(options: PreemptionOptions): {
@@ -91,57 +90,51 @@ export function bestCandidate(candidates: readonly Candidate[]): Candidate | und
   return best;
 }
 
-/** Takes all pods of lower priority off the node, and gives back as many as there is room for, the important ones first. */
+/** The victims on one node. The most valuable pods are offered their place first, and keep it if the preemptor still fits. */
 function tryNode(node: NodeInfo, { pod, refusal, budgets }: PreemptionOptions): Trial {
-  const priority = priorityOf(pod);
-  const lower = [...node.pods.values()].filter((other) => priorityOf(other) < priority).sort(byImportance);
-  if (lower.length === 0) return [NO_VICTIMS];
-  for (const other of lower) node.removePod(other.pod.metadata.uid);
-  const victims = new Set(lower);
+  const evictable = [...node.pods.values()].filter((other) => other.priority < pod.priority).sort(byImportance);
+  if (evictable.length === 0) return [NO_VICTIMS];
+  for (const { pod: other } of evictable) node.removePod(other.metadata.uid);
   try {
-    const refused = refusal(node);
-    if (refused) return refused.reasons;
-    const { violating, others } = byBudgets(lower, budgets);
-    const spare = (other: PodInfo): void => {
-      node.addPod(other);
-      victims.delete(other);
-      if (!refusal(node)) return;
-      node.removePod(other.pod.metadata.uid);
-      victims.add(other);
-    };
-    for (const other of [...violating, ...others]) spare(other);
-    const violations = violating.filter((other) => victims.has(other)).length;
-    return candidate(node, [...victims], violations);
+    const hopeless = refusal(node);
+    if (hopeless) return hopeless.reasons;
+    const guarded = new Set(budgets.flatMap((budget) => beyondBudget(budget, evictable)));
+    const victims = evictable
+      .toSorted((a, b) => Number(guarded.has(b)) - Number(guarded.has(a)))
+      .filter((other) => !keepsPlace(node, other, refusal));
+    return candidate(node, victims, victims.filter((victim) => guarded.has(victim)).length);
   } finally {
-    for (const other of victims) node.addPod(other);
+    for (const other of evictable) if (!node.pods.has(other.pod.metadata.uid)) node.addPod(other);
   }
 }
 
-/** Those that a budget protects, once it has no disruptions left, and the others; each in their order. */
-function byBudgets(
+/** Puts a pod back on the node unless the preemptor would then no longer fit. */
+function keepsPlace(node: NodeInfo, other: PodInfo, refusal: PreemptionOptions['refusal']): boolean {
+  node.addPod(other);
+  const isInTheWay = refusal(node) !== undefined;
+  if (isInTheWay) node.removePod(other.pod.metadata.uid);
+  return !isInTheWay;
+}
+
+/** The pods whose eviction would violate the budget, if they were all evicted in this order. */
+function beyondBudget(
+  { metadata, spec: { selector }, status }: PodDisruptionBudget,
   pods: readonly PodInfo[],
-  budgets: readonly PodDisruptionBudget[],
-): { readonly violating: readonly PodInfo[]; readonly others: readonly PodInfo[] } {
-  const violating: PodInfo[] = [];
-  const others: PodInfo[] = [];
-  const left = new Map(budgets.map((budget) => [budget, budget.status?.disruptionsAllowed ?? 0]));
-  for (const info of pods) {
-    const { metadata } = info.pod;
-    let isViolating = false;
-    for (const [budget, allowed] of left) {
-      const { selector } = budget.spec;
-      if (budget.metadata.namespace !== metadata.namespace || !metadata.labels || !selector) continue;
-      // One that selects nothing in particular protects nobody here.
-      if (!selector.matchLabels && !selector.matchExpressions) continue;
-      if (!labelSelector(selector).matches(metadata.labels)) continue;
-      // On its way out already, and counted.
-      if (budget.status?.disruptedPods?.[metadata.name]) continue;
-      left.set(budget, allowed - 1);
-      if (allowed <= 0) isViolating = true;
-    }
-    (isViolating ? violating : others).push(info);
-  }
-  return { violating, others };
+): PodInfo[] {
+  // As in kube-scheduler, an empty selector protects no pod.
+  if (!selector?.matchLabels && !selector?.matchExpressions) return [];
+  const inNamespace = pods.filter(({ pod }) => pod.metadata.namespace === metadata.namespace);
+  if (inNamespace.length === 0) return [];
+  const covers = labelSelector(selector);
+  return inNamespace
+    .filter(
+      ({
+        pod: {
+          metadata: { labels, name },
+        },
+      }) => labels && covers.matches(labels) && !status?.disruptedPods?.[name],
+    )
+    .slice(Math.max(0, status?.disruptionsAllowed ?? 0));
 }
 
 /** Budgets broken, the most important victim, the victims' priorities, their number, and how long they have run. */
