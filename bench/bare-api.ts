@@ -141,7 +141,7 @@ class BareResource implements ResourceClient<KubeObject> {
   /** A binding: nothing else is created there. */
   async createSubresource<S extends object, R>(namespace: string, name: string, _: string, body: S): Promise<R> {
     const object: Pending = await this.get(namespace, name);
-    if (object.spec?.nodeName) throw errors.conflict(this.type, name, 'it has a node already');
+    if (object.spec?.nodeName) throw errors.conflict(this.type, name, 'the pod is already bound');
     const { target } = body as { readonly target?: { readonly name?: string } };
     this.#put('MODIFIED', { ...object, spec: { ...object.spec, nodeName: target?.name } } as KubeObject);
     return undefined as R;
@@ -165,5 +165,5 @@ const stamped = (object: KubeObject, revision: number): KubeObject => ({
 });
 
 const unused = (): never => {
-  throw new Error('the scheduler does not ask for that');
+  throw new Error('not implemented: the scheduler does not use it');
 };

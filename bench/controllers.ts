@@ -60,7 +60,7 @@ async function measure(what: string, work: () => Promise<void>): Promise<void> {
   const each = ({ user, system }: NodeJS.CpuUsage) => Math.round((user + system) / REPLICAS);
   const [main, all] = [each(process.threadCpuUsage(before.main)), each(process.cpuUsage(before.all))];
   console.log(
-    `${EXPOSED ? 'exposed-' : ''}${what}: ${Math.round(REPLICAS / seconds).toLocaleString('en')}/s; CPU a pod: ${main} µs in the main thread, ${all} µs in all`,
+    `${EXPOSED ? 'exposed-' : ''}${what}: ${Math.round(REPLICAS / seconds).toLocaleString('en')}/s; CPU per pod: ${main} µs in the main thread, ${all} µs in all`,
   );
 }
 

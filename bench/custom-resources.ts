@@ -63,7 +63,7 @@ export async function installDefinitions(client: Client, count: number, inFlight
     const { status, body } = await client.request('GET', `/apis/${GROUP}/v1`);
     const { resources = [] }: { resources?: readonly unknown[] } = status === 200 ? JSON.parse(body.toString()) : {};
     if (resources.length === count) break;
-    if (performance.now() > deadline) throw new Error(`${resources.length} of ${count} definitions are served`);
+    if (performance.now() > deadline) throw new Error(`${resources.length} of ${count} CRDs are served`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
   for (let i = 0; i < count; i++) {

@@ -33,8 +33,8 @@ try {
   const answers = await load;
   const afterwards = await renewals(2);
   for (const [what, part] of [
-    ['a lease read', 'reads'],
-    ['a lease renewed', 'writes'],
+    ['get lease', 'reads'],
+    ['renew lease', 'writes'],
   ] as const) {
     for (const [when, { [part]: times }] of [
       ['idle', idle],

@@ -20,7 +20,7 @@ interface Row {
   readonly mark: string;
 }
 
-/** Kubernetes v1.36 with etcd 3.5 on a machine with 2 cores, measured with the same clients; and Skiff's marks. */
+/** Kubernetes v1.36 with etcd 3.5 on a machine with 2 cores, measured with the same clients; and Skiff targets. */
 const rows: readonly Row[] = [
   { id: 'ready', work: 'API server ready from start', kubernetes: '2.3 s', mark: '0.4 s' },
   { id: 'idle', work: 'control plane idle, resident memory', kubernetes: '484 MB', mark: '120 MB' },
@@ -29,20 +29,25 @@ const rows: readonly Row[] = [
   { id: 'pods', work: 'create pods, 128 in flight', kubernetes: '1,060/s', mark: '5,000/s' },
   {
     id: 'configmaps-same',
-    work: 'create config maps of one body, 128 in flight',
+    work: 'create config maps with identical bodies, 128 in flight',
     kubernetes: 'not measured',
     mark: 'none',
   },
-  { id: 'pods-same', work: 'create pods of one body, 128 in flight', kubernetes: 'not measured', mark: 'none' },
+  {
+    id: 'pods-same',
+    work: 'create pods with identical bodies, 128 in flight',
+    kubernetes: 'not measured',
+    mark: 'none',
+  },
   {
     id: 'pods-unlike',
-    work: 'create pods, no two bodies alike, 128 in flight, Node client',
+    work: 'create pods with distinct bodies, 128 in flight, Node client',
     kubernetes: 'not measured',
     mark: 'none',
   },
   { id: 'get', work: 'get a pod, 128 in flight', kubernetes: '4,300/s', mark: '25,000/s' },
-  { id: 'get-user', work: 'the same as a user whom RBAC and fairness judge', kubernetes: 'not measured', mark: 'none' },
-  { id: 'pods-user', work: 'create pods of one body as that user', kubernetes: 'not measured', mark: 'none' },
+  { id: 'get-user', work: 'get a pod as a user subject to RBAC and APF', kubernetes: 'not measured', mark: 'none' },
+  { id: 'pods-user', work: 'create pods with identical bodies as that user', kubernetes: 'not measured', mark: 'none' },
   { id: 'list', work: 'list 5,000 pods (38 MB)', kubernetes: '7.9/s', mark: '40/s' },
   { id: 'watch', work: 'watch events delivered, 100 watchers', kubernetes: '80,000/s', mark: '160,000/s' },
   { id: 'schedule', work: '10,000 pods created and bound on 5,000 nodes', kubernetes: '294/s', mark: '3,000/s' },
@@ -53,7 +58,7 @@ const rows: readonly Row[] = [
     kubernetes: 'not measured',
     mark: '2,000/s',
   },
-  { id: 'definitions', work: '1,000 definitions installed and served', kubernetes: 'not measured', mark: '20 s' },
+  { id: 'definitions', work: '1,000 CRDs installed and served', kubernetes: 'not measured', mark: '20 s' },
   { id: 'namespace', work: 'a namespace with 20,000 objects deleted', kubernetes: 'not measured', mark: '10 s' },
   { id: 'scale-up', work: 'a Deployment of 5,000 replicas ready', kubernetes: 'not measured', mark: '1,500/s' },
   { id: 'roll', work: 'the same rolled to a new image', kubernetes: 'not measured', mark: '1,500/s' },
@@ -64,7 +69,7 @@ const rows: readonly Row[] = [
     kubernetes: 'not measured',
     mark: 'none',
   },
-  { id: 'rest', work: '10,000 Deployments at rest, of a core', kubernetes: 'not measured', mark: 'next to none' },
+  { id: 'rest', work: 'CPU of 10,000 idle Deployments, % of a core', kubernetes: 'not measured', mark: 'near 0' },
 ];
 
 /** Name and token of somebody who is not of system:masters. */
@@ -243,7 +248,7 @@ async function untilSeen(
     const message = (name: string) =>
       new Promise<number>((resolve, reject) => {
         child.on('message', (m: Record<string, number>) => name in m && resolve(Number(m[name])));
-        child.once('exit', () => reject(new Error('the watchers ended by themselves')));
+        child.once('exit', () => reject(new Error('the watchers exited early')));
       });
     const done = message('done');
     await message('ready');
@@ -367,7 +372,7 @@ async function ready(): Promise<number> {
 }
 
 function printTable(measured: ReadonlyMap<string, string>): void {
-  const lines = [['work', 'Kubernetes', "Skiff's mark", 'measured']];
+  const lines = [['work', 'Kubernetes', 'Skiff target', 'measured']];
   for (const row of rows)
     if (measured.has(row.id) || values.server === undefined)
       lines.push([row.work, row.kubernetes, row.mark, measured.get(row.id) ?? '']);
@@ -392,7 +397,7 @@ if (table === 'overload') {
 }
 const unknown = positionals.filter((id) => !rows.some((row) => row.id === id));
 if (unknown.length > 0) {
-  console.error(`no such row: ${unknown.join(', ')}; there are ${rows.map((row) => row.id).join(', ')}`);
+  console.error(`unknown row ${unknown.join(', ')}; choose from ${rows.map((row) => row.id).join(', ')}`);
   process.exit(2);
 }
 const creations = ['configmaps', 'pods', 'configmaps-same', 'pods-same', 'pods-unlike'];
@@ -421,7 +426,7 @@ if (values.server !== undefined) {
   const url = values.server.replace(/\/$/, '');
   const excess = [...wanted].filter((id) => !ofAny.includes(id) && id !== 'schedule');
   if (excess.length > 0) {
-    console.error(`of a server that runs already this cannot be measured: ${excess.join(', ')}`);
+    console.error(`these rows cannot be measured with --server: ${excess.join(', ')}`);
     process.exit(2);
   }
   // A file in kube-apiserver's format, or one with nothing but the token.

@@ -34,7 +34,7 @@ export function printWorkloads(names: readonly string[]): void {
   const known = new Set(workloads.map(({ name }) => name));
   const unknown = names.filter((name) => !known.has(name));
   if (unknown.length > 0) {
-    console.error(`no such workload: ${unknown.join(', ')}; there are ${[...known].join(', ')}`);
+    console.error(`unknown workload ${unknown.join(', ')}; choose from ${[...known].join(', ')}`);
     process.exit(2);
   }
   printHead(['workload', 'size'], ["upstream's threshold", 'scheduler alone', 'times', 'with API server', 'times']);
@@ -58,7 +58,10 @@ export function printScale(sizes: readonly string[]): void {
     console.error(`sizes are written NODESxPODS, as in ${SIZES[0]}`);
     process.exit(2);
   }
-  printHead([], ['nodes', 'pods', 'scheduler alone', 'µs a pod', 'peak MB', 'with API server', 'µs a pod', 'peak MB']);
+  printHead(
+    [],
+    ['nodes', 'pods', 'scheduler alone', 'µs per pod', 'peak MB', 'with API server', 'µs per pod', 'peak MB'],
+  );
   for (const size of sizes.length > 0 ? sizes : SIZES) {
     const [nodes = '', pods = ''] = size.split('x');
     const cells = [['--alone'], []].flatMap((mode) => {

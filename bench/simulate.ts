@@ -23,7 +23,7 @@ const simulator = spawn(process.execPath, [...nodeFlags, PROGRAM, 'simulate', '-
 });
 try {
   await Promise.race([once(simulator.stdout, 'data'), once(simulator, 'exit')]);
-  if (simulator.exitCode !== null) throw new Error('skiff simulate has ended');
+  if (simulator.exitCode !== null) throw new Error('skiff simulate exited');
   console.log(`registered in ${((performance.now() - began) / 1000).toFixed(1)} s`);
   await sleep(SECONDS * 1000);
   const processes = Object.entries({ simulator: simulator.pid ?? 0, server: server.pid }).map(([name, pid]) => ({

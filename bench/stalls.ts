@@ -91,7 +91,7 @@ try {
     const { status } = await client.request(method, url, body, headers);
     const { elapsed, busy } = await longest();
     console.log(
-      `${name.padEnd(22)} ${status}  ${busy.toFixed(0).padStart(5)} ms of work, ${elapsed.toFixed(0).padStart(5)} ms passed`,
+      `${name.padEnd(22)} ${status}  ${busy.toFixed(0).padStart(5)} ms busy, ${elapsed.toFixed(0).padStart(5)} ms elapsed`,
     );
   }
 } finally {

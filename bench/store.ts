@@ -69,7 +69,7 @@ print('memory', rss());
 
 let start = performance.now();
 for (let i = 0; i < 50; i++) await store.txn([{ type: 'put', key: '/registry/x', value: small }]);
-print('one write after the other', `${((performance.now() - start) / 50).toFixed(2)} ms each`);
+print('sequential writes', `${((performance.now() - start) / 50).toFixed(2)} ms each`);
 start = performance.now();
 for (let i = 0; i < 200_000; i++) await store.get('/registry/configmaps/default/cm-7');
 print('get 500 B', `${(((performance.now() - start) / 200_000) * 1000).toFixed(2)} us`);
@@ -81,7 +81,7 @@ start = performance.now();
 const { items } = await store.range('/registry/pods/default/pod-1', '/registry/pods/default/pod-5');
 print(
   `range of ${items.length} of 7.6 kB`,
-  `${(performance.now() - start).toFixed(0)} ms, longest turn ${list.ms.toFixed(1)} ms`,
+  `${(performance.now() - start).toFixed(0)} ms, max event loop delay ${list.ms.toFixed(1)} ms`,
 );
 start = performance.now();
 await store.range('/registry/', '/registry0', { limit: 500 });
@@ -92,7 +92,7 @@ const compaction = await longestTurn(async () => {
   await store.txn([{ type: 'put', key: '/registry/x', value: small }]);
   await new Promise((resolve) => setTimeout(resolve, 3000));
 });
-print('compaction of 140,000 changes', `longest turn ${compaction.ms.toFixed(1)} ms`);
+print('compaction of 140,000 changes', `max event loop delay ${compaction.ms.toFixed(1)} ms`);
 await store.close();
 
 const millions = Number(process.argv[2] ?? 0);
@@ -103,10 +103,13 @@ if (millions > 0) {
   const updates = await longestTurn(() =>
     rate(millions * 1e6, (i) => churn.txn([{ type: 'put', key: `/k/${(i * 7919) % 1000}`, value: value(i) }])),
   );
-  print(`${millions} million updates of 1,000 keys`, `${updates.result}, longest turn ${updates.ms.toFixed(1)} ms`);
+  print(
+    `${millions} million updates of 1,000 keys`,
+    `${updates.result}, max event loop delay ${updates.ms.toFixed(1)} ms`,
+  );
   const size = statSync(join(big, 'data.mdb')).size;
   const window = 1000 * 500 + 64 * 1024 * 1024;
-  print('the file after', `${megabytes(size)}, ${(size / window).toFixed(2)} times data and history`);
+  print('file size afterwards', `${megabytes(size)}, ${(size / window).toFixed(2)} times data and history`);
   print('memory', rss());
   await churn.close();
 }

@@ -71,7 +71,7 @@ try {
   const [asked, askedMany, own] = [await creates(1), await creates(IN_FLIGHT), await alone()];
   const ms = (value: number) => `${value.toFixed(2)} ms`;
   console.log(`a create ${ms(without)}, with a webhook ${ms(asked)}; the webhook alone ${ms(own)}`);
-  console.log(`added beside the webhook's own time: ${ms(asked - without - own)}`);
+  console.log(`overhead excluding the webhook: ${ms(asked - without - own)}`);
   const rate = (value: number) => `${Math.round(1000 / value)}/s`;
   console.log(`${IN_FLIGHT} in flight: ${rate(withoutMany)} without, ${rate(askedMany)} with a webhook`);
 } finally {

@@ -44,7 +44,7 @@ export async function runWorkload(
     const measured = await run.do(step, i);
     if (measured) return measured;
   }
-  throw new Error('nothing is measured');
+  throw new Error('the workload has no measured step');
 }
 
 class Run {
@@ -151,7 +151,7 @@ class Run {
   async #unlessStalled(end: Promise<void>): Promise<void> {
     let before = this.#missing;
     const timer = setInterval(() => {
-      if (this.#missing === before) throw new Error(`${before} pods get no node; is there room for them?`);
+      if (this.#missing === before) throw new Error(`${before} pods remain unscheduled; check the node capacity`);
       before = this.#missing;
     }, STALLED_MS);
     await end;

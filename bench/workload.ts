@@ -70,6 +70,6 @@ async function run(workload: Workload): Promise<Measured> {
 
 const [name] = positionals;
 const workload = workloads.find((one) => titleOf(one) === name || one.name === name);
-if (!workload) throw new Error(`no workload ${name}; there are ${workloads.map(titleOf).join(', ')}`);
+if (!workload) throw new Error(`unknown workload ${name}; choose from ${workloads.map(titleOf).join(', ')}`);
 console.log(JSON.stringify(await run(workload)));
 process.exit();

@@ -64,6 +64,6 @@ async function measure(
 }
 
 await measure('config maps', 'configmaps', configMap, VARIANTS);
-await measure('pods, each unlike the last', 'pods', pod, VARIANTS);
-await measure('pods of one template', 'pods', pod, 1);
+await measure('pods with distinct bodies', 'pods', pod, VARIANTS);
+await measure('pods from one template', 'pods', pod, 1);
 process.exit();

@@ -71,7 +71,7 @@ const launcher = await build({
 const { metafile } = await build({
   ...modules,
   entryPoints: {
-    client: 'src/client/index.ts',
+    client: 'src/client/public/index.ts',
     scheduler: 'src/scheduler/index.ts',
     testing: 'src/testing/index.ts',
     'yaml-worker': 'src/apiserver/http/encoding/yaml-worker.ts',

@@ -13,7 +13,7 @@ export const checks: Readonly<Record<string, () => boolean>> = {
   types: () => run('tsc', '-p', '.'),
   lint: () => run('biome', 'check', '--error-on-warnings', '.'),
   // Not in biome.json: the rule infers types across the project, which would slow down linting a single file.
-  'floating promises': () => run('biome', 'lint', '--error-on-warnings', '--config-path=biome.promises.json', '.'),
+  'floating promises': () => run('biome', 'lint', '--diagnostic-level=error', '--config-path=biome.promises.json', '.'),
   'generated types': () => run('node', 'scripts/generate-types.ts', '--check'),
   'import rules': () => {
     const violations = importViolations(root);

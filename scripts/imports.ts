@@ -1,48 +1,94 @@
-// The import rule of docs/design.md: a folder of src may import from the folders above it in this list, never from
-// those below.
+// The import rules of src: an allow-list per folder, and no cycles between folders. Type imports count.
 import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join, normalize, relative } from 'node:path';
 
-export const order = [
-  'utils',
-  'schema',
-  'api',
-  'cel',
-  'store',
-  'client',
-  'component-base',
-  'dataplane',
-  'apiserver',
-  'controllers',
-  'scheduler',
-  'kubelet',
-  'proxy',
-  'network',
-  'tunnel',
-  'addons',
-  'cluster',
-  'testing',
-  'cli',
-];
+const apiLibraries = ['utils', 'schema', 'api', 'cel'];
+const libraries = [...apiLibraries, 'client', 'component-base', 'dataplane'];
+/** Ordinary API clients. Each may import the libraries, and none imports another. */
+const components = ['controllers', 'scheduler', 'kubelet', 'proxy', 'network', 'network-policy', 'addons/*'];
+const wiring = [...libraries, ...components, 'addons', 'store', 'apiserver'];
 
-/** Imports that go the wrong way, one line each. Tests may import anything: they put parts together. */
+/** What each folder of src may import besides itself. "addons/*" stands for each add-on's folder. */
+const allowed: Readonly<Record<string, readonly string[]>> = {
+  utils: [],
+  schema: ['utils'],
+  api: ['utils', 'schema'],
+  cel: ['utils', 'schema', 'api'],
+  store: ['utils', 'schema'],
+  client: ['utils', 'schema', 'api'],
+  'component-base': [...apiLibraries, 'client'],
+  dataplane: ['utils', 'schema', 'api'],
+  apiserver: [...apiLibraries, 'client', 'component-base', 'store'],
+  ...Object.fromEntries(components.map((component) => [component, libraries])),
+  'addons/*': [...libraries, 'addons'],
+  addons: [...libraries, 'addons/*'],
+  cluster: wiring,
+  testing: [...wiring, 'cluster'],
+  cli: [...libraries, ...components, 'addons', 'cluster'],
+};
+
+/** Paths are relative to the project's root. */
+interface Import {
+  readonly file: string;
+  readonly target: string;
+}
+
+/** One line per violation. Test files may import anything, because they combine components. */
 export function importViolations(root: string): string[] {
-  const src = join(root, 'src');
-  const wrong: string[] = [];
-  for (const entry of readdirSync(src, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile() || !entry.name.endsWith('.ts') || entry.name.endsWith('.test.ts')) continue;
-    const file = join(entry.parentPath, entry.name);
-    const folder = relative(src, file).split('/')[0] ?? '';
-    if (!order.includes(folder)) {
-      wrong.push(`${relative(root, file)}: src/${folder} is not in the list of folders (scripts/imports.ts)`);
-      continue;
+  const files = readdirSync(join(root, 'src'), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && /(?<!\.test)\.tsx?$/.test(entry.name))
+    .map((entry) => relative(root, join(entry.parentPath, entry.name)))
+    .sort();
+  const imports = files.flatMap((file) => importsOf(root, file));
+  const unlisted = new Set(files.map(unitOf).filter((unit) => !allowed[ruleOf(unit)]));
+  return [
+    ...[...unlisted].map((unit) => `src/${unit} has no allow-list in scripts/imports.ts`),
+    ...imports.flatMap((one) => forbidden(one) ?? []),
+    ...cycles(imports),
+  ];
+}
+
+function importsOf(root: string, file: string): Import[] {
+  const specifiers = readFileSync(join(root, file), 'utf8').matchAll(
+    /(?:from|import\(|^import)\s*['"](\.[^'"]+)['"]/gm,
+  );
+  return [...specifiers].map(([, path = '']) => ({ file, target: normalize(join(dirname(file), path)) }));
+}
+
+/** The library or component of a file in src: "kubelet", "addons/dns". */
+function unitOf(file: string): string {
+  const [, top = '', next, ...rest] = file.split('/');
+  return top === 'addons' && rest.length > 0 ? `addons/${next}` : top;
+}
+
+const ruleOf = (unit: string): string => (unit.startsWith('addons/') ? 'addons/*' : unit);
+
+function forbidden({ file, target }: Import): string | undefined {
+  if (target === 'package.json') return undefined;
+  if (!target.startsWith('src/')) return `${file}: only test files may import from outside src (${target})`;
+  if (target.endsWith('.test.ts')) return `${file}: only test files may import a test (${target})`;
+  const [from, to] = [unitOf(file), unitOf(target)];
+  if (from === to || (allowed[ruleOf(from)]?.includes(ruleOf(to)) ?? true)) return undefined;
+  return `${file}: src/${from} may not import src/${to} (${target})`;
+}
+
+/** Reports one cycle per back edge of a depth-first search, with an example import for each step. */
+function cycles(imports: readonly Import[]): string[] {
+  const crossing = imports.filter(({ file, target }) => dirname(file) !== dirname(target));
+  const byFolder = Map.groupBy(crossing, ({ file }) => dirname(file));
+  const finished = new Set<string>();
+  const found: string[] = [];
+  const visit = (folder: string, path: readonly Import[]): void => {
+    const start = path.findIndex(({ file }) => dirname(file) === folder);
+    if (start >= 0) {
+      const steps = path.slice(start).map(({ file, target }) => `${file} imports ${target}`);
+      found.push(`import cycle between folders: ${steps.join('; ')}`);
+    } else if (!finished.has(folder)) {
+      const edges = new Map(byFolder.get(folder)?.map((one) => [dirname(one.target), one]));
+      for (const [next, one] of edges) visit(next, [...path, one]);
+      finished.add(folder);
     }
-    for (const [, target] of readFileSync(file, 'utf8').matchAll(/(?:from|import\(|^import)\s*'(\.[^']+)'/gm)) {
-      const other = relative(src, resolve(dirname(file), target ?? '')).split('/')[0] ?? '';
-      if (order.includes(other) && order.indexOf(other) > order.indexOf(folder)) {
-        wrong.push(`${relative(root, file)}: src/${folder} may not import from src/${other} (${target})`);
-      }
-    }
-  }
-  return wrong;
+  };
+  for (const folder of byFolder.keys()) visit(folder, []);
+  return found;
 }

@@ -23,7 +23,7 @@ export function readyCondition(node: Node): NodeCondition | undefined {
   return node.status.conditions?.find(({ type }) => type === 'Ready');
 }
 
-export function isReady(node: Node): boolean {
+export function isNodeReady(node: Node): boolean {
   return readyCondition(node)?.status === 'True';
 }
 

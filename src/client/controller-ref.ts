@@ -10,9 +10,9 @@ const INDEX = 'controller';
 
 /** The uid of an object's controller; those that have none are found by their namespace. */
 export const controllerKey = (object: KubeObject): string =>
-  controllerOf(object)?.uid ?? orphansIn(object.metadata.namespace);
+  controllerOf(object)?.uid ?? orphanIndexKey(object.metadata.namespace);
 
-export const orphansIn = (namespace = ''): string => `orphans in ${namespace}`;
+export const orphanIndexKey = (namespace = ''): string => `orphans in ${namespace}`;
 
 /** Indexes objects by their `controllerKey`. */
 export function indexByController<T extends KubeObject>(informer: Informer<T>): Informer<T> {
@@ -69,7 +69,9 @@ export interface ClaimOptions<T extends KubeObject, O extends KubeObject> {
  * shows, because a deleted owner must not gain anything:
  * https://github.com/kubernetes/design-proposals-archive/blob/main/api-machinery/controller-ref.md
  */
-export async function claim<T extends KubeObject, O extends KubeObject>(options: ClaimOptions<T, O>): Promise<T[]> {
+export async function claimOwnedObjects<T extends KubeObject, O extends KubeObject>(
+  options: ClaimOptions<T, O>,
+): Promise<T[]> {
   const { client, objects, owner, selector, matches, negotiable } = options;
   const matching = (object: T) => selector.matches(object.metadata.labels) && matches?.(object) !== false;
   const namespace = owner.metadata.namespace ?? '';
@@ -81,7 +83,7 @@ export async function claim<T extends KubeObject, O extends KubeObject>(options:
   }
   if (deleting) return claimed;
   let checked = false;
-  for (const object of objects.store.byIndex(INDEX, orphansIn(namespace))) {
+  for (const object of objects.store.byIndex(INDEX, orphanIndexKey(namespace))) {
     if (object.metadata.deletionTimestamp || !matching(object) || negotiable?.(object) === false) continue;
     if (!checked) {
       const fresh = await client.resource(options.owners).get(namespace, owner.metadata.name);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { errors } from '../api/errors.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { runController } from './controller.ts';
-import { NoAnswerError } from './no-response-error.ts';
+import { NoResponseError } from './no-response-error.ts';
 import { WorkQueue } from './work-queue.ts';
 
 async function logged(error: Error): Promise<Record<string, unknown>[]> {
@@ -45,7 +45,7 @@ test('a key does not wait for long because the server was away, however often', 
   let tries = 0;
   const reconcile = (): Promise<void> => {
     tries++;
-    return Promise.reject(new NoAnswerError('connect ECONNREFUSED'));
+    return Promise.reject(new NoResponseError('connect ECONNREFUSED'));
   };
   const controller = runController({ name: 'test', queue, workers: 1, log: pino({ level: 'silent' }), reconcile });
   queue.add('ns/a');

@@ -1,10 +1,10 @@
 import { ApiError, isConflict } from '../api/errors.ts';
 import type { Logger } from '../utils/log.ts';
-import { NoAnswerError } from './no-response-error.ts';
+import { NoResponseError } from './no-response-error.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** Retry delay while the API server is unreachable. */
-const ABSENCE_MS = 1000;
+const UNREACHABLE_RETRY_MS = 1000;
 
 export interface ControllerOptions {
   readonly name: string;
@@ -52,13 +52,13 @@ export function runController(options: ControllerOptions): RunningController {
         if (!abort.signal.aborted) {
           const about = { controller: name, key };
           // Conflicts are routine: the informer will deliver the newer version.
-          if (isConflict(error)) log.debug({ ...about, error: error.message }, 'write conflict, trying again');
+          if (isConflict(error)) log.debug({ ...about, error: error.message }, 'write conflict, retrying');
           // A rejected request needs no stack trace.
           else if (error instanceof ApiError && error.code < 500)
-            log.warn({ ...about, reason: error.reason, error: error.message }, 'request refused, trying again');
-          else log.warn({ ...about, err: error }, 'reconcile failed, trying again');
+            log.warn({ ...about, reason: error.reason, error: error.message }, 'request rejected, retrying');
+          else log.warn({ ...about, err: error }, 'reconcile failed, retrying');
           // An outage is not the key's fault, so its backoff does not grow.
-          if (error instanceof NoAnswerError) queue.addAfter(key, ABSENCE_MS);
+          if (error instanceof NoResponseError) queue.addAfter(key, UNREACHABLE_RETRY_MS);
           else queue.addRateLimited(key);
         }
       } finally {

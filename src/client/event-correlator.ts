@@ -5,7 +5,7 @@ import type { Clock } from '../utils/clock.ts';
 import { LruMap } from '../utils/lru-map.ts';
 import { TokenBucket } from './rate-limiter.ts';
 
-export interface Correlated {
+export interface CorrelatedEvent {
   readonly event: Draft<Event>;
   /** The Event exists already, and is to be patched. */
   readonly known: boolean;
@@ -49,7 +49,7 @@ export class EventCorrelator {
   }
 
   /** Returns undefined if the occurrence is only counted, to be written with a later one. */
-  correlate(event: Draft<Event>): Correlated | undefined {
+  correlate(event: Draft<Event>): CorrelatedEvent | undefined {
     const now = this.#clock.now();
     const { budget, events } = this.#subjectOf(event);
     const { reason, involvedObject, firstTimestamp } = event;

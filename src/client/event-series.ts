@@ -2,13 +2,13 @@ import type { Event } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/resource.ts';
 import type { Clock } from '../utils/clock.ts';
 import { LruMap } from '../utils/lru-map.ts';
-import type { Correlated } from './event-correlator.ts';
+import type { CorrelatedEvent } from './event-correlator.ts';
 
 const RECORDS = 4096;
 /** From the third occurrence on, the count is written so much later, with all that came meanwhile. */
 const FLUSH_MS = 6 * 60_000;
 /** Of a note, in bytes: the API refuses longer ones. */
-const LONGEST_NOTE = 1024;
+const MAX_NOTE_BYTES = 1024;
 
 /**
  * Counts repetitions of events of events.k8s.io/v1 in the `series` of the first one.
@@ -26,7 +26,7 @@ export class EventSeries {
   }
 
   /** Undefined when nothing is to be written now. */
-  correlate(event: Draft<Event>): Correlated | undefined {
+  correlate(event: Draft<Event>): CorrelatedEvent | undefined {
     const key = `${event.involvedObject?.uid} ${event.reportingComponent} ${event.reason} ${event.message}`;
     if (event.series) return { event, known: true };
     const seen = this.#seen.get(key);
@@ -49,9 +49,9 @@ export class EventSeries {
 }
 
 /** The message, cut to what a note may hold. */
-export function noteOf(message: string): string {
-  if (Buffer.byteLength(message) <= LONGEST_NOTE) return message;
+export function truncateNote(message: string): string {
+  if (Buffer.byteLength(message) <= MAX_NOTE_BYTES) return message;
   const more = ' ...';
-  const { read } = new TextEncoder().encodeInto(message, new Uint8Array(LONGEST_NOTE - more.length));
+  const { read } = new TextEncoder().encodeInto(message, new Uint8Array(MAX_NOTE_BYTES - more.length));
   return message.slice(0, read) + more;
 }

@@ -47,11 +47,14 @@ export class EvictionMetrics {
   readonly #latency: Distribution;
 
   constructor(registry: Registry, subsystem: string) {
-    this.#total = registry.counter(`${subsystem}_pod_deletions_total`, '[ALPHA] Pods deleted for taints.');
+    this.#total = registry.counter(
+      `${subsystem}_pod_deletions_total`,
+      '[ALPHA] Number of pods deleted because of taints.',
+    );
     this.#latency = registry
       .histogram(
         `${subsystem}_pod_deletion_duration_seconds`,
-        '[ALPHA] From when a pod was to go until it was deleted.',
+        '[ALPHA] Seconds from a pod becoming due for eviction to its deletion.',
         [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 30, 60, 120, 180, 240],
       )
       .of('');

@@ -39,7 +39,7 @@ export interface InformerDependencies {
 interface Listener<T> {
   readonly handler: ResourceEventHandler<T>;
   /** Whoever has gone hears nothing more, even of an event that others are being told of. */
-  gone: boolean;
+  removed: boolean;
 }
 
 /**
@@ -118,11 +118,11 @@ export class Informer<T extends KubeObject> {
 
   /** Replays the cached objects to `onAdd`. Returns a function that removes the handler. */
   addHandler(handler: ResourceEventHandler<T>): () => void {
-    const listener = { handler, gone: false };
+    const listener = { handler, removed: false };
     this.#listeners = [...this.#listeners, listener];
-    for (const object of this.#indexer.list()) this.#tell(listener, undefined, object, true);
+    for (const object of this.#indexer.list()) this.#notify(listener, undefined, object, true);
     return () => {
-      listener.gone = true;
+      listener.removed = true;
       this.#listeners = this.#listeners.filter((other) => other !== listener);
     };
   }
@@ -166,7 +166,7 @@ export class Informer<T extends KubeObject> {
           listFrom = this.#resourceVersion || '0';
         }
         if (!this.#synced) this.#onSyncError?.(error, this.type.resource);
-        this.#log.debug({ err: error, resource: this.type.resource, delay }, 'list or watch failed, trying again');
+        this.#log.debug({ err: error, resource: this.type.resource, delay }, 'list or watch failed, retrying');
         await this.#clock.sleep(delay, signal);
       }
     }
@@ -195,7 +195,7 @@ export class Informer<T extends KubeObject> {
       if (old && old.metadata.uid !== object.metadata.uid) this.#remove(old);
       this.#put(object, !this.#synced);
     }
-    for (const gone of before) this.#remove(gone);
+    for (const removed of before) this.#remove(removed);
     this.#resourceVersion = answer.metadata.resourceVersion ?? '';
     if (!this.#synced) {
       this.#synced = true;
@@ -240,18 +240,18 @@ export class Informer<T extends KubeObject> {
   #put(object: T, initial: boolean): void {
     const old = this.#indexer.set(object);
     if (old?.metadata.resourceVersion === object.metadata.resourceVersion) return;
-    for (const listener of this.#listeners) this.#tell(listener, old, object, initial);
+    for (const listener of this.#listeners) this.#notify(listener, old, object, initial);
   }
 
   #remove(object: T): void {
     const { namespace = '', name } = object.metadata;
     if (this.#indexer.delete(namespace, name) === undefined) return;
-    for (const listener of this.#listeners) this.#tell(listener, object, undefined);
+    for (const listener of this.#listeners) this.#notify(listener, object, undefined);
   }
 
   /** Every event of every object comes through here once for each handler: nothing is allocated. */
-  #tell({ handler, gone }: Listener<T>, before: T | undefined, after: T | undefined, initial = false): void {
-    if (gone) return;
+  #notify({ handler, removed }: Listener<T>, before: T | undefined, after: T | undefined, initial = false): void {
+    if (removed) return;
     try {
       if (before && after) handler.onUpdate?.(before, after);
       else if (after) handler.onAdd?.(after, initial);

@@ -1,4 +1,4 @@
 /** No server answered: it is not there, or went away before the end. Whether it did what was asked nobody knows. */
-export class NoAnswerError extends Error {
+export class NoResponseError extends Error {
   override name = 'NoAnswerError';
 }

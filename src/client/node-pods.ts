@@ -3,7 +3,7 @@ import type { Informer } from './informer.ts';
 
 const INDEX = 'node';
 
-/** Lets `podsOn` find the pods of a node. */
+/** Lets `podsOnNode` find the pods of a node. */
 export function indexByNode(pods: Informer<Pod>): Informer<Pod> {
   return pods.addIndex(
     INDEX,
@@ -13,6 +13,6 @@ export function indexByNode(pods: Informer<Pod>): Informer<Pod> {
 }
 
 /** The informer must have gone through `indexByNode`. */
-export function podsOn(pods: Informer<Pod>, node: string): Pod[] {
+export function podsOnNode(pods: Informer<Pod>, node: string): Pod[] {
   return pods.store.byIndex(INDEX, node);
 }

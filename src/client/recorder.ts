@@ -7,8 +7,8 @@ import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { SizedQueue } from '../utils/sized-queue.ts';
 import type { Client } from './client.ts';
-import { type Correlated, EventCorrelator } from './event-correlator.ts';
-import { EventSeries, noteOf } from './event-series.ts';
+import { type CorrelatedEvent, EventCorrelator } from './event-correlator.ts';
+import { EventSeries, truncateNote } from './event-series.ts';
 
 /** Records Events about objects, which `kubectl describe` shows. */
 export interface EventRecorder {
@@ -50,15 +50,15 @@ export interface EventRecorderOptions {
  * Per event type. Events are written one at a time so that they do not compete with real work; in a rollout of thousands
  * of pods they lag by seconds.
  */
-const QUEUE_LENGTH = 20_000;
+const MAX_QUEUE_LENGTH = 20_000;
 /** Total message size per event type. */
-const QUEUE_BYTES = 8 * 1024 * 1024;
+const MAX_QUEUE_BYTES = 8 * 1024 * 1024;
 
-type Queued = Correlated & { readonly bytes: number };
+type Queued = CorrelatedEvent & { readonly bytes: number };
 
 /** How many of the newest events of each type are flushed at shutdown. */
 const WRITTEN_AT_STOP = 500;
-const TRIES = 12;
+const MAX_ATTEMPTS = 12;
 const RETRY_MS = 10_000;
 
 /** An EventRecorder that owns its queue. `stop` flushes the newest events, if the server is reachable. */
@@ -111,7 +111,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
         // Both groups serve the same objects; written to the core group, they need no conversion.
         enqueue({
           ...common,
-          message: noteOf(message),
+          message: truncateNote(message),
           eventTime: formatMicroTime(now),
           action: details.action,
           ...(details.related && { related: referenceTo(details.related) }),
@@ -135,7 +135,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
   function enqueue(event: Draft<Event>): void {
     if (abort.signal.aborted) return;
     const queue = event.type === 'Warning' ? warnings : others;
-    if (queue.length >= QUEUE_LENGTH || queue.bytes >= QUEUE_BYTES) {
+    if (queue.length >= MAX_QUEUE_LENGTH || queue.bytes >= MAX_QUEUE_BYTES) {
       // Told once for each flood: a line for every event would cost more than the event.
       const { involvedObject: about, reason, message } = event;
       if (dropped++ === 0) log.error({ about, reason, message }, 'too many queued events, event dropped');
@@ -151,11 +151,11 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     const next = () => warnings.shift() ?? others.shift();
     for (let correlated = next(); correlated; correlated = next()) await write(correlated);
     writing = undefined;
-    if (dropped > 1) log.error({ dropped }, 'events were dropped, since too many were queued');
+    if (dropped > 1) log.error({ dropped }, 'dropped events because the queue was full');
     dropped = 0;
   }
 
-  async function write(correlated: Correlated): Promise<void> {
+  async function write(correlated: CorrelatedEvent): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
         await writeOnce(correlated);
@@ -169,7 +169,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
           );
           return;
         }
-        if (attempt >= TRIES || abort.signal.aborted) {
+        if (attempt >= MAX_ATTEMPTS || abort.signal.aborted) {
           log.error({ err: error, reason: correlated.event.reason }, 'unable to write event');
           return;
         }
@@ -178,7 +178,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     }
   }
 
-  async function writeOnce({ event, known }: Correlated): Promise<void> {
+  async function writeOnce({ event, known }: CorrelatedEvent): Promise<void> {
     const namespace = event.metadata?.namespace ?? 'default';
     const name = event.metadata?.name ?? '';
     if (known) {

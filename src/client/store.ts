@@ -1,5 +1,5 @@
 import type { KubeObject } from '../api/resource.ts';
-import type { Alike, Tally } from './tally.ts';
+import type { Tally, TallyEntry } from './tally.ts';
 
 /** Values under which an object is found in an index; most functions give none or one. */
 export type IndexFunction<T> = (object: T) => readonly string[];
@@ -20,7 +20,7 @@ export interface Lister<T extends KubeObject> {
   /** How many objects a namespace has. */
   countIn(namespace: string): number;
   /** What a tally counts under `value`, one of each sort. Throws for a tally that was never added. */
-  alike(tally: string, value: string): readonly Alike<T>[];
+  alike(tally: string, value: string): readonly TallyEntry<T>[];
   readonly size: number;
 }
 
@@ -80,7 +80,7 @@ export class Indexer<T extends KubeObject> implements Lister<T> {
   }
 
   addIndex(name: string, of: IndexFunction<T>, part?: IndexedPart<T>): void {
-    if (this.#indices.has(name)) throw new Error(`there is an index named ${name} already`);
+    if (this.#indices.has(name)) throw new Error(`index ${name} already exists`);
     const index: Index<T> = { of, part, buckets: new Map() };
     this.#indices.set(name, index);
     for (const names of this.#namespaces.values()) {
@@ -88,7 +88,7 @@ export class Indexer<T extends KubeObject> implements Lister<T> {
     }
   }
 
-  alike(tally: string, value: string): readonly Alike<T>[] {
+  alike(tally: string, value: string): readonly TallyEntry<T>[] {
     const found = this.#tallies.get(tally);
     if (!found) throw new Error(`no tally named ${tally}`);
     return found.get(value);
@@ -99,7 +99,7 @@ export class Indexer<T extends KubeObject> implements Lister<T> {
   }
 
   addTally(name: string, tally: Tally<T>): void {
-    if (this.#tallies.has(name)) throw new Error(`there is a tally named ${name} already`);
+    if (this.#tallies.has(name)) throw new Error(`tally ${name} already exists`);
     this.#tallies.set(name, tally);
     for (const object of this.list()) tally.change(undefined, object);
   }

@@ -1,5 +1,5 @@
 /** One of several objects that are alike, and how many they are. */
-export interface Alike<T> {
+export interface TallyEntry<T> {
   readonly one: T;
   readonly count: number;
 }
@@ -25,7 +25,7 @@ export class Tally<T> {
     this.#areAlike = areAlike;
   }
 
-  get(value: string): readonly Alike<T>[] {
+  get(value: string): readonly TallyEntry<T>[] {
     return [...(this.#sorts.get(value)?.values() ?? [])];
   }
 

@@ -9,8 +9,8 @@ const INDEX = 'use';
 const ofClaim = (namespace = '', name = ''): string => `claim ${namespace}/${name}`;
 const ofClass = (object: PersistentVolume | PersistentVolumeClaim): string => `class ${storageClassOf(object) ?? ''}`;
 
-/** Lets `reservedVolumes` and `candidatesFor` find volumes without looking at all of them. */
-export function indexByUse(volumes: Informer<PersistentVolume>): Informer<PersistentVolume> {
+/** Lets `reservedVolumes` and `candidateVolumes` find volumes without looking at all of them. */
+export function indexVolumes(volumes: Informer<PersistentVolume>): Informer<PersistentVolume> {
   return volumes.addIndex(INDEX, (volume) => {
     const { claimRef } = volume.spec;
     return [claimRef ? ofClaim(claimRef.namespace, claimRef.name) : ofClass(volume)];
@@ -25,7 +25,7 @@ export const reservedVolumes = (
 ): PersistentVolume[] => volumes.store.byIndex(INDEX, ofClaim(namespace, name));
 
 /** The volumes that may do for a claim: those reserved for its name, and the free ones of its class. */
-export function candidatesFor(
+export function candidateVolumes(
   volumes: AssumeCache<PersistentVolume>,
   claim: PersistentVolumeClaim,
 ): PersistentVolume[] {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { nodes, type Pod } from '../api/core/v1.gen.ts';
-import type { Refusal } from './allocation/admission.ts';
+import type { AdmissionFailure } from './allocation/admission.ts';
 import type { AllocationManager } from './allocation/manager.ts';
 import type { KubeletCore } from './core.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
@@ -102,7 +102,7 @@ async function admit(
   allocation: AllocationManager,
   pod: Pod,
   isRunning: boolean,
-): Promise<Refusal | undefined> {
+): Promise<AdmissionFailure | undefined> {
   await nodeInformer.hasSynced;
   if (isRunning) allocation.adopt(pod);
   const refusal = allocation.admit(pod);

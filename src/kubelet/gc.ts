@@ -25,13 +25,13 @@ export interface GarbageOptions {
   readonly imageVolumes: () => readonly string[];
 }
 
-const COLLECT_EVERY = 60_000;
-const IMAGES_EVERY = 300_000;
-const ROTATE_EVERY = 10_000;
+const CONTAINER_GC_INTERVAL_MS = 60_000;
+const IMAGE_GC_INTERVAL_MS = 300_000;
+const LOG_ROTATION_INTERVAL_MS = 10_000;
 /** Above this share of the disk images are removed until it is below the other. */
 const HIGH_PERCENT = 85;
 const LOW_PERCENT = 80;
-const IMAGE_LEAST_AGE = 120_000;
+const MIN_IMAGE_AGE_MS = 120_000;
 const LOG_SIZE = 10 * 1024 * 1024;
 const LOG_FILES = 5;
 
@@ -55,9 +55,9 @@ export class GarbageCollector {
           .finally(() => every(ms, what, work));
       });
     };
-    every(COLLECT_EVERY, 'remove old containers', () => this.collectContainers());
-    every(IMAGES_EVERY, 'remove unused images', () => this.collectImages());
-    every(ROTATE_EVERY, 'rotate logs', () => this.rotateLogs());
+    every(CONTAINER_GC_INTERVAL_MS, 'remove old containers', () => this.collectContainers());
+    every(IMAGE_GC_INTERVAL_MS, 'remove unused images', () => this.collectImages());
+    every(LOG_ROTATION_INTERVAL_MS, 'rotate logs', () => this.rotateLogs());
   }
 
   stop(): void {
@@ -123,7 +123,7 @@ export class GarbageCollector {
     const records = await this.#options.imageStore.list();
     const candidates = images
       .filter((i) => !i.pinned && !isUsed(i, used) && !isLoaded(i, records))
-      .filter((i) => now - age(i.id).since >= IMAGE_LEAST_AGE)
+      .filter((i) => now - age(i.id).since >= MIN_IMAGE_AGE_MS)
       .sort((a, b) => age(a.id).lastUsed - age(b.id).lastUsed || age(a.id).since - age(b.id).since);
     for (const image of candidates) {
       if (toFree <= 0) return;

@@ -13,7 +13,7 @@ import type { WaitingPods } from './framework/waiting-pods.ts';
 import type { SchedulingQueue } from './queue/scheduling-queue.ts';
 import type { BindingCycle } from './runtime/binding-cycle.ts';
 import type { Attempt } from './runtime/framework.ts';
-import { refusedByOne } from './runtime/schedule-pod.ts';
+import { singleNodeFailure } from './runtime/schedule-pod.ts';
 
 export interface BinderOptions {
   readonly client: Client;
@@ -34,7 +34,7 @@ export interface BinderOptions {
 }
 
 /** Bindings on their way at a time; more would only wait for each other. */
-const mostBindings = 128;
+const MAX_BINDINGS = 128;
 /** Until a server that did not say what became of a binding is asked again. */
 const askAgainMs = 500;
 
@@ -51,7 +51,7 @@ export class Binder {
   }
 
   get hasCapacity(): boolean {
-    return this.#bindings < mostBindings;
+    return this.#bindings < MAX_BINDINGS;
   }
 
   /** The pod is gone, so nothing has to be prepared for it. */
@@ -67,7 +67,7 @@ export class Binder {
   /** The pod has a node, if the plugins that are asked now agree; its binding goes on beside the choices for others. */
   begin(attempt: Attempt, cycle: BindingCycle): void {
     const refusal = this.take(cycle);
-    if (refusal) this.#options.failures.refuse(attempt, refusedByOne(refusal));
+    if (refusal) this.#options.failures.refuse(attempt, singleNodeFailure(refusal));
     else this.start(attempt, cycle);
   }
 
@@ -110,7 +110,7 @@ export class Binder {
       const refusal = cycle.isPrepared ? undefined : await this.#prepare(uid, cycle);
       if (refusal) {
         this.giveUp(cycle);
-        this.#options.failures.refuse(attempt, refusedByOne(refusal));
+        this.#options.failures.refuse(attempt, singleNodeFailure(refusal));
         this.#options.onFreed(pod);
         return;
       }

@@ -3,7 +3,7 @@ import type { NodeInfo } from './cache/node-info.ts';
 import type { Status } from './framework/types.ts';
 import { CycleState } from './model/cycle-state.ts';
 import type { PodInfo } from './model/pod-info.ts';
-import { type CompiledProfile, firstRefusal, scoreNodes, scorersFor } from './runtime/schedule-pod.ts';
+import { type CompiledProfile, firstFilterFailure, scoreNodes, scorersFor } from './runtime/schedule-pod.ts';
 
 /** What one plugin gives a node, with its weight. */
 export interface PluginScore {
@@ -12,12 +12,12 @@ export interface PluginScore {
 }
 
 /** Either all that speaks against a node, or how good it is. */
-export type Verdict =
+export type NodeResult =
   | { readonly node: string; readonly refusals: readonly Status[] }
   | { readonly node: string; readonly scores: readonly PluginScore[]; readonly total: number };
 
 /** What every plugin says of every node: those that would do first, the best of them at the top. */
-export function explainPlacement(profile: CompiledProfile, pod: PodInfo, nodes: readonly NodeInfo[]): Verdict[] {
+export function explainPlacement(profile: CompiledProfile, pod: PodInfo, nodes: readonly NodeInfo[]): NodeResult[] {
   const state = new CycleState();
   const filters = new Map(profile.filter.map((plugin) => [plugin.name, plugin]));
   const preFilters: ((node: NodeInfo) => Status | undefined)[] = [];
@@ -28,17 +28,17 @@ export function explainPlacement(profile: CompiledProfile, pod: PodInfo, nodes: 
       filters.delete(plugin.name);
       preFilters.push(() => result);
     } else if (result) {
-      const unnamed = refusal(plugin.name, 'not among the nodes that it names');
+      const unnamed = refusal(plugin.name, 'excluded by PreFilter');
       preFilters.push(({ name }) => (result.nodeNames.has(name) ? undefined : unnamed));
     }
   }
-  const verdicts: Verdict[] = [];
+  const verdicts: NodeResult[] = [];
   const feasible: NodeInfo[] = [];
   for (const node of nodes) {
     const refusals = preFilters.flatMap((ask) => ask(node) ?? []);
     for (const [name, plugin] of filters) {
       if (refusals.some((status) => status.plugin === name)) continue;
-      const status = orFailure(name, () => firstRefusal([plugin], state, pod, node));
+      const status = orFailure(name, () => firstFilterFailure([plugin], state, pod, node));
       if (status) refusals.push(status);
     }
     if (refusals.length === 0) feasible.push(node);

@@ -7,8 +7,8 @@ import type { FailureHandler } from './failure-handler.ts';
 import type { SchedulerMetrics } from './framework/metrics.ts';
 import type { QueuedPodInfo } from './framework/types.ts';
 import type { SchedulingQueue } from './queue/scheduling-queue.ts';
-import type { ExtenderAnswers } from './runtime/extender-answers.ts';
-import type { Attempt, Framework, Unplaceable } from './runtime/framework.ts';
+import type { ExtenderResults } from './runtime/extender-results.ts';
+import type { Attempt, Framework, UnschedulableDecision } from './runtime/framework.ts';
 
 export interface ExtenderSchedulingOptions {
   readonly extenders: Extenders;
@@ -26,13 +26,13 @@ export interface ExtenderSchedulingOptions {
 }
 
 /** How often extenders are asked in one attempt, where other pods keep taking the nodes that they accept. */
-const MOST_ROUNDS = 3;
+const MAX_ROUNDS = 3;
 
 interface GroupSteps {
   /** Takes the pods from the queue, when it is the group's turn. */
   members(): readonly QueuedPodInfo[];
   /** One of these two is called with the pods that still need a node, if there are any. */
-  place(items: readonly QueuedPodInfo[], answers: ReadonlyMap<Pod, ExtenderAnswers>): void;
+  place(items: readonly QueuedPodInfo[], answers: ReadonlyMap<Pod, ExtenderResults>): void;
   fail(items: readonly QueuedPodInfo[], error: unknown): void;
 }
 
@@ -69,9 +69,9 @@ export class ExtenderScheduling {
     this.#enqueue(item, async () => {
       const attempt = { item, profile, began: performance.now() };
       try {
-        if (this.#goesOn(item)) await this.#place(attempt);
+        if (this.#shouldContinue(item)) await this.#place(attempt);
       } catch (error) {
-        if (this.#goesOn(item)) this.#options.failures.retry(attempt, error);
+        if (this.#shouldContinue(item)) this.#options.failures.retry(attempt, error);
       }
     });
   }
@@ -81,10 +81,10 @@ export class ExtenderScheduling {
     this.#enqueue(first, async () => {
       const items = members();
       const withPending = (then: (left: readonly QueuedPodInfo[]) => void) => {
-        const left = items.filter((item) => this.#goesOn(item));
+        const left = items.filter((item) => this.#shouldContinue(item));
         if (left.length > 0) then(left);
       };
-      const answers = new Map<Pod, ExtenderAnswers>();
+      const answers = new Map<Pod, ExtenderResults>();
       try {
         for (const { pod, info } of items) {
           if (this.extenders.areInterested(pod))
@@ -122,9 +122,9 @@ export class ExtenderScheduling {
     const { item, profile, began } = attempt;
     // Where room was made for it, it is looked for first.
     let only = cache.nominatedNode(item.pod.metadata.uid);
-    for (let round = 1; round <= MOST_ROUNDS; round++) {
+    for (let round = 1; round <= MAX_ROUNDS; round++) {
       const answers = await this.extenders.ask(item.pod, profile.feasibleNodes(item.info, only));
-      if (!this.#goesOn(item)) return;
+      if (!this.#shouldContinue(item)) return;
       const decision = profile.decideWith(answers, item.info);
       if (decision.node || (!only && answers.accepted.length === 0)) {
         metrics?.chosen(performance.now() - began);
@@ -132,23 +132,23 @@ export class ExtenderScheduling {
       }
       only = undefined;
     }
-    throw new Error('the nodes that extenders accepted were no longer feasible when they had answered');
+    throw new Error('the nodes that extenders accepted became infeasible while waiting for them');
   }
 
-  async #preempt(attempt: Attempt, decision: Unplaceable): Promise<void> {
+  async #preempt(attempt: Attempt, decision: UnschedulableDecision): Promise<void> {
     const { item, profile } = attempt;
-    let result = profile.findRoom(item.info, decision);
+    let result = profile.runPostFilter(item.info, decision);
     const { review } = result;
     if (review && this.extenders.reviewPreemption(item.pod)) {
       const agreed = await this.extenders.preempt(item.pod, review.candidates);
-      if (!this.#goesOn(item)) return;
+      if (!this.#shouldContinue(item)) return;
       result = review.choose(agreed);
     }
     this.#options.failures.makeRoom(attempt, decision.failure, result);
   }
 
   /** False ends the attempt: the pod was bound or deleted meanwhile, or the scheduler stopped. */
-  #goesOn({ pod }: QueuedPodInfo): boolean {
+  #shouldContinue({ pod }: QueuedPodInfo): boolean {
     if (!this.#isStopped && this.#options.pending(pod)) return true;
     this.#options.queue.done(pod.metadata.uid);
     return false;

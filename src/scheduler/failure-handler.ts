@@ -49,7 +49,7 @@ export class FailureHandler {
     const { item, profile, began } = attempt;
     profile.metrics?.attempt('unschedulable', performance.now() - began);
     this.#options.queue.addUnschedulable(this.#current(item), failure.plugins);
-    this.#tellFailure(attempt, 'Unschedulable', message);
+    this.#reportFailure(attempt, 'Unschedulable', message);
   }
 
   /** Something went wrong that has nothing to do with the cluster's state. */
@@ -61,7 +61,7 @@ export class FailureHandler {
     this.#options.log[level]({ err: error, pod: `${namespace}/${name}` }, 'a pod could not be scheduled, retrying');
     profile.metrics?.attempt('error', performance.now() - began);
     this.#options.queue.addAfterError(this.#current(item));
-    this.#tellFailure(attempt, 'SchedulerError', messageOf(error));
+    this.#reportFailure(attempt, 'SchedulerError', messageOf(error));
   }
 
   /** The pod may have changed while it was out of the queue. */
@@ -70,7 +70,7 @@ export class FailureHandler {
     return pod === item.pod ? item : { ...item, pod, info: podInfo(pod) };
   }
 
-  #tellFailure({ item, profile }: Attempt, reason: string, message: string): void {
+  #reportFailure({ item, profile }: Attempt, reason: string, message: string): void {
     profile.recorder.event(item.pod, 'Warning', 'FailedScheduling', message, { action: 'Scheduling' });
     const pod = this.#options.pending(item.pod);
     if (pod) this.#options.track(this.#writeCondition(pod, reason, message));
@@ -113,7 +113,10 @@ export class FailureHandler {
       );
     } catch (error) {
       if (!isNotFound(error))
-        this.#options.log.warn({ err: error, pod: `${namespace}/${name}` }, 'could not say why a pod waits');
+        this.#options.log.warn(
+          { err: error, pod: `${namespace}/${name}` },
+          'failed to update the PodScheduled condition',
+        );
     }
   }
 }

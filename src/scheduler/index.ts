@@ -56,8 +56,8 @@ export interface Plugin
   /** No node would do: nominates one on which `make` makes room, or adds a message to the pod's condition. */
   postFilter?(
     pod: PodInfo,
-    unplaced: Pick<framework.Unplaced, 'nodes' | 'resolvable' | 'refusal' | 'state'>,
-  ): Pick<framework.Room, 'nominated' | 'make'> | Pick<framework.NoRoom, 'message'>;
+    unplaced: Pick<framework.UnschedulablePod, 'nodes' | 'resolvable' | 'refusal' | 'state'>,
+  ): Pick<framework.Nomination, 'nominated' | 'make'> | Pick<framework.NoNomination, 'message'>;
   reserve?: OnNode<Status | undefined>;
   permit?: OnNode<Status | framework.Wait | undefined>;
 }

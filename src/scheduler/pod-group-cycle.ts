@@ -1,14 +1,14 @@
 import { messageOf } from '../utils/message-of.ts';
 import type { Cache } from './cache/cache.ts';
-import type { QueuedPodInfo, Room, Status } from './framework/types.ts';
+import type { Nomination, QueuedPodInfo, Status } from './framework/types.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';
 import { GANG_SCHEDULING } from './plugins/gang-scheduling.ts';
 import type { BindingCycle } from './runtime/binding-cycle.ts';
 import type { Framework } from './runtime/framework.ts';
-import { type Failure, failureMessage, refusedByOne } from './runtime/schedule-pod.ts';
+import { type Failure, failureMessage, singleNodeFailure } from './runtime/schedule-pod.ts';
 
 /** What is done for a single pod, too. */
-export interface PodSteps extends Pick<Framework, 'decide' | 'findRoom'> {
+export interface PodSteps extends Pick<Framework, 'decide' | 'runPostFilter'> {
   /** The place is taken, in the cache and by plugins; a status refuses it, and nothing is left of it. */
   take(cycle: BindingCycle): Status | undefined;
   giveUp(cycle: BindingCycle): void;
@@ -18,10 +18,10 @@ export interface PlacedMember {
   readonly item: QueuedPodInfo;
   readonly cycle: BindingCycle;
   /** Others have to go first. */
-  readonly room?: Room;
+  readonly room?: Nomination;
 }
 
-export interface RefusedMember {
+export interface RejectedMember {
   readonly item: QueuedPodInfo;
   readonly failure: Failure;
   readonly message: string;
@@ -29,12 +29,16 @@ export interface RefusedMember {
 
 /** Placed: their places are taken, and they can be bound. Else nothing is left of the attempt. */
 export type GroupDecision =
-  | { readonly outcome: 'placed'; readonly placed: readonly PlacedMember[]; readonly refused: readonly RefusedMember[] }
+  | {
+      readonly outcome: 'placed';
+      readonly placed: readonly PlacedMember[];
+      readonly refused: readonly RejectedMember[];
+    }
   | {
       /** Whether there would be enough places once others are gone. */
       readonly outcome: 'waiting for room' | 'unschedulable';
       readonly placed: readonly PlacedMember[];
-      readonly refused: readonly RefusedMember[];
+      readonly refused: readonly RejectedMember[];
       /** Of the group as a whole. */
       readonly message: string;
     };
@@ -64,23 +68,23 @@ export function schedulePodGroup(
   waitingPods: Pick<WaitingPods, 'get'>,
 ): GroupDecision {
   const placed: PlacedMember[] = [];
-  const refused: RefusedMember[] = [];
+  const refused: RejectedMember[] = [];
   const undo = () => {
     for (const { cycle, room } of placed.toReversed()) {
       steps.giveUp(cycle);
       if (room) putBack(room);
     }
   };
-  const putBack = ({ victims, nominated }: Room) => {
+  const putBack = ({ victims, nominated }: Nomination) => {
     for (const victim of victims.toReversed()) cache.putBack(victim, nominated.name);
   };
 
   for (const item of items) {
-    let lifted: Room | undefined;
+    let lifted: Nomination | undefined;
     try {
       let choice = steps.decide(item.info);
       if (!choice.node) {
-        const { message, room, coming } = steps.findRoom(item.info, choice);
+        const { message, room, coming } = steps.runPostFilter(item.info, choice);
         lifted = room ?? coming;
         if (!lifted) {
           refused.push({ item, failure: choice.failure, message });
@@ -94,7 +98,7 @@ export function schedulePodGroup(
       if (choice.node && !refusal) placed.push({ item, cycle: choice.cycle, ...(lifted && { room: lifted }) });
       else {
         if (lifted) putBack(lifted);
-        const failure = refusal && 'code' in refusal ? refusedByOne(refusal) : refusal;
+        const failure = refusal && 'code' in refusal ? singleNodeFailure(refusal) : refusal;
         if (failure) refused.push({ item, failure, message: failureMessage(failure) });
       }
     } catch (error) {
@@ -116,4 +120,4 @@ export function schedulePodGroup(
 }
 
 /** Why a pod waits that had a place, and others of its gang had none. */
-export const NOT_ENOUGH = `${UNSCHEDULABLE}, waiting for minCount pods from a gang to be scheduled`;
+export const MIN_COUNT_NOT_MET = `${UNSCHEDULABLE}, waiting for minCount pods from a gang to be scheduled`;

@@ -17,9 +17,15 @@ import { priorityOf } from './framework/preemption.ts';
 import type { QueuedPodInfo } from './framework/types.ts';
 import type { WaitingPods } from './framework/waiting-pods.ts';
 import { GANG_SCHEDULING } from './plugins/gang-scheduling.ts';
-import { type GroupDecision, MemberError, NOT_ENOUGH, type PodSteps, schedulePodGroup } from './pod-group-cycle.ts';
+import {
+  type GroupDecision,
+  MemberError,
+  MIN_COUNT_NOT_MET,
+  type PodSteps,
+  schedulePodGroup,
+} from './pod-group-cycle.ts';
 import type { SchedulingQueue } from './queue/scheduling-queue.ts';
-import type { ExtenderAnswers } from './runtime/extender-answers.ts';
+import type { ExtenderResults } from './runtime/extender-results.ts';
 import type { Attempt, Framework } from './runtime/framework.ts';
 import { type Failure, failureMessage } from './runtime/schedule-pod.ts';
 
@@ -72,7 +78,7 @@ export class PodGroupScheduling {
     return items.sort((a, b) => priorityOf(b.info) - priorityOf(a.info) || a.added - b.added);
   }
 
-  #place(whole: Whole, items: readonly QueuedPodInfo[], answers?: ReadonlyMap<Pod, ExtenderAnswers>): void {
+  #place(whole: Whole, items: readonly QueuedPodInfo[], answers?: ReadonlyMap<Pod, ExtenderResults>): void {
     const { cache, waitingPods, binder, profileOf, extenderScheduling } = this.#options;
     const { profile } = whole;
     try {
@@ -83,12 +89,12 @@ export class PodGroupScheduling {
           const said = answers?.get(info.pod);
           return said ? profile.decideWith(said, info, only) : profile.decide(info, only);
         },
-        findRoom(info, { failure, ...decision }) {
+        runPostFilter(info, { failure, ...decision }) {
           // There is no asking an extender within the cycle, and nobody is preempted without its consent.
           if (extenderScheduling?.extenders.reviewPreemption(info.pod)) return { message: failureMessage(failure) };
           const accepted = new Set(answers?.get(info.pod)?.accepted ?? failure.resolvable);
           const resolvable = failure.resolvable.filter((node) => accepted.has(node));
-          return profile.findRoom(info, { ...decision, failure: { ...failure, resolvable } });
+          return profile.runPostFilter(info, { ...decision, failure: { ...failure, resolvable } });
         },
         take: binder.take.bind(binder),
         giveUp: binder.giveUp.bind(binder),
@@ -135,7 +141,7 @@ export class PodGroupScheduling {
     for (const { item, cycle, room } of placed) {
       if (hasRoom) cache.nominate(item.info, cycle.node.name);
       else cache.withdraw(item.pod.metadata.uid);
-      failures.refuse(attempt(item), failure, hasRoom ? decision.message : NOT_ENOUGH);
+      failures.refuse(attempt(item), failure, hasRoom ? decision.message : MIN_COUNT_NOT_MET);
       if (hasRoom) room?.make();
     }
     for (const { item, message } of refused) {
@@ -179,7 +185,7 @@ export class PodGroupScheduling {
       const body = { status: { conditions: [condition] } };
       await client.resource(podgroups).patch(namespace, name, { type: 'strategic', body }, { subresource: 'status' });
     } catch (error) {
-      log.warn({ err: error, podGroup: `${namespace}/${name}` }, 'could not say what became of a pod group');
+      log.warn({ err: error, podGroup: `${namespace}/${name}` }, 'failed to update the PodGroup status');
     }
   }
 }

@@ -125,7 +125,7 @@ export class RandomCluster {
   }
 
   /** What a plugin says of each node there is: why not, and its score among those that will do. */
-  judge(plugin: Chooser, pod: Pod): Map<string, string | number> {
+  evaluate(plugin: Chooser, pod: Pod): Map<string, string | number> {
     const info = podInfo(pod);
     const state = new CycleState();
     const { nodes } = this.cache;

@@ -242,7 +242,7 @@ class Scheduler implements RunningScheduler {
       const decision = profile.decide(info);
       this.#metrics?.chosen(performance.now() - attempt.began);
       if (decision.node) this.#binder.begin(attempt, decision.cycle);
-      else this.#failures.makeRoom(attempt, decision.failure, profile.findRoom(info, decision));
+      else this.#failures.makeRoom(attempt, decision.failure, profile.runPostFilter(info, decision));
     } catch (error) {
       this.#failures.retry(attempt, error);
     }

@@ -28,9 +28,9 @@ import { waitFor } from './wait-for.ts';
 
 export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../api/errors.ts';
 export type { Draft, KubeList, KubeObject, ResourceType } from '../api/resource.ts';
-export * from '../client/api.ts';
 export type { Client } from '../client/client.ts';
 export { InformerFactory } from '../client/informer.ts';
+export * from '../client/public/api.ts';
 export type { Simulation } from '../kubelet/simulated/simulation.ts';
 export { int64, toBigInt } from '../schema/int64.ts';
 export { type Clock, FakeClock, realClock } from '../utils/clock.ts';

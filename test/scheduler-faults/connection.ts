@@ -1,6 +1,6 @@
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
 import type { Client, ResourceClient, WatchHandler, WatchOptions, WatchSession } from '../../src/client/client.ts';
-import { NoAnswerError } from '../../src/client/no-response-error.ts';
+import { NoResponseError } from '../../src/client/no-response-error.ts';
 import { isJsonObject } from '../../src/schema/json.ts';
 import type { Clock } from '../../src/utils/clock.ts';
 
@@ -69,7 +69,7 @@ export class Connection implements Client {
 
   #server(): Client {
     const server = this.#options.server();
-    if (!server || this.#options.clock.now() < this.#cutUntil) throw new NoAnswerError('the connection is broken');
+    if (!server || this.#options.clock.now() < this.#cutUntil) throw new NoResponseError('the connection is broken');
     return server;
   }
 
@@ -85,7 +85,7 @@ export class Connection implements Client {
       session.stop();
       handler.end(error);
     };
-    const broken = () => end(new NoAnswerError('the connection broke'));
+    const broken = () => end(new NoResponseError('the connection broke'));
     const session = this.#server()
       .resource(type)
       .watch(namespace, options, {

@@ -3,7 +3,7 @@ import { ApiError, errors } from '../../src/api/errors.ts';
 import type { Draft } from '../../src/api/resource.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
 import { runWhileLeading } from '../../src/client/leader-election.ts';
-import { NoAnswerError } from '../../src/client/no-response-error.ts';
+import { NoResponseError } from '../../src/client/no-response-error.ts';
 import type { EventRecorder } from '../../src/client/recorder.ts';
 import { startWithOwnInformers } from '../../src/cluster/scheduler/scheduler.ts';
 import { startPodGarbageCollector } from '../../src/controllers/podgc/pod-garbage-collector.ts';
@@ -115,7 +115,7 @@ export async function run({ faults, schedulers }: Scenario, seed: number): Promi
         clock.after(1000, () => addScheduler(name, index));
       }
       if (strikes('answer lost'))
-        throw below(2) ? new NoAnswerError('timed out') : errors.unknown('etcdserver: request timed out');
+        throw below(2) ? new NoResponseError('timed out') : errors.unknown('etcdserver: request timed out');
       return answer;
     });
     const configuration = parseSchedulerConfiguration(configurationText({ profiles: [{ schedulerName: name }] }));

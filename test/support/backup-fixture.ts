@@ -7,7 +7,7 @@ import { type RestoreOptions, restore } from '../../src/cluster/backup/restore.t
 import { claimDataDir } from '../../src/cluster/data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../src/cluster/data-dir/paths.ts';
 import { ensureCertificates } from '../../src/cluster/pki/certificates.ts';
-import { writeOwnKubeconfigs } from '../../src/cluster/pki/own-kubeconfigs.ts';
+import { writeLocalKubeconfigs } from '../../src/cluster/pki/local-kubeconfigs.ts';
 import { openStore, type StoreFlags } from '../../src/cluster/server/open-store.ts';
 import { MODEL_KEY, SYSTEM_NAMESPACE_KEY } from '../../src/cluster/storage/keys.ts';
 import type { Store } from '../../src/store/store.ts';
@@ -50,7 +50,7 @@ export class TestDataDir {
     try {
       const certificates = ensureCertificates(this.paths.certificates, { hostnames: [], ips: [] });
       await opened.markInitialized();
-      writeOwnKubeconfigs(this.paths, certificates, { port: 1, nodeName: undefined });
+      writeLocalKubeconfigs(this.paths, certificates, { port: 1, nodeName: undefined });
       return await use(opened.store);
     } finally {
       await opened.close();

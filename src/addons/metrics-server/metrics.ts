@@ -2,7 +2,7 @@ import { apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { type Node, nodes, pods } from '../../api/core/v1.gen.ts';
 import { nodes as nodeMetrics } from '../../api/metrics/v1beta1.gen.ts';
 import { isSimulated, simulatedUsage } from '../../api/simulated-usage.ts';
-import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
 import type { Metered, NodeUsage, Usage } from '../../component-base/resource-usage.ts';
@@ -33,7 +33,7 @@ export function startMetrics(options: ServerAddonContext): Running {
     return meter;
   };
   const simulated = (name: string): NodeUsage => {
-    const used = podsOn(podInformer, name).flatMap((pod) => {
+    const used = podsOnNode(podInformer, name).flatMap((pod) => {
       if (pod.status.phase !== 'Running') return [];
       const { cpu, memory } = simulatedUsage(pod);
       const usage = usageNow(cpu, memory, clock.now());

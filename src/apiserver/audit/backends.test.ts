@@ -161,7 +161,7 @@ it('long events lose their objects, or are lost; batches are split', () => {
   const size = Buffer.byteLength(eventJson(event())) + 1;
   const truncating = new TruncatingBackend(kept, { maxEventSize: size + 60, maxBatchSize: 2 * size }, losses);
   const long = event({ responseObject: `"${'x'.repeat(1000)}"` });
-  truncating.process([event(), event(), event(), long, event({ requestURI: 'x'.repeat(1000) })]);
+  void truncating.process([event(), event(), event(), long, event({ requestURI: 'x'.repeat(1000) })]);
   expect(kept.sizes.reduce((sum, n) => sum + n, 0)).toBe(4);
   expect(kept.batches.length).toBeGreaterThan(1);
   const cut = kept.batches.at(-1)?.at(-1);

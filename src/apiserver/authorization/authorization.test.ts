@@ -169,7 +169,7 @@ describe('a webhook', () => {
     ]);
     expect(chain.authorize(attributes), 'in the same turn').toEqual({ allowed: true, reason: '' });
     await clock.advance(5 * 60_000 - 1);
-    chain.authorize(attributes);
+    await chain.authorize(attributes);
     expect(asked).toHaveLength(1);
     await clock.advance(1);
     await chain.authorize(attributes);

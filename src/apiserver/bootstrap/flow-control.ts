@@ -32,7 +32,7 @@ export function syncFlowControl(client: BootstrapClient, clock: Clock, log: Logg
   const later = () => {
     if (stopped) return;
     timer = clock.after(KEEP_MS, () => {
-      ensureFlowControl(client)
+      void ensureFlowControl(client)
         .catch((error: unknown) =>
           log.warn({ err: error }, 'Failed to reconcile the default FlowSchemas and PriorityLevelConfigurations'),
         )

@@ -127,7 +127,7 @@ export class KmsProvider implements Provider {
   #again(problem: string | undefined): void {
     if (this.#closed) return;
     this.#timer = this.#options.clock.after(problem === undefined ? WELL_INTERVAL : UNWELL_INTERVAL, () => {
-      this.check().then((found) => {
+      void this.check().then((found) => {
         if (found !== undefined && found !== problem) {
           this.#options.log.error({ kms: this.#options.name, error: found }, 'KMS plugin health check failed');
         }

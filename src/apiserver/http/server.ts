@@ -110,7 +110,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   if (options.fairness) installFairnessDebug(paths, options.fairness);
   const index: PathHandler = ({ exchange }) => {
     const all = new Set([...paths.listed.filter((path) => !path.endsWith('/')), ...discovery.paths()]);
-    respondJson(exchange, 200, Buffer.from(JSON.stringify({ paths: [...all].sort() }, null, 2)), plainJson);
+    return respondJson(exchange, 200, Buffer.from(JSON.stringify({ paths: [...all].sort() }, null, 2)), plainJson);
   };
   paths.add('/', index, false);
   paths.add('/index.html', index, false);

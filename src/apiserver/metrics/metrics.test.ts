@@ -40,7 +40,7 @@ test('users are counted by name only where Kubernetes knows the name', () => {
   const registry = new Registry();
   const names = ['admin', 'eve', 'eve@example.com', 'mallory'];
   const authenticate = meterAuthenticate(() => ({ name: names.shift() ?? '', groups: [] }), registry);
-  for (let i = 0; i < 4; i++) authenticate({ headers: {}, verified: false, path: '/' });
+  for (let i = 0; i < 4; i++) void authenticate({ headers: {}, verified: false, path: '/' });
   const refuse = meterAuthenticate(() => {
     throw errors.unauthorized();
   }, registry);
@@ -67,9 +67,9 @@ test('answers of authorizers are counted where they are asked for', () => {
   };
   const authorizer = { authorize: ({ verb }: { verb: string }) => ({ allowed: verb === 'get', reason: '' }) };
   const metered = meterAuthorizer(authorizer, registry, ({ resource }, allowed) => !allowed || resource === '');
-  metered.authorize({ ...about, resource: 'pods', path: '' });
-  metered.authorize({ ...about, resource: '', path: '/metrics' });
-  metered.authorize({ ...about, verb: 'create', resource: 'pods', path: '' });
+  void metered.authorize({ ...about, resource: 'pods', path: '' });
+  void metered.authorize({ ...about, resource: '', path: '/metrics' });
+  void metered.authorize({ ...about, verb: 'create', resource: 'pods', path: '' });
   expect(counts(registry).filter((line) => line.includes('_total'))).toEqual([
     'authorization_attempts_total{result="allowed"} 1',
     'authorization_attempts_total{result="no-opinion"} 1',

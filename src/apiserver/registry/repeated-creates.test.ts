@@ -65,7 +65,7 @@ describe('creates with a body that comes again', () => {
     const first = await post(pods, draft());
     const made: Pod[] = [];
     for (let i = 0; i < 5; i++) {
-      clock.advance(5000);
+      await clock.advance(5000);
       made.push(await post(pods, draft()));
     }
     for (const pod of made) expect(withoutOwn(pod)).toEqual(withoutOwn(first));
@@ -149,7 +149,7 @@ describe('creates with a body that comes again', () => {
     }
     const gated = draft({ schedulingGates: [{ name: 'example.com/gate' }] });
     for (let i = 0; i < 5; i++) {
-      clock.advance(1000);
+      await clock.advance(1000);
       const { metadata, status } = await post(pods, gated);
       expect(status.conditions?.[0]?.lastTransitionTime).toBe(metadata.creationTimestamp);
     }

@@ -16,7 +16,7 @@ export function certsCommand(): Command {
     .description('List certificates with subject and expiry')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async ({ dataDir }: { readonly dataDir: string }) => {
-      const { certificateStatus, isAuthorityRotating } = await import('../../cluster/pki/certs.ts');
+      const { certificateStatus, isCaRotating } = await import('../../cluster/pki/certs.ts');
       const rows = certificateStatus(dataDir, Date.now()).map(({ name, subject, expires, daysLeft, signedBy }) => [
         name,
         subject,
@@ -25,7 +25,7 @@ export function certsCommand(): Command {
         signedBy,
       ]);
       console.log(table([['NAME', 'SUBJECT', 'EXPIRES', 'DAYS', 'SIGNED BY'], ...rows]));
-      if (isAuthorityRotating(dataDir)) {
+      if (isCaRotating(dataDir)) {
         console.log(
           '\nCA rotation is in progress. Once all clients trust the new CA, run: skiff certs rotate --ca --finish',
         );
@@ -39,18 +39,16 @@ export function certsCommand(): Command {
     .option('--finish', 'With --ca: stop trusting the previous CA')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (names: readonly string[], options: RotateOptions) => {
-      const { finishAuthorityRotation, rotateAuthority, rotateCertificates } = await import(
-        '../../cluster/pki/certs.ts'
-      );
+      const { finishCaRotation, rotateCa, rotateCertificates } = await import('../../cluster/pki/certs.ts');
       const { dataDir, ca = false, finish = false } = options;
       if (finish && !ca) throw new UsageError('--finish requires --ca.');
       if (ca && names.length > 0) throw new UsageError('--ca reissues all certificates and takes no names.');
       if (finish) {
-        finishAuthorityRotation(dataDir);
+        finishCaRotation(dataDir);
         console.log('CA rotation finished: the previous CA is no longer trusted.');
         return;
       }
-      const outcome = await (ca ? rotateAuthority(dataDir) : rotateCertificates(dataDir, names));
+      const outcome = await (ca ? rotateCa(dataDir) : rotateCertificates(dataDir, names));
       const what = ca ? 'The new CA' : 'The new certificates';
       console.log(outcome === 'done' ? `${what} took effect.` : `${what} will be issued when the server starts.`);
       if (!ca) return;

@@ -21,8 +21,8 @@ export function envtestCommand(): Command {
       .description(description)
       .helpOption(false)
       .action(async (flags: readonly string[]) => {
-        const { runEtcdStandIn, runTestApiServer } = await import('../../cluster/envtest/run.ts');
-        if (name === 'etcd') await runEtcdStandIn(flags);
+        const { runEtcdStub, runTestApiServer } = await import('../../cluster/envtest/run.ts');
+        if (name === 'etcd') await runEtcdStub(flags);
         else await runTestApiServer(flags, process.env);
       });
   }

@@ -3,13 +3,14 @@ import { expect, onTestFinished, test } from 'vitest';
 import { listenOnLoopback, TestRelay } from '../../../test/support/test-relay.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
-import { NoAnswerError } from '../no-response-error.ts';
+import { NoResponseError } from '../no-response-error.ts';
 import { createHttpClient } from './http-client.ts';
 
 async function apiServer(name: string) {
-  const state = { ready: true, writes: 0 };
+  const state = { ready: true, writes: 0, probes: 0 };
   const server = http2.createServer((request, response) => {
     if (request.method === 'POST') state.writes++;
+    if (request.url === '/readyz') state.probes++;
     if (request.url === '/readyz' && !state.ready) response.statusCode = 500;
     if (request.url.includes('watch')) response.write('\n');
     else response.end(name);
@@ -38,8 +39,10 @@ async function watchingClient(server: string, ...fallbacks: string[]) {
 }
 
 test('a healthy connection is kept', async () => {
-  const { watch, run } = await watchingClient((await apiServer('a')).url);
+  const a = await apiServer('a');
+  const { watch, run } = await watchingClient(a.url);
   await run(30_000);
+  expect(a.state.probes).toBeGreaterThan(1);
   expect(watch.error).toBeUndefined();
 });
 
@@ -71,6 +74,7 @@ test('stays connected when no server is ready', async () => {
   a.state.ready = false;
   b.state.ready = false;
   await run(30_000);
+  expect(b.state.probes).toBeGreaterThan(0);
   expect(watch.error).toBeUndefined();
   expect(await client.raw('/')).toBe('a');
 });
@@ -85,7 +89,7 @@ test('an unanswered read is repeated on the next server, an unanswered write is 
     .catch((error: unknown) => error);
   const read = client.raw('/');
   await run(6_000);
-  expect(await write).toBeInstanceOf(NoAnswerError);
+  expect(await write).toBeInstanceOf(NoResponseError);
   expect(await read).toBe('b');
   expect([a.state.writes, b.state.writes]).toEqual([1, 0]);
 });

@@ -9,7 +9,7 @@ const PROBE_TIMEOUT_MS = 2_000;
 /** A server that was only stalled answers the old connection about when it accepts the new one. */
 const GRACE_MS = 500;
 /** A connection that stays silent this long is dropped even without a replacement. */
-const SILENCE_MS = 15_000;
+const IDLE_TIMEOUT_MS = 15_000;
 /** New SYNs every two seconds find a healed network sooner than the kernel's backoff does. */
 const DIAL = { staggerMs: 300, repeatMs: 2_000, timeoutMs: 13_000 };
 /** How long a ready server is waited for before an unready one is used. */
@@ -126,7 +126,7 @@ export class ConnectionPool {
     }
     const now = this.#clock.now();
     for (const { connection, heard } of probes) if (heard) this.#connections.set(connection, now);
-    const isSilent = (connection: Connection) => now - (this.#connections.get(connection) ?? now) >= SILENCE_MS;
+    const isSilent = (connection: Connection) => now - (this.#connections.get(connection) ?? now) >= IDLE_TIMEOUT_MS;
     const lost = replacement ? suspects() : suspects().filter(isSilent);
     if (replacement && lost.length > 0) this.#add(replacement);
     else replacement?.destroy();

@@ -155,7 +155,7 @@ test('a connection that is broken, and not yet closed, is not asked for a sign o
   };
   const client = createHttpClient({ config: { server: `http://127.0.0.1:${port}` }, userAgent: 'test', clock });
   await client.resource(configmaps).get('ns', 'a');
-  client.close();
+  void client.close();
   expect(timers.size).toBe(1);
   for (const run of timers) run();
 });

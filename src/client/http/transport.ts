@@ -3,7 +3,7 @@ import { ApiError } from '../../api/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { parseExactJson } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { NoAnswerError } from '../no-response-error.ts';
+import { NoResponseError } from '../no-response-error.ts';
 import type { ClientConfig } from './config.ts';
 import { ConnectionLostError, type ConnectionPool } from './connection-pool.ts';
 
@@ -20,7 +20,7 @@ export interface RequestOptions {
 /** The server ends a request after 60 s itself; this is for one that does not. */
 const REQUEST_MS = 75_000;
 /** A list of everything a large cluster has; more is taken for a mistake. */
-const LARGEST_ANSWER = 1 << 30;
+const MAX_RESPONSE_BYTES = 1 << 30;
 /** How often a request is sent again because the server asked for it (Retry-After) or the connection broke (GET only). */
 const RETRIES = 10;
 
@@ -52,7 +52,7 @@ export class Transport {
           await this.#clock.sleep(after * 1000, options.signal);
         } else {
           const isSafe = isRefused(error) || (options.method === 'GET' && isReset(error) && attempt === 1);
-          if (attempt > RETRIES || !isSafe) throw new NoAnswerError((error as Error).message, { cause: error });
+          if (attempt > RETRIES || !isSafe) throw new NoResponseError((error as Error).message, { cause: error });
         }
       }
     }
@@ -68,7 +68,7 @@ export class Transport {
   async #once(options: RequestOptions): Promise<unknown> {
     const deadline = new AbortController();
     const timer = this.#clock.after(REQUEST_MS, () =>
-      deadline.abort(new Error(`no answer from ${this.#config.server} within ${REQUEST_MS / 1000} s`)),
+      deadline.abort(new Error(`no response from ${this.#config.server} within ${REQUEST_MS / 1000} s`)),
     );
     const signal = options.signal ? AbortSignal.any([options.signal, deadline.signal]) : deadline.signal;
     try {
@@ -110,7 +110,7 @@ export class Transport {
     return new Promise((resolve, reject) => {
       stream.once('response', (headers) => resolve({ stream, status: Number(headers[':status']), headers }));
       stream.on('error', reject);
-      stream.once('close', () => reject(signal?.reason ?? new Error('the connection was closed before the answer')));
+      stream.once('close', () => reject(signal?.reason ?? new Error('the connection was closed before the response')));
     });
   }
 }
@@ -123,14 +123,14 @@ function read(stream: http2.ClientHttp2Stream): Promise<Buffer> {
     stream.on('data', (chunk: Buffer) => {
       chunks.push(chunk);
       length += chunk.length;
-      if (length > LARGEST_ANSWER) stream.destroy(new Error(`the answer has more than ${LARGEST_ANSWER} bytes`));
+      if (length > MAX_RESPONSE_BYTES) stream.destroy(new Error(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`));
     });
     stream.once('end', () => {
       // A reset stream ends too.
       if (stream.rstCode === 0 && !stream.aborted) resolve(Buffer.concat(chunks, length));
     });
     stream.once('error', reject);
-    stream.once('close', () => reject(new Error('the connection was closed before the end of the answer')));
+    stream.once('close', () => reject(new Error('the connection was closed before the end of the response')));
   });
 }
 
@@ -154,7 +154,7 @@ function toError(code: number, headers: http2.IncomingHttpHeaders, bytes: Buffer
     status: 'Failure',
     code,
     reason: reasons[code] ?? 'Unknown',
-    message: text.slice(0, 2048) || `the server answered with code ${code}`,
+    message: text.slice(0, 2048) || `the server responded with status ${code}`,
     ...(retryAfterSeconds > 0 && { details: { retryAfterSeconds } }),
   });
 }

@@ -7,7 +7,7 @@ import { LineSplitter } from './lines.ts';
 import { isStatus, type Transport } from './transport.ts';
 
 /** An object may have 3 MiB as a request; as an event it may be somewhat longer. */
-const LONGEST_EVENT = 16 << 20;
+const MAX_EVENT_BYTES = 16 << 20;
 
 export interface WatchRequest {
   readonly path: string;
@@ -51,7 +51,7 @@ export function runWatch<T extends KubeObject>(
   const run = async () => {
     const { path, accept, userAgent } = request;
     const stream = await transport.open({ method: 'GET', path, accept, userAgent, signal: abort.signal });
-    const splitter = new LineSplitter(LONGEST_EVENT);
+    const splitter = new LineSplitter(MAX_EVENT_BYTES);
     stream.on('data', (chunk: Buffer) => {
       try {
         splitter.push(chunk, line);
@@ -91,5 +91,5 @@ function decode(bytes: Buffer): Decoded {
         return { type, object };
     }
   }
-  throw new Error('the server sent something that is no watch event');
+  throw new Error('the server sent an invalid watch event');
 }

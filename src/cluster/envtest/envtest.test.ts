@@ -13,7 +13,7 @@ import { silent } from '../../utils/log.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
 import { buildKubeconfig } from '../pki/kubeconfig.ts';
 import { ensureAssets } from './assets.ts';
-import { startEtcdStandIn } from './etcd.ts';
+import { startEtcdStub } from './etcd.ts';
 import { parseApiServerFlags } from './flags.ts';
 import { startTestApiServer } from './server.ts';
 
@@ -112,7 +112,7 @@ describe('startTestApiServer', () => {
 describe('startEtcdStandIn', () => {
   it('says that it is well', async () => {
     const port = await freePort();
-    const etcd = await startEtcdStandIn([`--listen-client-urls=http://127.0.0.1:${port}`, '--data-dir=/nowhere']);
+    const etcd = await startEtcdStub([`--listen-client-urls=http://127.0.0.1:${port}`, '--data-dir=/nowhere']);
     const answer = await fetch(`http://127.0.0.1:${port}/health`, { headers: { connection: 'close' } });
     expect(await answer.json()).toEqual({ health: 'true', reason: '' });
     await etcd.stop();

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { FlagError } from './values.ts';
 
-export interface EtcdStandIn {
+export interface EtcdStub {
   stop(): Promise<void>;
 }
 
@@ -9,7 +9,7 @@ export interface EtcdStandIn {
  * What a test environment takes for etcd: it answers that it is well and keeps nothing, because the API server that is
  * told of it keeps its state itself. Takes every flag of etcd's; only --listen-client-urls has an effect.
  */
-export async function startEtcdStandIn(args: readonly string[]): Promise<EtcdStandIn> {
+export async function startEtcdStub(args: readonly string[]): Promise<EtcdStub> {
   const servers = await Promise.all(clientUrls(args).map(listen));
   return {
     async stop() {

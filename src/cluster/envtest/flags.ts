@@ -75,7 +75,7 @@ const usedBooleans = words(`anonymous-auth audit-log-batch-throttle-enable audit
   service-account-extend-token-expiration shutdown-send-retry-after`);
 
 /** No test can tell whether they were heeded, or what they ask for is so already: not worth a word. */
-const moot = words(`
+const silentlyAccepted = words(`
   allow-privileged enable-aggregator-routing enable-garbage-collector
   encryption-provider-config encryption-provider-config-automatic-reload etcd-servers
   etcd-cafile etcd-certfile etcd-keyfile etcd-prefix etcd-compaction-interval etcd-count-metric-poll-period
@@ -102,7 +102,9 @@ const refused = words(`
   egress-selector-config-file service-account-signing-endpoint`);
 
 /** Every flag that is taken, sorted: what --help lists. */
-export const knownFlags: readonly string[] = [...new Set([...booleans, ...used, ...moot, ...ignored])].sort();
+export const knownFlags: readonly string[] = [
+  ...new Set([...booleans, ...used, ...silentlyAccepted, ...ignored]),
+].sort();
 
 /**
  * Reads a command line as kube-apiserver v1.36 does (--flag=value, --flag value, --boolean). Throws a FlagError where
@@ -120,9 +122,9 @@ export function parseApiServerFlags(args: readonly string[]): ApiServerFlags {
     if (!written.startsWith('--') && written !== '-v') {
       throw new FlagError(`unknown shorthand flag: '${written[1]}' in ${arg}`);
     }
-    if (refused.has(name)) throw new FlagError(`--${name} is not there in Skiff's API server for tests`);
+    if (refused.has(name)) throw new FlagError(`--${name} is not supported by Skiff's test API server`);
     const boolean = booleans.has(name);
-    if (!boolean && !used.has(name) && !moot.has(name) && !ignored.has(name)) {
+    if (!boolean && !used.has(name) && !silentlyAccepted.has(name) && !ignored.has(name)) {
       throw new FlagError(`unknown flag: ${written}`);
     }
     let value: string;
@@ -168,7 +170,9 @@ function read(values: ReadonlyMap<string, readonly string[]>): ApiServerFlags {
     features: featuresOf(list('feature-gates'), list('runtime-config')),
     serviceClusterIpRange: last('service-cluster-ip-range') ?? '10.0.0.0/24',
     serviceNodePortRange: last('service-node-port-range') ?? '30000-32767',
-    ignored: [...values.keys()].filter((name) => !used.has(name) && !moot.has(name) && !usedBooleans.has(name)),
+    ignored: [...values.keys()].filter(
+      (name) => !used.has(name) && !silentlyAccepted.has(name) && !usedBooleans.has(name),
+    ),
   };
 }
 

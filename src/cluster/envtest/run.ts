@@ -33,21 +33,21 @@ ${knownFlags.map((flag) => `      --${flag}`).join('\n')}`);
 }
 
 /** As etcd, of which it only has the answer to whether it is well. */
-export async function runEtcdStandIn(args: readonly string[]): Promise<void> {
+export async function runEtcdStub(args: readonly string[]): Promise<void> {
   if (asksFor(args, 'help')) {
-    console.log(`A stand-in for etcd that keeps nothing: Skiff's API server for tests needs none.
+    console.log(`An etcd stub that stores nothing: Skiff's test API server keeps its state in memory.
 
 Flags:
-      --listen-client-urls   where to answer that all is well; etcd's other flags have no effect`);
+      --listen-client-urls   URLs on which to serve /health; other etcd flags have no effect`);
     return;
   }
   if (asksFor(args, 'version')) {
-    console.log('etcd Version: 3.6.0 (a stand-in that keeps nothing)');
+    console.log('etcd Version: 3.6.0 (stub, stores nothing)');
     return;
   }
   await orRefuse(async () => {
-    const { startEtcdStandIn } = await import('./etcd.ts');
-    const server = await startEtcdStandIn(args);
+    const { startEtcdStub } = await import('./etcd.ts');
+    const server = await startEtcdStub(args);
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void server.stop());
   });
 }

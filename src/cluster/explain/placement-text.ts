@@ -1,16 +1,16 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Verdict } from '../../scheduler/explain.ts';
+import type { NodeResult } from '../../scheduler/explain.ts';
 import type { Status } from '../../scheduler/framework/types.ts';
 
 /** Nodes that are told of one by one. */
 const MOST = 20;
 
-type Scored = Extract<Verdict, { readonly total: number }>;
+type Scored = Extract<NodeResult, { readonly total: number }>;
 
 /** A line for the pod, one for each node with a star at the pod's own, and why the best node is the best. */
 export function describePlacement(
   { metadata, spec, status }: Pod,
-  verdicts: readonly Verdict[],
+  verdicts: readonly NodeResult[],
   all = false,
 ): string[] {
   const { nodeName, schedulingGroup } = spec;
@@ -37,7 +37,7 @@ export function describePlacement(
 export const refusalText = ({ plugin, reasons }: Status): string =>
   `${reasons.join(', ') || 'no reason given'} (${plugin})`;
 
-function verdictText(verdict: Verdict): string {
+function verdictText(verdict: NodeResult): string {
   if ('refusals' in verdict) {
     // Extenders have no reasons for nodes that they were not asked about, since plugins had refused them.
     const reasoned = verdict.refusals.filter(({ reasons }, i) => i === 0 || reasons.length > 0);

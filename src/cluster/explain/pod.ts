@@ -11,14 +11,14 @@ import {
   readSchedulerConfiguration,
   type SchedulerConfiguration,
 } from '../../scheduler/config/read.ts';
-import { explainPlacement, type Verdict } from '../../scheduler/explain.ts';
+import { explainPlacement, type NodeResult } from '../../scheduler/explain.ts';
 import { Extenders } from '../../scheduler/extenders/extenders.ts';
 import type { Profile } from '../../scheduler/framework/types.ts';
 import { WaitingPods } from '../../scheduler/framework/waiting-pods.ts';
 import { createHandle } from '../../scheduler/handle.ts';
 import { podInfo } from '../../scheduler/model/pod-info.ts';
 import { createProfile } from '../../scheduler/profile.ts';
-import { withAnswers } from '../../scheduler/runtime/extender-answers.ts';
+import { withExtenderResults } from '../../scheduler/runtime/extender-results.ts';
 import { compileProfile } from '../../scheduler/runtime/schedule-pod.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { silent as log } from '../../utils/log.ts';
@@ -77,12 +77,16 @@ export async function explainPod(
     if (gate) notes.push(`It is kept out of the queue: ${refusalText(gate)}.`);
   }
   const compiled = compileProfile(profile);
-  let verdicts: readonly Verdict[] = explainPlacement(compiled, info, cache.nodes);
+  let verdicts: readonly NodeResult[] = explainPlacement(compiled, info, cache.nodes);
   const extenders = new Extenders(own && options.extenders !== false ? configuration.extenders : [], clock, log);
   try {
     if (extenders.areInterested(pod)) {
       const feasible = verdicts.flatMap((verdict) => ('scores' in verdict && cache.node(verdict.node)) || []);
-      verdicts = explainPlacement(withAnswers(compiled, await extenders.ask(info.pod, feasible)), info, cache.nodes);
+      verdicts = explainPlacement(
+        withExtenderResults(compiled, await extenders.ask(info.pod, feasible)),
+        info,
+        cache.nodes,
+      );
     }
   } catch (error) {
     notes.push(`This is without extenders, since one failed: ${messageOf(error)}`);

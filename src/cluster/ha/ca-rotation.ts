@@ -5,8 +5,8 @@ import type { Store } from '../../store/store.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import type { KeyPair } from '../../utils/x509.ts';
 import { recordFormat } from '../join/record-format.ts';
-import { finishRotation } from '../pki/authorities.ts';
-import type { CertificateKeeper } from '../pki/certificate-keeper.ts';
+import { finishRotation } from '../pki/ca.ts';
+import type { CertificateRenewer } from '../pki/certificate-renewer.ts';
 import { read } from '../pki/key-pairs.ts';
 import { certificateFingerprint } from './shared-authority.ts';
 
@@ -48,7 +48,7 @@ function newerSide(local: Authority, shared: Rotation | undefined): 'local' | 's
  */
 export async function syncCaRotation(
   store: Store,
-  keeper: CertificateKeeper,
+  keeper: CertificateRenewer,
   dir: string,
   { publish }: { readonly publish: boolean },
 ): Promise<void> {
@@ -76,7 +76,7 @@ export async function syncCaRotation(
   }
 }
 
-function adopt({ cert, key, previous, cross }: Authority, keeper: CertificateKeeper, dir: string): void {
+function adopt({ cert, key, previous, cross }: Authority, keeper: CertificateRenewer, dir: string): void {
   if (cert !== keeper.current.ca.cert) {
     // The keeper swaps in a waiting successor in crash-safe steps.
     replaceFile(join(dir, 'ca-next.key'), key);

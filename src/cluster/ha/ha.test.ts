@@ -15,7 +15,7 @@ import { generateKey, privateKeyPem } from '../../utils/x509.ts';
 import { KnownServers } from '../join/known-servers.ts';
 import { createToken, deleteToken } from '../join/tokens.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
-import { finishAuthorityRotation, isAuthorityRotating, rotateAuthority } from '../pki/certs.ts';
+import { finishCaRotation, isCaRotating, rotateCa } from '../pki/certs.ts';
 import type { ServerOptions } from '../server/config.ts';
 import { type RunningServer, startServer } from '../server/server.ts';
 import { inheritFlags } from './join-server.ts';
@@ -119,12 +119,12 @@ describe.skipIf(etcdMissing !== undefined)('servers on one etcd', () => {
 
   test('a CA rotation reaches running servers, and one that was down throughout', async () => {
     await inheritFlags(await joinFlags('c'));
-    await rotateAuthority(path('a'));
+    await rotateCa(path('a'));
     await expect.poll(() => text('b/pki/ca.key')).not.toBe(text('c/pki/ca.key'));
-    finishAuthorityRotation(path('b'));
-    await expect.poll(() => isAuthorityRotating(path('a'))).toBe(false);
+    finishCaRotation(path('b'));
+    await expect.poll(() => isCaRotating(path('a'))).toBe(false);
     await start('c');
-    expect(isAuthorityRotating(path('c'))).toBe(false);
+    expect(isCaRotating(path('c'))).toBe(false);
     for (const { url } of running.values()) expect(await connect('a', { server: url }).raw('/api')).toBeDefined();
     expect(await etcd.ctl('get', '--prefix', '/test/~')).not.toContain('PRIVATE KEY');
   });

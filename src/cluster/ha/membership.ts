@@ -9,7 +9,7 @@ import type { Logger } from '../../utils/log.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { recordFormat } from '../join/record-format.ts';
 import { type Flag, sharedFlagsFile, writeFlagsFile } from '../join/shared-flags.ts';
-import type { CertificateKeeper } from '../pki/certificate-keeper.ts';
+import type { CertificateRenewer } from '../pki/certificate-renewer.ts';
 import { serverUrl } from '../pki/server-url.ts';
 import { ROTATION_KEY, syncCaRotation } from './ca-rotation.ts';
 import { type Credentials, describeCredentials, findMismatch } from './credentials.ts';
@@ -35,7 +35,7 @@ const format = recordFormat<Credentials & ServerAddress>('Server', {
 
 export interface MembershipOptions {
   readonly store: Store;
-  readonly keeper: CertificateKeeper;
+  readonly keeper: CertificateRenewer;
   readonly paths: ClusterPaths;
   readonly flags: { readonly etcdPrefix?: string; readonly sharedFlags?: readonly Flag[] };
   readonly serviceAccounts: ServiceAccountSettings | undefined;

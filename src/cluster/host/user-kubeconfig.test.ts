@@ -7,7 +7,7 @@ import { clusterPaths } from '../data-dir/paths.ts';
 import { listTree, scratchDir, writeFiles } from '../data-dir/test-files.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
 import { buildKubeconfig } from '../pki/kubeconfig.ts';
-import { writeOwnKubeconfigs } from '../pki/own-kubeconfigs.ts';
+import { writeLocalKubeconfigs } from '../pki/local-kubeconfigs.ts';
 import { addUserContext, removeUserContexts } from './user-kubeconfig.ts';
 
 function setUp() {
@@ -16,7 +16,7 @@ function setUp() {
   const newCa = () => {
     rmSync(paths.certificates, { recursive: true, force: true });
     const certificates = ensureCertificates(paths.certificates, { hostnames: [], ips: [] });
-    writeOwnKubeconfigs(paths, certificates, { port: 6443, nodeName: undefined });
+    writeLocalKubeconfigs(paths, certificates, { port: 6443, nodeName: undefined });
   };
   ownership();
   newCa();

@@ -7,7 +7,7 @@ import { replaceFile } from '../../utils/replace-file.ts';
 import { createCertificate, generateKey, loadCa, privateKeyPem } from '../../utils/x509.ts';
 import type { ExtendedKeyUsage } from '../../utils/x509-usages.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { backdate, readPair } from '../pki/key-pairs.ts';
+import { BACKDATE_MS, readPair } from '../pki/key-pairs.ts';
 import { buildKubeconfig } from '../pki/kubeconfig.ts';
 import type { WorkerNode } from './topology.ts';
 
@@ -30,7 +30,7 @@ export function issueCredentials(cluster: ClusterPaths, node: WorkerNode, server
       publicKey,
       issuer,
       signingKey: issuer.key,
-      notBefore: now - backdate,
+      notBefore: now - BACKDATE_MS,
       notAfter: Math.min(now + LIFETIME_MS, issuer.notAfter),
       usages: ['digital signature'],
       extendedUsages: [usage],

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Client } from '../../client/client.ts';
-import { NoAnswerError } from '../../client/no-response-error.ts';
+import { NoResponseError } from '../../client/no-response-error.ts';
 import { withClient } from './connect.ts';
 
 /** `withClient` for commands that manage a running cluster: its errors say what to do. */
@@ -15,7 +15,7 @@ export async function withAdminClient<T>(
   try {
     return await withClient(kubeconfigFile, work, timeoutMs);
   } catch (cause) {
-    if (!(cause instanceof NoAnswerError)) throw cause;
+    if (!(cause instanceof NoResponseError)) throw cause;
     throw new Error(`the API server is not reachable (${cause.message}); see "skiff status"`, { cause });
   }
 }

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
-import { askForRotation, finishRotation } from './authorities.ts';
+import { finishRotation, requestRotation } from './ca.ts';
 import { ensureCertificates } from './certificates.ts';
 
 const day = 86_400_000;
@@ -94,7 +94,7 @@ describe('a new authority', () => {
 
   test('signs all leaves; who knows only the one before believes them until that ends', () => {
     const first = ensureCertificates(dir, names);
-    askForRotation(dir, 'ca');
+    requestRotation(dir, 'ca');
     const second = ensureCertificates(dir, names);
     expect(second.ca).not.toEqual(first.ca);
     expect(second.caBundle).toBe(second.ca.cert + first.ca.cert);
@@ -105,20 +105,20 @@ describe('a new authority', () => {
       expect(believes(pair.cert, first.ca.cert)).toBe(true);
     }
     expect(ensureCertificates(dir, names)).toEqual(second);
-    expect(() => askForRotation(dir, 'ca')).toThrow('still trusted');
+    expect(() => requestRotation(dir, 'ca')).toThrow('still trusted');
 
     finishRotation(dir, 'ca');
     const third = ensureCertificates(dir, names);
     expect(third.caBundle).toBe(second.ca.cert);
     expect(believes(third.serving.cert, first.ca.cert)).toBe(false);
     expect(verifies(third.serving.cert, second.ca.cert)).toBe(true);
-    askForRotation(dir, 'ca');
+    requestRotation(dir, 'ca');
     expect(ensureCertificates(dir, names).ca).not.toEqual(third.ca);
   });
 
   test('is ended wherever it was interrupted', () => {
     const first = ensureCertificates(dir, names);
-    askForRotation(dir, 'ca');
+    requestRotation(dir, 'ca');
     const second = ensureCertificates(dir, names);
     // As it was before the last step, and before the two last.
     for (const moved of [['crt'], ['crt', 'key']]) {

@@ -7,8 +7,8 @@ import type { Logger } from '../../utils/log.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { createCertificate, generateKey, type KeyPair, privateKeyPem, type Subject } from '../../utils/x509.ts';
 import type { ExtendedKeyUsage } from '../../utils/x509-usages.ts';
-import { createAuthority, loadSigner, type Signer } from './authorities.ts';
-import { backdate, pkiReader, readPair, writePair } from './key-pairs.ts';
+import { createCa, loadSigner, type Signer } from './ca.ts';
+import { BACKDATE_MS, pkiReader, readPair, writePair } from './key-pairs.ts';
 import { checkServiceAccountKey, PkiDamagedError, parsePrivateKey } from './pki-check.ts';
 
 const day = 86_400_000;
@@ -149,7 +149,7 @@ function ensureLeaf(
     publicKey,
     issuer: authority,
     signingKey: authority.key,
-    notBefore: now - backdate,
+    notBefore: now - BACKDATE_MS,
     notAfter: Math.min(now + leafLifetime, authority.notAfter),
     usages: ['digital signature', 'key encipherment'],
     extendedUsages: [wanted.usage],
@@ -207,8 +207,8 @@ const hasIssuedLeaves = (dir: string): boolean =>
   ['apiserver.key', 'admin.key', 'kube-proxy.key'].some((name) => existsSync(join(dir, name)));
 
 function createSigningKeys(dir: string, now: number): void {
-  createAuthority(dir, 'ca', 'kubernetes', now);
-  createAuthority(dir, 'front-proxy-ca', 'front-proxy-ca', now);
+  createCa(dir, 'ca', 'kubernetes', now);
+  createCa(dir, 'front-proxy-ca', 'front-proxy-ca', now);
   if (['sa.key', 'sa.pub'].some((name) => existsSync(join(dir, name)))) return;
   replaceFile(join(dir, 'sa.key'), privateKeyPem(generateKey().privateKey));
 }

@@ -3,12 +3,12 @@ import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { matchesLayout, scanDataDir } from '../data-dir/layout.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
-import { askForRotation, finishRotation, isRotating, isRotationAsked } from './authorities.ts';
+import { finishRotation, isRotating, isRotationRequested, requestRotation } from './ca.ts';
 
 const day = 86_400_000;
 /** How long a server that runs is waited for, and how often it is looked for. Milliseconds. */
-const patience = 5_000;
-const look = 50;
+const SERVER_TIMEOUT_MS = 5_000;
+const POLL_INTERVAL_MS = 50;
 
 export interface CertificateStatus {
   /** What `skiff certs rotate` calls it. */
@@ -45,7 +45,7 @@ function files(dir: string): string[] {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return [];
-    if (code === 'EACCES') throw new Error(`Only the owner may read ${dir}: try again with sudo.`);
+    if (code === 'EACCES') throw new Error(`Permission denied reading ${dir}: try again with sudo.`);
     throw error;
   }
 }
@@ -66,13 +66,13 @@ function describe(path: string, name: string, now: number): CertificateStatus {
 const oneLine = (name: string | undefined) => (name ?? '').replaceAll('\n', ',');
 
 /** What became of a wish: the server that runs has fulfilled it, or one that starts will. */
-export type Outcome = 'done' | 'at-next-start';
+export type RotationOutcome = 'done' | 'at-next-start';
 
 /**
  * Has certificates made anew; none named: all but the authorities. The one before stays good until it ends: this is no
  * revocation. Throws for names that are none of a certificate that can be renewed.
  */
-export async function rotateCertificates(dataDir: string, names: readonly string[]): Promise<Outcome> {
+export async function rotateCertificates(dataDir: string, names: readonly string[]): Promise<RotationOutcome> {
   const { certificates: dir } = clusterPaths(dataDir);
   // Renewal deletes the certificate, and the server reissues only its own.
   const issued = scanDataDir(dataDir, () => true)
@@ -83,8 +83,8 @@ export async function rotateCertificates(dataDir: string, names: readonly string
     .map(({ name }) => name);
   for (const name of names) {
     if (leaves.includes(name)) continue;
-    if (/^(front-proxy-)?ca$/.test(name)) throw new Error(`"${name}" is an authority: skiff certs rotate --ca`);
-    throw new Error(`There is no certificate "${name}" to be renewed here: choose one of ${leaves.join(', ')}.`);
+    if (/^(front-proxy-)?ca$/.test(name)) throw new Error(`"${name}" is a CA: run skiff certs rotate --ca`);
+    throw new Error(`Unknown certificate "${name}": choose one of ${leaves.join(', ')}.`);
   }
   const chosen = (names.length > 0 ? names : leaves).map((name) => join(dir, `${name}.crt`));
   // A certificate that is missing is made, by the server that runs or the next.
@@ -93,29 +93,29 @@ export async function rotateCertificates(dataDir: string, names: readonly string
 }
 
 /** Has a new authority made, which signs everything from now on, while the one before is still trusted. */
-export function rotateAuthority(dataDir: string): Promise<Outcome> {
+export function rotateCa(dataDir: string): Promise<RotationOutcome> {
   const { certificates: dir } = clusterPaths(dataDir);
-  askForRotation(dir, 'ca');
-  return eventually(() => !isRotationAsked(dir, 'ca'));
+  requestRotation(dir, 'ca');
+  return eventually(() => !isRotationRequested(dir, 'ca'));
 }
 
 /** Ends the trust in the authority before this one. Throws where there is none. */
-export function finishAuthorityRotation(dataDir: string): void {
+export function finishCaRotation(dataDir: string): void {
   const { certificates: dir } = clusterPaths(dataDir);
-  if (!isRotating(dir, 'ca')) throw new Error('There is no authority before this one that is still trusted.');
+  if (!isRotating(dir, 'ca')) throw new Error('No CA rotation is in progress.');
   finishRotation(dir, 'ca');
 }
 
-export function isAuthorityRotating(dataDir: string): boolean {
+export function isCaRotating(dataDir: string): boolean {
   return isRotating(clusterPaths(dataDir).certificates, 'ca');
 }
 
 const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
 
-async function eventually(isDone: () => boolean): Promise<Outcome> {
-  for (let waited = 0; waited < patience; waited += look) {
+async function eventually(isDone: () => boolean): Promise<RotationOutcome> {
+  for (let waited = 0; waited < SERVER_TIMEOUT_MS; waited += POLL_INTERVAL_MS) {
     if (isDone()) return 'done';
-    await new Promise((resolve) => setTimeout(resolve, look));
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
   return 'at-next-start';
 }

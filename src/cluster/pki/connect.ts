@@ -12,7 +12,7 @@ export function connect(kubeconfigFile: string, userAgent: string): Client {
 }
 
 /** The same for commands that have --kubeconfig. Throws a ConfigurationError that says what to do. */
-export function connectOrRefuse(kubeconfigFile: string, userAgent: string): Client {
+export function connectFromFlag(kubeconfigFile: string, userAgent: string): Client {
   try {
     return connect(kubeconfigFile, userAgent);
   } catch (error) {

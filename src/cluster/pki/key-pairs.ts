@@ -7,7 +7,7 @@ import type { KeyPair } from '../../utils/x509.ts';
 import type { ReadPkiFile } from './pki-check.ts';
 
 /** Certificates begin a little in the past, for clients whose clock is behind. Milliseconds. */
-export const backdate = 5 * 60_000;
+export const BACKDATE_MS = 5 * 60_000;
 
 /** Undefined where the file is not there. */
 export function read(path: string): string | undefined {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { realClock } from '../../utils/clock.ts';
-import { askForRotation } from './authorities.ts';
+import { requestRotation } from './ca.ts';
 import { type EnsureOptions, ensureCertificates } from './certificates.ts';
 import { SIGNING_FILES } from './pki-check.ts';
 
@@ -56,7 +56,7 @@ describe.each(SIGNING_FILES)('%s', (name) => {
 });
 
 test.each(damages.slice(0, 4))('the previous CA of a rotation is named when it is %s', (_, damage) => {
-  askForRotation(dir, 'ca');
+  requestRotation(dir, 'ca');
   ensure();
   damage('ca-previous.crt');
   expect(ensure).toThrow(join(dir, 'ca-previous.crt'));

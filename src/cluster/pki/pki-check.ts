@@ -20,12 +20,12 @@ export class PkiDamagedError extends ConfigurationError {
 
 /** Throws PkiDamagedError unless both CAs and the service account key are complete and consistent. */
 export function checkPki(dir: string, read: ReadPkiFile): void {
-  checkAuthority(dir, 'ca', read);
-  checkAuthority(dir, 'front-proxy-ca', read);
+  checkCa(dir, 'ca', read);
+  checkCa(dir, 'front-proxy-ca', read);
   checkServiceAccountKey(dir, read);
 }
 
-export function checkAuthority(dir: string, name: string, read: ReadPkiFile): void {
+export function checkCa(dir: string, name: string, read: ReadPkiFile): void {
   const path = join(dir, `${name}.crt`);
   const certificate = parseCertificate(path, read(`${name}.crt`));
   const key = read(`${name}.key`);

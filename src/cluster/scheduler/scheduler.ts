@@ -5,14 +5,18 @@ import { runWhileLeading } from '../../client/leader-election.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import { readLeaderElection } from '../../scheduler/config/leader-election.ts';
-import { defaultConfiguration, readSchedulerConfiguration, warnOfIgnored } from '../../scheduler/config/read.ts';
+import {
+  defaultConfiguration,
+  readSchedulerConfiguration,
+  warnAboutIgnoredFields,
+} from '../../scheduler/config/read.ts';
 import { type RunningScheduler, type SchedulerOptions, startScheduler } from '../../scheduler/scheduler.ts';
 import { realClock as clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
-import { connectOrRefuse } from '../pki/connect.ts';
+import { connectFromFlag } from '../pki/connect.ts';
 import { startSchedulerServer } from './scheduler-server.ts';
 
 /** The flags of `skiff scheduler`. They win over what the file says. */
@@ -36,8 +40,8 @@ export async function startStandaloneScheduler(
   const file = options.config === undefined ? undefined : readSchedulerConfiguration(options.config, '--config');
   const { gates, unsupported } = readFeatureFlags(options);
   warnOfUnsupportedGates(unsupported, log);
-  warnOfIgnored(file?.ignored ?? [], log);
-  const client = connectOrRefuse(
+  warnAboutIgnoredFields(file?.ignored ?? [], log);
+  const client = connectFromFlag(
     options.kubeconfig ?? file?.kubeconfig ?? clusterPaths(options.dataDir).adminKubeconfig,
     'kube-scheduler',
   );
@@ -91,7 +95,7 @@ export function startWithOwnInformers(
   onListed?: () => void,
 ): RunningScheduler {
   const onSyncError = (error: unknown, resource: string) =>
-    options.log.warn(`no pod is placed until ${resource} can be listed: ${messageOf(error)}`);
+    options.log.warn(`scheduling is blocked until ${resource} can be listed: ${messageOf(error)}`);
   const informers = new InformerFactory(options.client, { ...options, onSyncError });
   const scheduler = startScheduler({ ...options, informers });
   informers.start();

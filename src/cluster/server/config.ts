@@ -12,7 +12,7 @@ import { overlap } from '../../network/range-conflicts.ts';
 import {
   readSchedulerConfiguration,
   type SchedulerConfigurationFile,
-  warnOfIgnored,
+  warnAboutIgnoredFields,
 } from '../../scheduler/config/read.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -104,6 +104,9 @@ function readFeatures(flags: FeatureFlags, log: Logger): ReturnType<typeof readF
 function readSchedulerFlag({ schedulerConfig }: ServerOptions, log: Logger): SchedulerConfigurationFile | undefined {
   if (schedulerConfig === undefined) return undefined;
   const configuration = readSchedulerConfiguration(schedulerConfig, '--scheduler-config');
-  warnOfIgnored([...configuration.ignored, ...(configuration.kubeconfig ? ['clientConnection.kubeconfig'] : [])], log);
+  warnAboutIgnoredFields(
+    [...configuration.ignored, ...(configuration.kubeconfig ? ['clientConnection.kubeconfig'] : [])],
+    log,
+  );
   return configuration;
 }

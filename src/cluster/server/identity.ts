@@ -5,7 +5,7 @@ import { ServingFiles } from '../../apiserver/http/serving-flags.ts';
 import type { ServerTls } from '../../component-base/http/tls-options.ts';
 import { addressInRange } from '../../utils/ip.ts';
 import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
-import { CertificateKeeper } from '../pki/certificate-keeper.ts';
+import { CertificateRenewer } from '../pki/certificate-renewer.ts';
 import { apiServerNames } from '../pki/certificates.ts';
 import type { ServerConfig } from './config.ts';
 import type { Runtime } from './runtime.ts';
@@ -13,7 +13,7 @@ import type { Runtime } from './runtime.ts';
 /** The server's address and certificates, which may change while it runs. */
 export interface ServerIdentity {
   readonly advertise: HostAddress;
-  readonly keeper: CertificateKeeper;
+  readonly keeper: CertificateRenewer;
   readonly trust: ClientTrust;
   /** The DNS names and addresses in its serving certificate. */
   names(): ReturnType<typeof apiServerNames>;
@@ -39,7 +39,7 @@ export function startIdentity({ flags, paths, serving }: ServerConfig, runtime: 
   });
   const keeper = manager.add(
     'certificates',
-    new CertificateKeeper({
+    new CertificateRenewer({
       dir: paths.certificates,
       names: wantedNames(),
       clock,

@@ -1,6 +1,6 @@
 import type { Logger } from '../../utils/log.ts';
 import { refreshClusterInfo } from '../join/cluster-info.ts';
-import { writeOwnKubeconfigs } from '../pki/own-kubeconfigs.ts';
+import { writeLocalKubeconfigs } from '../pki/local-kubeconfigs.ts';
 import { serverUrl } from '../pki/server-url.ts';
 import type { ApiServer } from './api-server.ts';
 import type { ServerConfig } from './config.ts';
@@ -14,7 +14,7 @@ export function publishAccess(
   log: Logger,
 ): void {
   const writeKubeconfigs = () =>
-    writeOwnKubeconfigs(paths, keeper.current, {
+    writeLocalKubeconfigs(paths, keeper.current, {
       port,
       nodeName: flags.nodeName,
       bindAddress: flags.bindAddress,

@@ -5,12 +5,12 @@ import { type SimulatedNodes, startSimulatedNodes } from '../../kubelet/simulate
 import type { Simulation } from '../../kubelet/simulated/simulation.ts';
 import { realClock } from '../../utils/clock.ts';
 import { createLogger } from '../../utils/log.ts';
-import { connectOrRefuse } from '../pki/connect.ts';
+import { connectFromFlag } from '../pki/connect.ts';
 import { waitForServer } from './wait-for-server.ts';
 
 /** Plays nodes against a running cluster until a signal ends it; the Node objects stay, and turn NotReady. */
 export async function runSimulation(simulation: Simulation, kubeconfig: string, timeoutMs: number): Promise<void> {
-  const connect = () => connectOrRefuse(kubeconfig, 'kubelet');
+  const connect = () => connectFromFlag(kubeconfig, 'kubelet');
   const onWait = (reason: string) => console.error(`Waiting for the API server: ${reason}`);
   // Timers and connections of the client do not keep the process alive by themselves.
   const alive = setInterval(() => {}, 2 ** 30);
@@ -31,7 +31,7 @@ async function simulate(simulation: Simulation, client: Client): Promise<void> {
     informers.start();
     await informers.waitForSync();
     const { length } = simulated.names;
-    console.log(`${length} simulated ${length === 1 ? 'node takes' : 'nodes take'} pods. Ctrl-C ends them.`);
+    console.log(`${length} simulated ${length === 1 ? 'node is' : 'nodes are'} ready. Press Ctrl-C to stop.`);
     const created = await createPodSets(client.as('skiff-simulate'), simulation.pods);
     if (created > 0) console.log(`${created} ${created === 1 ? 'pod' : 'pods'} created.`);
     await new Promise<void>((resolve) => {

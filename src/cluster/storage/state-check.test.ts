@@ -7,7 +7,7 @@ import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { silent } from '../../utils/log.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
-import { askForRotation, finishRotation } from '../pki/authorities.ts';
+import { finishRotation, requestRotation } from '../pki/ca.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
 
 const remove =
@@ -66,7 +66,7 @@ test.each(['store', 'keys'])('a first start that crashed after creating the %s i
 
 test('a CA rotation is not damage, also after a restore in the middle of it', async () => {
   const dir = await TestDataDir.create();
-  askForRotation(dir.paths.certificates, 'ca');
+  requestRotation(dir.paths.certificates, 'ca');
   ensureCertificates(dir.paths.certificates, { hostnames: [], ips: [] });
   const values = await dir.values();
   await dir.restore(await dir.backup());

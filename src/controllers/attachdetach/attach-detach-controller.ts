@@ -9,11 +9,11 @@ import {
   pods,
 } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
-import { isReady as isNodeReady } from '../../api/node-conditions.ts';
+import { isNodeReady } from '../../api/node-conditions.ts';
 import { claimNamesOf } from '../../api/persistent-volumes.ts';
 import { csidrivers, type VolumeAttachment, volumeattachments } from '../../api/storage/v1.gen.ts';
 import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
-import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
@@ -23,10 +23,10 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { hasOutOfServiceTaint } from '../shared/nodes.ts';
 import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';
-import { hasLetGo, isShared, type WantedVolume, wantedVolumes } from './wanted-volumes.ts';
+import { allowsMultiAttach, type DesiredVolume, desiredVolumes, hasReleasedVolumes } from './desired-volumes.ts';
 
 /** How long a node that does not answer may keep a volume which its pods need no more. */
-const LONGEST_UNMOUNT_MS = 6 * 60_000;
+const MAX_UNMOUNT_WAIT_MS = 6 * 60_000;
 /** After so long without an answer from its driver people are told that a volume is awaited. */
 const ATTACH_TIMEOUT_MS = 2 * 60_000;
 /** Nodes that leave attaching to the controller say so. */
@@ -73,7 +73,7 @@ class AttachDetach {
       .addIndex(BY_VOLUME, ({ spec }) => [spec.source.persistentVolumeName ?? '']);
     this.#forced = metrics?.counter(
       'attachdetach_controller_forced_detaches',
-      '[ALPHA] Volumes that were taken from nodes which may still have used them.',
+      '[ALPHA] Number of forced volume detaches.',
     );
   }
 
@@ -98,7 +98,8 @@ class AttachDetach {
       this.#pods.addHandler({
         onAdd: wake,
         onUpdate(before, pod) {
-          if (before.spec.nodeName !== pod.spec.nodeName || hasLetGo(before) !== hasLetGo(pod)) wake(pod);
+          if (before.spec.nodeName !== pod.spec.nodeName || hasReleasedVolumes(before) !== hasReleasedVolumes(pod))
+            wake(pod);
         },
         onDelete: wake,
       }),
@@ -121,7 +122,7 @@ class AttachDetach {
       this.#nodes.addHandler({
         onAdd: ({ metadata }) => queue.add(metadata.name),
         onUpdate: (before, node) => {
-          if (!saysTheSame(before, node)) queue.add(node.metadata.name);
+          if (!isIrrelevantUpdate(before, node)) queue.add(node.metadata.name);
         },
         onDelete: ({ metadata }) => queue.add(metadata.name),
       }),
@@ -131,7 +132,7 @@ class AttachDetach {
   async #reconcile(nodeName: string, queue: WorkQueue): Promise<void> {
     const node = this.#nodes.store.get('', nodeName);
     if (node && node.metadata.annotations?.[MANAGED] !== 'true') return;
-    const wanted = wantedVolumes(nodeName, podsOn(this.#pods, nodeName), {
+    const wanted = desiredVolumes(nodeName, podsOnNode(this.#pods, nodeName), {
       claim: (namespace, name) => this.#claims.store.get(namespace, name),
       volume: (name) => this.#volumes.store.get('', name),
       isAttachable: (driver) => this.#drivers.store.get('', driver)?.spec.attachRequired ?? true,
@@ -147,7 +148,7 @@ class AttachDetach {
     for (const [name, volume] of wanted)
       if (!names.has(name)) problems.push(...(await this.#attach(name, volume, nodeName)));
     for (const one of there) problems.push(...this.#problemsOf(one, wanted.get(one.metadata.name), queue));
-    this.#tell(nodeName, problems);
+    this.#recordProblems(nodeName, problems);
   }
 
   /** Whoever else makes VolumeAttachments, in tests or to keep a volume in its place, keeps them. */
@@ -158,7 +159,7 @@ class AttachDetach {
 
   #mayLeave(
     { metadata, spec }: VolumeAttachment,
-    wanted: ReadonlyMap<string, WantedVolume>,
+    wanted: ReadonlyMap<string, DesiredVolume>,
     node: Node | undefined,
     queue: WorkQueue,
   ): boolean {
@@ -181,7 +182,7 @@ class AttachDetach {
     };
     if (node && hasOutOfServiceTaint(node)) return force('out-of-service');
     if (node && isNodeReady(node)) return false;
-    const left = since + LONGEST_UNMOUNT_MS - now;
+    const left = since + MAX_UNMOUNT_WAIT_MS - now;
     if (left <= 0) return force('timeout');
     queue.addAfter(spec.nodeName, left);
     return false;
@@ -192,11 +193,11 @@ class AttachDetach {
     node: Node,
     there: readonly VolumeAttachment[],
     leaving: readonly VolumeAttachment[],
-    wanted: ReadonlyMap<string, WantedVolume>,
+    wanted: ReadonlyMap<string, DesiredVolume>,
   ): Promise<void> {
     const before = new Set(node.status.volumesAttached?.map(({ name }) => name));
     const attached: AttachedVolume[] = [];
-    const news: WantedVolume[] = [];
+    const news: DesiredVolume[] = [];
     for (const one of there) {
       const csi = this.#volumes.store.get('', one.spec.source.persistentVolumeName ?? '')?.spec.csi;
       if (!csi || !one.status.attached || leaving.includes(one)) continue;
@@ -226,13 +227,17 @@ class AttachDetach {
   }
 
   /** Resolves to why it cannot be. */
-  async #attach(name: string, { volume, driver, pods }: WantedVolume, nodeName: string): Promise<Problem[]> {
+  async #attach(name: string, { volume, driver, pods }: DesiredVolume, nodeName: string): Promise<Problem[]> {
     const elsewhere = this.#attachments.store
       .byIndex(BY_VOLUME, volume.metadata.name)
       .filter((one) => one.spec.nodeName !== nodeName && this.#isOurs(one));
-    if (elsewhere.length > 0 && !isShared(volume)) {
+    if (elsewhere.length > 0 && !allowsMultiAttach(volume)) {
       const prefix = `Multi-Attach error for volume ${quote(volume.metadata.name)}`;
-      return pods.map((pod) => ({ name, pod, message: `${prefix} ${this.#whoHasIt(pod, elsewhere, volume)}` }));
+      return pods.map((pod) => ({
+        name,
+        pod,
+        message: `${prefix} ${this.#multiAttachMessage(pod, elsewhere, volume)}`,
+      }));
     }
     try {
       await this.#context.client.resource(volumeattachments).create('', {
@@ -245,10 +250,10 @@ class AttachDetach {
     return [];
   }
 
-  #whoHasIt(pod: Pod, elsewhere: readonly VolumeAttachment[], { spec }: PersistentVolume): string {
+  #multiAttachMessage(pod: Pod, elsewhere: readonly VolumeAttachment[], { spec }: PersistentVolume): string {
     const taken = new Set(elsewhere.map(({ spec }) => spec.nodeName));
     const users = podsUsing(this.#pods, pod.metadata.namespace ?? '', spec.claimRef?.name ?? '')
-      .filter((other) => taken.has(other.spec.nodeName ?? '') && !hasLetGo(other))
+      .filter((other) => taken.has(other.spec.nodeName ?? '') && !hasReleasedVolumes(other))
       .map(({ metadata }) => metadata.name)
       .sort();
     if (users.length > 0) return `Volume is already used by pod(s) ${users.join(', ')}`;
@@ -258,7 +263,7 @@ class AttachDetach {
   /** What keeps a volume from those who wait for it. */
   #problemsOf(
     { metadata, spec, status }: VolumeAttachment,
-    wanted: WantedVolume | undefined,
+    wanted: DesiredVolume | undefined,
     queue: WorkQueue,
   ): Problem[] {
     if (!wanted || metadata.deletionTimestamp || status.attached) return [];
@@ -277,7 +282,7 @@ class AttachDetach {
   }
 
   /** Each thing once, until it is over. */
-  #tell(nodeName: string, problems: readonly Problem[]): void {
+  #recordProblems(nodeName: string, problems: readonly Problem[]): void {
     const before = this.#told.get(nodeName);
     const told = new Map<string, string>();
     for (const { name, pod, message } of problems) {
@@ -298,7 +303,7 @@ interface Problem {
 }
 
 /** Heartbeats are most of a node's updates. */
-function saysTheSame(a: Node, b: Node): boolean {
+function isIrrelevantUpdate(a: Node, b: Node): boolean {
   return (
     isNodeReady(a) === isNodeReady(b) &&
     hasOutOfServiceTaint(a) === hasOutOfServiceTaint(b) &&

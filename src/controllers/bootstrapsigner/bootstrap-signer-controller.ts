@@ -24,10 +24,10 @@ export function startBootstrapSignerController(context: ControllerContext): Cont
     workers: 1,
     waitFor: [tokens, maps],
     observe: (queue) => {
-      const look = () => queue.add(name);
+      const enqueue = () => queue.add(name);
       return [
-        tokens.addHandler({ onAdd: look, onUpdate: look, onDelete: look }),
-        maps.addHandler({ onAdd: look, onUpdate: look }),
+        tokens.addHandler({ onAdd: enqueue, onUpdate: enqueue, onDelete: enqueue }),
+        maps.addHandler({ onAdd: enqueue, onUpdate: enqueue }),
       ];
     },
     async reconcile() {

@@ -35,9 +35,11 @@ test('CronJob should schedule multiple jobs concurrently', async () => {
 });
 
 test('CronJob should not schedule jobs when suspended', async () => {
-  await cluster.create(cronjobs, cron({ suspend: true }));
+  const { metadata } = await cluster.create(cronjobs, cron({ suspend: true }));
   await cluster.advance(5 * MINUTE);
   expect(await names()).toEqual([]);
+  await cluster.update(cronjobs, metadata.name, (one) => ({ ...one, spec: { ...one.spec, suspend: false } }));
+  expect(await names()).toHaveLength(1);
 });
 
 test('CronJob should not schedule new jobs when ForbidConcurrent', async () => {

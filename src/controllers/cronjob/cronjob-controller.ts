@@ -16,7 +16,7 @@ import { type Distribution, exponential } from '../../utils/metrics.ts';
 import { finishedCondition } from '../job/conditions.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
-import { mostRecent, untilNext } from './timing.ts';
+import { mostRecentRun, timeUntilNextRun } from './timing.ts';
 
 const WORKERS = 5;
 const SCHEDULED = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
@@ -52,7 +52,7 @@ class CronJobController {
     this.#skew = context.metrics
       ?.histogram(
         'cronjob_controller_job_creation_skew_duration_seconds',
-        '[STABLE] Seconds from the time of a Job to its creation.',
+        '[STABLE] Seconds from the scheduled time of a Job to its creation.',
         exponential(1, 2, 10),
       )
       .of('');
@@ -81,7 +81,7 @@ class CronJobController {
   #reschedule(cronJob: CronJob, queue: WorkQueue): void {
     const { schedule, timeZone } = cronJob.spec;
     try {
-      const wait = untilNext(cronJob, this.#context.clock.now(), parseSchedule(schedule, timeZone));
+      const wait = timeUntilNextRun(cronJob, this.#context.clock.now(), parseSchedule(schedule, timeZone));
       if (wait !== undefined) queue.addAfter(keyOf(cronJob), wait);
     } catch {
       const message = `unparseable schedule for cronjob: ${schedule}`;
@@ -117,7 +117,7 @@ class CronJobController {
       const listed = isActive(status, job.metadata.uid);
       const finished = finishedCondition(job);
       if (!finished) {
-        if (!listed) await this.#tellUnexpected(cronJob, job);
+        if (!listed) await this.#recordUnexpectedJob(cronJob, job);
         continue;
       }
       if (listed) {
@@ -139,7 +139,7 @@ class CronJobController {
     }
   }
 
-  async #tellUnexpected(cronJob: CronJob, job: Job): Promise<void> {
+  async #recordUnexpectedJob(cronJob: CronJob, job: Job): Promise<void> {
     const { namespace = '', name } = cronJob.metadata;
     const fresh = await this.#context.client.resource(cronjobs).get(namespace, name);
     if (isActive(fresh.status, job.metadata.uid)) return;
@@ -155,7 +155,7 @@ class CronJobController {
     if (!schedule) return undefined;
     const now = this.#context.clock.now();
     // As the status will be, with what this pass has done.
-    const wait = () => untilNext({ ...cronJob, status }, now, schedule);
+    const wait = () => timeUntilNextRun({ ...cronJob, status }, now, schedule);
     const at = this.#due(cronJob, schedule, now);
     if (at === undefined) return wait();
     const deadline = spec.startingDeadlineSeconds;
@@ -208,7 +208,7 @@ class CronJobController {
   #due(cronJob: CronJob, schedule: Schedule, now: number): number | undefined {
     const warn = (reason: string, message: string) => this.#recorder.event(cronJob, 'Warning', reason, message);
     try {
-      const { at, missed } = mostRecent(cronJob, now, schedule, true);
+      const { at, missed } = mostRecentRun(cronJob, now, schedule, true);
       if (missed === 'many') {
         const advice = 'Set or decrease .spec.startingDeadlineSeconds or check clock skew';
         warn('TooManyMissedTimes', `too many missed start times. ${advice}`);

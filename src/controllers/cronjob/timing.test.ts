@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CronJob } from '../../api/batch/v1.gen.ts';
 import { parseSchedule } from '../../api/cron-schedule.ts';
-import { mostRecent, untilNext } from './timing.ts';
+import { mostRecentRun, timeUntilNextRun } from './timing.ts';
 
 test('of starts that were missed only the last is due', () => {
   const schedule = parseSchedule('*/10 * * * *', 'Etc/UTC');
@@ -14,7 +14,7 @@ test('of starts that were missed only the last is due', () => {
     }) as unknown as CronJob; // nothing else of a CronJob is looked at
   const minutes = (n: number) => start + n * 60_000;
   const due = (now: number, ...of: Parameters<typeof cronJob>) => {
-    const { at, missed } = mostRecent(cronJob(...of), minutes(now), schedule, true);
+    const { at, missed } = mostRecentRun(cronJob(...of), minutes(now), schedule, true);
     return [at === undefined ? undefined : (at - start) / 60_000, missed];
   };
   expect(due(9)).toEqual([undefined, 'none']);
@@ -24,8 +24,8 @@ test('of starts that were missed only the last is due', () => {
   expect(due(2005)).toEqual([2000, 'many']);
   expect(due(2005, undefined, 600)).toEqual([2000, 'none']);
   expect(due(2005, undefined, 200)).toEqual([undefined, 'none']);
-  expect(untilNext(cronJob(), minutes(5), schedule)).toBe(5 * 60_000 + 100);
-  expect(untilNext(cronJob(), minutes(35), schedule)).toBe(5 * 60_000 + 100);
+  expect(timeUntilNextRun(cronJob(), minutes(5), schedule)).toBe(5 * 60_000 + 100);
+  expect(timeUntilNextRun(cronJob(), minutes(35), schedule)).toBe(5 * 60_000 + 100);
 });
 
 test.each(['0,1 3 * * *', '30 9-17 * * 1-5', '@every 7m'])('finds the latest of many missed runs of %j', (text) => {
@@ -34,5 +34,5 @@ test.each(['0,1 3 * * *', '30 9-17 * * 1-5', '@every 7m'])('finds the latest of 
   const now = Date.UTC(2026, 2, 8, 12, 34);
   let latest = Date.UTC(2026, 0, 1);
   for (let at = schedule.next(latest); at && at <= now; at = schedule.next(at)) latest = at;
-  expect(mostRecent(cronJob, now, schedule, true)).toEqual({ at: latest, missed: 'many' });
+  expect(mostRecentRun(cronJob, now, schedule, true)).toEqual({ at: latest, missed: 'many' });
 });

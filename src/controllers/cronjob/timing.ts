@@ -3,11 +3,11 @@ import type { Schedule } from '../../api/cron-schedule.ts';
 import { timeToMs } from '../../schema/time.ts';
 
 /** More missed runs than this are reported as a warning. */
-const MANY = 100;
+const MAX_MISSED_RUNS = 100;
 /** Tolerates slightly different clocks. */
 const DELTA_MS = 100;
 
-export interface Due {
+export interface DueRun {
   /** The latest scheduled time that has passed without a run, if any. */
   readonly at?: number;
   /** How many earlier runs were missed as well. */
@@ -15,22 +15,22 @@ export interface Due {
 }
 
 /** The run that is due. Of several missed runs only the latest is started. Throws if the schedule never fires. */
-export function mostRecent(cronJob: CronJob, now: number, schedule: Schedule, withDeadline: boolean): Due {
+export function mostRecentRun(cronJob: CronJob, now: number, schedule: Schedule, withDeadline: boolean): DueRun {
   const deadline = withDeadline ? cronJob.spec.startingDeadlineSeconds : undefined;
   const since = Math.max(lastHandled(cronJob), now - (deadline ?? Number.POSITIVE_INFINITY) * 1000);
   // Kubernetes' message for such a schedule.
   if (schedule.next(since) === undefined)
     throw new Error('time difference between two schedules is less than 1 second');
-  const runs = [...runsBetween(schedule, since, now).take(MANY + 1)];
-  if (runs.length <= MANY) return { at: runs.at(-1), missed: runs.length > 1 ? 'few' : 'none' };
+  const runs = [...runsBetween(schedule, since, now).take(MAX_MISSED_RUNS + 1)];
+  if (runs.length <= MAX_MISSED_RUNS) return { at: runs.at(-1), missed: runs.length > 1 ? 'few' : 'none' };
   return { at: latestRun(schedule, runs, now), missed: 'many' };
 }
 
 /** Milliseconds until the next reconcile; undefined if the schedule has no further run. */
-export function untilNext(cronJob: CronJob, now: number, schedule: Schedule): number | undefined {
+export function timeUntilNextRun(cronJob: CronJob, now: number, schedule: Schedule): number | undefined {
   const since = lastHandled(cronJob);
   if (schedule.next(since) === undefined) return undefined;
-  const next = schedule.next(mostRecent(cronJob, now, schedule, false).at ?? since);
+  const next = schedule.next(mostRecentRun(cronJob, now, schedule, false).at ?? since);
   return next === undefined ? undefined : next + DELTA_MS - now;
 }
 

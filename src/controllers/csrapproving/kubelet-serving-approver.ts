@@ -13,7 +13,7 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { approve } from './approve.ts';
 
-const message = "Auto approving kubelet serving certificate: its names are the addresses of the requestor's own node.";
+const message = 'Auto approving kubelet serving certificate: its SANs are addresses of the requesting node.';
 
 /**
  * Approves what a node asks to serve with, where it asks for itself and for nothing but addresses that are known as its
@@ -32,17 +32,17 @@ export function startKubeletServingApprover(context: ControllerContext): Control
     workers: 1,
     waitFor: [requests, known],
     observe: (queue) => {
-      const look = ({ metadata, spec }: CertificateSigningRequest) => {
+      const enqueue = ({ metadata, spec }: CertificateSigningRequest) => {
         if (spec.signerName === signers.kubeletServing) queue.add(metadata.name);
       };
       const waiting = (node: Node) => {
         const user = `${nodeUserPrefix}${node.metadata.name}`;
         for (const request of requests.store.list()) {
-          if (request.spec.username === user && !isDecided(request)) look(request);
+          if (request.spec.username === user && !isDecided(request)) enqueue(request);
         }
       };
       return [
-        requests.addHandler({ onAdd: look, onUpdate: (_, request) => look(request) }),
+        requests.addHandler({ onAdd: enqueue, onUpdate: (_, request) => enqueue(request) }),
         // A node asks as soon as it is there; its addresses may come after its request.
         known.addHandler({
           onAdd: waiting,
@@ -57,14 +57,14 @@ export function startKubeletServingApprover(context: ControllerContext): Control
       if (!object || object.status.certificate || isDecided(object)) return;
       const request = parseRequest(object);
       if (kubeletServingProblem(request, object.spec.usages ?? []) !== undefined) return;
-      if (isForItself(object, request, known.store.list(), signing.reservedNames?.() ?? []))
+      if (requestsOnlyOwnNames(object, request, known.store.list(), signing.reservedNames?.() ?? []))
         await approve(client, object, message);
     },
   });
 }
 
 /** Whether the requestor is a node that asks for names which are its own, and neither another node's nor `reserved`. */
-export function isForItself(
+export function requestsOnlyOwnNames(
   { spec }: CertificateSigningRequest,
   { subject, names }: CertificateRequest,
   all: readonly Node[],

@@ -29,7 +29,7 @@ export function startCsrCleanerController(context: ControllerContext): Controlle
     },
     async reconcile(_, queue) {
       for (const object of requests.store.list()) {
-        if (!isPastUse(object, clock.now())) continue;
+        if (!shouldDeleteCsr(object, clock.now())) continue;
         try {
           await client.resource(certificatesigningrequests).delete('', object.metadata.name);
         } catch (error) {
@@ -42,7 +42,7 @@ export function startCsrCleanerController(context: ControllerContext): Controlle
 }
 
 /** Whether the cleaner takes a request away at `now`, in milliseconds since the epoch. */
-export function isPastUse({ metadata, status }: CertificateSigningRequest, now: number): boolean {
+export function shouldDeleteCsr({ metadata, status }: CertificateSigningRequest, now: number): boolean {
   const conditions = status.conditions ?? [];
   const isOlder = (time: string | undefined, age: number) => time !== undefined && now - Date.parse(time) > age;
   if (conditions.length === 0 && isOlder(metadata.creationTimestamp, pending)) return true;

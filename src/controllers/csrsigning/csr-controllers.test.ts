@@ -6,7 +6,7 @@ import { nodes } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import { createCertificate, createCertificateRequest, generateKey, privateKeyPem } from '../../utils/x509.ts';
 import { approve } from '../csrapproving/approve.ts';
-import { isForItself, startKubeletServingApprover } from '../csrapproving/kubelet-serving-approver.ts';
+import { requestsOnlyOwnNames, startKubeletServingApprover } from '../csrapproving/kubelet-serving-approver.ts';
 import { startCsrCleanerController } from '../csrcleaner/csr-cleaner-controller.ts';
 import type { ControllerContext } from '../shared/context.ts';
 import { startCsrSigningController } from './csr-signing-controller.ts';
@@ -141,7 +141,7 @@ describe('signers', () => {
         spec,
         status: {},
       };
-      return isForItself(object, parseRequest(object), [one, two], ['192.0.2.1', 'kubernetes']);
+      return requestsOnlyOwnNames(object, parseRequest(object), [one, two], ['192.0.2.1', 'kubernetes']);
     };
     expect(asks({ ips: ['192.0.2.7'], dns: ['n1'] })).toBe(true);
     expect(asks({ ips: ['192.0.2.9'] })).toBe(false);

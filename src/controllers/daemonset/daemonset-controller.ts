@@ -2,7 +2,7 @@ import { type ControllerRevision, controllerrevisions, type DaemonSet, daemonset
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { untilNextAvailable } from '../../api/pod-status.ts';
-import { claim, controlledBy, indexByController } from '../../client/controller-ref.ts';
+import { claimOwnedObjects, controlledBy, indexByController } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
@@ -17,7 +17,7 @@ import { writeStatus } from '../shared/write-status.ts';
 import { FailedPodBackoff } from './failed-pods.ts';
 import { cleanUpHistory, hashOf, syncHistory } from './history.ts';
 import { newDaemonPod, placement, targetNode } from './placement.ts';
-import { type Plan, planPlacement, planUpdate, podsByNode, type View } from './plan.ts';
+import { type DaemonSetState, type Plan, planPlacement, planUpdate, podsByNode } from './plan.ts';
 import { calculateStatus, sameStatus } from './status.ts';
 
 const WORKERS = 2;
@@ -104,9 +104,9 @@ class DaemonSetController {
     }
     // While it is being deleted its history may be gone already, and with it what its status is counted from.
     if (set.metadata.deletionTimestamp) return;
-    const owned = await claim({ client, objects: this.pods, owner: set, owners: daemonsets, selector });
+    const owned = await claimOwnedObjects({ client, objects: this.pods, owner: set, owners: daemonsets, selector });
     const { current, old } = await syncHistory(client, this.revisions, set, owned);
-    const view = (): View => ({
+    const view = (): DaemonSetState => ({
       set,
       nodes: this.nodes.store.list(),
       pods: podsByNode(controlledBy(this.pods, set)),
@@ -137,7 +137,7 @@ class DaemonSetController {
   }
 
   /** Tells about pods that have ended, and lets a node that fails them again and again wait. */
-  #place(key: string, view: View, queue: WorkQueue): Plan {
+  #place(key: string, view: DaemonSetState, queue: WorkQueue): Plan {
     const { recorder } = this.#context;
     const { set } = view;
     const plan = planPlacement(view, (pod, node) => {
@@ -158,7 +158,7 @@ class DaemonSetController {
     return plan;
   }
 
-  async #apply(key: string, { set, hash }: View, plan: Plan): Promise<void> {
+  async #apply(key: string, { set, hash }: DaemonSetState, plan: Plan): Promise<void> {
     const create = plan.create.slice(0, BURST);
     const remove = plan.remove.slice(0, BURST);
     if (create.length + remove.length === 0) return;
@@ -171,7 +171,7 @@ class DaemonSetController {
     if (failed !== undefined) throw failed;
   }
 
-  async #writeStatus(set: DaemonSet, view: View, observed: boolean): Promise<void> {
+  async #writeStatus(set: DaemonSet, view: DaemonSetState, observed: boolean): Promise<void> {
     const status = calculateStatus(view, observed);
     if (sameStatus(set.status, status)) return;
     await writeStatus(this.#context.client, daemonsets, set, (fresh) => ({

@@ -1,7 +1,7 @@
 import type { Clock } from '../../utils/clock.ts';
 
-const FIRST_MS = 1000;
-const LONGEST_MS = 15 * 60_000;
+const INITIAL_BACKOFF_MS = 1000;
+const MAX_BACKOFF_MS = 15 * 60_000;
 
 /**
  * How soon failed pods are replaced, for each DaemonSet and node: a node that rejects a pod rejects its successor
@@ -21,7 +21,8 @@ export class FailedPodBackoff {
     const entry = this.#entries.get(key);
     if (entry && now < entry.at + entry.delay) return entry.at + entry.delay - now;
     this.#forgetOld(now);
-    const delay = entry && now - entry.at < 2 * LONGEST_MS ? Math.min(entry.delay * 2, LONGEST_MS) : FIRST_MS;
+    const delay =
+      entry && now - entry.at < 2 * MAX_BACKOFF_MS ? Math.min(entry.delay * 2, MAX_BACKOFF_MS) : INITIAL_BACKOFF_MS;
     this.#entries.set(key, { delay, at: now });
     return 0;
   }
@@ -31,7 +32,7 @@ export class FailedPodBackoff {
     let looked = 0;
     for (const [key, { at }] of this.#entries) {
       if (looked++ > 10) return;
-      if (now - at >= 2 * LONGEST_MS) this.#entries.delete(key);
+      if (now - at >= 2 * MAX_BACKOFF_MS) this.#entries.delete(key);
     }
   }
 }

@@ -2,14 +2,14 @@ import { type ControllerRevision, controllerrevisions, type DaemonSet, daemonset
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
 import type { Client } from '../../client/client.ts';
-import { claim } from '../../client/controller-ref.ts';
+import { claimOwnedObjects } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { compareInt64 } from '../../schema/int64.ts';
 import {
   byRevision,
   createRevision,
   deleteRevision,
-  holdsTemplate,
+  matchesTemplate,
   nextRevision,
   REVISION_LABEL,
 } from '../shared/revisions.ts';
@@ -28,14 +28,14 @@ export async function syncHistory(
   set: DaemonSet,
   daemonPods: readonly Pod[],
 ): Promise<History> {
-  const all = await claim({
+  const all = await claimOwnedObjects({
     client,
     objects: revisions,
     owner: set,
     owners: daemonsets,
     selector: labelSelector(set.spec.selector),
   });
-  const same = all.filter((revision) => holdsTemplate(revision, set));
+  const same = all.filter((revision) => matchesTemplate(revision, set));
   const old = all.filter((revision) => !same.includes(revision));
   const number = nextRevision(old);
   const [first, ...others] = same.sort((a, b) => byRevision(b, a));

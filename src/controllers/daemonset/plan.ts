@@ -7,7 +7,7 @@ import { REVISION_LABEL } from '../shared/revisions.ts';
 import { placement, targetNode } from './placement.ts';
 
 /** The input of one reconcile. */
-export interface View {
+export interface DaemonSetState {
   readonly set: DaemonSet;
   readonly nodes: readonly Node[];
   /** The DaemonSet's pods by the node they are on or meant for. */
@@ -59,7 +59,7 @@ const surges = (set: DaemonSet): boolean => updateLimits(set, 1).surge > 0;
  * Gives each eligible node one pod, and removes all others. `failed` is called for each failed pod, and returns whether
  * its backoff has expired.
  */
-export function planPlacement(view: View, failed: (pod: Pod, node: string) => boolean): Plan {
+export function planPlacement(view: DaemonSetState, failed: (pod: Pod, node: string) => boolean): Plan {
   const create: string[] = [];
   const remove: Pod[] = [];
   const canSurge = surges(view.set);
@@ -82,7 +82,7 @@ export function planPlacement(view: View, failed: (pod: Pod, node: string) => bo
 }
 
 /** The oldest current pod, and the oldest outdated one for as long as it serves in its place. */
-function surgePair({ set, hash, now }: View, active: readonly Pod[]): (Pod | undefined)[] {
+function surgePair({ set, hash, now }: DaemonSetState, active: readonly Pod[]): (Pod | undefined)[] {
   const current = active.find((pod) => isCurrent(pod, hash));
   const old = active.find((pod) => !isCurrent(pod, hash));
   const isOldNeeded =
@@ -112,7 +112,7 @@ interface NodeUpdate {
   readonly serves: boolean;
 }
 
-function nodeUpdate({ set, pods, hash, now }: View, node: string): NodeUpdate {
+function nodeUpdate({ set, pods, hash, now }: DaemonSetState, node: string): NodeUpdate {
   const { old = [], current = [] } = Object.groupBy(pods.get(node) ?? [], (pod) =>
     isGoing(pod) ? 'terminating' : isCurrent(pod, hash) ? 'current' : 'old',
   );
@@ -128,7 +128,7 @@ function nodeUpdate({ set, pods, hash, now }: View, node: string): NodeUpdate {
 }
 
 /** The next step of a rolling update. Broken old pods are replaced at once, and serving ones within the limits. */
-export function planUpdate(view: View): Plan {
+export function planUpdate(view: DaemonSetState): Plan {
   const eligible = new Set(
     view.nodes.filter((node) => placement(view.set, node).shouldRun).map(({ metadata }) => metadata.name),
   );

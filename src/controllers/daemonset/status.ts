@@ -2,10 +2,10 @@ import type { DaemonSetStatus } from '../../api/apps/v1.gen.ts';
 import { isPodAvailable, isPodReady } from '../../api/pod-status.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 import { placement } from './placement.ts';
-import { byAge, type View } from './plan.ts';
+import { byAge, type DaemonSetState } from './plan.ts';
 
 /** `observed`: whether this pass acted upon the DaemonSet's present generation. */
-export function calculateStatus(view: View, observed: boolean): DaemonSetStatus {
+export function calculateStatus(view: DaemonSetState, observed: boolean): DaemonSetStatus {
   const { set, nodes, pods, hash, now } = view;
   let desired = 0;
   let current = 0;

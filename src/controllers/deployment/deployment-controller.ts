@@ -4,7 +4,12 @@ import { isNamespaceTerminating } from '../../api/errors.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { controllerOf } from '../../api/owner-references.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
-import { claim, controlledBy, indexByController, resolveControllerRef } from '../../client/controller-ref.ts';
+import {
+  claimOwnedObjects,
+  controlledBy,
+  indexByController,
+  resolveControllerRef,
+} from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
@@ -37,7 +42,7 @@ export function startDeploymentController(context: ControllerContext): Controlle
       }
       return;
     }
-    const owned = await claim({
+    const owned = await claimOwnedObjects({
       client,
       objects: sets,
       owner: deployment,

@@ -17,17 +17,17 @@ import { messageOf } from '../../utils/message-of.ts';
 import { templateHash } from '../shared/hash.ts';
 import {
   annotationsFor,
-  expendable,
-  type Generations,
+  classifyReplicaSets,
   HASH_LABEL,
   nextRevision,
+  prunableReplicaSets,
   REVISION,
+  type ReplicaSets,
   sameTemplate,
-  sortGenerations,
 } from './revisions.ts';
 import { requestedRevision, rollBack } from './rollback.ts';
 import {
-  allOf,
+  allReplicaSets,
   currentSize,
   isActive,
   isScalingEvent,
@@ -49,7 +49,7 @@ import {
   withCondition,
 } from './status.ts';
 
-const LONGEST_NAME = 253;
+const MAX_NAME_LENGTH = 253;
 
 export interface SyncDependencies {
   readonly client: Client;
@@ -65,12 +65,12 @@ export interface SyncDependencies {
 export class DeploymentSync {
   readonly #dependencies: SyncDependencies;
   #deployment: Deployment;
-  #generations: Generations;
+  #generations: ReplicaSets;
 
   constructor(dependencies: SyncDependencies, deployment: Deployment, sets: readonly ReplicaSet[]) {
     this.#dependencies = dependencies;
     this.#deployment = deployment;
-    this.#generations = sortGenerations(deployment, sets);
+    this.#generations = classifyReplicaSets(deployment, sets);
   }
 
   async run(): Promise<void> {
@@ -78,7 +78,7 @@ export class DeploymentSync {
       await this.#writeStatus(this.#calculated());
       return;
     }
-    await this.#tellPause();
+    await this.#syncPausedCondition();
     const revision = requestedRevision(this.#deployment);
     if (this.#deployment.spec.paused) {
       await this.#resize();
@@ -108,7 +108,7 @@ export class DeploymentSync {
   }
 
   /** Time spent in a pause must not count against the deadline. */
-  async #tellPause(): Promise<void> {
+  async #syncPausedCondition(): Promise<void> {
     if (!hasDeadline(this.#deployment)) return;
     const known = conditionOf(this.#deployment.status, 'Progressing');
     if (known?.reason === 'ProgressDeadlineExceeded') return;
@@ -187,7 +187,7 @@ export class DeploymentSync {
       return;
     }
     const { name } = current.metadata;
-    await this.#tellRevision(annotations[REVISION] ?? '', {
+    await this.#writeRevision(annotations[REVISION] ?? '', {
       type: 'Progressing',
       status: 'True',
       reason: 'FoundNewReplicaSet',
@@ -233,7 +233,7 @@ export class DeploymentSync {
       recorder.event(deployment, 'Normal', 'ScalingReplicaSet', `Scaled up replica set ${name} from 0 to ${replicas}`);
     }
     const message = `Created new replica set ${quote(name)}`;
-    await this.#tellRevision(
+    await this.#writeRevision(
       created.metadata.annotations?.[REVISION] ?? '',
       fresh ? { type: 'Progressing', status: 'True', reason: 'NewReplicaSetCreated', message } : undefined,
       true,
@@ -266,7 +266,7 @@ export class DeploymentSync {
   }
 
   async #scale({ set, replicas }: Scaling): Promise<void> {
-    const latest = allOf(this.#generations).find((other) => other.metadata.uid === set.metadata.uid) ?? set;
+    const latest = allReplicaSets(this.#generations).find((other) => other.metadata.uid === set.metadata.uid) ?? set;
     const before = replicasOf(latest);
     const annotations = { ...latest.metadata.annotations, ...sizeAnnotations(this.#deployment) };
     if (before === replicas && deepEqual(annotations, latest.metadata.annotations)) return;
@@ -291,7 +291,7 @@ export class DeploymentSync {
   }
 
   async #cleanUp(): Promise<void> {
-    for (const set of expendable(this.#deployment, this.#generations.old)) {
+    for (const set of prunableReplicaSets(this.#deployment, this.#generations.old)) {
       const { name, uid, namespace = '' } = set.metadata;
       try {
         const options = { preconditions: { uid }, propagationPolicy: 'Background' } as const;
@@ -303,7 +303,7 @@ export class DeploymentSync {
   }
 
   /** The condition is only told where none is there yet, unless `always`. */
-  async #tellRevision(revision: string, condition: NewCondition | undefined, always = false): Promise<void> {
+  async #writeRevision(revision: string, condition: NewCondition | undefined, always = false): Promise<void> {
     const { metadata, status } = this.#deployment;
     const tell = condition && hasDeadline(this.#deployment) && (always || !conditionOf(status, 'Progressing'));
     const next = tell ? withCondition(status, condition, this.#now()) : status;
@@ -333,7 +333,7 @@ export class DeploymentSync {
 
 /** Long names are cut, so that the hash has room. */
 const setName = (deployment: string, hash: string): string =>
-  `${deployment.slice(0, LONGEST_NAME - hash.length - 1)}-${hash}`;
+  `${deployment.slice(0, MAX_NAME_LENGTH - hash.length - 1)}-${hash}`;
 
 /** Counts of zero may be absent on the wire. */
 function sameStatus(a: DeploymentStatus, b: DeploymentStatus): boolean {

@@ -12,7 +12,7 @@ export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas';
 export const ROLLBACK = 'deprecated.deployment.rollback.to';
 
 /** The list of revisions a ReplicaSet once had is cut to so many characters. */
-const LONGEST_HISTORY = 2000;
+const MAX_HISTORY_LENGTH = 2000;
 
 const own = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
@@ -23,7 +23,7 @@ const own = new Set([
   ROLLBACK,
 ]);
 
-export interface Generations {
+export interface ReplicaSets {
   /** The ReplicaSet with the Deployment's template, where there is one. */
   readonly current: ReplicaSet | undefined;
   /** All others, oldest first. */
@@ -31,7 +31,7 @@ export interface Generations {
 }
 
 /** Which of its ReplicaSets a Deployment means now. Of several with its template the oldest is taken. */
-export function sortGenerations(deployment: Deployment, sets: readonly ReplicaSet[]): Generations {
+export function classifyReplicaSets(deployment: Deployment, sets: readonly ReplicaSet[]): ReplicaSets {
   const sorted = [...sets].sort(byCreation);
   const current = sorted.find((set) => sameTemplate(set.spec.template, deployment.spec.template));
   return { current, old: sorted.filter((set) => set !== current) };
@@ -77,12 +77,12 @@ export function annotationsFor(
   if (previous === undefined) return { ...annotations, [REVISION]: String(revision) };
   if (parseRevision(previous) >= revision) return annotations;
   const history = [...(present[REVISION_HISTORY]?.split(',').filter(Boolean) ?? []), previous];
-  while (history.join(',').length > LONGEST_HISTORY) history.shift();
+  while (history.join(',').length > MAX_HISTORY_LENGTH) history.shift();
   return { ...annotations, [REVISION]: String(revision), [REVISION_HISTORY]: history.join(',') };
 }
 
 /** Old ReplicaSets beyond the history limit, oldest revision first, that have no pods left and are settled. */
-export function expendable(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet[] {
+export function prunableReplicaSets(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet[] {
   const limit = deployment.spec.revisionHistoryLimit;
   if (limit === undefined) return [];
   const alive = old.filter((set) => set.metadata.deletionTimestamp === undefined);

@@ -1,15 +1,15 @@
 import type { Deployment, ReplicaSet } from '../../api/apps/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
 import {
-  type Generations,
   HASH_LABEL,
   isOwnAnnotation,
+  type ReplicaSets,
   ROLLBACK,
   revisionOf,
   revisionsNewestFirst,
   sameTemplate,
 } from './revisions.ts';
-import { allOf } from './scaling.ts';
+import { allReplicaSets } from './scaling.ts';
 
 /** The revision that a Deployment is asked to go back to; undefined where there is none, or nothing that can be read. */
 export function requestedRevision({ metadata }: Deployment): bigint | undefined {
@@ -26,8 +26,8 @@ export interface Rollback {
 }
 
 /** What a request for a rollback comes to; whatever that is, the request is done with. */
-export function rollBack(deployment: Deployment, generations: Generations, revision: bigint): Rollback {
-  const sets = allOf(generations);
+export function rollBack(deployment: Deployment, generations: ReplicaSets, revision: bigint): Rollback {
+  const sets = allReplicaSets(generations);
   const wanted = revision || lastRevision(sets);
   const set = wanted === 0n ? undefined : sets.find((other) => revisionOf(other) === wanted);
   const name = quote(deployment.metadata.name);

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Deployment, ReplicaSet } from '../../api/apps/v1.gen.ts';
-import type { Generations } from './revisions.ts';
+import type { ReplicaSets } from './revisions.ts';
 import {
-  allOf,
+  allReplicaSets,
   limits,
   maxUnavailable,
   replicasOf,
@@ -74,7 +74,7 @@ test('whatever gets ready when, a rollout ends, never too large and never with t
         const most = replicas + limits(wanted).surge;
         const least = replicas - maxUnavailable(wanted);
         const first = Math.min(split, replicas);
-        let state: Generations = {
+        let state: ReplicaSets = {
           current: set('new', 0, 0),
           old: [set('a', first, first), set('bb', replicas - first, replicas - first)],
         };
@@ -92,8 +92,8 @@ test('whatever gets ready when, a rollout ends, never too large and never with t
             return set(s.metadata.name, size, Math.min(size, s.metadata.name === 'new' ? ready + more : ready));
           };
           state = { current: state.current && resize(state.current), old: state.old.map(resize) };
-          expect(sumReplicas(allOf(state))).toBeLessThanOrEqual(Math.max(most, replicas));
-          const available = allOf(state).reduce((sum, s) => sum + (s.status.availableReplicas ?? 0), 0);
+          expect(sumReplicas(allReplicaSets(state))).toBeLessThanOrEqual(Math.max(most, replicas));
+          const available = allReplicaSets(state).reduce((sum, s) => sum + (s.status.availableReplicas ?? 0), 0);
           expect(available).toBeGreaterThanOrEqual(least);
         }
       },

@@ -1,7 +1,7 @@
 import type { Deployment, ReplicaSet } from '../../api/apps/v1.gen.ts';
 import { scaledValue } from '../../schema/int-or-string.ts';
 import { byCreation } from '../shared/order.ts';
-import { DESIRED_REPLICAS, type Generations, MAX_REPLICAS } from './revisions.ts';
+import { DESIRED_REPLICAS, MAX_REPLICAS, type ReplicaSets } from './revisions.ts';
 
 /** The desired size of a ReplicaSet. */
 export interface Scaling {
@@ -13,7 +13,8 @@ export const replicasOf = (object: Deployment | ReplicaSet): number => object.sp
 const availableOf = (set: ReplicaSet): number => set.status.availableReplicas ?? 0;
 export const isActive = (set: ReplicaSet): boolean => replicasOf(set) > 0;
 export const sumReplicas = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + replicasOf(set), 0);
-export const allOf = ({ current, old }: Generations): readonly ReplicaSet[] => (current ? [...old, current] : old);
+export const allReplicaSets = ({ current, old }: ReplicaSets): readonly ReplicaSet[] =>
+  current ? [...old, current] : old;
 
 /** The int32 in an annotation; undefined if it is absent or malformed. */
 function noted(set: ReplicaSet, annotation: string): number | undefined {
@@ -48,13 +49,13 @@ export function currentSize(deployment: Deployment, all: readonly ReplicaSet[], 
 }
 
 /** The next step up of the current ReplicaSet, or down where it is too large. */
-export function scaleCurrent(deployment: Deployment, generations: Generations): Scaling | undefined {
+export function scaleCurrent(deployment: Deployment, generations: ReplicaSets): Scaling | undefined {
   const set = generations.current;
   if (!set || replicasOf(set) === replicasOf(deployment)) return undefined;
   const replicas =
     replicasOf(set) > replicasOf(deployment)
       ? replicasOf(deployment)
-      : currentSize(deployment, allOf(generations), replicasOf(set));
+      : currentSize(deployment, allReplicaSets(generations), replicasOf(set));
   return replicas === replicasOf(set) ? undefined : { set, replicas };
 }
 
@@ -74,7 +75,7 @@ const sum = (counts: readonly number[]): number => counts.reduce((total, count) 
  * The new sizes of the old ReplicaSets in a rolling update, oldest first. Unavailable pods may go while enough old pods
  * remain to reach the minimum together with the available new ones. Available pods may go while enough are available.
  */
-export function scaleOld(deployment: Deployment, { current, old }: Generations): Scaling[] {
+export function scaleOld(deployment: Deployment, { current, old }: ReplicaSets): Scaling[] {
   if (!current) return [];
   const sets = old.filter(isActive);
   const stillNeeded = replicasOf(deployment) - maxUnavailable(deployment) - availableOf(current);
@@ -95,15 +96,15 @@ export function scaleOld(deployment: Deployment, { current, old }: Generations):
  * The new sizes after a change of `replicas`, or while paused. A rollout in progress keeps its proportions.
  * https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#proportional-scaling
  */
-export function scaleProportionally(deployment: Deployment, generations: Generations): Scaling[] {
+export function scaleProportionally(deployment: Deployment, generations: ReplicaSets): Scaling[] {
   const { current, old } = generations;
   const desired = replicasOf(deployment);
-  const active = allOf(generations).filter(isActive);
+  const active = allReplicaSets(generations).filter(isActive);
   const sole = current && isSaturated(deployment, current) ? current : undefined;
   if (active.length > 1 && !sole) return isRolling(deployment) ? apportion(deployment, active) : [];
   // One ReplicaSet gets all replicas, and the others none.
   const owner = sole ?? active[0] ?? current ?? old.at(-1);
-  return allOf(generations)
+  return allReplicaSets(generations)
     .map((set) => ({ set, replicas: set === owner ? desired : 0 }))
     .filter(({ set, replicas }) => replicas !== replicasOf(set));
 }
@@ -136,8 +137,8 @@ function isSaturated(deployment: Deployment, set: ReplicaSet): boolean {
 }
 
 /** Whether the Deployment's `replicas` changed since its ReplicaSets were last scaled. */
-export function isScalingEvent(deployment: Deployment, generations: Generations): boolean {
-  return allOf(generations).some((set) => {
+export function isScalingEvent(deployment: Deployment, generations: ReplicaSets): boolean {
+  return allReplicaSets(generations).some((set) => {
     const desired = noted(set, DESIRED_REPLICAS);
     return isActive(set) && desired !== undefined && desired !== replicasOf(deployment);
   });

@@ -1,8 +1,8 @@
 import type { Deployment, DeploymentCondition, DeploymentStatus, ReplicaSet } from '../../api/apps/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
-import type { Generations } from './revisions.ts';
-import { allOf, maxUnavailable, replicasOf, sumReplicas } from './scaling.ts';
+import type { ReplicaSets } from './revisions.ts';
+import { allReplicaSets, maxUnavailable, replicasOf, sumReplicas } from './scaling.ts';
 
 /** What a Deployment without a deadline has in this field. */
 const NO_DEADLINE = 2 ** 31 - 1;
@@ -53,8 +53,8 @@ function terminating(sets: readonly ReplicaSet[]): Pick<Status, 'terminatingRepl
 }
 
 /** Counts, and the Available condition. */
-export function calculateStatus(deployment: Deployment, generations: Generations, now: number): Status {
-  const all = allOf(generations);
+export function calculateStatus(deployment: Deployment, generations: ReplicaSets, now: number): Status {
+  const all = allReplicaSets(generations);
   const count = (of: (set: ReplicaSet) => number | undefined) => all.reduce((sum, set) => sum + (of(set) ?? 0), 0);
   const available = count((set) => set.status.availableReplicas);
   const { collisionCount, conditions } = deployment.status;
@@ -87,7 +87,7 @@ export function calculateStatus(deployment: Deployment, generations: Generations
 }
 
 /** The status during a rollout: `calculateStatus`, the Progressing condition, and failures of the ReplicaSets. */
-export function rolloutStatus(deployment: Deployment, generations: Generations, now: number): Status {
+export function rolloutStatus(deployment: Deployment, generations: ReplicaSets, now: number): Status {
   let status = calculateStatus(deployment, generations, now);
   const before = conditionOf(deployment.status, 'Progressing');
   const settled = status.replicas === status.updatedReplicas && before?.reason === 'NewReplicaSetAvailable';
@@ -102,7 +102,7 @@ export function rolloutStatus(deployment: Deployment, generations: Generations, 
   return { ...status, conditions: [...others, { ...failure, lastUpdateTime: lastTransitionTime }] };
 }
 
-function withProgress(status: Status, deployment: Deployment, { current }: Generations, now: number): Status {
+function withProgress(status: Status, deployment: Deployment, { current }: ReplicaSets, now: number): Status {
   const who = current ? `ReplicaSet ${quote(current.metadata.name)}` : `Deployment ${quote(deployment.metadata.name)}`;
   if (isComplete(deployment, status)) {
     const message = `${who} has successfully progressed.`;
@@ -179,7 +179,7 @@ export function untilDeadline(deployment: Deployment, status: Status, now: numbe
   return Math.max(deadline(deployment, condition) - now, 0) + 1000;
 }
 
-function replicaFailure({ current, old }: Generations): DeploymentCondition | undefined {
+function replicaFailure({ current, old }: ReplicaSets): DeploymentCondition | undefined {
   for (const set of current ? [current, ...old] : old) {
     const failure = set.status.conditions?.find((condition) => condition.type === 'ReplicaFailure');
     if (failure) return failure;

@@ -37,13 +37,13 @@ export function disruptedPods(budget: PodDisruptionBudget, pods: readonly Pod[],
   return { pods: left, notDeleted, recheckAfter };
 }
 
-export interface Expectation {
+export interface ExpectedCounts {
   readonly expectedPods: number;
   readonly desiredHealthy: number;
 }
 
 /** `scale` is how many pods the controllers of the budget's pods ask for; unused where `needsScale` is false. */
-export function expectation({ spec }: PodDisruptionBudget, pods: number, scale: number): Expectation {
+export function expectedCounts({ spec }: PodDisruptionBudget, pods: number, scale: number): ExpectedCounts {
   if (spec.maxUnavailable !== undefined) {
     const desiredHealthy = Math.max(0, scale - scaled(spec.maxUnavailable, scale));
     return { expectedPods: scale, desiredHealthy };
@@ -68,7 +68,7 @@ function scaled(value: number | string, total: number): number {
 export function budgetStatus(
   budget: PodDisruptionBudget,
   pods: readonly Pod[],
-  { expectedPods, desiredHealthy }: Expectation,
+  { expectedPods, desiredHealthy }: ExpectedCounts,
   disrupted: Disrupted,
   now: number,
 ): PodDisruptionBudgetStatus {

@@ -13,11 +13,11 @@ import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { countingPause } from '../shared/pauses.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
 import { ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
-import { budgetStatus, disruptedPods, expectation, failedStatus, needsScale, sameStatus } from './budget.ts';
+import { statusSyncInterval } from '../shared/sync-intervals.ts';
+import { budgetStatus, disruptedPods, expectedCounts, failedStatus, needsScale, sameStatus } from './budget.ts';
 import { ScaleFinder } from './scale.ts';
 import { startStaleDisruptionCleaner } from './stale-conditions.ts';
 
@@ -64,7 +64,7 @@ export function startDisruptionController(context: ControllerContext): Controlle
     if (!budget) return;
     try {
       const covered = podsSelected(allPods, namespace, budget.spec.selector);
-      queue.pause(key, countingPause(covered.length));
+      queue.pause(key, statusSyncInterval(covered.length));
       const wait = await sync(budget, covered);
       if (wait !== undefined) queue.addAfter(key, wait + 1);
     } catch (error) {
@@ -78,7 +78,7 @@ export function startDisruptionController(context: ControllerContext): Controlle
   async function sync(budget: PodDisruptionBudget, covered: readonly Pod[]): Promise<number | undefined> {
     if (covered.length === 0) recorder.event(budget, 'Normal', 'NoPods', 'No matching pods found');
     const now = clock.now();
-    const expected = expectation(budget, covered.length, needsScale(budget) ? await scaleOf(budget, covered) : 0);
+    const expected = expectedCounts(budget, covered.length, needsScale(budget) ? await scaleOf(budget, covered) : 0);
     const disrupted = disruptedPods(budget, covered, now);
     for (const pod of disrupted.notDeleted) {
       // Kubernetes says the namespace twice.

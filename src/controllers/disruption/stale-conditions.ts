@@ -19,11 +19,11 @@ export function startStaleDisruptionCleaner(context: ControllerContext): Control
     workers: 1,
     waitFor: [informer],
     observe: (queue) => {
-      const look = (pod: Pod) => {
+      const enqueue = (pod: Pod) => {
         const at = staleAt(pod);
         if (at !== undefined) queue.addAfter(keyOf(pod), at - clock.now());
       };
-      return [informer.addHandler({ onAdd: look, onUpdate: (_, pod) => look(pod) })];
+      return [informer.addHandler({ onAdd: enqueue, onUpdate: (_, pod) => enqueue(pod) })];
     },
     async reconcile(key, queue) {
       const { namespace, name } = splitKey(key);

@@ -18,19 +18,19 @@ import { deepEqual } from '../../schema/equal.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { containerPort, hasOwnName, isEndpoint } from '../endpointslice/endpoint.ts';
 import { podsOf, ServiceMembership } from '../endpointslice/membership.ts';
-import { OwnWrites } from '../endpointslice/own-writes.ts';
+import { SliceTracker } from '../endpointslice/slice-tracker.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../endpointslice/trigger-time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { listingPause } from '../shared/pauses.ts';
 import { startReconciler } from '../shared/start.ts';
-import { type Occurrence, packSubsets, truncate } from './subsets.ts';
+import { endpointsSyncInterval } from '../shared/sync-intervals.ts';
+import { type PodPort, packSubsets, truncate } from './subsets.ts';
 
 const WORKERS = 5;
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';
 const CONTROLLER = 'endpoint-controller';
 const HEADLESS = 'service.kubernetes.io/headless';
 /** So long the informer may be behind before somebody asks again. */
-const LATE_MS = 1000;
+const STALE_CACHE_RETRY_MS = 1000;
 const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity';
 
 /** Keeps the Endpoints of Services that have a selector, for clients that do not read EndpointSlices yet. */
@@ -52,7 +52,7 @@ class EndpointsController {
   readonly #context: ControllerContext;
   readonly #membership: ServiceMembership;
   readonly #triggers = new TriggerTimes();
-  readonly #writes = new OwnWrites();
+  readonly #writes = new SliceTracker();
 
   constructor(context: ControllerContext) {
     this.#context = context;
@@ -87,7 +87,7 @@ class EndpointsController {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     if (!this.#writes.visible(key, this.endpoints.resourceVersion)) {
       // A change of what was there before the last write would only be refused.
-      queue.addAfter(key, LATE_MS);
+      queue.addAfter(key, STALE_CACHE_RETRY_MS);
       return;
     }
     const { namespace, name } = splitKey(key);
@@ -105,7 +105,7 @@ class EndpointsController {
     }
     if (service.spec.type === 'ExternalName' || service.spec.selector === undefined) return;
     const selected = podsOf(this.pods, service);
-    queue.pause(key, listingPause(selected.length));
+    queue.pause(key, endpointsSyncInterval(selected.length));
     const triggerTime = this.#triggers.next(key, service, selected);
     const all = packSubsets(selected.flatMap((pod) => occurrencesOf(pod, service)));
     const truncated = truncate(all);
@@ -137,12 +137,16 @@ class EndpointsController {
       }
     } catch (error) {
       if (!current && isNamespaceTerminating(error)) return;
-      this.#tell(service, current, error);
+      this.#recordFailure(service, current, error);
       throw error;
     }
   }
 
-  #tell({ metadata: { namespace = '', name } }: Service, current: Endpoints | undefined, error: unknown): void {
+  #recordFailure(
+    { metadata: { namespace = '', name } }: Service,
+    current: Endpoints | undefined,
+    error: unknown,
+  ): void {
     // Somebody, or this controller, was faster than the informer: not a failure that anybody should hear of.
     if (isConflict(error) || isAlreadyExists(error)) return;
     const cause = messageOf(error);
@@ -155,7 +159,7 @@ class EndpointsController {
   }
 }
 
-function occurrencesOf(pod: Pod, service: Service): Occurrence[] {
+function occurrencesOf(pod: Pod, service: Service): PodPort[] {
   const { publishNotReadyAddresses = false, ports = [], clusterIP } = service.spec;
   if (!isEndpoint(pod) || (pod.metadata.deletionTimestamp !== undefined && !publishNotReadyAddresses)) return [];
   const address = addressOf(pod, service);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { type Occurrence, packSubsets, truncate } from './subsets.ts';
+import { type PodPort, packSubsets, truncate } from './subsets.ts';
 
-const at = (ip: string, port: number | undefined, ready = true): Occurrence => ({
+const at = (ip: string, port: number | undefined, ready = true): PodPort => ({
   address: { ip },
   ready,
   ...(port !== undefined && { port: { port, protocol: 'TCP' } }),

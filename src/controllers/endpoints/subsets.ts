@@ -1,8 +1,8 @@
 import type { EndpointAddress, EndpointPort, EndpointSubset } from '../../api/core/v1.gen.ts';
-import { stable } from '../shared/hash.ts';
+import { stableStringify } from '../shared/hash.ts';
 
 /** One pod at one port. */
-export interface Occurrence {
+export interface PodPort {
   readonly address: EndpointAddress;
   readonly ready: boolean;
   /** Absent for headless Services without ports. */
@@ -13,17 +13,17 @@ export interface Occurrence {
  * Ports that the same addresses serve in the same state, together: the least number of subsets that says it all. The
  * order depends on nothing but the contents, so that equal endpoints are equal objects.
  */
-export function packSubsets(occurrences: readonly Occurrence[]): EndpointSubset[] {
-  const byPort = new Map<string, Map<string, Occurrence>>();
+export function packSubsets(occurrences: readonly PodPort[]): EndpointSubset[] {
+  const byPort = new Map<string, Map<string, PodPort>>();
   for (const occurrence of occurrences) {
-    const port = occurrence.port ? stable(occurrence.port) : '';
-    const addresses = byPort.get(port) ?? new Map<string, Occurrence>();
+    const port = occurrence.port ? stableStringify(occurrence.port) : '';
+    const addresses = byPort.get(port) ?? new Map<string, PodPort>();
     byPort.set(port, addresses);
     const key = addressKey(occurrence.address);
     // Not ready trumps ready.
     if (!addresses.has(key) || !occurrence.ready) addresses.set(key, occurrence);
   }
-  const byAddresses = new Map<string, { readonly occurrences: Occurrence[]; readonly ports: EndpointPort[] }>();
+  const byAddresses = new Map<string, { readonly occurrences: PodPort[]; readonly ports: EndpointPort[] }>();
   for (const addresses of byPort.values()) {
     const sorted = [...addresses].sort(([a], [b]) => (a < b ? -1 : 1));
     const key = JSON.stringify(sorted.map(([address, { ready }]) => [address, ready]));
@@ -80,5 +80,5 @@ function addressKey({ ip, targetRef }: EndpointAddress): string {
 }
 
 function byContents(a: EndpointPort, b: EndpointPort): number {
-  return stable(a) < stable(b) ? -1 : 1;
+  return stableStringify(a) < stableStringify(b) ? -1 : 1;
 }

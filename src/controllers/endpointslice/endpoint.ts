@@ -3,7 +3,7 @@ import type { Container, Node, Pod, Service, ServicePort } from '../../api/core/
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { isSidecar } from '../../api/pod-containers.ts';
 import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
-import { stable } from '../shared/hash.ts';
+import { stableStringify } from '../shared/hash.ts';
 
 export type AddressType = EndpointSlice['addressType'];
 
@@ -54,7 +54,7 @@ export function endpointGroups(
 
 /** Pods that resolve a port to the same number share slices, whatever order the ports come in. */
 export function portsKey(ports: readonly EndpointPort[] | undefined): string {
-  return (ports ?? []).map(stable).sort().join();
+  return (ports ?? []).map(stableStringify).sort().join();
 }
 
 /** https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#conditions */

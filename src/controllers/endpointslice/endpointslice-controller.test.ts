@@ -159,7 +159,8 @@ test('leaves Services without selector and ExternalName ones alone', async () =>
     metadata: { name: 'elsewhere' },
     spec: { type: 'ExternalName', externalName: 'x.example', selector: { app: 'web' } },
   });
-  expect(await slices()).toEqual([]);
+  await cluster.create(services, service());
+  expect((await slices()).map(({ metadata }) => metadata.generateName)).toEqual(['web-']);
 });
 
 test.each([

@@ -1,14 +1,14 @@
 import { type Node, nodes, type Pod, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
-import { isReady as isNodeReady } from '../../api/node-conditions.ts';
+import { isNodeReady } from '../../api/node-conditions.ts';
 import type { Informer } from '../../client/informer.ts';
-import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { listingPause } from '../shared/pauses.ts';
 import { startReconciler } from '../shared/start.ts';
+import { endpointsSyncInterval } from '../shared/sync-intervals.ts';
 import { type AddressType, endpointGroups, isEndpoint } from './endpoint.ts';
 import { distributionHints, withHints } from './hints.ts';
 import { podsOf, ServiceMembership } from './membership.ts';
@@ -71,7 +71,7 @@ class EndpointSliceController {
   observe(queue: WorkQueue): (() => void)[] {
     const add = (key: string) => queue.add(key);
     const nodeChanged = (node: Node) => {
-      for (const pod of podsOn(this.pods, node.metadata.name)) this.#membership.servicesOf(pod).forEach(add);
+      for (const pod of podsOnNode(this.pods, node.metadata.name)) this.#membership.servicesOf(pod).forEach(add);
     };
     const zonesChanged = () => {
       this.#topology.nodesChanged();
@@ -141,7 +141,7 @@ class EndpointSliceController {
       return;
     }
     const selected = podsOf(this.pods, service);
-    queue.pause(key, listingPause(selected.length));
+    queue.pause(key, endpointsSyncInterval(selected.length));
     try {
       await this.#sync(key, service, selected);
       this.#metrics?.synced('success');
@@ -156,7 +156,7 @@ class EndpointSliceController {
     const existing = this.slices.store
       .byIndex(BY_SERVICE, key)
       .filter((slice) => slice.metadata.deletionTimestamp === undefined && !this.#writer.own.isDeleted(key, slice));
-    this.#tellOfUnknownNodes(service, selected);
+    this.#recordUnknownNodes(service, selected);
     const addressTypes = addressTypesOf(service);
     const remove = existing.filter((slice) => !addressTypes.includes(slice.addressType));
     const plans = addressTypes.map((addressType) => {
@@ -183,7 +183,7 @@ class EndpointSliceController {
   }
 
   /** They are left out until the node is there, which has the Service looked at again, or the pod is collected. */
-  #tellOfUnknownNodes(service: Service, selected: readonly Pod[]): void {
+  #recordUnknownNodes(service: Service, selected: readonly Pod[]): void {
     if (service.spec.publishNotReadyAddresses) return;
     const of = keyOf(service);
     const skipped = selected
@@ -194,15 +194,15 @@ class EndpointSliceController {
 
   #hinted(key: string, service: Service, addressType: AddressType, plan: SlicePlan): SlicePlan {
     if (!wantsTopologyAwareHints(service)) {
-      this.#tell(service, this.#topology.release(key, addressType));
+      this.#recordEvent(service, this.#topology.release(key, addressType));
       return withHints(plan, distributionHints(service.spec.trafficDistribution));
     }
     const { plan: hinted, event } = this.#topology.assign(key, addressType, plan);
-    this.#tell(service, event);
+    this.#recordEvent(service, event);
     return hinted;
   }
 
-  #tell(service: Service, event: HintsEvent | undefined): void {
+  #recordEvent(service: Service, event: HintsEvent | undefined): void {
     if (event) this.#recorder.event(service, event.type, event.reason, event.message);
   }
 

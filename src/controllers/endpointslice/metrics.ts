@@ -11,14 +11,14 @@ import { MAX_ENDPOINTS, type SlicePlan } from './plan.ts';
 /** kube-controller-manager's. */
 const bounds = exponential(2, 2, 15);
 
-interface Kept {
+interface ServiceCounts {
   readonly endpoints: number;
   readonly slices: number;
   /** With which the endpoints could do. */
   readonly needed: number;
 }
 
-const nothing: Kept = { endpoints: 0, slices: 0, needed: 0 };
+const nothing: ServiceCounts = { endpoints: 0, slices: 0, needed: 0 };
 
 /** What becomes of EndpointSlices, under kube-controller-manager's names. */
 export class SliceMetrics {
@@ -28,7 +28,7 @@ export class SliceMetrics {
   readonly #endpoints: Values;
   readonly #slices: Values;
   readonly #needed: Values;
-  readonly #kept = new Map<string, Kept>();
+  readonly #kept = new Map<string, ServiceCounts>();
   readonly #syncs: Values;
   readonly #changed: Histogram;
   readonly #services: Values;
@@ -37,27 +37,27 @@ export class SliceMetrics {
 
   /** `subsystem` is what all names begin with. */
   constructor(registry: Registry, subsystem: string) {
-    this.#changes = registry.counter(`${subsystem}_changes`, '[ALPHA] Writes of slices.');
+    this.#changes = registry.counter(`${subsystem}_changes`, '[ALPHA] Number of EndpointSlice changes.');
     this.#added = registry.histogram(
       `${subsystem}_endpoints_added_per_sync`,
-      '[BETA] Endpoints that a look added.',
+      '[BETA] Endpoints added per Service sync.',
       bounds,
     );
     this.#removed = registry.histogram(
       `${subsystem}_endpoints_removed_per_sync`,
-      '[BETA] Endpoints that a look removed.',
+      '[BETA] Endpoints removed per Service sync.',
       bounds,
     );
-    this.#endpoints = registry.gauge(`${subsystem}_endpoints_desired`, '[BETA] Endpoints there should be.');
-    this.#slices = registry.gauge(`${subsystem}_num_endpoint_slices`, '[BETA] Slices there are.');
+    this.#endpoints = registry.gauge(`${subsystem}_endpoints_desired`, '[BETA] Number of desired endpoints.');
+    this.#slices = registry.gauge(`${subsystem}_num_endpoint_slices`, '[BETA] Number of EndpointSlices.');
     this.#needed = registry.gauge(
       `${subsystem}_desired_endpoint_slices`,
-      '[BETA] Slices there would be if all were full.',
+      '[BETA] Number of EndpointSlices with perfect packing.',
     );
-    this.#syncs = registry.counter(`${subsystem}_syncs`, '[ALPHA] Looks at Services.');
+    this.#syncs = registry.counter(`${subsystem}_syncs`, '[ALPHA] Number of Service syncs.');
     this.#changed = registry.histogram(
       `${subsystem}_endpointslices_changed_per_sync`,
-      '[ALPHA] Slices that a look changed.',
+      '[ALPHA] EndpointSlices changed per Service sync.',
       defaultBounds,
     );
     this.#services = registry.gauge(
@@ -111,7 +111,7 @@ export class SliceMetrics {
     this.#distributions.delete(key);
   }
 
-  #keep(key: string, now: Kept): void {
+  #keep(key: string, now: ServiceCounts): void {
     const before = this.#kept.get(key) ?? nothing;
     this.#kept.set(key, now);
     this.#endpoints.add('', now.endpoints - before.endpoints);

@@ -10,9 +10,9 @@ import { TRIGGER_TIME } from './trigger-time.ts';
 export const MIRROR = 'endpointslicemirroring-controller.k8s.io';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Addresses of one subset that are mirrored. */
-export const MOST_MIRRORED = 1000;
+export const MAX_MIRRORED_ENDPOINTS = 1000;
 /** Of an object. */
-const LONGEST_NAME = 253;
+const MAX_NAME_LENGTH = 253;
 
 export interface MirrorPlan extends SlicePlan {
   /** Addresses that are not mirrored: those that are none, and all that are too many. */
@@ -84,13 +84,13 @@ function slicesOf(object: Endpoints): { wanted: NewSlice[]; invalid: number; ski
     ];
     const valid = all.filter(({ addresses: [ip = ''] }) => familyOf(ip) !== undefined);
     invalid += all.length - valid.length;
-    skipped += all.length - Math.min(valid.length, MOST_MIRRORED);
-    for (const endpoint of valid.slice(0, MOST_MIRRORED)) {
+    skipped += all.length - Math.min(valid.length, MAX_MIRRORED_ENDPOINTS);
+    for (const endpoint of valid.slice(0, MAX_MIRRORED_ENDPOINTS)) {
       const addressType = isIPv6(endpoint.addresses[0] ?? '') ? 'IPv6' : 'IPv4';
       const key = `${addressType} ${portsKey(own)}`;
       const slice = found.get(key) ?? { metadata: metadataOf(object), addressType, ports: own, endpoints: [] };
       found.set(key, slice);
-      if (slice.endpoints.length < MOST_MIRRORED) slice.endpoints.push(endpoint);
+      if (slice.endpoints.length < MAX_MIRRORED_ENDPOINTS) slice.endpoints.push(endpoint);
     }
   }
   return { wanted: [...found.values()], invalid, skipped };
@@ -110,7 +110,7 @@ function metadataOf({ metadata }: Endpoints): NewSlice['metadata'] {
   const { name, uid } = metadata;
   const { [TRIGGER_TIME]: _, [LAST_APPLIED]: __, ...annotations } = metadata.annotations ?? {};
   return {
-    generateName: name.length < LONGEST_NAME ? `${name}-` : name,
+    generateName: name.length < MAX_NAME_LENGTH ? `${name}-` : name,
     labels: { ...metadata.labels, [SERVICE_NAME]: name, [MANAGED_BY]: MIRROR },
     annotations,
     ownerReferences: [{ apiVersion: 'v1', kind: 'Endpoints', name, uid, controller: true, blockOwnerDeletion: true }],

@@ -7,7 +7,7 @@ import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { SliceMetrics } from './metrics.ts';
-import { MIRROR, type MirrorPlan, MOST_MIRRORED, planMirror } from './mirror-plan.ts';
+import { MAX_MIRRORED_ENDPOINTS, MIRROR, type MirrorPlan, planMirror } from './mirror-plan.ts';
 import { MANAGED_BY, SERVICE_NAME } from './plan.ts';
 import { SliceWriter } from './slice-writer.ts';
 
@@ -16,7 +16,7 @@ const BY_ENDPOINTS = 'endpointslice-mirroring.endpoints';
 const SKIP = 'endpointslice.kubernetes.io/skip-mirror';
 const LEADER = 'control-plane.alpha.kubernetes.io/leader';
 /** So long the informer may be behind before somebody asks again. */
-const LATE_MS = 1000;
+const STALE_CACHE_RETRY_MS = 1000;
 
 /**
  * Mirrors Endpoints that people keep themselves, for a Service without a selector, as EndpointSlices.
@@ -99,7 +99,7 @@ class MirroringController {
 
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     if (!this.#writer.own.visible(key, this.slices.resourceVersion)) {
-      queue.addAfter(key, LATE_MS);
+      queue.addAfter(key, STALE_CACHE_RETRY_MS);
       return;
     }
     const { namespace, name } = splitKey(key);
@@ -115,18 +115,18 @@ class MirroringController {
     }
     const plan = planMirror(object, existing);
     this.#metrics?.planned(key, [plan]);
-    this.#tell(object, plan);
+    this.#recordEvent(object, plan);
     // What is made for Endpoints that are going is garbage at once.
     await this.#writer.write(key, object.metadata.deletionTimestamp ? { ...plan, create: [] } : plan);
   }
 
-  #tell(object: Endpoints, { invalid, skipped }: MirrorPlan): void {
+  #recordEvent(object: Endpoints, { invalid, skipped }: MirrorPlan): void {
     if (invalid > 0) {
       const what = `Skipped ${invalid} invalid IP addresses when mirroring to EndpointSlices`;
       this.#recorder.event(object, 'Warning', 'InvalidIPAddress', what);
     }
     if (skipped > invalid) {
-      const most = `A max of ${MOST_MIRRORED} addresses can be mirrored to EndpointSlices per Endpoints subset.`;
+      const most = `A max of ${MAX_MIRRORED_ENDPOINTS} addresses can be mirrored to EndpointSlices per Endpoints subset.`;
       const what = `${most} ${skipped} addresses were skipped`;
       this.#recorder.event(object, 'Warning', 'TooManyAddressesToMirror', what);
     }

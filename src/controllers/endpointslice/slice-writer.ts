@@ -4,15 +4,15 @@ import type { Client } from '../../client/client.ts';
 import { splitKey } from '../../client/store.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { SliceMetrics } from './metrics.ts';
-import { OwnWrites } from './own-writes.ts';
 import type { NewSlice, SlicePlan } from './plan.ts';
+import { SliceTracker } from './slice-tracker.ts';
 
 export type SliceChanges = Pick<SlicePlan, 'create' | 'update' | 'remove'>;
 type Operation = 'create' | 'update' | 'delete';
 
 /** Writes plans and remembers what it wrote, by the key of the Service or Endpoints whose slices they are. */
 export class SliceWriter {
-  readonly own = new OwnWrites();
+  readonly own = new SliceTracker();
   readonly #client: Client;
   readonly #metrics: SliceMetrics | undefined;
   readonly #failed: (key: string, what: string, why: string) => void;

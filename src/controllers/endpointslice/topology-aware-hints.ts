@@ -1,6 +1,6 @@
 import type { Node, Service } from '../../api/core/v1.gen.ts';
 import type { Endpoint } from '../../api/discovery/v1.gen.ts';
-import { isReady as isNodeReady } from '../../api/node-conditions.ts';
+import { isNodeReady } from '../../api/node-conditions.ts';
 import { quantityNumber } from '../../schema/quantity.ts';
 import type { AddressType } from './endpoint.ts';
 import { type HintOf, withHints } from './hints.ts';

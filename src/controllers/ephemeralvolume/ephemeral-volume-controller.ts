@@ -17,10 +17,16 @@ export function startEphemeralVolumeController(context: ControllerContext): Cont
   const allPods = indexByClaim(informers.informer(pods));
   const claims = informers.informer(persistentvolumeclaims);
   const attempts = context.metrics
-    ?.counter('ephemeral_volume_controller_create_total', '[ALPHA] Claims that were to be made for pods.')
+    ?.counter(
+      'ephemeral_volume_controller_create_total',
+      '[ALPHA] Number of attempts to create a PVC for an ephemeral volume.',
+    )
     .of('');
   const failures = context.metrics
-    ?.counter('ephemeral_volume_controller_create_failures_total', '[ALPHA] Those that could not be made.')
+    ?.counter(
+      'ephemeral_volume_controller_create_failures_total',
+      '[ALPHA] Number of failed attempts to create a PVC for an ephemeral volume.',
+    )
     .of('');
 
   async function ensureClaim(pod: Pod, { ephemeral }: Volume, name: string): Promise<void> {
@@ -54,16 +60,16 @@ export function startEphemeralVolumeController(context: ControllerContext): Cont
     workers: 5,
     waitFor: [allPods, claims],
     observe: (queue) => {
-      const look = (pod: Pod) => {
+      const enqueue = (pod: Pod) => {
         if (!pod.metadata.deletionTimestamp && pod.spec.volumes?.some(({ ephemeral }) => ephemeral)) {
           queue.add(keyOf(pod));
         }
       };
       return [
-        allPods.addHandler({ onAdd: look }),
+        allPods.addHandler({ onAdd: enqueue }),
         // Somebody deleted a claim that a pod still needs.
         claims.addHandler({
-          onDelete: ({ metadata }) => podsUsing(allPods, metadata.namespace ?? '', metadata.name).forEach(look),
+          onDelete: ({ metadata }) => podsUsing(allPods, metadata.namespace ?? '', metadata.name).forEach(enqueue),
         }),
       ];
     },

@@ -1,5 +1,5 @@
 import { isConflict, isNotFound } from '../../api/errors.ts';
-import type { ObjectMeta, OwnerReference } from '../../api/meta/v1.gen.ts';
+import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
@@ -12,7 +12,7 @@ import {
   describe,
   FOREGROUND,
   Graph,
-  hasSameTies,
+  hasSameOwnership,
   type Identity,
   identityOf,
   keyOf,
@@ -25,7 +25,7 @@ import { type OwnerState, planCollection } from './plan.ts';
 const WORKERS = 20;
 const TRIES = 5;
 /** How long an object may be there before its informer shows it, until it is asked for again. */
-const UNSEEN_MS = 1000;
+const STALE_CACHE_RETRY_MS = 1000;
 
 /**
  * Deletes objects whose owners are gone, and sees to the dependents of objects that are deleted in the foreground or
@@ -87,7 +87,7 @@ class GarbageCollector {
     this.#monitors = new Monitors(context, this.#catalog, {
       onAdd: (object) => this.#graph.observe(object),
       onUpdate: (before, object) => {
-        if (!hasSameTies(before, object)) this.#graph.observe(object, before);
+        if (!hasSameOwnership(before, object)) this.#graph.observe(object, before);
       },
       onDelete: (object) => this.#graph.remove(keyOf(identityOf(object))),
     });
@@ -127,7 +127,7 @@ class GarbageCollector {
     } else if (node.virtual) {
       const seen = this.#seen(node.identity);
       if (seen) this.#graph.observe(seen);
-      else this.#deletions.addAfter(key, UNSEEN_MS);
+      else this.#deletions.addAfter(key, STALE_CACHE_RETRY_MS);
     } else if (node.deletingDependents) {
       await this.#waitForDependents(node);
     } else {

@@ -38,7 +38,7 @@ export interface GraphSink {
 }
 
 /** What the graph asks about the rest of the cluster. */
-export interface World {
+export interface ClusterView {
   /** Undefined for a kind that the cluster does not have. */
   kind(group: string, kind: string): { readonly namespaced: boolean } | undefined;
   /** The object, if an informer has shown it already. */
@@ -53,9 +53,9 @@ export interface World {
 export class Graph {
   readonly #nodes = new Map<string, Node>();
   readonly #sink: GraphSink;
-  readonly #world: World;
+  readonly #world: ClusterView;
 
-  constructor(sink: GraphSink, world: World) {
+  constructor(sink: GraphSink, world: ClusterView) {
     this.#sink = sink;
     this.#world = world;
   }
@@ -225,7 +225,7 @@ const sameReferences = (a: readonly OwnerReference[], b: readonly OwnerReference
   });
 
 /** Whether the graph has nothing to learn from a new version of an object: most updates are of specs and statuses. */
-export const hasSameTies = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject): boolean =>
+export const hasSameOwnership = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject): boolean =>
   deepEqual(a.ownerReferences, b.ownerReferences) &&
   (a.deletionTimestamp === undefined) === (b.deletionTimestamp === undefined) &&
   deepEqual(a.finalizers, b.finalizers);

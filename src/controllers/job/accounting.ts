@@ -1,15 +1,15 @@
 import type { Job, JobStatus } from '../../api/batch/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { Verdict } from './conditions.ts';
+import type { JobOutcome } from './conditions.ts';
 import { IndexSet } from './indexes.ts';
 import { completionIndex, isIndexed, isPodFailed, isTracked } from './job-pods.ts';
-import { judgeFailure } from './policies.ts';
+import { matchFailurePolicy } from './policies.ts';
 import type { Progress } from './progress.ts';
 
 /** At most so many uids are kept in the status, which must not grow too long. */
 const UNCOUNTED_LIMIT = 500;
 
-export interface Account {
+export interface PodAccounting {
   /** Pods whose finalizers may go once the status is written. */
   readonly release: readonly Pod[];
   readonly status: JobStatus;
@@ -22,21 +22,21 @@ export interface Account {
 export const uidsOf = (pods: readonly Pod[]): Set<string> => new Set(pods.map(({ metadata }) => metadata.uid));
 
 /** Pods that have the finalizer still. `released`: those whose finalizer is off, though the informer may not show it. */
-export const heldPods = (pods: readonly Pod[], released: ReadonlySet<string>): Pod[] =>
+export const podsWithFinalizer = (pods: readonly Pod[], released: ReadonlySet<string>): Pod[] =>
   pods.filter((pod) => isTracked(pod) && !released.has(pod.metadata.uid));
 
-/** Notes pods that have ended in the status, as uids or indexes. `verdict`: how the Job ends, where it does. */
-export function account(
+/** Notes pods that have ended in the status, as uids or indexes. `outcome`: how the Job ends, where it does. */
+export function accountFinishedPods(
   job: Job,
   pods: readonly Pod[],
   released: ReadonlySet<string>,
   progress: Progress,
-  verdict: Verdict | undefined,
-): Account {
+  outcome: JobOutcome | undefined,
+): PodAccounting {
   const { spec, metadata } = job;
   const completions = spec.completions ?? 0;
-  const tracked = heldPods(pods, released);
-  let status = settle(job.status, uidsOf(tracked));
+  const tracked = podsWithFinalizer(pods, released);
+  let status = countReleasedPods(job.status, uidsOf(tracked));
   const succeeded = new Set(status.uncountedTerminatedPods?.succeeded);
   const failed = new Set(status.uncountedTerminatedPods?.failed);
   const indexes: number[] = [];
@@ -48,7 +48,7 @@ export function account(
     const { uid } = pod.metadata;
     const hasFailed = isPodFailed(pod, spec);
     const hasSucceeded = pod.status.phase === 'Succeeded';
-    const free = metadata.deletionTimestamp !== undefined || verdict !== undefined || hasSucceeded;
+    const free = metadata.deletionTimestamp !== undefined || outcome !== undefined || hasSucceeded;
     if (!free && (!hasFailed || keepsCount(pod, progress))) continue;
     release.push(pod);
     const index = completionIndex(pod);
@@ -56,8 +56,8 @@ export function account(
     if (hasSucceeded && !failed.has(uid)) {
       if (!isIndexed(spec)) succeeded.add(uid);
       else if (valid && index !== undefined && !progress.countedIndexes.has(index)) indexes.push(index);
-    } else if (valid && !failed.has(uid) && (hasFailed || (verdict && verdict.type !== 'SuccessCriteriaMet'))) {
-      const { counts, action } = judgeFailure(spec, pod);
+    } else if (valid && !failed.has(uid) && (hasFailed || (outcome && outcome.type !== 'SuccessCriteriaMet'))) {
+      const { counts, action } = matchFailurePolicy(spec, pod);
       if (action) handled.push(action);
       if (counts) failed.add(uid);
     }
@@ -87,7 +87,7 @@ function keepsCount(pod: Pod, { retry }: Progress): boolean {
 }
 
 /** Turns uncounted uids whose pods are no longer held into numbers. */
-export function settle(status: JobStatus, held: ReadonlySet<string>): JobStatus {
+export function countReleasedPods(status: JobStatus, held: ReadonlySet<string>): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
   const keptSucceeded = succeeded.filter((uid) => held.has(uid));
   const keptFailed = failed.filter((uid) => held.has(uid));

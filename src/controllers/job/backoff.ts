@@ -3,8 +3,8 @@ import { isSidecar } from '../../api/pod-containers.ts';
 import { podCondition } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 
-const FIRST_MS = 10_000;
-const LONGEST_MS = 10 * 60_000;
+const INITIAL_BACKOFF_MS = 10_000;
+const MAX_BACKOFF_MS = 10 * 60_000;
 
 /** Failures since the last success; what decides when the next pod may start. */
 export interface BackoffRecord {
@@ -15,7 +15,7 @@ export interface BackoffRecord {
 export const noFailures: BackoffRecord = { failures: 0, lastFailure: Number.NEGATIVE_INFINITY };
 
 /** The record after these pods have ended. */
-export function afterEnds(before: BackoffRecord, succeeded: readonly Pod[], failed: readonly Pod[]): BackoffRecord {
+export function updateBackoff(before: BackoffRecord, succeeded: readonly Pod[], failed: readonly Pod[]): BackoffRecord {
   const failures = failed.map(finishedAt).sort((a, b) => a - b);
   if (succeeded.length === 0) {
     const last = failures.at(-1);
@@ -27,9 +27,9 @@ export function afterEnds(before: BackoffRecord, succeeded: readonly Pod[], fail
 }
 
 /** Milliseconds until a pod may be created: 10 s after one failure, twice as long after each more, 10 min at most. */
-export function remaining({ failures, lastFailure }: BackoffRecord, now: number): number {
+export function remainingBackoff({ failures, lastFailure }: BackoffRecord, now: number): number {
   if (failures === 0) return 0;
-  const backoff = Math.min(FIRST_MS * 2 ** Math.min(failures - 1, 30), LONGEST_MS);
+  const backoff = Math.min(INITIAL_BACKOFF_MS * 2 ** Math.min(failures - 1, 30), MAX_BACKOFF_MS);
   return Math.max(0, lastFailure + backoff - now);
 }
 

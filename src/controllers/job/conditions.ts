@@ -4,7 +4,7 @@ import { formatTime } from '../../schema/time.ts';
 export type JobConditionType = 'Complete' | 'Failed' | 'FailureTarget' | 'SuccessCriteriaMet' | 'Suspended';
 
 /** A condition that has come true. */
-export interface Verdict {
+export interface JobOutcome {
   readonly type: JobConditionType;
   readonly reason: string;
   readonly message: string;
@@ -26,12 +26,12 @@ export function finishedCondition(job: Job): JobCondition | undefined {
 }
 
 /** The status with the condition set; the same status where it says so already. "False" is only told of what was true. */
-export function withCondition(status: JobStatus, verdict: Verdict, value: 'True' | 'False', now: number): JobStatus {
-  const before = conditionOf(status, verdict.type);
+export function withCondition(status: JobStatus, outcome: JobOutcome, value: 'True' | 'False', now: number): JobStatus {
+  const before = conditionOf(status, outcome.type);
   if (!before && value === 'False') return status;
-  if (before?.status === value && before.reason === verdict.reason && before.message === verdict.message) return status;
+  if (before?.status === value && before.reason === outcome.reason && before.message === outcome.message) return status;
   const time = formatTime(now);
-  const { type, reason, message } = verdict;
+  const { type, reason, message } = outcome;
   const condition = { type, status: value, lastProbeTime: time, lastTransitionTime: time, reason, message };
   const conditions = status.conditions ?? [];
   return {

@@ -223,6 +223,7 @@ test('pods that are deleted count as failed, and are replaced at once or when th
 test('a Job that is deleted lets its pods go', async () => {
   await cluster.create(jobs, work());
   const [pod] = await active();
+  expect(pod?.metadata.finalizers).toEqual(['batch.kubernetes.io/job-tracking']);
   await cluster.client.resource(jobs).delete(NAMESPACE, 'work', { propagationPolicy: 'Background' });
   await cluster.quiet();
   expect((await cluster.get(pods, pod?.metadata.name ?? '')).metadata.finalizers ?? []).toEqual([]);

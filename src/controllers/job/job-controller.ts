@@ -2,16 +2,21 @@ import { type Job, jobs } from '../../api/batch/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { controllerOf } from '../../api/owner-references.ts';
-import { claim, controlledBy, indexByController, resolveControllerRef } from '../../client/controller-ref.ts';
+import {
+  claimOwnedObjects,
+  controlledBy,
+  indexByController,
+  resolveControllerRef,
+} from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { EXPECTATION_TIMEOUT_MS, Expectations } from '../shared/expectations.ts';
 import { observePods } from '../shared/observe-pods.ts';
-import { OwnWrites } from '../shared/own-writes.ts';
 import { PodControl } from '../shared/pod-control.ts';
 import { startReconciler } from '../shared/start.ts';
+import { WriteTracker } from '../shared/write-tracker.ts';
 import { type BackoffRecord, noFailures } from './backoff.ts';
 import { finishedCondition } from './conditions.ts';
 import { isTracked, removeTrackingFinalizer, TRACKING_FINALIZER } from './job-pods.ts';
@@ -58,7 +63,7 @@ class JobController {
   readonly #expectations: Expectations;
   readonly #metrics: JobMetrics | undefined;
   readonly #backoff = new Map<string, BackoffRecord>();
-  readonly #writes = new OwnWrites();
+  readonly #writes = new WriteTracker();
   /** By job: uids of pods whose finalizer is off, until the informer shows it. */
   readonly #released = new Map<string, Set<string>>();
 
@@ -129,7 +134,7 @@ class JobController {
     const satisfied = this.#expectations.satisfied(key);
     if (!satisfied) queue.addAfter(key, EXPECTATION_TIMEOUT_MS + 1);
     const { client, clock, recorder } = this.#context;
-    const owned = await claim({
+    const owned = await claimOwnedObjects({
       client,
       objects: this.pods,
       owner: job,
@@ -167,14 +172,14 @@ class JobController {
   }
 
   observeOrphans(queue: WorkQueue): (() => void)[] {
-    const look = (pod: Pod) => {
+    const enqueue = (pod: Pod) => {
       if (isTracked(pod) && !this.#keepsFinalizer(pod)) queue.add(keyOf(pod));
     };
     return [
-      this.pods.addHandler({ onAdd: look, onUpdate: (_, pod) => look(pod) }),
+      this.pods.addHandler({ onAdd: enqueue, onUpdate: (_, pod) => enqueue(pod) }),
       this.jobs.addHandler({
         onDelete: (job) => {
-          for (const pod of controlledBy(this.pods, job)) look(pod);
+          for (const pod of controlledBy(this.pods, job)) enqueue(pod);
         },
       }),
     ];

@@ -13,7 +13,7 @@ const INDEX_FAILURES = 'batch.kubernetes.io/job-index-failure-count';
 const INDEX_IGNORED_FAILURES = 'batch.kubernetes.io/job-index-ignored-failure-count';
 const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
 /** Names are 63 characters at most, five of which the server adds. */
-const LONGEST_PREFIX = 58;
+const MAX_PREFIX_LENGTH = 58;
 
 export const isIndexed = (spec: JobSpec): boolean => spec.completionMode === 'Indexed';
 export const isSuspended = (spec: JobSpec): boolean => spec.suspend === true;
@@ -70,7 +70,7 @@ export function newJobPod(job: Job, indexed?: IndexedPod): Draft<Pod> {
     metadata: {
       ...pod.metadata,
       finalizers,
-      generateName: `${job.metadata.name.slice(0, LONGEST_PREFIX - suffix.length)}${suffix}`,
+      generateName: `${job.metadata.name.slice(0, MAX_PREFIX_LENGTH - suffix.length)}${suffix}`,
       labels: { ...pod.metadata?.labels, [COMPLETION_INDEX]: String(index) },
       annotations: {
         ...pod.metadata?.annotations,

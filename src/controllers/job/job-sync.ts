@@ -12,9 +12,9 @@ import type { Clock } from '../../utils/clock.ts';
 import { allSettled, slowStart } from '../shared/batches.ts';
 import type { Expectations } from '../shared/expectations.ts';
 import type { PodControl } from '../shared/pod-control.ts';
-import { account, heldPods, settle, uidsOf } from './accounting.ts';
-import { type BackoffRecord, finishedAt, remaining } from './backoff.ts';
-import { conditionOf, isTrue, type Verdict, withCondition } from './conditions.ts';
+import { accountFinishedPods, countReleasedPods, podsWithFinalizer, uidsOf } from './accounting.ts';
+import { type BackoffRecord, finishedAt, remainingBackoff } from './backoff.ts';
+import { conditionOf, isTrue, type JobOutcome, withCondition } from './conditions.ts';
 import { IndexSet } from './indexes.ts';
 import {
   completionIndex,
@@ -28,8 +28,15 @@ import {
   surplusPods,
 } from './job-pods.ts';
 import type { JobMetrics, SyncAction } from './metrics.ts';
-import { judgeFailure } from './policies.ts';
-import { isComplete, judge, measure, type Progress, untilDeadline, wantedActive } from './progress.ts';
+import { matchFailurePolicy } from './policies.ts';
+import {
+  desiredActive,
+  evaluateJobOutcome,
+  isComplete,
+  measureProgress,
+  type Progress,
+  untilDeadline,
+} from './progress.ts';
 
 /** At most so many pods are created or deleted in one pass. */
 const POD_LIMIT = 500;
@@ -77,7 +84,7 @@ export class JobSync {
     if (!this.#job.status.startTime && !isSuspended(this.#job.spec)) {
       this.#job = { ...this.#job, status: { ...this.#job.status, startTime: formatTime(options.clock.now()) } };
     }
-    this.#progress = measure(this.#job, options.pods, options.released, options.backoff);
+    this.#progress = measureProgress(this.#job, options.pods, options.released, options.backoff);
     this.#active = this.#progress.active.length;
     this.#ready = this.#progress.ready;
     this.#terminating = this.#progress.terminating;
@@ -89,15 +96,15 @@ export class JobSync {
     const now = clock.now();
     const deadline = untilDeadline(job, now);
     if (deadline !== undefined && deadline > 0) this.#waitAtMost(deadline);
-    let verdict = judge(job, pods, this.#progress, now);
+    let outcome = evaluateJobOutcome(job, pods, this.#progress, now);
     let failure: unknown;
-    if (verdict) {
+    if (outcome) {
       const all = await this.#deleteActive().catch((error: unknown) => {
         failure = error;
         return false;
       });
       // Pods that the informer does not show yet may still have to be counted.
-      if (!all || !satisfied) verdict = undefined;
+      if (!all || !satisfied) outcome = undefined;
     } else {
       const manage = satisfied && !job.metadata.deletionTimestamp;
       if (manage) {
@@ -107,16 +114,16 @@ export class JobSync {
         });
       }
       if (isComplete(job, this.#progress.succeeded, this.#active)) {
-        verdict = {
+        outcome = {
           type: 'SuccessCriteriaMet',
           reason: 'CompletionsReached',
           message: 'Reached expected number of succeeded pods',
         };
       } else if (manage) {
-        this.#tellSuspension();
+        this.#syncSuspendedCondition();
       }
     }
-    await this.#track(verdict);
+    await this.#track(outcome);
     if (failure !== undefined) throw failure;
   }
 
@@ -128,7 +135,7 @@ export class JobSync {
     this.#job = { ...this.#job, status };
   }
 
-  #tellSuspension(): void {
+  #syncSuspendedCondition(): void {
     const { clock, recorder } = this.#options;
     const now = clock.now();
     const suspended = isSuspended(this.#job.spec);
@@ -150,14 +157,14 @@ export class JobSync {
     const now = clock.now();
     const { active } = this.#progress;
     if (isSuspended(spec)) return this.#delete(active);
-    const wanted = wantedActive(this.#job, this.#progress);
+    const wanted = desiredActive(this.#job, this.#progress);
     const surplus = surplusPods(spec, active, Math.max(0, active.length - wanted)).slice(0, POD_LIMIT);
     if (surplus.length > 0) return this.#delete(surplus);
     const missing = wanted - active.length - (replacesOnlyFailed(spec) ? this.#terminating : 0);
     if (missing <= 0) return;
     this.action = 'pods_created';
     const perIndex = spec.backoffLimitPerIndex !== undefined;
-    const pause = perIndex ? 0 : remaining(this.#progress.backoff, now);
+    const pause = perIndex ? 0 : remainingBackoff(this.#progress.backoff, now);
     if (pause > 0) {
       this.#waitAtMost(pause);
       return;
@@ -184,12 +191,12 @@ export class JobSync {
       const last = this.#progress.retry.get(index);
       if (!last) return [{ index, failures: { counted: 0, ignored: 0 } }];
       const { counted, ignored } = indexFailures(last);
-      const pause = remaining({ failures: counted + ignored + 1, lastFailure: finishedAt(last) }, now);
+      const pause = remainingBackoff({ failures: counted + ignored + 1, lastFailure: finishedAt(last) }, now);
       if (pause > 0) {
         this.#waitAtMost(pause);
         return [];
       }
-      const counts = judgeFailure(this.#job.spec, last).counts;
+      const counts = matchFailurePolicy(this.#job.spec, last).counts;
       return [{ index, failures: { counted: counted + (counts ? 1 : 0), ignored: ignored + (counts ? 0 : 1) } }];
     });
   }
@@ -256,10 +263,15 @@ export class JobSync {
     if (isPodReady(pod)) this.#ready--;
   }
 
-  async #track(verdict: Verdict | undefined): Promise<void> {
+  async #track(outcome: JobOutcome | undefined): Promise<void> {
     const { pods, released, clock, recorder, metrics } = this.#options;
     const { spec } = this.#job;
-    const { release, status: counted, more, handled } = account(this.#job, pods, released, this.#progress, verdict);
+    const {
+      release,
+      status: counted,
+      more,
+      handled,
+    } = accountFinishedPods(this.#job, pods, released, this.#progress, outcome);
     this.#setStatus({
       ...counted,
       active: this.#active,
@@ -267,22 +279,22 @@ export class JobSync {
       terminating: this.#terminating,
     });
     const now = clock.now();
-    let final = verdict;
-    if (verdict?.type === 'FailureTarget') {
-      this.#setStatus(withCondition(this.#job.status, verdict, 'True', now));
-      final = { ...verdict, type: 'Failed' };
-    } else if (verdict?.type === 'SuccessCriteriaMet') {
+    let final = outcome;
+    if (outcome?.type === 'FailureTarget') {
+      this.#setStatus(withCondition(this.#job.status, outcome, 'True', now));
+      final = { ...outcome, type: 'Failed' };
+    } else if (outcome?.type === 'SuccessCriteriaMet') {
       if (!isTrue(this.#job.status, 'SuccessCriteriaMet')) {
-        this.#setStatus(withCondition(this.#job.status, verdict, 'True', now));
+        this.#setStatus(withCondition(this.#job.status, outcome, 'True', now));
       }
-      final = { ...verdict, type: 'Complete' };
+      final = { ...outcome, type: 'Complete' };
     }
     await this.#flush();
     metrics?.handled(handled);
     this.#options.saveBackoff(this.#progress.backoff);
-    const held = uidsOf(heldPods(pods, released));
+    const held = uidsOf(podsWithFinalizer(pods, released));
     const failure = await this.#release(release, held);
-    this.#setStatus(settle(this.#job.status, held));
+    this.#setStatus(countReleasedPods(this.#job.status, held));
     if (failure === undefined && !more && final && this.#mayFinish()) {
       this.#setStatus(withCondition(this.#job.status, final, 'True', now));
       if (final.type === 'Complete') {

@@ -27,25 +27,28 @@ export class JobMetrics {
 
   constructor(registry: Registry) {
     const counter = (name: string, help: string) => registry.counter(`job_controller_${name}`, help);
-    this.#syncs = counter('job_syncs_total', '[STABLE] Looks at Jobs.');
+    this.#syncs = counter('job_syncs_total', '[STABLE] Number of Job syncs.');
     this.#duration = registry.histogram(
       'job_controller_job_sync_duration_seconds',
-      '[STABLE] Seconds that a look at a Job took.',
+      '[STABLE] Duration of Job syncs in seconds.',
       syncBounds,
     );
-    this.#finished = counter('jobs_finished_total', '[STABLE] Jobs that ended.');
-    this.#pods = counter('job_pods_finished_total', '[STABLE] Pods of Jobs that were counted.');
+    this.#finished = counter('jobs_finished_total', '[STABLE] Number of finished Jobs.');
+    this.#pods = counter('job_pods_finished_total', '[STABLE] Number of finished pods counted in a Job status.');
     this.#handled = counter(
       'pod_failures_handled_by_failure_policy_total',
       "[BETA] Failed pods by the action of the failure policy's rule that they match.",
     );
     this.#finalizers = counter(
       'terminated_pods_tracking_finalizer_total',
-      '[BETA] Pods that ended and have the finalizer of Jobs (add), and that no longer do (delete).',
+      '[BETA] Terminated pods that have the Job tracking finalizer (add), or lost it (delete).',
     );
-    this.#indexes = counter('job_finished_indexes_total', '[ALPHA] Indexes that are done or have failed.');
-    this.#created = counter('job_pods_creation_total', '[ALPHA] Pods created, by why.');
-    this.#external = counter('jobs_by_external_controller_total', '[ALPHA] Jobs that other controllers manage.');
+    this.#indexes = counter('job_finished_indexes_total', '[ALPHA] Number of succeeded and failed indexes.');
+    this.#created = counter('job_pods_creation_total', '[ALPHA] Number of pod creations, by reason.');
+    this.#external = counter(
+      'jobs_by_external_controller_total',
+      '[ALPHA] Number of Jobs managed by an external controller.',
+    );
   }
 
   /** A Job is there. */

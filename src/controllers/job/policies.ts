@@ -2,7 +2,7 @@ import type { JobSpec, PodFailurePolicyOnExitCodesRequirement } from '../../api/
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { IndexSet } from './indexes.ts';
 
-export interface FailureVerdict {
+export interface FailurePolicyResult {
   /** Of the rule that matches, where one does. */
   readonly action?: string;
   /** Whether the failure counts towards the backoff limit. */
@@ -16,7 +16,7 @@ export interface FailureVerdict {
  * What a Job's failure policy says about a failed pod; the first rule that matches decides.
  * https://kubernetes.io/docs/concepts/workloads/controllers/job/#pod-failure-policy
  */
-export function judgeFailure(spec: JobSpec, pod: Pod): FailureVerdict {
+export function matchFailurePolicy(spec: JobSpec, pod: Pod): FailurePolicyResult {
   const { namespace, name } = pod.metadata;
   for (const [index, rule] of (spec.podFailurePolicy?.rules ?? []).entries()) {
     let why: string | undefined;

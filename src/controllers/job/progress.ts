@@ -2,11 +2,11 @@ import type { Job } from '../../api/batch/v1.gen.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodReady, isPodTerminating } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
-import { afterEnds, type BackoffRecord, finishedAt } from './backoff.ts';
-import { conditionOf, type Verdict } from './conditions.ts';
+import { type BackoffRecord, finishedAt, updateBackoff } from './backoff.ts';
+import { conditionOf, type JobOutcome } from './conditions.ts';
 import { IndexSet } from './indexes.ts';
 import { completionIndex, indexFailures, isIndexed, isPodFailed, isSuspended, isTracked } from './job-pods.ts';
-import { judgeFailure, matchSuccessPolicy } from './policies.ts';
+import { matchFailurePolicy, matchSuccessPolicy } from './policies.ts';
 
 /** How far a Job is, counted from its status and its pods. */
 export interface Progress {
@@ -27,7 +27,7 @@ export interface Progress {
 }
 
 /** `released`: pods whose finalizer was taken off, though the informer may not show it yet. */
-export function measure(
+export function measureProgress(
   job: Job,
   pods: readonly Pod[],
   released: ReadonlySet<string>,
@@ -73,9 +73,9 @@ export function measure(
       : (status.succeeded ?? 0) + succeeded.length + (uncounted.succeeded?.length ?? 0),
     failed:
       (status.failed ?? 0) +
-      failed.filter((pod) => judgeFailure(spec, pod).counts).length +
+      failed.filter((pod) => matchFailurePolicy(spec, pod).counts).length +
       (uncounted.failed?.length ?? 0),
-    backoff: afterEnds(backoff, succeeded, failed),
+    backoff: updateBackoff(backoff, succeeded, failed),
     countedIndexes,
     succeededIndexes,
     failedIndexes,
@@ -84,9 +84,9 @@ export function measure(
 }
 
 function exhaustsIndex(job: Job, pod: Pod): boolean {
-  const verdict = judgeFailure(job.spec, pod);
-  if (verdict.failIndex) return true;
-  return verdict.counts && indexFailures(pod).counted >= (job.spec.backoffLimitPerIndex ?? 0);
+  const outcome = matchFailurePolicy(job.spec, pod);
+  if (outcome.failIndex) return true;
+  return outcome.counts && indexFailures(pod).counted >= (job.spec.backoffLimitPerIndex ?? 0);
 }
 
 function isLaterFailure(pod: Pod, other: Pod): boolean {
@@ -95,7 +95,12 @@ function isLaterFailure(pod: Pod, other: Pod): boolean {
 }
 
 /** Why the Job is to end, or has begun to, if so. */
-export function judge(job: Job, pods: readonly Pod[], progress: Progress, now: number): Verdict | undefined {
+export function evaluateJobOutcome(
+  job: Job,
+  pods: readonly Pod[],
+  progress: Progress,
+  now: number,
+): JobOutcome | undefined {
   const { spec, status } = job;
   const met = conditionOf(status, 'SuccessCriteriaMet');
   if (met?.status === 'True') {
@@ -103,9 +108,9 @@ export function judge(job: Job, pods: readonly Pod[], progress: Progress, now: n
   }
   const target = conditionOf(status, 'FailureTarget');
   if (target?.status === 'True') return { type: 'Failed', reason: target.reason ?? '', message: target.message ?? '' };
-  const fail = (reason: string, message: string): Verdict => ({ type: 'FailureTarget', reason, message });
+  const fail = (reason: string, message: string): JobOutcome => ({ type: 'FailureTarget', reason, message });
   for (const pod of pods) {
-    const why = isPodFailed(pod, spec) ? judgeFailure(spec, pod).failJob : undefined;
+    const why = isPodFailed(pod, spec) ? matchFailurePolicy(spec, pod).failJob : undefined;
     if (why) return fail('PodFailurePolicy', why);
   }
   const { failedIndexes, succeededIndexes } = progress;
@@ -154,7 +159,7 @@ export function isComplete({ spec }: Job, succeeded: number, active: number): bo
 }
 
 /** How many pods a running Job is to have. */
-export function wantedActive({ spec }: Job, progress: Progress): number {
+export function desiredActive({ spec }: Job, progress: Progress): number {
   const parallelism = spec.parallelism ?? 1;
   if (spec.completions !== undefined) return Math.max(0, Math.min(parallelism, spec.completions - progress.succeeded));
   return progress.succeeded > 0 ? progress.active.length : parallelism;

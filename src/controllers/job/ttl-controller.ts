@@ -42,10 +42,10 @@ export function startTtlAfterFinishedController(context: ControllerContext): Con
     workers: 1,
     waitFor: [informer],
     observe: (queue) => {
-      const look = (job: Job) => {
+      const enqueue = (job: Job) => {
         if (expiresAt(job) !== undefined) queue.add(keyOf(job));
       };
-      return [informer.addHandler({ onAdd: look, onUpdate: (_, job) => look(job) })];
+      return [informer.addHandler({ onAdd: enqueue, onUpdate: (_, job) => enqueue(job) })];
     },
     reconcile,
   });

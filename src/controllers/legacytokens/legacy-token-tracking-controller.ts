@@ -40,9 +40,9 @@ export function startLegacyTokenTrackingController(context: ControllerContext): 
     workers: 1,
     waitFor: [informer],
     observe: (queue) => {
-      const look = () => queue.add(NAME);
-      look();
-      return [informer.addHandler({ onUpdate: look, onDelete: look })];
+      const enqueue = () => queue.add(NAME);
+      enqueue();
+      return [informer.addHandler({ onUpdate: enqueue, onDelete: enqueue })];
     },
     async reconcile() {
       const map = current();

@@ -17,7 +17,7 @@ let silent: Set<string>;
 
 /** Answers as the agents of nodes do (src/kubelet/volumes/local-path.ts). */
 function startNodes({ client, informers }: ControllerContext) {
-  const look = async (name: string) => {
+  const enqueue = async (name: string) => {
     if (silent.has(name)) return;
     for (const [volume, order] of ordersOf(await cluster.get(nodes, name))) {
       if (order === 'create') directories.add(`${name} ${volume}`);
@@ -31,7 +31,7 @@ function startNodes({ client, informers }: ControllerContext) {
   };
   const remove = informers
     .informer(nodes)
-    .addHandler({ onUpdate: (_, { metadata }) => void look(metadata.name).catch(() => {}) });
+    .addHandler({ onUpdate: (_, { metadata }) => void enqueue(metadata.name).catch(() => {}) });
   return { stop: async () => remove() };
 }
 
@@ -152,6 +152,7 @@ test('a claim that is deleted before it has its volume leaves nothing behind', a
   silent.add('a');
   await claim('data');
   await select('data', 'a');
+  expect(await annotations()).not.toEqual([]);
   await removeClaim('data');
   silent.clear();
   await cluster.update(nodes, 'a', (node) => ({ ...node, metadata: { ...node.metadata, labels: { x: 'y' } } }));
@@ -170,7 +171,7 @@ test('says what cannot be provisioned, and has the scheduler look again', async 
   }
   expect(await cluster.events()).toEqual(
     expect.arrayContaining([
-      'ProvisioningFailed: failed to provision volume with StorageClass "standard": volumes on a local path are directories, not block devices',
+      'ProvisioningFailed: failed to provision volume with StorageClass "standard": local-path volumes do not support volumeMode Block',
       'ProvisioningFailed: failed to provision volume with StorageClass "standard": node "nowhere" not found',
     ]),
   );

@@ -94,7 +94,7 @@ class LocalPathProvisioner {
     const state: VolumeState = { name, claim, volume, order };
     switch (nextStep(state)) {
       case 'create directory':
-        if (claim) await this.#askForDirectory(name, claim);
+        if (claim) await this.#requestDirectory(name, claim);
         return;
       case 'create volume':
         if (claim && asked && order) await this.#createVolume(name, claim, asked, order.value);
@@ -112,7 +112,7 @@ class LocalPathProvisioner {
         if (order) await this.#ask(order.node, name, null);
         return;
       case 'let go':
-        if (volume) await this.#letGo(volume);
+        if (volume) await this.#removeFinalizer(volume);
         return;
       case 'wait':
     }
@@ -127,7 +127,7 @@ class LocalPathProvisioner {
     }
   }
 
-  async #askForDirectory(name: string, claim: PersistentVolumeClaim): Promise<void> {
+  async #requestDirectory(name: string, claim: PersistentVolumeClaim): Promise<void> {
     const node = claim.metadata.annotations?.[volumeAnnotations.selectedNode] ?? '';
     const why = this.#whyNot(claim, node);
     if (why === undefined) {
@@ -145,10 +145,9 @@ class LocalPathProvisioner {
   }
 
   #whyNot({ spec }: PersistentVolumeClaim, node: string): string | undefined {
-    if (spec.volumeMode === 'Block') return 'volumes on a local path are directories, not block devices';
+    if (spec.volumeMode === 'Block') return 'local-path volumes do not support volumeMode Block';
     if (spec.selector) return 'claim.Spec.Selector is not supported';
-    if (spec.dataSource ?? spec.dataSourceRef)
-      return 'volumes on a local path begin empty: dataSource is not supported';
+    if (spec.dataSource ?? spec.dataSourceRef) return 'local-path volumes do not support dataSource';
     return this.#nodes.store.get('', node) ? undefined : `node ${quote(node)} not found`;
   }
 
@@ -202,10 +201,10 @@ class LocalPathProvisioner {
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
-    await this.#letGo(volume);
+    await this.#removeFinalizer(volume);
   }
 
-  async #letGo({ metadata }: PersistentVolume): Promise<void> {
+  async #removeFinalizer({ metadata }: PersistentVolume): Promise<void> {
     const fresh = await this.#fetch(metadata.name);
     const finalizers = fresh?.metadata.finalizers?.filter((finalizer) => finalizer !== FINALIZER);
     if (!fresh || finalizers?.length === fresh.metadata.finalizers?.length) return;

@@ -30,7 +30,7 @@ export type Step =
 /** What brings a volume nearer to what its claim, or the absence of one, asks for. */
 export function nextStep({ name, claim, volume, order }: VolumeState): Step {
   if (volume) {
-    if (isOver(volume)) {
+    if (shouldReclaim(volume)) {
       if (order?.value === 'deleted') return 'delete volume';
       return order?.value === 'delete' ? 'wait' : 'delete directory';
     }
@@ -57,7 +57,7 @@ function nodeFor({ metadata, spec }: PersistentVolumeClaim): string | undefined 
 }
 
 /** Nobody has a volume any more, and its data is to go with it. */
-function isOver({ metadata, spec, status }: PersistentVolume): boolean {
+function shouldReclaim({ metadata, spec, status }: PersistentVolume): boolean {
   if (spec.persistentVolumeReclaimPolicy !== 'Delete') return false;
   return status.phase === 'Released' || (metadata.deletionTimestamp !== undefined && status.phase !== 'Bound');
 }

@@ -3,7 +3,7 @@ import type { GroupResource } from '../../api/resource.ts';
 import { formatTime } from '../../schema/time.ts';
 
 /** What a pass over a namespace's content left behind. */
-export interface Remains {
+export interface RemainingContent {
   readonly resources: readonly { readonly resource: GroupResource; readonly count: number }[];
   /** How many objects wait for each finalizer. */
   readonly finalizers: ReadonlyMap<string, number>;
@@ -38,7 +38,7 @@ const types = {
 /** The conditions of a namespace that is being deleted; the given array itself when they say so already. */
 export function deletionConditions(
   conditions: readonly NamespaceCondition[],
-  remains: Remains,
+  remains: RemainingContent,
   now: number,
 ): readonly NamespaceCondition[] {
   const findings = failures(remains);
@@ -60,7 +60,12 @@ export function deletionConditions(
   return changed ? result : conditions;
 }
 
-function failures({ resources, finalizers, errors, undiscovered }: Remains): Readonly<Record<string, Finding>> {
+function failures({
+  resources,
+  finalizers,
+  errors,
+  undiscovered,
+}: RemainingContent): Readonly<Record<string, Finding>> {
   const list = (texts: readonly string[]) => [...texts].sort().join(', ');
   const left = resources.map(
     ({ resource, count }) => `${resource.resource}.${resource.group} has ${count} resource instances`,

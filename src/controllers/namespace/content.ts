@@ -6,8 +6,8 @@ import type { Client } from '../../client/client.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ExtensionResources } from '../shared/extensions.ts';
 import type { CatalogEntry } from '../shared/resource-catalog.ts';
-import type { Remains } from './conditions.ts';
-import { type Content, extensionContent } from './extension-client.ts';
+import type { RemainingContent } from './conditions.ts';
+import { type ContentClient, extensionContent } from './extension-client.ts';
 
 /** How long to give finalizers, of which nobody says how long they take. */
 const FINALIZER_SECONDS = 15;
@@ -22,7 +22,7 @@ export interface PassOptions {
   readonly extensions?: ExtensionResources | undefined;
 }
 
-export interface PassResult extends Remains {
+export interface PassResult extends RemainingContent {
   /** Seconds until what remains should be gone; 0 when nothing remains. */
   readonly estimate: number;
 }
@@ -35,7 +35,7 @@ export async function deleteContent(options: PassOptions): Promise<PassResult> {
   let estimate = 0;
 
   const { extensions } = options;
-  const empty = async (resource: Resource, content: Content): Promise<void> => {
+  const empty = async (resource: Resource, content: ContentClient): Promise<void> => {
     try {
       const left = await deleteAll(options, resource, content);
       if (left.items.length === 0) return;
@@ -73,7 +73,7 @@ type Resource = Omit<CatalogEntry, 'custom'>;
 
 const isDeletable = ({ namespaced, verbs }: Resource): boolean => namespaced && verbs.includes('delete');
 
-function ownContent(client: Client, type: CatalogEntry): Content {
+function ownContent(client: Client, type: CatalogEntry): ContentClient {
   const resource = client.resource(type);
   const background = { propagationPolicy: 'Background' } as const;
   return {
@@ -88,7 +88,7 @@ function ownContent(client: Client, type: CatalogEntry): Content {
 
 const isPods = ({ group, resource }: Resource): boolean => group === '' && resource === 'pods';
 
-interface Left {
+interface Remaining {
   readonly items: readonly KubeObject[];
   readonly estimate: number;
 }
@@ -96,8 +96,8 @@ interface Left {
 async function deleteAll(
   { client, namespace, deletedAt, now }: PassOptions,
   type: Resource,
-  content: Content,
-): Promise<Left> {
+  content: ContentClient,
+): Promise<Remaining> {
   try {
     const items = await content.list(namespace);
     if (items.length === 0) return { items, estimate: 0 };

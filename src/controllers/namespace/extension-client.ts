@@ -6,7 +6,7 @@ import type { CatalogEntry } from '../shared/resource-catalog.ts';
 const SERVICE_ACCOUNT = 'namespace-controller';
 
 /** What emptying a namespace needs of a resource, be it this server's own or another's. */
-export interface Content {
+export interface ContentClient {
   list(namespace: string): Promise<readonly KubeObject[]>;
   deleteCollection(namespace: string): Promise<void>;
   delete(namespace: string, name: string): Promise<void>;
@@ -16,7 +16,7 @@ export interface Content {
 export function extensionContent(
   extensions: ExtensionResources,
   { group, version, resource }: Pick<CatalogEntry, 'group' | 'version' | 'resource'>,
-): Content {
+): ContentClient {
   const path = (namespace: string) => `/apis/${group}/${version}/namespaces/${namespace}/${resource}`;
   const remove = async (at: string): Promise<void> => {
     await extensions.ask(SERVICE_ACCOUNT, 'DELETE', `${at}?propagationPolicy=Background`);
@@ -38,7 +38,7 @@ function listOf(value: unknown): { readonly items: readonly KubeObject[] } {
   const items = typeof value === 'object' && value !== null && 'items' in value ? value.items : undefined;
   if (items === null || items === undefined) return { items: [] };
   if (!Array.isArray(items) || !items.every((item) => typeof item?.metadata?.name === 'string')) {
-    throw new Error('the extension API server answered with what is no list');
+    throw new Error('the extension API server returned an invalid list');
   }
   return { items };
 }

@@ -82,11 +82,11 @@ export function startNamespaceController(context: ControllerContext): Controller
     workers: WORKERS,
     waitFor: [spaces, allPods, catalog],
     observe: (queue) => {
-      const look = ({ metadata }: Namespace) => {
+      const enqueue = ({ metadata }: Namespace) => {
         if (metadata.deletionTimestamp) queue.add(metadata.name);
       };
       return [
-        spaces.addHandler({ onAdd: look, onUpdate: (_, namespace) => look(namespace) }),
+        spaces.addHandler({ onAdd: enqueue, onUpdate: (_, namespace) => enqueue(namespace) }),
         allPods.addHandler({
           onDelete: ({ metadata: { namespace = '' } }) => {
             const space = spaces.store.get('', namespace);

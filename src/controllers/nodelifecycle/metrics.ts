@@ -8,7 +8,7 @@ export class NodeMetrics {
   constructor(registry: Registry, zones: Zones) {
     this.#evictions = registry.counter(
       'node_collector_evictions_total',
-      '[STABLE] Nodes whose pods were told to leave, since the controller started.',
+      '[STABLE] Number of node evictions since the controller started.',
     );
     registry.add(collectZones(zones));
   }
@@ -22,7 +22,7 @@ const collectZones = (zones: Zones): Family => ({
   render(lines) {
     const gauge = (name: string, help: string) => new Values('gauge', `node_collector_${name}`, `[ALPHA] ${help}`);
     const size = gauge('zone_size', 'Registered nodes, by zone.');
-    const health = gauge('zone_health', 'Which part of the nodes is healthy, in percent, by zone.');
+    const health = gauge('zone_health', 'Percentage of healthy nodes, by zone.');
     const unhealthy = gauge('unhealthy_nodes_in_zone', 'Nodes that are not ready, by zone.');
     for (const { name, ready, notReady } of zones.list()) {
       const zone = labelText({ zone: name });

@@ -5,14 +5,14 @@ import {
   betaLabels,
   evictingTaint,
   isEvicting,
-  isReady,
+  isNodeReady,
   readyCondition,
   taintsOf,
   unknownConditions,
 } from '../../api/node-conditions.ts';
 import { isPodReady } from '../../api/pod-status.ts';
 import type { Informer } from '../../client/informer.ts';
-import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
@@ -53,7 +53,7 @@ class NodeLifecycleController {
   readonly #zones = new Zones();
   readonly #metrics: NodeMetrics | undefined;
   /** When each node was last heard of, on this side's clock. */
-  readonly #heard = new Map<string, number>();
+  readonly #heartbeats = new Map<string, number>();
 
   constructor(context: ControllerContext) {
     this.#context = context;
@@ -67,7 +67,7 @@ class NodeLifecycleController {
   observe(queue: WorkQueue): (() => void)[] {
     const { clock } = this.#context;
     const renewed = ({ metadata: { name } }: Lease) => {
-      if (this.#heard.has(name)) this.#heard.set(name, clock.now());
+      if (this.#heartbeats.has(name)) this.#heartbeats.set(name, clock.now());
     };
     const placed = (pod: Pod) => {
       if (!pod.spec.nodeName || !isPodReady(pod)) return;
@@ -78,8 +78,8 @@ class NodeLifecycleController {
       this.nodes.addHandler({
         onAdd: (node) => {
           const { name } = node.metadata;
-          this.#heard.set(name, readyCondition(node) ? clock.now() : timeToMs(node.metadata.creationTimestamp));
-          this.#say(node, 'RegisteredNode', `Node ${name} event: Registered Node ${name} in Controller`);
+          this.#heartbeats.set(name, readyCondition(node) ? clock.now() : timeToMs(node.metadata.creationTimestamp));
+          this.#recordEvent(node, 'RegisteredNode', `Node ${name} event: Registered Node ${name} in Controller`);
           this.#count(node, false, queue);
           queue.add(name);
         },
@@ -87,14 +87,14 @@ class NodeLifecycleController {
           const { name } = node.metadata;
           const ready = readyCondition(node);
           const heartbeat = ready && ready.lastHeartbeatTime !== readyCondition(before)?.lastHeartbeatTime;
-          if (heartbeat) this.#heard.set(name, clock.now());
+          if (heartbeat) this.#heartbeats.set(name, clock.now());
           this.#count(node, false, queue);
           queue.add(name);
         },
         onDelete: (node) => {
           const { name } = node.metadata;
-          this.#heard.delete(name);
-          this.#say(node, 'RemovingNode', `Node ${name} event: Removing Node ${name} from Controller`);
+          this.#heartbeats.delete(name);
+          this.#recordEvent(node, 'RemovingNode', `Node ${name} event: Removing Node ${name} from Controller`);
           this.#count(node, true, queue);
         },
       }),
@@ -110,13 +110,13 @@ class NodeLifecycleController {
 
   async reconcile(name: string, queue: WorkQueue): Promise<void> {
     const node = this.nodes.store.get('', name);
-    const heard = this.#heard.get(name);
+    const heard = this.#heartbeats.get(name);
     if (!node || heard === undefined) return;
     const ready = readyCondition(node);
     if (ready?.status !== 'Unknown') {
       const left = heard + (ready ? GRACE_MS : STARTUP_GRACE_MS) - this.#context.clock.now();
       if (left < 0) {
-        await this.#lose(node);
+        await this.#markUnreachable(node);
         return; // The informer brings the node back with what it asks for now.
       }
       queue.addAfter(name, left + 1);
@@ -126,12 +126,12 @@ class NodeLifecycleController {
   }
 
   /** Nobody has heard of the node for too long. */
-  async #lose(node: Node): Promise<void> {
+  async #markUnreachable(node: Node): Promise<void> {
     const { client, clock } = this.#context;
     const conditions = unknownConditions(node, clock.now());
     await client.resource(nodes).updateStatus({ ...node, status: { ...node.status, conditions } });
-    if (isReady(node)) {
-      this.#say(node, 'NodeNotReady', `Node ${node.metadata.name} status is now: NodeNotReady`);
+    if (isNodeReady(node)) {
+      this.#recordEvent(node, 'NodeNotReady', `Node ${node.metadata.name} status is now: NodeNotReady`);
     }
   }
 
@@ -176,7 +176,7 @@ class NodeLifecycleController {
     const lastTransitionTime = formatTime(clock.now());
     const body = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime }] } };
     await allSettled(
-      podsOn(this.pods, node)
+      podsOnNode(this.pods, node)
         .filter(isPodReady)
         .map(async (pod) => {
           const { namespace = '', name, uid } = pod.metadata;
@@ -205,12 +205,12 @@ class NodeLifecycleController {
     // Those that were cut off together get their time to report again.
     if (disrupted && !this.#zones.allDisrupted) {
       const now = this.#context.clock.now();
-      for (const name of this.#heard.keys()) this.#heard.set(name, now);
+      for (const name of this.#heartbeats.keys()) this.#heartbeats.set(name, now);
     }
-    for (const other of this.nodes.store.list()) if (!isReady(other)) queue.add(other.metadata.name);
+    for (const other of this.nodes.store.list()) if (!isNodeReady(other)) queue.add(other.metadata.name);
   }
 
-  #say({ metadata: { name, uid } }: Node, reason: string, message: string): void {
+  #recordEvent({ metadata: { name, uid } }: Node, reason: string, message: string): void {
     this.#recorder.event({ apiVersion: 'v1', kind: 'Node', name, uid }, 'Normal', reason, message);
   }
 }

@@ -1,5 +1,5 @@
 import type { Node } from '../../api/core/v1.gen.ts';
-import { isReady } from '../../api/node-conditions.ts';
+import { isNodeReady } from '../../api/node-conditions.ts';
 
 /** A second, as --node-eviction-rate. */
 const RATE = 0.1;
@@ -34,7 +34,7 @@ export class Zones {
     const before = this.#states(key);
     this.#remove(node.metadata.name);
     if (node.metadata.labels?.['node.kubernetes.io/exclude-disruption'] === undefined) {
-      const ready = isReady(node);
+      const ready = isNodeReady(node);
       const zone = this.#zones.get(key) ?? { ready: 0, notReady: 0, nextEviction: 0 };
       this.#zones.set(key, zone);
       zone[ready ? 'ready' : 'notReady']++;

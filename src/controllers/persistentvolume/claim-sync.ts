@@ -7,7 +7,7 @@ import { findVolume, isReservedFor, volumeAnnotations, volumeMismatch } from '..
 import { isPodTerminal } from '../../api/pod-status.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
-import { candidatesFor } from '../../client/volume-index.ts';
+import { candidateVolumes } from '../../client/volume-index.ts';
 import { quote } from '../../schema/quote.ts';
 import { podsUsing } from '../shared/pods-by-claim.ts';
 import type { BinderContext } from './binder-context.ts';
@@ -44,7 +44,7 @@ export class ClaimSync {
     const className = storageClassOf(claim) ?? '';
     const storageClass = classes.store.get('', className);
     const delayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
-    const volume = findVolume(claim, candidatesFor(bindings.volumes, claim), { reservedOnly: delayed });
+    const volume = findVolume(claim, candidateVolumes(bindings.volumes, claim), { reservedOnly: delayed });
     if (volume) {
       await bindings.bind(volume, claim);
       return false;
@@ -56,7 +56,7 @@ export class ClaimSync {
         return true;
       }
     }
-    if (delayed && !hasAnnotation(claim, volumeAnnotations.selectedNode)) this.#tellWhoIsAwaited(claim);
+    if (delayed && !hasAnnotation(claim, volumeAnnotations.selectedNode)) this.#recordWaiting(claim);
     else if (className !== '') return await this.#provision(claim, className, storageClass);
     else {
       const message = 'no persistent volumes available for this claim and no storage class is set';
@@ -66,7 +66,7 @@ export class ClaimSync {
     return true;
   }
 
-  #tellWhoIsAwaited(claim: PersistentVolumeClaim): void {
+  #recordWaiting(claim: PersistentVolumeClaim): void {
     const { pods, recorder } = this.#context;
     const { namespace = '', name } = claim.metadata;
     const waiting = podsUsing(pods, namespace, name).filter((pod) => !pod.spec.nodeName && !isPodTerminal(pod));
@@ -134,7 +134,7 @@ export class ClaimSync {
     const { bindings } = this.#context;
     const { volumeName } = claim.spec;
     if (!volumeName) {
-      await this.#lose(
+      await this.#markLost(
         claim,
         'ClaimLost',
         'Bound claim has lost reference to PersistentVolume. Data on the volume is lost!',
@@ -147,15 +147,19 @@ export class ClaimSync {
     // A claim is lost for good, so that what the informer shows late must not lose one.
     if (!volume || !isIts(volume)) volume = await this.#fetch(volumeName);
     if (!volume) {
-      await this.#lose(claim, 'ClaimLost', 'Bound claim has lost its PersistentVolume. Data on the volume is lost!');
+      await this.#markLost(
+        claim,
+        'ClaimLost',
+        'Bound claim has lost its PersistentVolume. Data on the volume is lost!',
+      );
     } else if (isIts(volume)) await bindings.bind(volume, claim);
     else {
       const message = 'Two claims are bound to the same volume, this one is bound incorrectly';
-      await this.#lose(claim, 'ClaimMisbound', message);
+      await this.#markLost(claim, 'ClaimMisbound', message);
     }
   }
 
-  async #lose(claim: PersistentVolumeClaim, reason: string, message: string): Promise<void> {
+  async #markLost(claim: PersistentVolumeClaim, reason: string, message: string): Promise<void> {
     if (claim.status.phase === 'Lost') return;
     await this.#context.bindings.setClaimPhase(claim, 'Lost');
     this.#context.recorder.event(claim, 'Warning', reason, message);

@@ -8,11 +8,11 @@ export function collectVolumes(claims: Lister<PersistentVolumeClaim>, volumes: L
   return {
     render(lines) {
       const gauge = (name: string, help: string) => new Values('gauge', `pv_collector_${name}`, `[ALPHA] ${help}`);
-      const total = gauge('total_pv_count', 'Volumes, by what provides them.');
-      const boundVolumes = gauge('bound_pv_count', 'Volumes with a claim.');
-      const freeVolumes = gauge('unbound_pv_count', 'Volumes without a claim.');
-      const boundClaims = gauge('bound_pvc_count', 'Claims with a volume.');
-      const openClaims = gauge('unbound_pvc_count', 'Claims without a volume.');
+      const total = gauge('total_pv_count', 'Number of PersistentVolumes, by plugin.');
+      const boundVolumes = gauge('bound_pv_count', 'Number of bound PersistentVolumes.');
+      const freeVolumes = gauge('unbound_pv_count', 'Number of unbound PersistentVolumes.');
+      const boundClaims = gauge('bound_pvc_count', 'Number of bound PersistentVolumeClaims.');
+      const openClaims = gauge('unbound_pvc_count', 'Number of unbound PersistentVolumeClaims.');
       for (const volume of volumes.list()) {
         total.add(labelText({ plugin_name: pluginOf(volume), volume_mode: volume.spec.volumeMode ?? 'Filesystem' }));
         const labels = labelText({ storage_class: storageClassOf(volume) ?? '' });

@@ -13,7 +13,7 @@ import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
-import { indexByUse, reservedVolumes } from '../../client/volume-index.ts';
+import { indexVolumes, reservedVolumes } from '../../client/volume-index.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { indexByClaim } from '../shared/pods-by-claim.ts';
@@ -28,7 +28,7 @@ import { VolumeSync } from './volume-sync.ts';
 /** Claims that have never been bound, by the volume they name or else by their class. */
 const UNBOUND = 'unbound';
 /** Events are forgotten after an hour; people ask later than that why a claim waits. */
-const TELL_AGAIN_MS = 30 * 60_000;
+const EVENT_REPEAT_MS = 30 * 60_000;
 const RETRY_MS = 15_000;
 
 /**
@@ -38,7 +38,7 @@ const RETRY_MS = 15_000;
 export function startPersistentVolumeBinder(context: ControllerContext): ControllerHandle {
   const { informers, client } = context;
   const claims = informers.informer(persistentvolumeclaims).addIndex(UNBOUND, whatItWaitsFor);
-  const volumes = indexByUse(informers.informer(persistentvolumes));
+  const volumes = indexVolumes(informers.informer(persistentvolumes));
   const classes = informers.informer(storageclasses);
   const allPods = indexByClaim(informers.informer(pods));
   context.metrics?.add(collectVolumes(claims.store, volumes.store));
@@ -123,7 +123,7 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
         return;
       }
       const claim = bindings.claims.get(namespace, name);
-      if (claim && (await claimSync.sync(claim))) queue.addAfter(key, TELL_AGAIN_MS);
+      if (claim && (await claimSync.sync(claim))) queue.addAfter(key, EVENT_REPEAT_MS);
     },
   });
   return {

@@ -20,26 +20,29 @@ export class AutoscalerMetrics {
   readonly #desired: Values;
 
   constructor(registry: Registry) {
-    this.#looks = registry.counter(`${PREFIX}reconciliations_total`, '[BETA] Looks at autoscalers.');
+    this.#looks = registry.counter(`${PREFIX}reconciliations_total`, '[BETA] Number of HPA reconciliations.');
     this.#looksTook = registry.histogram(
       `${PREFIX}reconciliation_duration_seconds`,
-      '[BETA] Seconds that a look at an autoscaler took.',
+      '[BETA] Duration of HPA reconciliations in seconds.',
       bounds,
     );
-    this.#computations = registry.counter(`${PREFIX}metric_computation_total`, '[BETA] Metrics that were looked at.');
+    this.#computations = registry.counter(`${PREFIX}metric_computation_total`, '[BETA] Number of metric computations.');
     this.#computationsTook = registry.histogram(
       `${PREFIX}metric_computation_duration_seconds`,
-      '[BETA] Seconds that a look at a metric took.',
+      '[BETA] Duration of metric computations in seconds.',
       bounds,
     );
     this.#autoscalers = registry.gauge(
       `${PREFIX}num_horizontal_pod_autoscalers`,
-      '[ALPHA] Autoscalers that there are.',
+      '[ALPHA] Number of HorizontalPodAutoscalers.',
     );
-    this.#desired = registry.gauge(`${PREFIX}desired_replicas`, '[ALPHA] Replicas that an autoscaler wants.');
+    this.#desired = registry.gauge(
+      `${PREFIX}desired_replicas`,
+      '[ALPHA] Desired replicas of each HorizontalPodAutoscaler.',
+    );
   }
 
-  looked(outcome: Outcome, milliseconds: number): void {
+  reconciled(outcome: Outcome, milliseconds: number): void {
     const labels = labelText({ ...outcome });
     this.#looks.add(labels);
     this.#looksTook.observe(labels, milliseconds / 1000);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { HorizontalPodAutoscalerBehavior, HPAScalingPolicy } from '../../api/autoscaling/v2.gen.ts';
-import { decide, type History, newHistory, remember, rememberScaling } from './behavior.ts';
+import { applyBehavior, type History, newHistory, recordRecommendation, recordScaling } from './behavior.ts';
 
 const pods = (value: number, periodSeconds = 60): HPAScalingPolicy => ({ type: 'Pods', value, periodSeconds });
 const percent = (value: number, periodSeconds = 60): HPAScalingPolicy => ({ type: 'Percent', value, periodSeconds });
@@ -15,10 +15,10 @@ function play(
   let history: History = newHistory(from, 0);
   return wishes.map((desired, round) => {
     const now = round * 15_000;
-    const wish = { current, desired, min, max, now };
-    const { replicas, stabilized, limited, limit } = decide(wish, behavior, history);
-    history = remember(history, wish, behavior);
-    if (replicas !== current) history = rememberScaling(history, [current, replicas], behavior, now);
+    const recommendation = { current, desired, min, max, now };
+    const { replicas, stabilized, limited, limit } = applyBehavior(recommendation, behavior, history);
+    history = recordRecommendation(history, recommendation, behavior);
+    if (replicas !== current) history = recordScaling(history, [current, replicas], behavior, now);
     current = replicas;
     return [replicas, stabilized?.reason, limited ? limit.reason : undefined].filter(Boolean).join(' ');
   });
@@ -114,8 +114,13 @@ describe('with a behavior', () => {
 it('remembers no more than the rules ask for', () => {
   let history = newHistory(1, 0);
   for (let now = 0; now < 7_200_000; now += 15_000) {
-    const wish = { current: 1, desired: 2, min: 1, max: 5, now };
-    history = rememberScaling(remember(history, wish, undefined), [1, 2], { scaleUp: { policies: [pods(1)] } }, now);
+    const recommendation = { current: 1, desired: 2, min: 1, max: 5, now };
+    history = recordScaling(
+      recordRecommendation(history, recommendation, undefined),
+      [1, 2],
+      { scaleUp: { policies: [pods(1)] } },
+      now,
+    );
   }
   expect(history.recommendations).toHaveLength(21);
   expect(history.scaledUp).toHaveLength(5);

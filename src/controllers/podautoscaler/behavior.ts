@@ -50,7 +50,7 @@ export interface Decision {
   readonly limit: Reason;
 }
 
-export interface Wish {
+export interface Recommendation {
   readonly current: number;
   /** What the metrics ask for. */
   readonly desired: number;
@@ -97,10 +97,17 @@ interface Bounds {
 }
 
 /** Stabilizes the metrics' recommendation, then clamps it by the scaling rate and by the replica limits. */
-export function decide(wish: Wish, behavior: HorizontalPodAutoscalerBehavior | undefined, history: History): Decision {
-  const { current, desired, min, max } = wish;
-  const stable = stabilize(wish, behavior, history);
-  const rules = [rateBounds(wish, behavior, history), { low: min, high: max, belowLow: tooFew, aboveHigh: tooMany }];
+export function applyBehavior(
+  recommendation: Recommendation,
+  behavior: HorizontalPodAutoscalerBehavior | undefined,
+  history: History,
+): Decision {
+  const { current, desired, min, max } = recommendation;
+  const stable = stabilize(recommendation, behavior, history);
+  const rules = [
+    rateBounds(recommendation, behavior, history),
+    { low: min, high: max, belowLow: tooFew, aboveHigh: tooMany },
+  ];
   const replicas = rules.reduce((count, { low, high }) => clamp(count, low, high), stable);
   // If both rules stop at the same count, the replica limit is the one to report.
   const binding = rules.findLast(({ low, high }) => replicas === (replicas > stable ? low : high));
@@ -117,7 +124,7 @@ const clamp = (value: number, low: number, high: number): number => Math.min(Mat
 
 /** Scales up only as far as all recommendations of the scale-up window agree, and down likewise. */
 function stabilize(
-  { current, desired, now }: Wish,
+  { current, desired, now }: Recommendation,
   behavior: HorizontalPodAutoscalerBehavior | undefined,
   { recommendations }: History,
 ): number {
@@ -135,7 +142,7 @@ function stabilize(
 }
 
 function rateBounds(
-  { current, now }: Wish,
+  { current, now }: Recommendation,
   behavior: HorizontalPodAutoscalerBehavior | undefined,
   history: History,
 ): Bounds {
@@ -172,9 +179,9 @@ const changes = (events: readonly ScaleEvent[], since: number): number =>
   events.reduce((sum, { change, at }) => (at > since ? sum + change : sum), 0);
 
 /** Adds a recommendation to the history, and drops those outside all stabilization windows. */
-export function remember(
+export function recordRecommendation(
   history: History,
-  { desired, now }: Wish,
+  { desired, now }: Recommendation,
   behavior: HorizontalPodAutoscalerBehavior | undefined,
 ): History {
   const { scaleUp, scaleDown } = behavior ?? {};
@@ -187,7 +194,7 @@ export function remember(
 }
 
 /** The history after the target has been scaled. Only policies look at that. */
-export function rememberScaling(
+export function recordScaling(
   history: History,
   [from, to]: readonly [from: number, to: number],
   behavior: HorizontalPodAutoscalerBehavior | undefined,

@@ -2,19 +2,19 @@ import type { HorizontalPodAutoscalerCondition, HorizontalPodAutoscalerStatus } 
 import { formatTime } from '../../schema/time.ts';
 
 /** A status that is being worked out. */
-export type Draft = { -readonly [K in keyof HorizontalPodAutoscalerStatus]: HorizontalPodAutoscalerStatus[K] };
+export type StatusDraft = { -readonly [K in keyof HorizontalPodAutoscalerStatus]: HorizontalPodAutoscalerStatus[K] };
 
-export interface Said {
+export interface ConditionText {
   readonly reason: string;
   readonly message: string;
 }
 
 /** Sets one of the conditions; the time is when its status became another. */
 export function setCondition(
-  draft: Draft,
+  draft: StatusDraft,
   type: 'AbleToScale' | 'ScalingActive' | 'ScalingLimited',
   status: boolean,
-  { reason, message }: Said,
+  { reason, message }: ConditionText,
   now: number,
 ): void {
   const { conditions = [] } = draft;

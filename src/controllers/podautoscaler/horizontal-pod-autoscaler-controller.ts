@@ -21,11 +21,11 @@ import { ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { AutoscalerMetrics, actionOf, type Outcome } from './autoscaler-metrics.ts';
-import { decide, type History, newHistory, remember, rememberScaling } from './behavior.ts';
-import { type Draft, type Said, setCondition } from './conditions.ts';
+import { applyBehavior, type History, newHistory, recordRecommendation, recordScaling } from './behavior.ts';
+import { type ConditionText, type StatusDraft, setCondition } from './conditions.ts';
 import { evaluate, MetricError, type MetricProposal, type Target, tolerancesOf } from './metrics.ts';
 import { MetricsClient, noMatch } from './metrics-client.ts';
-import { Rounds } from './rounds.ts';
+import { ResyncQueue } from './resync-queue.ts';
 import { SelectedPods } from './selected-pods.ts';
 
 const PERIOD_MS = 15_000;
@@ -84,7 +84,7 @@ class HorizontalPodAutoscalerController {
   readonly #selected = new SelectedPods();
   /** By the autoscaler's key. */
   readonly #histories = new Map<string, History>();
-  #rounds: Rounds | undefined;
+  #rounds: ResyncQueue | undefined;
 
   constructor(context: ControllerContext, catalog: ResourceCatalog) {
     this.#context = context;
@@ -98,7 +98,7 @@ class HorizontalPodAutoscalerController {
 
   /** Changes are looked at in the next round too: what is measured does not change by them. */
   observe(queue: WorkQueue): (() => void)[] {
-    const rounds = new Rounds(this.#context.clock, PERIOD_MS, (key) => queue.add(key));
+    const rounds = new ResyncQueue(this.#context.clock, PERIOD_MS, (key) => queue.add(key));
     this.#rounds = rounds;
     return [
       this.autoscalers.addHandler({
@@ -128,29 +128,33 @@ class HorizontalPodAutoscalerController {
     const autoscaler = this.autoscalers.store.get(namespace, name);
     if (!autoscaler) return;
     const started = this.#context.clock.now();
-    const draft: Draft = { ...autoscaler.status };
+    const draft: StatusDraft = { ...autoscaler.status };
     let outcome: Outcome = { action: 'none', error: 'none' };
     try {
-      const action = await this.#look(key, autoscaler, draft);
+      const action = await this.#reconcileScale(key, autoscaler, draft);
       outcome = { action, error: 'none' };
     } catch (error) {
       outcome = { action: 'none', error: error instanceof Failure ? error.kind : 'internal' };
-      this.#context.log.debug({ err: error, key }, 'an autoscaler cannot scale');
+      this.#context.log.debug({ err: error, key }, 'failed to reconcile HorizontalPodAutoscaler');
     }
     await this.#write(autoscaler, draft);
-    this.#metrics?.looked(outcome, this.#context.clock.now() - started);
+    this.#metrics?.reconciled(outcome, this.#context.clock.now() - started);
     if (this.autoscalers.store.get(namespace, name)) this.#rounds?.add(key);
   }
 
   /** Does what is to be done, and notes in `draft` what comes of it. Rejects where that ends early. */
-  async #look(key: string, autoscaler: HorizontalPodAutoscaler, draft: Draft): Promise<Outcome['action']> {
+  async #reconcileScale(
+    key: string,
+    autoscaler: HorizontalPodAutoscaler,
+    draft: StatusDraft,
+  ): Promise<Outcome['action']> {
     const { clock } = this.#context;
     const { spec, metadata } = autoscaler;
     const { minReplicas: min = 1, maxReplicas: max, behavior } = spec;
-    const say = (...[type, status, said]: [Parameters<typeof setCondition>[1], boolean, Said]) =>
-      setCondition(draft, type, status, said, clock.now());
+    const setStatus = (...[type, status, text]: [Parameters<typeof setCondition>[1], boolean, ConditionText]) =>
+      setCondition(draft, type, status, text, clock.now());
 
-    const found = await this.#find(autoscaler, say);
+    const found = await this.#find(autoscaler, setStatus);
     const current = found.scale.spec?.replicas ?? 0;
     const history = this.#histories.get(key) ?? newHistory(current, clock.now());
     this.#histories.set(key, history);
@@ -159,7 +163,7 @@ class HorizontalPodAutoscalerController {
     draft.currentReplicas = current;
     draft.currentMetrics = undefined;
     if (current === 0) {
-      say('ScalingActive', false, {
+      setStatus('ScalingActive', false, {
         reason: 'ScalingDisabled',
         message: 'scaling is disabled since the replica count of the target is zero',
       });
@@ -170,20 +174,20 @@ class HorizontalPodAutoscalerController {
       desired = min;
       why = 'Current number of replicas below Spec.MinReplicas';
     } else {
-      const proposal = await this.#measure(key, autoscaler, found.scale, draft, say);
-      const wish = { current, desired: proposal.replicas, min, max, now: clock.now() };
-      if (wish.desired > current) why = `${proposal.name} above target`;
-      if (wish.desired < current) why = 'All metrics below target';
-      const { replicas, stabilized, limited, limit } = decide(wish, behavior, history);
-      this.#histories.set(key, remember(history, wish, behavior));
+      const proposal = await this.#measure(key, autoscaler, found.scale, draft, setStatus);
+      const recommendation = { current, desired: proposal.replicas, min, max, now: clock.now() };
+      if (recommendation.desired > current) why = `${proposal.name} above target`;
+      if (recommendation.desired < current) why = 'All metrics below target';
+      const { replicas, stabilized, limited, limit } = applyBehavior(recommendation, behavior, history);
+      this.#histories.set(key, recordRecommendation(history, recommendation, behavior));
       const ready = { reason: 'ReadyForNewScale', message: 'recommended size matches current size' };
-      say('AbleToScale', true, stabilized ?? ready);
-      say('ScalingLimited', limited, limit);
+      setStatus('AbleToScale', true, stabilized ?? ready);
+      setStatus('ScalingLimited', limited, limit);
       desired = replicas;
     }
     if (desired !== current) {
-      await this.#rescale(autoscaler, found, desired, why, say);
-      const scaled = rememberScaling(this.#histories.get(key) ?? history, [current, desired], behavior, clock.now());
+      await this.#rescale(autoscaler, found, desired, why, setStatus);
+      const scaled = recordScaling(this.#histories.get(key) ?? history, [current, desired], behavior, clock.now());
       this.#histories.set(key, scaled);
       draft.lastScaleTime = formatTime(clock.now());
     }
@@ -192,11 +196,11 @@ class HorizontalPodAutoscalerController {
     return actionOf(current, desired);
   }
 
-  async #find(autoscaler: HorizontalPodAutoscaler, say: Say): Promise<Found> {
+  async #find(autoscaler: HorizontalPodAutoscaler, setStatus: SetCondition): Promise<Found> {
     const { apiVersion = '', kind, name } = autoscaler.spec.scaleTargetRef;
     const fail = (message: string, what: Failure['kind'] = 'internal'): never => {
       this.#recorder.event(autoscaler, 'Warning', 'FailedGetScale', message);
-      say('AbleToScale', false, {
+      setStatus('AbleToScale', false, {
         reason: 'FailedGetScale',
         message: `the HPA controller was unable to get the target's current scale: ${message}`,
       });
@@ -210,7 +214,7 @@ class HorizontalPodAutoscalerController {
     const scale = await resource
       .getSubresource<Scale>(autoscaler.metadata.namespace ?? '', name, 'scale')
       .catch((error: unknown) => fail(messageOf(error)));
-    say('AbleToScale', true, {
+    setStatus('AbleToScale', true, {
       reason: 'SucceededGetScale',
       message: "the HPA controller was able to get the target's current scale",
     });
@@ -222,19 +226,24 @@ class HorizontalPodAutoscalerController {
     key: string,
     autoscaler: HorizontalPodAutoscaler,
     scale: Scale,
-    draft: Draft,
-    say: Say,
+    draft: StatusDraft,
+    setStatus: SetCondition,
   ): Promise<MetricProposal> {
     try {
-      const target = this.#targetOf(key, autoscaler, scale, say);
-      return await this.#compare(autoscaler, target, draft, say);
+      const target = this.#targetOf(key, autoscaler, scale, setStatus);
+      return await this.#compare(autoscaler, target, draft, setStatus);
     } catch (error) {
       this.#recorder.event(autoscaler, 'Warning', 'FailedComputeMetricsReplicas', messageOf(error));
       throw error;
     }
   }
 
-  async #compare(autoscaler: HorizontalPodAutoscaler, target: Target, draft: Draft, say: Say): Promise<MetricProposal> {
+  async #compare(
+    autoscaler: HorizontalPodAutoscaler,
+    target: Target,
+    draft: StatusDraft,
+    setStatus: SetCondition,
+  ): Promise<MetricProposal> {
     const { clock } = this.#context;
     const { metrics = [] } = autoscaler.spec;
     const situation = { target, tolerances: tolerancesOf(autoscaler), client: this.#client, now: clock.now() };
@@ -263,12 +272,15 @@ class HorizontalPodAutoscalerController {
     // What cannot be measured might need the replicas that there are.
     if (!most || (first && most.replicas < target.specReplicas)) {
       const { reason = '', told = '', message = '' } = first ?? {};
-      say('ScalingActive', false, { reason, message: `the HPA was unable to compute the replica count: ${told}` });
+      setStatus('ScalingActive', false, {
+        reason,
+        message: `the HPA was unable to compute the replica count: ${told}`,
+      });
       throw new Failure(
         `invalid metrics (${errors.length} invalid out of ${metrics.length}), first error is: ${message}`,
       );
     }
-    say('ScalingActive', true, {
+    setStatus('ScalingActive', true, {
       reason: 'ValidMetricFound',
       message: `the HPA was able to successfully calculate a replica count from ${most.name}`,
     });
@@ -276,11 +288,16 @@ class HorizontalPodAutoscalerController {
   }
 
   /** The pods that the target's scale selects; no other autoscaler may have a say in them. */
-  #targetOf(key: string, autoscaler: HorizontalPodAutoscaler, { spec, status }: Scale, say: Say): Target {
+  #targetOf(
+    key: string,
+    autoscaler: HorizontalPodAutoscaler,
+    { spec, status }: Scale,
+    setStatus: SetCondition,
+  ): Target {
     const { namespace = '' } = autoscaler.metadata;
     const fail = (reason: string, message: string, told = message): never => {
       this.#recorder.event(autoscaler, 'Warning', reason, message);
-      say('ScalingActive', false, {
+      setStatus('ScalingActive', false, {
         reason: reason === 'SelectorRequired' ? 'InvalidSelector' : reason,
         message: told,
       });
@@ -318,7 +335,7 @@ class HorizontalPodAutoscalerController {
     { type, scale }: Found,
     replicas: number,
     why: string,
-    say: Say,
+    setStatus: SetCondition,
   ): Promise<void> {
     const { namespace = '' } = autoscaler.metadata;
     const { name } = autoscaler.spec.scaleTargetRef;
@@ -338,20 +355,20 @@ class HorizontalPodAutoscalerController {
       const message = messageOf(error);
       const told = `New size: ${replicas}; reason: ${why}; error: ${message}`;
       this.#recorder.event(autoscaler, 'Warning', 'FailedRescale', told);
-      say('AbleToScale', false, {
+      setStatus('AbleToScale', false, {
         reason: 'FailedUpdateScale',
         message: `the HPA controller was unable to update the target scale: ${message}`,
       });
       throw new Failure(message);
     }
-    say('AbleToScale', true, {
+    setStatus('AbleToScale', true, {
       reason: 'SucceededRescale',
       message: `the HPA controller was able to update the target scale to ${replicas}`,
     });
     this.#recorder.event(autoscaler, 'Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${why}`);
   }
 
-  async #write(autoscaler: HorizontalPodAutoscaler, status: Draft): Promise<void> {
+  async #write(autoscaler: HorizontalPodAutoscaler, status: StatusDraft): Promise<void> {
     if (deepEqual(full(autoscaler.status), full(status))) return;
     const { client } = this.#context;
     try {
@@ -362,7 +379,7 @@ class HorizontalPodAutoscalerController {
   }
 }
 
-type Say = (type: Parameters<typeof setCondition>[1], status: boolean, said: Said) => void;
+type SetCondition = (type: Parameters<typeof setCondition>[1], status: boolean, text: ConditionText) => void;
 
 /** Zeros and empty lists are absent on the way back from the server. */
 const full = (status: HorizontalPodAutoscalerStatus) => ({

@@ -172,7 +172,7 @@ async function from<T>(api: 'resource' | 'custom' | 'external', asked: Promise<r
 /** The items of a list that another server has made. */
 function itemsOf<T>(list: unknown, isItem: (item: unknown) => item is T): readonly T[] {
   const items = isRecord(list) ? (list.items ?? []) : undefined;
-  if (!Array.isArray(items) || !items.every(isItem)) throw new Error('the answer is no list of metrics');
+  if (!Array.isArray(items) || !items.every(isItem)) throw new Error('the response is not a metric list');
   return items;
 }
 

@@ -19,6 +19,7 @@ import { formatQuantity, quantityMilliValue, quantityNumber } from '../../schema
 import { messageOf } from '../../utils/message-of.ts';
 import type { MetricsClient } from './metrics-client.ts';
 import {
+  averageValueRatio,
   type Measured,
   type Proposal,
   replicasForAverage,
@@ -26,8 +27,7 @@ import {
   replicasForValue,
   type Samples,
   type Tolerances,
-  usageGauge,
-  utilizationGauge,
+  utilizationRatio,
 } from './replicas.ts';
 
 /** Without a tolerance of its own an autoscaler leaves a tenth more or less alone. */
@@ -74,7 +74,7 @@ export function tolerancesOf({ spec }: HorizontalPodAutoscaler): Tolerances {
 }
 
 /** What is known when a metric is looked at. */
-export interface Situation {
+export interface MetricContext {
   readonly target: Target;
   readonly tolerances: Tolerances;
   readonly client: MetricsClient;
@@ -83,7 +83,7 @@ export interface Situation {
 }
 
 /** Rejects with a MetricError. */
-export async function evaluate(metric: MetricSpec, situation: Situation): Promise<MetricProposal> {
+export async function evaluate(metric: MetricSpec, situation: MetricContext): Promise<MetricProposal> {
   const { type, resource, containerResource, pods, object, external } = metric;
   if (type === 'Resource' && resource) return ofResource(resource, situation);
   if (type === 'ContainerResource' && containerResource) return ofContainer(containerResource, situation);
@@ -94,7 +94,7 @@ export async function evaluate(metric: MetricSpec, situation: Situation): Promis
   throw new MetricError('InvalidMetricSourceType', told, told);
 }
 
-async function ofResource({ name, target }: ResourceMetricSource, situation: Situation): Promise<MetricProposal> {
+async function ofResource({ name, target }: ResourceMetricSource, situation: MetricContext): Promise<MetricProposal> {
   const proposal = await fromUsage(name, target, undefined, situation).catch(
     failed('FailedGetResourceMetric', (told) => `failed to get ${name} resource metric value: ${told}`),
   );
@@ -107,7 +107,7 @@ async function ofResource({ name, target }: ResourceMetricSource, situation: Sit
 
 async function ofContainer(
   { name, container, target }: ContainerResourceMetricSource,
-  situation: Situation,
+  situation: MetricContext,
 ): Promise<MetricProposal> {
   const proposal = await fromUsage(name, target, container, situation).catch(
     failed('FailedGetContainerResourceMetric', (told) => `failed to get ${container} container metric value: ${told}`),
@@ -128,7 +128,7 @@ async function fromUsage(
   resource: string,
   { averageValue, averageUtilization }: MetricTarget,
   container: string | undefined,
-  situation: Situation,
+  situation: MetricContext,
 ): Promise<Proposal> {
   const { namespace, selector, pods } = situation.target;
   if (averageValue === undefined && averageUtilization === undefined) {
@@ -142,8 +142,8 @@ async function fromUsage(
       .catch(because(`unable to get metrics for resource ${resource}`));
     return replicasForPods(measured(samples, situation, resource === 'cpu'), () =>
       averageValue === undefined
-        ? utilizationGauge(averageUtilization ?? 0, pods, resource, container)
-        : usageGauge(quantityMilliValue(averageValue)),
+        ? utilizationRatio(averageUtilization ?? 0, pods, resource, container)
+        : averageValueRatio(quantityMilliValue(averageValue)),
     );
   } catch (error) {
     const what = averageValue === undefined ? 'utilization' : 'usage';
@@ -151,13 +151,13 @@ async function fromUsage(
   }
 }
 
-async function ofPods({ metric, target }: PodsMetricSource, situation: Situation): Promise<MetricProposal> {
+async function ofPods({ metric, target }: PodsMetricSource, situation: MetricContext): Promise<MetricProposal> {
   const { namespace, selector } = situation.target;
   const propose = async () => {
     const samples = await situation.client
       .pods(metric.name, namespace, selector, selectorOf(metric))
       .catch(because(`unable to get metric ${metric.name}`));
-    const gauge = () => usageGauge(quantityMilliValue(target.averageValue ?? '0'));
+    const gauge = () => averageValueRatio(quantityMilliValue(target.averageValue ?? '0'));
     return replicasForPods(measured(samples, situation, false), gauge);
   };
   const { replicas, usage } = await propose().catch(
@@ -169,7 +169,7 @@ async function ofPods({ metric, target }: PodsMetricSource, situation: Situation
 
 async function ofObject(
   { describedObject, metric, target }: ObjectMetricSource,
-  situation: Situation,
+  situation: MetricContext,
 ): Promise<MetricProposal> {
   const { namespace } = situation.target;
   const { kind, name } = describedObject;
@@ -192,7 +192,7 @@ async function ofObject(
   };
 }
 
-async function ofExternal({ metric, target }: ExternalMetricSource, situation: Situation): Promise<MetricProposal> {
+async function ofExternal({ metric, target }: ExternalMetricSource, situation: MetricContext): Promise<MetricProposal> {
   const { namespace } = situation.target;
   const read = async () => {
     const values = await situation.client
@@ -214,7 +214,7 @@ async function ofExternal({ metric, target }: ExternalMetricSource, situation: S
 async function fromAmount(
   read: () => Promise<bigint>,
   { value, averageValue }: MetricTarget,
-  { target, tolerances }: Situation,
+  { target, tolerances }: MetricContext,
   source: string,
 ): Promise<{ readonly replicas: number; readonly current: MetricValueStatus }> {
   if (averageValue !== undefined) {
@@ -230,7 +230,7 @@ async function fromAmount(
   return { replicas, current: { value: milli(usage) } };
 }
 
-const measured = (samples: Samples, { target, tolerances, now }: Situation, isCpu: boolean): Measured => ({
+const measured = (samples: Samples, { target, tolerances, now }: MetricContext, isCpu: boolean): Measured => ({
   pods: target.pods,
   samples,
   isCpu,

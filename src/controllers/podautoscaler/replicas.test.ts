@@ -4,13 +4,13 @@ import { makePod } from '../../scheduler/testing.ts';
 import { formatTime } from '../../schema/time.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import {
+  averageValueRatio,
   type Measured,
   replicasForAverage,
   replicasForPods,
   replicasForValue,
   type Sample,
-  usageGauge,
-  utilizationGauge,
+  utilizationRatio,
 } from './replicas.ts';
 
 const now = Date.UTC(2026, 0, 1, 12);
@@ -55,10 +55,10 @@ function measuredOf(given: readonly Given[], current: number, isCpu: boolean): M
 /** Each pod requests a core. */
 function utilization(given: readonly Given[], target: number, current = given.length) {
   const measured = measuredOf(given, current, true);
-  return replicasForPods(measured, () => utilizationGauge(target, measured.pods, 'cpu'));
+  return replicasForPods(measured, () => utilizationRatio(target, measured.pods, 'cpu'));
 }
 const usage = (given: readonly Given[], target: number, current = given.length) =>
-  replicasForPods(measuredOf(given, current, false), () => usageGauge(BigInt(target)));
+  replicasForPods(measuredOf(given, current, false), () => averageValueRatio(BigInt(target)));
 
 describe('a part of what pods request', () => {
   const cases: Record<
@@ -104,17 +104,17 @@ describe('a part of what pods request', () => {
 
   it('wants every container to request something', () => {
     const { pods } = measuredOf([100], 1, true);
-    expect(() => utilizationGauge(50, pods, 'nvidia.com/gpu')).toThrow(
+    expect(() => utilizationRatio(50, pods, 'nvidia.com/gpu')).toThrow(
       'missing request for nvidia.com/gpu in container c of Pod p0',
     );
-    expect(() => utilizationGauge(50, pods, 'cpu', 'other')).toThrow('container other not found in Pod p0');
+    expect(() => utilizationRatio(50, pods, 'cpu', 'other')).toThrow('container other not found in Pod p0');
   });
 
   it('goes by what the pod as a whole requests, where it does', () => {
     const { pods } = measuredOf([100], 1, true);
     const whole = pods.map((pod) => ({ ...pod, spec: { ...pod.spec, resources: { requests: { cpu: '200m' } } } }));
-    expect(utilizationGauge(50, whole, 'cpu').read(new Map([['p0', 100n]])).utilization).toBe(50);
-    expect(utilizationGauge(50, whole, 'cpu', 'c').read(new Map([['p0', 100n]])).utilization).toBe(10);
+    expect(utilizationRatio(50, whole, 'cpu').read(new Map([['p0', 100n]])).utilization).toBe(50);
+    expect(utilizationRatio(50, whole, 'cpu', 'c').read(new Map([['p0', 100n]])).utilization).toBe(10);
   });
 });
 

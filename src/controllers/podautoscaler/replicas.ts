@@ -47,7 +47,7 @@ const roundUp = (replicas: number): number => Math.min(Math.ceil(replicas), MAX_
 const divideUp = (amount: bigint, by: bigint): bigint => (amount + by - 1n) / by;
 
 /** Compares what pods use with what they should. */
-export interface Gauge {
+export interface UsageRatio {
   /** Throws where nothing can be compared. */
   read(amounts: ReadonlyMap<string, bigint>): Omit<Proposal, 'replicas'> & { readonly ratio: number };
   /** What a pod is taken to use of which nothing is known, when the others use too little. */
@@ -61,7 +61,7 @@ const sum = (amounts: Iterable<bigint>): bigint => {
 };
 
 /** An amount that each pod is to use. */
-export function usageGauge(target: bigint): Gauge {
+export function averageValueRatio(target: bigint): UsageRatio {
   return {
     read(amounts) {
       const usage = sum(amounts.values()) / BigInt(amounts.size);
@@ -72,7 +72,12 @@ export function usageGauge(target: bigint): Gauge {
 }
 
 /** A part of what pods request that they are to use, in percent. Throws where a pod or its container requests nothing. */
-export function utilizationGauge(target: number, pods: readonly Pod[], resource: string, container?: string): Gauge {
+export function utilizationRatio(
+  target: number,
+  pods: readonly Pod[],
+  resource: string,
+  container?: string,
+): UsageRatio {
   const requests = new Map(pods.map((pod) => [pod.metadata.name, requestOf(pod, resource, container)]));
   return {
     read(amounts) {
@@ -124,7 +129,7 @@ export interface Measured {
  * The proposal for a per-pod metric. Pods without a usable sample are assumed to use whatever dampens the change.
  * `gaugeOf` is only called if there are samples. Throws if there are no pods or no samples.
  */
-export function replicasForPods(measured: Measured, gaugeOf: () => Gauge): Proposal {
+export function replicasForPods(measured: Measured, gaugeOf: () => UsageRatio): Proposal {
   const { pods, samples, current, tolerances } = measured;
   if (pods.length === 0) throw new Error('no pods returned by selector while calculating replica count');
   const states = new Map(pods.map((pod) => [pod.metadata.name, sampleState(pod, measured)]));

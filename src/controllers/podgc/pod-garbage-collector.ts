@@ -1,8 +1,8 @@
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
-import { isReady as isNodeReady } from '../../api/node-conditions.ts';
+import { isNodeReady } from '../../api/node-conditions.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
-import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { formatTime } from '../../schema/time.ts';
@@ -42,7 +42,7 @@ export function startPodGarbageCollector(
   const allNodes = context.informers.informer(nodes);
   const allPods = indexByNode(context.informers.informer(pods));
   const count = (name: string, help: string) => context.metrics?.counter(`pod_gc_collector_${name}`, `[ALPHA] ${help}`);
-  const deletions = count('force_delete_pods_total', 'Pods that were removed for good, by why.');
+  const deletions = count('force_delete_pods_total', 'Number of force-deleted pods, by reason.');
   const failures = count('force_delete_pod_errors_total', 'Those that could not be.');
 
   function observe(queue: WorkQueue): (() => void)[] {
@@ -67,7 +67,7 @@ export function startPodGarbageCollector(
         onAdd: lookAtNode,
         onUpdate: (_, node) => lookAtNode(node),
         onDelete: ({ metadata: { name } }) => {
-          if (podsOn(allPods, name).length > 0)
+          if (podsOnNode(allPods, name).length > 0)
             queue.addAfter(keyFor({ about: 'orphaned', node: name }), QUARANTINE_MS);
         },
       }),
@@ -79,12 +79,12 @@ export function startPodGarbageCollector(
     switch (work.about) {
       case 'orphaned':
         if (allNodes.store.get('', work.node) || (await exists(work.node))) return;
-        for (const pod of podsOn(allPods, work.node)) await remove(pod, work.about, 'PodGC: node no longer exists');
+        for (const pod of podsOnNode(allPods, work.node)) await remove(pod, work.about, 'PodGC: node no longer exists');
         return;
       case 'out-of-service': {
         const node = allNodes.store.get('', work.node);
         if (!node || !isOutOfService(node)) return;
-        const doomed = podsOn(allPods, work.node).filter((pod) => pod.metadata.deletionTimestamp);
+        const doomed = podsOnNode(allPods, work.node).filter((pod) => pod.metadata.deletionTimestamp);
         for (const pod of doomed.sort(evictedFirst)) await remove(pod, work.about);
         return;
       }

@@ -18,7 +18,7 @@ export function startPodGroupProtectionController(context: ControllerContext): C
     workers: 1,
     waitFor: [groups, members],
     observe: (queue) => {
-      const look = ({ metadata }: PodGroup) => {
+      const enqueue = ({ metadata }: PodGroup) => {
         const held = metadata.finalizers?.includes(FINALIZER) === true;
         if (metadata.deletionTimestamp && held) queue.add(`${metadata.namespace}/${metadata.name}`);
       };
@@ -26,7 +26,7 @@ export function startPodGroupProtectionController(context: ControllerContext): C
         for (const key of groupOf(pod)) queue.add(key);
       };
       return [
-        groups.addHandler({ onAdd: look, onUpdate: (_, group) => look(group) }),
+        groups.addHandler({ onAdd: enqueue, onUpdate: (_, group) => enqueue(group) }),
         members.addHandler({
           onUpdate: (before, pod) => {
             if (pod.spec.schedulingGroup && groupOf(pod).length < groupOf(before).length) release(before);

@@ -11,7 +11,7 @@ export class ReplicaSetMetrics {
     this.#ages = registry
       .histogram(
         'replicaset_controller_sorting_deletion_age_ratio',
-        '[ALPHA] How many times older than the youngest ready pod a ready pod was when it was deleted.',
+        '[ALPHA] Age of each deleted ready pod relative to the youngest ready pod.',
         exponential(0.25, 2, 6),
       )
       .of('');

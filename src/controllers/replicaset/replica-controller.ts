@@ -4,22 +4,22 @@ import { labelSelector } from '../../api/labels.ts';
 import { controllerOf } from '../../api/owner-references.ts';
 import { isPodActive, isPodReady, untilNextAvailable } from '../../api/pod-status.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
-import { claim, controlledBy, countControlledBy, indexByController } from '../../client/controller-ref.ts';
+import { claimOwnedObjects, controlledBy, countControlledBy, indexByController } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
-import type { Alike } from '../../client/tally.ts';
+import type { TallyEntry } from '../../client/tally.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { EXPECTATION_TIMEOUT_MS, Expectations } from '../shared/expectations.ts';
 import { ExpectedPods } from '../shared/expected-pods.ts';
-import { observePods, pauseOf } from '../shared/observe-pods.ts';
+import { observePods, reconcileInterval } from '../shared/observe-pods.ts';
 import { PodControl, podFromTemplate } from '../shared/pod-control.ts';
-import { alikeOf, alikeOrphans, areCountedAlike, tallyByController } from '../shared/pod-tally.ts';
+import { hasSameTallyKey, orphanTallyOf, podTallyOf, tallyByController } from '../shared/pod-tally.ts';
 import { podsToDelete } from '../shared/ranking.ts';
 import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { ReplicaSetMetrics } from './metrics.ts';
-import { calculateStatus, observed, sameStatus } from './status.ts';
+import { calculateStatus, countReplicas, sameStatus } from './status.ts';
 
 const WORKERS = 5;
 /** At most so many pods are created or deleted in one go. */
@@ -55,7 +55,7 @@ export function startReplicaController<T extends KubeObject>(
 }
 
 interface Owned {
-  readonly alike: readonly Alike<Pod>[];
+  readonly alike: readonly TallyEntry<Pod>[];
   readonly list: () => readonly Pod[];
 }
 
@@ -90,7 +90,7 @@ class ReplicaController<T extends KubeObject> {
         onUpdate: (before, set) =>
           queue.addAfter(
             keyOf(set),
-            before.metadata.generation === set.metadata.generation ? pauseOf(this.pods, set) : 0,
+            before.metadata.generation === set.metadata.generation ? reconcileInterval(this.pods, set) : 0,
           ),
         onDelete: (set) => {
           this.#expectations.forget(keyOf(set));
@@ -103,10 +103,10 @@ class ReplicaController<T extends KubeObject> {
         queue,
         expectations: this.#expectations,
         selectorOf,
-        isNoNews: areCountedAlike,
+        isNoNews: hasSameTallyKey,
         isSettled: (set) =>
           countControlledBy(this.pods, set) === this.#kind.replicas(set).spec.replicas &&
-          alikeOf(this.pods, set).every(({ one }) => isPodReady(one)),
+          podTallyOf(this.pods, set).every(({ one }) => isPodReady(one)),
       }),
     ];
   }
@@ -123,7 +123,7 @@ class ReplicaController<T extends KubeObject> {
     const satisfied = this.#expectations.satisfied(key);
     const owned = await this.#owned(set);
     const now = clock.now();
-    const seen = observed(wanted, owned.alike, now);
+    const seen = countReplicas(wanted, owned.alike, now);
     let error: unknown;
     if (satisfied && !set.metadata.deletionTimestamp) error = await this.#manage(key, set, seen.active, owned);
     if (!satisfied) queue.addAfter(key, EXPECTATION_TIMEOUT_MS + 1);
@@ -137,20 +137,20 @@ class ReplicaController<T extends KubeObject> {
   /** The set's pods: counted where all are its own already, as nearly always, and otherwise claimed one by one. */
   async #owned(set: T): Promise<Owned> {
     const selector = labelSelector(this.#kind.replicas(set).spec.selector);
-    const matches = ({ one }: Alike<Pod>) => selector.matches(one.metadata.labels);
-    const own = alikeOf(this.pods, set);
+    const matches = ({ one }: TallyEntry<Pod>) => selector.matches(one.metadata.labels);
+    const own = podTallyOf(this.pods, set);
     const strangers = own.filter((pods) => !matches(pods));
-    const orphans = alikeOrphans(this.pods, set.metadata.namespace).filter(matches);
+    const orphans = orphanTallyOf(this.pods, set.metadata.namespace).filter(matches);
     if (set.metadata.deletionTimestamp || ![...strangers, ...orphans].some(({ one }) => isPodActive(one))) {
       const list = () => {
         const all = controlledBy(this.pods, set);
-        return alikeOf(this.pods, set).every(matches)
+        return podTallyOf(this.pods, set).every(matches)
           ? all
           : all.filter(({ metadata }) => selector.matches(metadata.labels));
       };
       return { alike: own.filter(matches), list };
     }
-    const claimed = await claim({
+    const claimed = await claimOwnedObjects({
       client: this.#context.client,
       objects: this.pods,
       owner: set,

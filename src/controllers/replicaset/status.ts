@@ -2,12 +2,12 @@ import type { ReplicaSet, ReplicaSetCondition, ReplicaSetStatus } from '../../ap
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { labelSet } from '../../api/labels.ts';
 import { isPodActive, isPodAvailable, isPodReady, isPodTerminating } from '../../api/pod-status.ts';
-import type { Alike } from '../../client/tally.ts';
+import type { TallyEntry } from '../../client/tally.ts';
 import { formatTime } from '../../schema/time.ts';
 import { messageOf } from '../../utils/message-of.ts';
 
 /** How many of a ReplicaSet's pods are in which state. */
-export interface Observed {
+export interface ReplicaCounts {
   readonly active: number;
   /** Pods that are being deleted and have not ended. */
   readonly terminating: number;
@@ -17,7 +17,11 @@ export interface Observed {
   readonly available: number;
 }
 
-export function observed({ spec }: Pick<ReplicaSet, 'spec'>, pods: readonly Alike<Pod>[], now: number): Observed {
+export function countReplicas(
+  { spec }: Pick<ReplicaSet, 'spec'>,
+  pods: readonly TallyEntry<Pod>[],
+  now: number,
+): ReplicaCounts {
   const { minReadySeconds = 0, template } = spec;
   const allLabels = labelSet(template.metadata.labels);
   const count = (wanted: (pod: Pod) => boolean) =>
@@ -34,7 +38,7 @@ export function observed({ spec }: Pick<ReplicaSet, 'spec'>, pods: readonly Alik
 /** The status that a ReplicaSet is to have. `error` is what went wrong when pods were created or deleted. */
 export function calculateStatus(
   set: Pick<ReplicaSet, 'metadata' | 'spec' | 'status'>,
-  { active, terminating, labeled, ready, available }: Observed,
+  { active, terminating, labeled, ready, available }: ReplicaCounts,
   error: unknown,
   now: number,
 ): ReplicaSetStatus {

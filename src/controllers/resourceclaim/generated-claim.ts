@@ -5,13 +5,13 @@ import type { Draft } from '../../api/resource.ts';
 import { podClaimNameAnnotation } from '../../api/resource-claims.ts';
 
 /** A name has 63 characters, of which the server chooses the last five; one more is the hyphen before them. */
-const MOST = 57;
+const MAX_PREFIX_LENGTH = 57;
 
 /** What the name of a pod's claim begins with. Where both names are too long together, each keeps its part of the room. */
 export function generateNameFor(pod: string, entry: string): string {
   const whole = `${pod}-${entry}-`;
-  if (whole.length <= MOST) return whole;
-  const share = (name: string) => name.slice(0, Math.floor((name.length * MOST) / whole.length));
+  if (whole.length <= MAX_PREFIX_LENGTH) return whole;
+  const share = (name: string) => name.slice(0, Math.floor((name.length * MAX_PREFIX_LENGTH) / whole.length));
   return `${share(pod)}-${share(entry)}`;
 }
 

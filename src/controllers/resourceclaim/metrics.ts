@@ -10,7 +10,7 @@ export class ResourceClaimMetrics {
   constructor(registry: Registry, claims: Lister<ResourceClaim>) {
     this.#creations = registry.counter(
       'resourceclaim_controller_creates_total',
-      '[BETA] Claims that were to be made for pods, by whether they were, and by admin access.',
+      '[BETA] Number of attempts to create a ResourceClaim, by status and admin access.',
     );
     registry.add(collectClaims(claims));
   }
@@ -26,7 +26,7 @@ const collectClaims = (claims: Lister<ResourceClaim>): Family => ({
     const count = new Values(
       'gauge',
       'resourceclaim_controller_resource_claims',
-      '[BETA] Claims, by whether they have devices, by admin access and by who made them.',
+      '[BETA] Number of ResourceClaims, by allocation, admin access and source.',
     );
     for (const claim of claims.list()) {
       const { metadata, spec, status } = claim;

@@ -37,14 +37,14 @@ export function startResourceClaimController(context: ControllerContext): Contro
   });
 
   const observe = (queue: WorkQueue) => {
-    const look = (pod: Pod, gone = false) => {
+    const enqueue = (pod: Pod, gone = false) => {
       if (!usesResourceClaims(pod)) return;
       if (gone || isPodDone(pod)) {
         for (const name of resourceClaimNamesOf(pod)) queue.add(`claim:${pod.metadata.namespace}/${name}`);
       } else if (!pod.metadata.deletionTimestamp) queue.add(`pod:${keyOf(pod)}`);
     };
     const lookAtAll = (some: readonly Pod[]) => {
-      for (const pod of some) look(pod);
+      for (const pod of some) enqueue(pod);
     };
     const claimChanged = (claim: ResourceClaim) => {
       podClaims.seen(claim);
@@ -54,11 +54,11 @@ export function startResourceClaimController(context: ControllerContext): Contro
     const templateChanged = (template: KubeObject) => lookAtAll(allPods.store.byIndex(TEMPLATE, keyOf(template)));
     return [
       allPods.addHandler({
-        onAdd: (pod) => look(pod),
-        onUpdate: (_, pod) => look(pod),
+        onAdd: (pod) => enqueue(pod),
+        onUpdate: (_, pod) => enqueue(pod),
         onDelete: (pod) => {
           podClaims.forget(pod);
-          look(pod, true);
+          enqueue(pod, true);
         },
       }),
       claims.addHandler({

@@ -18,7 +18,7 @@ interface Entry {
  * What admission has added to a quota's usage for objects that are on their way into the store. A recount does not find
  * those objects yet, and must not give their room to others. An object that appears takes its charge away.
  */
-export class Charges {
+export class PendingCharges {
   #charged: Entry[] = [];
   /** Objects seen before their charge was: quotas and objects come by different watches. */
   #arrived: Entry[] = [];

@@ -6,10 +6,10 @@ import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { addQuantities, compareQuantities, formatQuantity } from '../../schema/quantity.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { countingPause } from '../shared/pauses.ts';
 import { ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
-import { Charges } from './charges.ts';
+import { statusSyncInterval } from '../shared/sync-intervals.ts';
+import { PendingCharges } from './charges.ts';
 import { Counters } from './counters.ts';
 import { countedResource, sameResources, totalUsage, usageIn } from './counting.ts';
 
@@ -27,13 +27,13 @@ export function startResourceQuotaController(context: ControllerContext): Contro
   const quotas = context.informers.informer(resourcequotas);
   const catalog = new ResourceCatalog(context);
   /** By the quotas' uids. */
-  const charges = new Map<string, Charges>();
+  const charges = new Map<string, PendingCharges>();
   let objectsOf: Counters['objects'] = () => undefined;
 
-  function chargesOf({ metadata: { uid } }: ResourceQuota): Charges {
+  function chargesOf({ metadata: { uid } }: ResourceQuota): PendingCharges {
     const known = charges.get(uid);
     if (known) return known;
-    const made = new Charges();
+    const made = new PendingCharges();
     charges.set(uid, made);
     return made;
   }
@@ -121,7 +121,7 @@ export function startResourceQuotaController(context: ControllerContext): Contro
     for (const resource of resourcesOf(quota)) {
       const objects = objectsOf(resource, namespace);
       if (!objects) continue;
-      queue.pause(key, countingPause(objects.length));
+      queue.pause(key, statusSyncInterval(objects.length));
       const counted = totalUsage(quota.spec, resource, objects, now);
       for (const [limited, quantity] of Object.entries(counted)) {
         used[limited] = corrected(used[limited], quantity, pending[limited]);

@@ -29,6 +29,9 @@ async function published() {
 test('publishes nothing for pods that do not mount the ConfigMap', async () => {
   await createPod('kube-root-ca.crt');
   expect(await published()).toEqual([]);
+  await cluster.client.resource(pods).delete(NAMESPACE, 'web');
+  await createPod(name);
+  expect(await published()).toHaveLength(1);
 });
 
 test('restores a pruned ConfigMap while a pod mounts it, and deletes it after the pod', async () => {

@@ -28,7 +28,7 @@ export function startRootCaPublisher(context: ControllerContext): ControllerHand
     workers: 1,
     waitFor: [spaces, maps],
     observe: (queue) => {
-      const look = ({ metadata }: ConfigMap) => {
+      const enqueue = ({ metadata }: ConfigMap) => {
         if (metadata.namespace) queue.add(metadata.namespace);
       };
       rootCA.onChange?.(() => {
@@ -41,7 +41,7 @@ export function startRootCaPublisher(context: ControllerContext): ControllerHand
             if (status.phase === 'Active') queue.add(metadata.name);
           },
         }),
-        maps.addHandler({ onUpdate: (_, map) => look(map), onDelete: look }),
+        maps.addHandler({ onUpdate: (_, map) => enqueue(map), onDelete: enqueue }),
       ];
     },
     async reconcile(namespace) {

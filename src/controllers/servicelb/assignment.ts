@@ -1,7 +1,7 @@
 import type { LoadBalancerIngress, Node, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointPort } from '../../api/discovery/v1.gen.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
-import { isReady as isNodeReady } from '../../api/node-conditions.ts';
+import { isNodeReady } from '../../api/node-conditions.ts';
 import { familyOf } from '../../utils/ip.ts';
 import type { AddressRange } from '../shared/load-balancer-addresses.ts';
 import { firstFree, rangesContain } from './address-ranges.ts';

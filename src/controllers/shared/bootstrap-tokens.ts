@@ -17,7 +17,7 @@ export function tokenField({ data = {} }: Secret, key: string): string {
 }
 
 /** Milliseconds that a token has left at `now`: infinite where it names no end, 0 where that is over or no time at all. */
-export function timeLeft(secret: Secret, now: number): number {
+export function remainingLifetime(secret: Secret, now: number): number {
   const text = tokenField(secret, 'expiration');
   if (text === '') return Number.POSITIVE_INFINITY;
   const end = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN;
@@ -34,6 +34,6 @@ export function signingToken(
   const word = tokenField(secret, 'token-secret');
   if (secret.type !== bootstrapTokenType || !/^[a-z0-9]{6}$/.test(id) || name !== `${namePrefix}${id}`)
     return undefined;
-  if (word === '' || timeLeft(secret, now) <= 0) return undefined;
+  if (word === '' || remainingLifetime(secret, now) <= 0) return undefined;
   return tokenField(secret, 'usage-bootstrap-signing') === 'true' ? { id, secret: word } : undefined;
 }

@@ -40,7 +40,7 @@ export interface ControllerContext {
   /** What Services of type LoadBalancer get; absent: the nodes' own addresses. */
   readonly loadBalancerAddresses?: LoadBalancerAddresses;
   /** The authority behind the API server's certificate, which pods are given. */
-  readonly rootCA?: RootAuthority;
+  readonly rootCA?: RootCa;
   /** A token for a secret, which does not end by itself; absent: secrets get none. */
   readonly legacyToken?: (
     namespace: string,
@@ -56,7 +56,7 @@ export interface ControllerContext {
   readonly namespaceGraceMs?: number;
 }
 
-export interface RootAuthority {
+export interface RootCa {
   /** PEM; several while one takes the place of another. */
   current(): string;
   onChange?(listener: () => void): void;

@@ -9,7 +9,7 @@ const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
  * order of their fields; `collisionCount` gives another one to a template whose hash was taken.
  */
 export function templateHash(template: PodTemplateSpec, collisionCount = 0): string {
-  return safeEncode(fnv32a(stable(template) + (collisionCount > 0 ? `#${collisionCount}` : '')).toString());
+  return safeEncode(fnv32a(stableStringify(template) + (collisionCount > 0 ? `#${collisionCount}` : '')).toString());
 }
 
 function fnv32a(text: string): number {
@@ -25,6 +25,6 @@ function safeEncode(text: string): string {
 }
 
 /** JSON with sorted keys. */
-export function stable(value: unknown): string {
+export function stableStringify(value: unknown): string {
   return JSON.stringify(sorted(value));
 }

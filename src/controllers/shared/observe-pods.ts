@@ -9,11 +9,11 @@ import { keyOf } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Expectations } from './expectations.ts';
-import { countingPause } from './pauses.ts';
+import { statusSyncInterval } from './sync-intervals.ts';
 
 /** How long an owner may wait, in milliseconds, for what it need not act upon at once. */
-export const pauseOf = (pods: Informer<Pod>, owner: KubeObject): number =>
-  countingPause(countControlledBy(pods, owner));
+export const reconcileInterval = (pods: Informer<Pod>, owner: KubeObject): number =>
+  statusSyncInterval(countControlledBy(pods, owner));
 
 export interface ObservePodsOptions<O extends KubeObject> {
   readonly pods: Informer<Pod>;
@@ -43,7 +43,7 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
     }
   };
 
-  const wake = (owner: O) => queue.addAfter(keyOf(owner), isSettled?.(owner) ? 0 : pauseOf(pods, owner));
+  const wake = (owner: O) => queue.addAfter(keyOf(owner), isSettled?.(owner) ? 0 : reconcileInterval(pods, owner));
 
   /** An owner may act again as soon as it sees all that it did last. */
   const observed = (owner: O, note: (key: string) => void) => {

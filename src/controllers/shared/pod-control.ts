@@ -7,7 +7,7 @@ import type { EventRecorder } from '../../client/recorder.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
 import { messageOf } from '../../utils/message-of.ts';
 
-const LONGEST_NAME = 253;
+const MAX_NAME_LENGTH = 253;
 
 /**
  * A pod as its template wants it, named after and controlled by `owner`. Frozen: the API server spares all but the first
@@ -20,7 +20,7 @@ export function podFromTemplate(template: PodTemplateSpec, owner: KubeObject): D
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
-      generateName: prefix.length > LONGEST_NAME ? owner.metadata.name : prefix,
+      generateName: prefix.length > MAX_NAME_LENGTH ? owner.metadata.name : prefix,
       namespace: owner.metadata.namespace,
       ...(labels && { labels }),
       ...(annotations && { annotations }),

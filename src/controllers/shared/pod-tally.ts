@@ -2,9 +2,9 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Labels } from '../../api/labels.ts';
 import { isPodTerminal, podCondition } from '../../api/pod-status.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import { controllerKey, orphansIn } from '../../client/controller-ref.ts';
+import { controllerKey, orphanIndexKey } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
-import { type Alike, Tally } from '../../client/tally.ts';
+import { Tally, type TallyEntry } from '../../client/tally.ts';
 import { deepEqual } from '../../schema/equal.ts';
 
 const TALLY = 'by controller';
@@ -14,13 +14,13 @@ const TALLY = 'by controller';
  * not, and are ready since the same second or not ready: what an owner's status tells of them.
  */
 export const tallyByController = (pods: Informer<Pod>): Informer<Pod> =>
-  pods.addTally(TALLY, () => new Tally(controllerKey, traitsOf, areCountedAlike));
+  pods.addTally(TALLY, () => new Tally(controllerKey, traitsOf, hasSameTallyKey));
 
-export const alikeOf = (pods: Informer<Pod>, owner: KubeObject): readonly Alike<Pod>[] =>
+export const podTallyOf = (pods: Informer<Pod>, owner: KubeObject): readonly TallyEntry<Pod>[] =>
   pods.store.alike(TALLY, owner.metadata.uid);
 
-export const alikeOrphans = (pods: Informer<Pod>, namespace: string | undefined): readonly Alike<Pod>[] =>
-  pods.store.alike(TALLY, orphansIn(namespace));
+export const orphanTallyOf = (pods: Informer<Pod>, namespace: string | undefined): readonly TallyEntry<Pod>[] =>
+  pods.store.alike(TALLY, orphanIndexKey(namespace));
 
 function traitsOf(pod: Pod): string {
   const { deletionTimestamp, labels } = pod.metadata;
@@ -33,7 +33,7 @@ function readyAt(pod: Pod): string {
 }
 
 /** Whether an update changes nothing that a controller counts, as that of a pod which gets a node. */
-export const areCountedAlike = (a: Pod, b: Pod): boolean =>
+export const hasSameTallyKey = (a: Pod, b: Pod): boolean =>
   isPodTerminal(a) === isPodTerminal(b) &&
   (a.metadata.deletionTimestamp === undefined) === (b.metadata.deletionTimestamp === undefined) &&
   (a.status === b.status || readyAt(a) === readyAt(b)) &&

@@ -27,10 +27,10 @@ export class ResourceCatalog {
   constructor(context: ControllerContext) {
     this.#builtin = builtIn(context.features ?? defaultFeatures);
     this.#definitions = context.informers.informer(customresourcedefinitions);
-    const look = (definition: CustomResourceDefinition) => this.#set(definition.metadata.name, servedBy(definition));
+    const enqueue = (definition: CustomResourceDefinition) => this.#set(definition.metadata.name, servedBy(definition));
     this.#stop = this.#definitions.addHandler({
-      onAdd: look,
-      onUpdate: (_old, definition) => look(definition),
+      onAdd: enqueue,
+      onUpdate: (_old, definition) => enqueue(definition),
       onDelete: ({ metadata }) => this.#set(metadata.name, undefined),
     });
   }

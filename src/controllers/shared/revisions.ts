@@ -24,7 +24,7 @@ const templatePatch = ({ spec }: Versioned): object => ({
 });
 
 /** Whether a revision keeps the owner's present template. */
-export const holdsTemplate = (revision: ControllerRevision, owner: Versioned): boolean =>
+export const matchesTemplate = (revision: ControllerRevision, owner: Versioned): boolean =>
   deepEqual(revision.data, templatePatch(owner));
 
 export const byRevision = (a: ControllerRevision, b: ControllerRevision): number =>
@@ -72,7 +72,7 @@ export async function createRevision<T extends Versioned>(
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     const taken = await resource.get(namespace, name);
-    if (controllerOf(taken)?.uid === uid && holdsTemplate(taken, owner)) return taken;
+    if (controllerOf(taken)?.uid === uid && matchesTemplate(taken, owner)) return taken;
     const owners = client.resource(type);
     const fresh = await owners.get(namespace, ownerName);
     if (fresh.metadata.uid === uid && fresh.status.collisionCount === owner.status.collisionCount) {

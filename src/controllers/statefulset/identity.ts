@@ -48,7 +48,7 @@ export function missingLabels(set: StatefulSet, pod: Pod): Readonly<Record<strin
  * Whether a pod that is made now is of the revision before the update that is under way: below the partition, or, where
  * no partition was given, as long as the update has not come down to it.
  */
-export function isHeldBack({ spec, status }: StatefulSet, ordinal: number): boolean {
+export function usesCurrentRevision({ spec, status }: StatefulSet, ordinal: number): boolean {
   const { type, rollingUpdate } = spec.updateStrategy;
   if (type === 'OnDelete') return false;
   const held = rollingUpdate ? (rollingUpdate.partition ?? 0) : (status.currentReplicas ?? 0);

@@ -2,9 +2,9 @@ import { type ControllerRevision, controllerrevisions, type StatefulSet, statefu
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { labelSelector } from '../../api/labels.ts';
 import type { Client } from '../../client/client.ts';
-import { claim } from '../../client/controller-ref.ts';
+import { claimOwnedObjects } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
-import { byRevision, createRevision, deleteRevision, holdsTemplate, nextRevision } from '../shared/revisions.ts';
+import { byRevision, createRevision, deleteRevision, matchesTemplate, nextRevision } from '../shared/revisions.ts';
 import { revisionOf } from './identity.ts';
 
 const HASH_LABEL = 'controller.kubernetes.io/hash';
@@ -26,9 +26,9 @@ export async function syncRevisions(
   set: StatefulSet,
 ): Promise<Revisions | undefined> {
   const selector = labelSelector(set.spec.selector);
-  const known = await claim({ client, objects: revisions, owner: set, owners: statefulsets, selector });
+  const known = await claimOwnedObjects({ client, objects: revisions, owner: set, owners: statefulsets, selector });
   known.sort(byRevision);
-  const same = known.findLast((revision) => holdsTemplate(revision, set));
+  const same = known.findLast((revision) => matchesTemplate(revision, set));
   const update = set.metadata.deletionTimestamp ? (same ?? known.at(-1)) : await latest(client, set, known, same);
   if (!update) return undefined;
   const current = known.find(({ metadata }) => metadata.name === set.status.currentRevision) ?? update;

@@ -3,7 +3,7 @@ import { type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { untilNextAvailable } from '../../api/pod-status.ts';
-import { claim, indexByController } from '../../client/controller-ref.ts';
+import { claimOwnedObjects, indexByController } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
@@ -13,12 +13,12 @@ import { slowStart } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { Expectations } from '../shared/expectations.ts';
 import { observePods } from '../shared/observe-pods.ts';
-import { OwnWrites } from '../shared/own-writes.ts';
 import { templateOf } from '../shared/revisions.ts';
 import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
+import { WriteTracker } from '../shared/write-tracker.ts';
 import { Claims } from './claims.ts';
-import { isHeldBack, missingLabels, newPod, ordinalOf, podNameOf } from './identity.ts';
+import { missingLabels, newPod, ordinalOf, podNameOf, usesCurrentRevision } from './identity.ts';
 import { membersOf, plan } from './plan.ts';
 import { cleanUpRevisions, type Revisions, syncRevisions } from './revisions.ts';
 import { calculateStatus, sameStatus } from './status.ts';
@@ -46,7 +46,7 @@ class StatefulSetController {
   readonly #pods: Informer<Pod>;
   readonly #revisions: Informer<ControllerRevision>;
   readonly #claims: Claims;
-  readonly #writes = new OwnWrites();
+  readonly #writes = new WriteTracker();
   readonly informers: readonly { readonly hasSynced: Promise<void> }[];
 
   constructor(context: ControllerContext) {
@@ -88,7 +88,7 @@ class StatefulSetController {
     const { client, clock } = this.#context;
     const revisions = await syncRevisions(client, this.#revisions, set);
     if (!revisions) return;
-    const mine = await claim({
+    const mine = await claimOwnedObjects({
       client,
       objects: this.#pods,
       owner: set,
@@ -148,15 +148,15 @@ class StatefulSetController {
         await this.#context.client.resource(pods).patch(namespace, name, { type: 'merge', body });
       }
     } catch (error) {
-      this.#tell(set, 'update', name, error);
+      this.#recordPodEvent(set, 'update', name, error);
       throw error;
     }
-    this.#tell(set, 'update', name);
+    this.#recordPodEvent(set, 'update', name);
   }
 
   async #create(set: StatefulSet, ordinal: number, { current, update }: Revisions): Promise<void> {
     if (this.#claims.isStale(set, ordinal)) return;
-    const revision = isHeldBack(set, ordinal) ? current : update;
+    const revision = usesCurrentRevision(set, ordinal) ? current : update;
     const name = podNameOf(set, ordinal);
     const resource = this.#context.client.resource(pods);
     let pod: Pod;
@@ -165,25 +165,25 @@ class StatefulSetController {
       pod = await resource.create(set.metadata.namespace ?? '', newPod(set, templateOf(revision), revision, ordinal));
     } catch (error) {
       if (isNamespaceTerminating(error)) return;
-      if (!isAlreadyExists(error)) this.#tell(set, 'create', name, error);
+      if (!isAlreadyExists(error)) this.#recordPodEvent(set, 'create', name, error);
       throw error;
     }
-    this.#tell(set, 'create', name);
+    this.#recordPodEvent(set, 'create', name);
     await this.#claims.retain(set, pod);
   }
 
   async #delete(set: StatefulSet, { metadata: { namespace = '', name, uid } }: Pod): Promise<void> {
     try {
       await this.#context.client.resource(pods).delete(namespace, name, { preconditions: { uid } });
-      this.#tell(set, 'delete', name);
+      this.#recordPodEvent(set, 'delete', name);
     } catch (error) {
       if (isNotFound(error)) return;
-      this.#tell(set, 'delete', name, error);
+      this.#recordPodEvent(set, 'delete', name, error);
       throw error;
     }
   }
 
-  #tell(set: StatefulSet, verb: 'create' | 'update' | 'delete', pod: string, error?: unknown): void {
+  #recordPodEvent(set: StatefulSet, verb: 'create' | 'update' | 'delete', pod: string, error?: unknown): void {
     const what = `${verb} Pod ${pod} in StatefulSet ${set.metadata.name}`;
     const done = `${verb[0]?.toUpperCase()}${verb.slice(1)}`;
     const { recorder } = this.#context;

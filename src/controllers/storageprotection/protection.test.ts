@@ -66,6 +66,9 @@ test('knows the claims of ephemeral volumes', async () => {
 test('does not keep a claim for a pod that no node has', async () => {
   await claim('data');
   await pod(undefined, { persistentVolumeClaim: { claimName: 'data' } });
+  expect((await cluster.get(persistentvolumeclaims, 'data')).metadata.finalizers).toEqual([
+    'kubernetes.io/pvc-protection',
+  ]);
   await remove('data');
   expect(await claims()).toEqual([]);
 });

@@ -18,11 +18,11 @@ export function startPvProtectionController(context: ControllerContext): Control
     workers: 1,
     waitFor: [volumes],
     observe: (queue) => {
-      const look = ({ metadata }: PersistentVolume) => {
+      const enqueue = ({ metadata }: PersistentVolume) => {
         const held = metadata.finalizers?.includes(FINALIZER) === true;
         if ((metadata.deletionTimestamp !== undefined) === held) queue.add(metadata.name);
       };
-      return [volumes.addHandler({ onAdd: look, onUpdate: (_, volume) => look(volume) })];
+      return [volumes.addHandler({ onAdd: enqueue, onUpdate: (_, volume) => enqueue(volume) })];
     },
     async reconcile(name) {
       const volume = volumes.store.get('', name);

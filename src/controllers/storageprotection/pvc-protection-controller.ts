@@ -22,18 +22,18 @@ export function startPvcProtectionController(context: ControllerContext): Contro
     workers: 1,
     waitFor: [claims, allPods],
     observe: (queue: WorkQueue) => {
-      const look = (claim: PersistentVolumeClaim) => {
+      const enqueue = (claim: PersistentVolumeClaim) => {
         const { deletionTimestamp, finalizers = [] } = claim.metadata;
         if ((deletionTimestamp !== undefined) === finalizers.includes(FINALIZER)) queue.add(keyOf(claim));
       };
       const release = (pod: Pod) => {
         for (const name of claimNamesOf(pod)) {
           const claim = claims.store.get(pod.metadata.namespace ?? '', name);
-          if (claim) look(claim);
+          if (claim) enqueue(claim);
         }
       };
       return [
-        claims.addHandler({ onAdd: look, onUpdate: (_, claim) => look(claim) }),
+        claims.addHandler({ onAdd: enqueue, onUpdate: (_, claim) => enqueue(claim) }),
         allPods.addHandler({ onDelete: release }),
       ];
     },

@@ -27,7 +27,7 @@ export function startVacProtectionController(context: ControllerContext): Contro
     workers: 1,
     waitFor: [classes, volumes, claims],
     observe: (queue) => {
-      const look = ({ metadata }: VolumeAttributesClass) => {
+      const enqueue = ({ metadata }: VolumeAttributesClass) => {
         const held = metadata.finalizers?.includes(FINALIZER) === true;
         if ((metadata.deletionTimestamp !== undefined) === held) queue.add(metadata.name);
       };
@@ -36,7 +36,7 @@ export function startVacProtectionController(context: ControllerContext): Contro
         for (const name of before) if (!now.includes(name)) queue.add(name);
       };
       return [
-        classes.addHandler({ onAdd: look, onUpdate: (_, found) => look(found) }),
+        classes.addHandler({ onAdd: enqueue, onUpdate: (_, found) => enqueue(found) }),
         volumes.addHandler({
           onUpdate: (before, volume) => release(classesOfVolume(before), classesOfVolume(volume)),
           onDelete: (volume) => release(classesOfVolume(volume), []),

@@ -7,7 +7,7 @@ const MIGRATING = 'StorageMigrating';
 export const isMigrating = (definition: CustomResourceDefinition): boolean =>
   conditionOf(definition, MIGRATING)?.status === 'True';
 
-export const migrationBegun = (
+export const withMigrationStarted = (
   definition: CustomResourceDefinition,
   name: string,
   now: number,
@@ -19,7 +19,7 @@ export const migrationBegun = (
   );
 
 /** Old versions leave `storedVersions` only if the spec, and with it the storage version, was the same all along. */
-export function migrationEnded(
+export function withMigrationFinished(
   definition: CustomResourceDefinition,
   succeeded: boolean,
   now: number,

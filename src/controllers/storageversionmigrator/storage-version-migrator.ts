@@ -8,7 +8,7 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { byCreation } from '../shared/order.ts';
 import { type CatalogEntry, ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
-import { isMigrating, migrationBegun, migrationEnded } from './definition-status.ts';
+import { isMigrating, withMigrationFinished, withMigrationStarted } from './definition-status.ts';
 import { rewriteObjects } from './rewrite.ts';
 
 /** How long a migration waits for its resource: a definition may be applied together with it. */
@@ -17,7 +17,7 @@ const DISCOVERY_MS = 60_000;
 const MAX_MESSAGE = 4096;
 
 const resourceOf = ({ spec }: StorageVersionMigration): string => groupResourceName(spec.resource);
-const isOver = (migration: StorageVersionMigration): boolean =>
+const isFinished = (migration: StorageVersionMigration): boolean =>
   migrationIs(migration, 'Succeeded') || migrationIs(migration, 'Failed');
 
 /**
@@ -49,7 +49,9 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
 
   /** The definition's generation is noted first: what is written after the version that this resolves to is of that one. */
   async function begin(migration: StorageVersionMigration, type: CatalogEntry): Promise<string> {
-    await changeDefinition(resourceOf(migration), (old) => migrationBegun(old, migration.metadata.name, clock.now()));
+    await changeDefinition(resourceOf(migration), (old) =>
+      withMigrationStarted(old, migration.metadata.name, clock.now()),
+    );
     const { resourceVersion = '' } = (await client.resource(type).list('', { limit: 1, metadataOnly: true })).metadata;
     const running = {
       type: 'Running',
@@ -63,7 +65,7 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
 
   /** The definition first: who has waited for the migration goes on to remove the old version. */
   async function end(migration: StorageVersionMigration, failure: string | undefined): Promise<void> {
-    await changeDefinition(resourceOf(migration), (old) => migrationEnded(old, !failure, clock.now()));
+    await changeDefinition(resourceOf(migration), (old) => withMigrationFinished(old, !failure, clock.now()));
     const type = failure ? 'Failed' : 'Succeeded';
     await report(migration, [
       { type: 'Running', status: 'False', reason: 'MigrationCompleted', message: 'Migration completed' },
@@ -76,27 +78,27 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
     workers: 5,
     waitFor: [migrations, catalog],
     observe: (queue) => {
-      const look = (migration: StorageVersionMigration) => queue.add(resourceOf(migration));
-      catalog.onChange(() => migrations.store.list().forEach(look));
+      const enqueue = (migration: StorageVersionMigration) => queue.add(resourceOf(migration));
+      catalog.onChange(() => migrations.store.list().forEach(enqueue));
       return [
-        migrations.addHandler({ onAdd: look, onUpdate: (_, now) => look(now), onDelete: look }),
+        migrations.addHandler({ onAdd: enqueue, onUpdate: (_, now) => enqueue(now), onDelete: enqueue }),
         () => catalog.stop(),
       ];
     },
     async reconcile(resource, queue, signal) {
-      const open = migrations.store.list().filter((one) => resourceOf(one) === resource && !isOver(one));
+      const open = migrations.store.list().filter((one) => resourceOf(one) === resource && !isFinished(one));
       const next = open.find(({ status }) => status.resourceVersion) ?? open.sort(byCreation)[0];
       if (!next) {
         // It was deleted while it ran.
         const definition = definitions.store.get('', resource);
         if (definition && isMigrating(definition))
-          await changeDefinition(resource, (old) => migrationEnded(old, false, clock.now()));
+          await changeDefinition(resource, (old) => withMigrationFinished(old, false, clock.now()));
         return;
       }
       const { name, uid, creationTimestamp } = next.metadata;
       // The informer may not show yet that it has begun, or ended.
       const migration = await api.get('', name);
-      if (migration.metadata.uid !== uid || isOver(migration)) return;
+      if (migration.metadata.uid !== uid || isFinished(migration)) return;
       const type = catalog.list().find((one) => groupResourceName(one) === resource && one.verbs.includes('patch'));
       if (!type) {
         const left = timeToMs(creationTimestamp) + DISCOVERY_MS - clock.now();

@@ -2,7 +2,7 @@ import { type Node, nodes, type Pod, pods, type Taint, type Toleration } from '.
 import { tolerates } from '../../api/tolerations.ts';
 import { EvictionMetrics, evict } from '../../client/evict.ts';
 import type { Informer } from '../../client/informer.ts';
-import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
@@ -53,18 +53,18 @@ class TaintEvictionController {
 
   observe(queue: WorkQueue): (() => void)[] {
     const nodeChanged = (node: Node) => {
-      for (const pod of podsOn(this.pods, node.metadata.name)) queue.add(keyOf(pod));
+      for (const pod of podsOnNode(this.pods, node.metadata.name)) queue.add(keyOf(pod));
     };
-    const look = (pod: Pod) => {
+    const enqueue = (pod: Pod) => {
       const node = pod.spec.nodeName && this.nodes.store.get('', pod.spec.nodeName);
       if (node && noExecute(node).length > 0) queue.add(keyOf(pod));
     };
     return [
       this.pods.addHandler({
-        onAdd: look,
+        onAdd: enqueue,
         onUpdate: (before, pod) => {
           const moved = before.spec.nodeName !== pod.spec.nodeName;
-          if (moved || !deepEqual(before.spec.tolerations, pod.spec.tolerations)) look(pod);
+          if (moved || !deepEqual(before.spec.tolerations, pod.spec.tolerations)) enqueue(pod);
         },
         onDelete: (pod) => {
           this.#told.delete(pod.metadata.uid);
@@ -110,17 +110,17 @@ class TaintEvictionController {
     if (deletionTimestamp !== undefined) return;
     if (!this.#told.has(uid)) {
       this.#told.add(uid);
-      this.#tell(keyOf(pod), 'Marking for deletion Pod');
+      this.#recordEvent(keyOf(pod), 'Marking for deletion Pod');
     }
     const { client, clock } = this.#context;
     if (await evict(client, clock, pod, DISRUPTION)) this.#metrics?.evicted(clock.now() - due);
   }
 
   #cancel(key: string): void {
-    if (this.#scheduled.delete(key)) this.#tell(key, 'Cancelling deletion of Pod');
+    if (this.#scheduled.delete(key)) this.#recordEvent(key, 'Cancelling deletion of Pod');
   }
 
-  #tell(key: string, message: string): void {
+  #recordEvent(key: string, message: string): void {
     const reference = { apiVersion: 'v1', kind: 'Pod', ...splitKey(key) };
     this.#recorder.event(reference, 'Normal', 'TaintManagerEviction', `${message} ${key}`);
   }

@@ -1,6 +1,6 @@
 import { secrets } from '../../api/core/v1.gen.ts';
 import { isConflict, isNotFound } from '../../api/errors.ts';
-import { bootstrapTokenNamespace, bootstrapTokenSelector, timeLeft } from '../shared/bootstrap-tokens.ts';
+import { bootstrapTokenNamespace, bootstrapTokenSelector, remainingLifetime } from '../shared/bootstrap-tokens.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 
@@ -25,7 +25,7 @@ export function startTokenCleanerController(context: ControllerContext): Control
     async reconcile(name, queue) {
       const secret = tokens.store.get(bootstrapTokenNamespace, name);
       if (!secret) return;
-      const left = timeLeft(secret, clock.now());
+      const left = remainingLifetime(secret, clock.now());
       if (left === Number.POSITIVE_INFINITY) return;
       if (left > 0) return queue.addAfter(name, left);
       try {

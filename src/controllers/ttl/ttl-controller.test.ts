@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
-import { sizeOf, startTtlController } from './ttl-controller.ts';
+import { startTtlController, ttlTier } from './ttl-controller.ts';
 
 test.each([
   [100, 0, 0],
@@ -10,7 +10,7 @@ test.each([
   [89, 1, 0],
   [5000, 0, 4],
   [1, 4, 0],
-])('%d nodes, size %d before: %d', (count, before, after) => expect(sizeOf(count, before)).toBe(after));
+])('%d nodes, size %d before: %d', (count, before, after) => expect(ttlTier(count, before)).toBe(after));
 
 test('all nodes are told when the cluster has grown, and again when it has shrunk', async () => {
   const cluster = await testCluster(startTtlController);

@@ -7,7 +7,7 @@ import { startReconciler } from '../shared/start.ts';
 const ANNOTATION = 'node.alpha.kubernetes.io/ttl';
 
 /** Sizes of clusters, in nodes, and how many seconds go with them. They overlap, so that one node more or less changes little. */
-const SIZES = [
+const TTL_TIERS = [
   { least: 0, most: 100, seconds: 0 },
   { least: 90, most: 500, seconds: 15 },
   { least: 450, most: 1000, seconds: 30 },
@@ -15,11 +15,11 @@ const SIZES = [
   { least: 1800, most: Number.POSITIVE_INFINITY, seconds: 300 },
 ] as const;
 
-/** The place in `SIZES` of a cluster that had place `size` before it got or lost nodes. */
-export function sizeOf(nodeCount: number, size: number): number {
+/** The place in `TTL_TIERS` of a cluster that had place `size` before it got or lost nodes. */
+export function ttlTier(nodeCount: number, size: number): number {
   let now = size;
-  while (nodeCount > (SIZES[now]?.most ?? Number.POSITIVE_INFINITY)) now++;
-  while (nodeCount < (SIZES[now]?.least ?? 0)) now--;
+  while (nodeCount > (TTL_TIERS[now]?.most ?? Number.POSITIVE_INFINITY)) now++;
+  while (nodeCount < (TTL_TIERS[now]?.least ?? 0)) now--;
   return now;
 }
 
@@ -27,24 +27,24 @@ export function sizeOf(nodeCount: number, size: number): number {
 export function startTtlController(context: ControllerContext): ControllerHandle {
   const allNodes = context.informers.informer(nodes);
   let size = 0;
-  const wanted = () => String(SIZES[size]?.seconds ?? 0);
+  const wanted = () => String(TTL_TIERS[size]?.seconds ?? 0);
 
   const observe = (queue: WorkQueue) => {
-    const look = ({ metadata: { name, annotations } }: Node) => {
+    const enqueue = ({ metadata: { name, annotations } }: Node) => {
       if (annotations?.[ANNOTATION] !== wanted()) queue.add(name);
     };
     const counted = () => {
       const before = size;
-      size = sizeOf(allNodes.store.size, size);
-      if (size !== before) allNodes.store.list().forEach(look);
+      size = ttlTier(allNodes.store.size, size);
+      if (size !== before) allNodes.store.list().forEach(enqueue);
     };
     return [
       allNodes.addHandler({
         onAdd: (node) => {
           counted();
-          look(node);
+          enqueue(node);
         },
-        onUpdate: (_, node) => look(node),
+        onUpdate: (_, node) => enqueue(node),
         onDelete: counted,
       }),
     ];

@@ -7,7 +7,7 @@ import { untolerated } from '../../api/tolerations.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 
 /** Why the node cannot take a pod, in the kubelet's words. */
-export interface Refusal {
+export interface AdmissionFailure {
   readonly reason: string;
   readonly message: string;
 }
@@ -17,7 +17,7 @@ export interface Refusal {
  * since more than one scheduler may bind pods to it, and clients may. `others` are as they have been granted.
  * https://kubernetes.io/docs/reference/node/
  */
-export function checkNode(pod: Pod, others: readonly Pod[], node: Node): Refusal | undefined {
+export function checkNode(pod: Pod, others: readonly Pod[], node: Node): AdmissionFailure | undefined {
   const os = pod.metadata.labels?.['kubernetes.io/os'];
   if (os !== undefined && os !== 'linux') {
     const message = "Failed to admit pod as the `kubernetes.io/os` label doesn't match node label";
@@ -33,16 +33,18 @@ export function checkNode(pod: Pod, others: readonly Pod[], node: Node): Refusal
     addTo(requested, podRequests(withActual(other)));
     ports.add(hostPortsOf(other));
   }
-  return checkRoom(podRequests(pod), node, { requested, pods: others.length }) ?? checkPredicates(pod, ports, node);
+  return (
+    checkResources(podRequests(pod), node, { requested, pods: others.length }) ?? checkPredicates(pod, ports, node)
+  );
 }
 
 /** The part of it that is about resources and the number of pods. */
-export function checkRoom(
+export function checkResources(
   requests: Resources,
   { status }: Node,
   { requested, pods }: { readonly requested: Resources; readonly pods: number },
-): Refusal | undefined {
-  const short = (resource: string, requested: number, used: number, capacity: number): Refusal => ({
+): AdmissionFailure | undefined {
+  const short = (resource: string, requested: number, used: number, capacity: number): AdmissionFailure => ({
     reason: `OutOf${resource}`,
     message: `Node didn't have enough resource: ${resource}, requested: ${requested}, used: ${used}, capacity: ${capacity}`,
   });
@@ -66,20 +68,20 @@ export function checkRoom(
   return undefined;
 }
 
-const failed = (predicate: string, why: string): Refusal => ({
+const failed = (predicate: string, why: string): AdmissionFailure => ({
   reason: predicate,
   message: `Predicate ${predicate} failed: ${why}`,
 });
 
-export const portsTaken = failed('NodePorts', "node(s) didn't have free ports for the requested pod ports");
+export const hostPortConflict = failed('NodePorts', "node(s) didn't have free ports for the requested pod ports");
 
-function checkPredicates(pod: Pod, ports: HostPortSet, node: Node): Refusal | undefined {
+function checkPredicates(pod: Pod, ports: HostPortSet, node: Node): AdmissionFailure | undefined {
   const matches = requiredNodes(pod.spec);
   if (matches && !matches(node)) return failed('NodeAffinity', "node(s) didn't match Pod's node affinity/selector");
   if (pod.spec.nodeName !== node.metadata.name) {
     return failed('NodeName', "node(s) didn't match the requested node name");
   }
-  if (hostPortsOf(pod).some((port) => ports.conflicts(port))) return portsTaken;
+  if (hostPortsOf(pod).some((port) => ports.conflicts(port))) return hostPortConflict;
   if (untolerated(node.spec.taints, pod.spec.tolerations, ['NoExecute'])) {
     return failed('TaintToleration', "node(s) had taints that the pod didn't tolerate");
   }
@@ -112,7 +114,7 @@ function withActual(pod: Pod): Pod {
 }
 
 /** Whether a pod asks for more CPU or memory than another look of it does. */
-export function asksForMore(pod: Pod, than: Pod): boolean {
+export function requestsMore(pod: Pod, than: Pod): boolean {
   const [now, before] = [podTotals(pod.spec, 'requests'), podTotals(than.spec, 'requests')];
   return (['cpu', 'memory'] as const).some((name) => compareQuantities(now[name] ?? '0', before[name] ?? '0') > 0);
 }

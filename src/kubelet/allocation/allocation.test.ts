@@ -6,7 +6,7 @@ import type { Container, Node, Pod, ResourceRequirements } from '../../api/core/
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { container, instance, pod, runtime, START } from '../container/fixtures.ts';
-import { checkNode, type Refusal } from './admission.ts';
+import { type AdmissionFailure, checkNode } from './admission.ts';
 import { amountsOf } from './amounts.ts';
 import { type Checkpoint, Checkpoints } from './checkpoints.ts';
 import { AllocationManager } from './manager.ts';
@@ -165,7 +165,7 @@ describe('grants', () => {
   let active: Pod[];
   let events: string[];
   let changed: string[];
-  let pressure: Refusal | undefined;
+  let pressure: AdmissionFailure | undefined;
   let dir: string;
   let checkpoints: Checkpoints;
   let manager: AllocationManager;
@@ -296,6 +296,7 @@ describe('grants', () => {
   it('that cannot be read are as if they were not there', async () => {
     admit(one('a', sized({ cpu: '1' })));
     const file = join(dir, 'a', 'resources.json');
+    expect((await checkpoints.load()).size).toBe(1);
     for (const text of ['', '[]', (await readFile(file, 'utf8')).replace('{}', '{"c":{"cpuLimit":-1}}')]) {
       await writeFile(file, text);
       expect((await checkpoints.load()).size).toBe(0);

@@ -39,7 +39,7 @@ export class Checkpoints {
       try {
         found.set(uid, decode(JSON.parse(text)));
       } catch (error) {
-        this.#log.warn({ err: error, uid }, 'cannot read what a pod has been granted');
+        this.#log.warn({ err: error, uid }, 'failed to read the resource allocation checkpoint');
       }
     }
     return found;
@@ -56,7 +56,7 @@ export class Checkpoints {
       writeFileSync(`${file}.new`, JSON.stringify(body), { mode: 0o600 });
       renameSync(`${file}.new`, file);
     } catch (error) {
-      this.#log.warn({ err: error, uid }, 'cannot write down what a pod has been granted');
+      this.#log.warn({ err: error, uid }, 'failed to write the resource allocation checkpoint');
     }
   }
 
@@ -105,7 +105,7 @@ function amounts(value: unknown): Amounts {
   const read = record(value);
   const of = (name: keyof Amounts): number => {
     const amount = Number(read[name] ?? noAmounts[name]);
-    if (!Number.isSafeInteger(amount) || amount < 0) throw new Error(`${name} is no amount`);
+    if (!Number.isSafeInteger(amount) || amount < 0) throw new Error(`${name} is not a valid amount`);
     return amount;
   };
   return {

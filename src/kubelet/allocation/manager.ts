@@ -5,7 +5,7 @@ import { timeToMs } from '../../schema/time.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import { podUid } from '../container/pod.ts';
 import { findContainer, type RuntimePod } from '../container/state.ts';
-import { asksForMore, checkNode, type Refusal } from './admission.ts';
+import { type AdmissionFailure, checkNode, requestsMore } from './admission.ts';
 import { allocationOf, isAllocated, withAllocation } from './allocation.ts';
 import { type Amounts, amountsOf, sameAmounts } from './amounts.ts';
 import type { Checkpoint, Checkpoints } from './checkpoints.ts';
@@ -22,14 +22,14 @@ export interface AllocationOptions {
   readonly activePods: () => readonly Pod[];
   readonly node: () => Node | undefined;
   /** Why a pod cannot be taken while the node runs short of something. */
-  readonly pressure: (pod: Pod) => Refusal | undefined;
+  readonly pressure: (pod: Pod) => AdmissionFailure | undefined;
   /** What a pod has been granted, or where its resize stands, has changed. */
   readonly onChange: (uid: string) => void;
 }
 
 /** Deferred resizes are tried again after so long, though nothing seems to have changed. */
-const FIRST_RETRY = 30_000;
-const RETRY_EVERY = 180_000;
+const DEFERRED_RETRY_MS = 30_000;
+const RETRY_INTERVAL_MS = 180_000;
 
 /**
  * What the node's pods have been granted of it. Admits pods, and changes of the resources of pods that run: a change
@@ -50,7 +50,7 @@ export class AllocationManager {
     this.#options = options;
     this.#pods = new Map(options.restored);
     this.#conditions = new ResizeConditions(options.clock);
-    this.#schedule(FIRST_RETRY);
+    this.#schedule(DEFERRED_RETRY_MS);
   }
 
   stop(): void {
@@ -58,7 +58,7 @@ export class AllocationManager {
   }
 
   /** Grants a pod what it asks for, or says why it cannot be. What an earlier agent has granted stays granted. */
-  admit(pod: Pod, node = this.#options.node()): Refusal | undefined {
+  admit(pod: Pod, node = this.#options.node()): AdmissionFailure | undefined {
     const uid = podUid(pod);
     const known = this.#pods.get(uid);
     if (known) {
@@ -105,7 +105,7 @@ export class AllocationManager {
 
   /** Tries what has been put off: there may be more room now. */
   retry(): void {
-    this.#schedule(RETRY_EVERY);
+    this.#schedule(RETRY_INTERVAL_MS);
     const still: Pod[] = [];
     for (const pod of this.#sorted()) {
       const uid = podUid(pod);
@@ -199,7 +199,7 @@ export class AllocationManager {
     this.retry();
   }
 
-  #check(pod: Pod, node: Node): Refusal | undefined {
+  #check(pod: Pod, node: Node): AdmissionFailure | undefined {
     const others = this.#options
       .activePods()
       .filter((other) => podUid(other) !== podUid(pod) && this.#pods.has(podUid(other)))
@@ -254,7 +254,7 @@ export class AllocationManager {
       return since ? timeToMs(since) : Number.MAX_SAFE_INTEGER;
     };
     const rank = (pod: Pod): readonly number[] => [
-      asksForMore(pod, this.allocated(pod)) ? 1 : 0,
+      requestsMore(pod, this.allocated(pod)) ? 1 : 0,
       -(pod.spec.priority ?? 0),
       qosClass(pod.spec) === 'Guaranteed' ? 0 : 1,
       waiting(pod),

@@ -39,11 +39,11 @@ export interface CertificateManagerOptions {
 }
 
 /** How long a request may wait for people, and what is waited between requests that failed. Milliseconds. */
-const PATIENCE = 15 * 60_000;
-const FIRST_PAUSE = 2_000;
-const LONGEST_PAUSE = 60_000;
+const APPROVAL_TIMEOUT_MS = 15 * 60_000;
+const INITIAL_BACKOFF_MS = 2_000;
+const MAX_BACKOFF_MS = 60_000;
 /** Timers stand still while the machine is suspended, so the date is checked again after this long. */
-const LONGEST_SLEEP = 10 * 60_000;
+const MAX_SLEEP_MS = 10 * 60_000;
 
 /**
  * Keeps one certificate of the node: asks for it by a CertificateSigningRequest, stores it with its key in one file, and
@@ -110,7 +110,9 @@ export class CertificateManager {
     if (this.#current) return this.#current;
     return new Promise((resolve, reject) => {
       this.onChange(resolve);
-      this.#stopped.signal.addEventListener('abort', () => reject(new Error('stopped before there was a certificate')));
+      this.#stopped.signal.addEventListener('abort', () =>
+        reject(new Error('stopped before a certificate was issued')),
+      );
     });
   }
 
@@ -122,13 +124,13 @@ export class CertificateManager {
 
   async #run(): Promise<void> {
     const { clock, random } = this.#options;
-    let pause = FIRST_PAUSE;
+    let pause = INITIAL_BACKOFF_MS;
     let fraction = 0.7 + 0.2 * random();
     while (!this.#stopped.signal.aborted) {
       const wait = this.#current && !this.#asked ? rotationTime(this.#current, fraction) - clock.now() : 0;
       if (wait > 0) {
         this.#wake = new AbortController();
-        await clock.sleep(Math.min(wait, LONGEST_SLEEP), AbortSignal.any([this.#wake.signal, this.#stopped.signal]));
+        await clock.sleep(Math.min(wait, MAX_SLEEP_MS), AbortSignal.any([this.#wake.signal, this.#stopped.signal]));
         continue;
       }
       this.#renamed = new AbortController();
@@ -138,12 +140,12 @@ export class CertificateManager {
         if (!pair || this.#renamed.signal.aborted) continue;
         this.#store(pair);
         this.#asked = false;
-        pause = FIRST_PAUSE;
+        pause = INITIAL_BACKOFF_MS;
         fraction = 0.7 + 0.2 * random();
       } catch (error) {
-        this.#log.warn({ err: error }, 'no new certificate yet, trying again');
+        this.#log.warn({ err: error }, 'certificate request failed, retrying');
         await clock.sleep(pause, signal);
-        pause = Math.min(pause * 2, LONGEST_PAUSE);
+        pause = Math.min(pause * 2, MAX_BACKOFF_MS);
       }
     }
   }
@@ -165,19 +167,19 @@ export class CertificateManager {
     const informer = new Informer(resource, { fieldSelector: `metadata.name=${name}` }, { clock, log, random });
     try {
       const cert = await new Promise<string | undefined>((resolve, reject) => {
-        const look = ({ status }: CertificateSigningRequest) => {
+        const check = ({ status }: CertificateSigningRequest) => {
           if (status.certificate) return resolve(Buffer.from(status.certificate, 'base64').toString());
           const no = status.conditions?.find(({ type }) => type === 'Denied' || type === 'Failed');
           if (no) reject(new Error(`certificate request ${name} was ${no.type.toLowerCase()}: ${no.message ?? ''}`));
         };
         informer.addHandler({
-          onAdd: look,
-          onUpdate: (_, object) => look(object),
+          onAdd: check,
+          onUpdate: (_, object) => check(object),
           onDelete: () => reject(new Error(`certificate request ${name} was deleted`)),
         });
         signal.addEventListener('abort', () => resolve(undefined), { signal: done.signal });
-        void clock.sleep(PATIENCE, done.signal).then(() => {
-          if (!done.signal.aborted) reject(new Error(`nobody has approved certificate request ${name} in 15 minutes`));
+        void clock.sleep(APPROVAL_TIMEOUT_MS, done.signal).then(() => {
+          if (!done.signal.aborted) reject(new Error(`certificate request ${name} was not approved within 15 minutes`));
         });
         informer.start();
       });
@@ -190,12 +192,12 @@ export class CertificateManager {
 
   #store(pair: KeyPair): void {
     if (!new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key)))
-      throw new Error('the certificate that was issued is for another key');
+      throw new Error('the issued certificate does not match the private key');
     const temporary = `${this.#path}.new`;
     writeFileSync(temporary, `${pair.cert.trimEnd()}\n${pair.key}`, { mode: 0o600 });
     renameSync(temporary, this.#path);
     this.#current = pair;
-    this.#log.info({ until: new X509Certificate(pair.cert).validToDate.toISOString() }, 'a new certificate');
+    this.#log.info({ until: new X509Certificate(pair.cert).validToDate.toISOString() }, 'received a new certificate');
     for (const listener of this.#listeners) listener(pair);
   }
 

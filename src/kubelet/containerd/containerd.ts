@@ -49,11 +49,11 @@ export interface Containerd {
 }
 
 const START_TIMEOUT = 30_000;
-const FIRST_BACKOFF = 500;
-const LONGEST_BACKOFF = 30_000;
+const INITIAL_BACKOFF_MS = 500;
+const MAX_BACKOFF_MS = 30_000;
 /** One that has lived this long starts again at the first backoff. */
 const STABLE = 60_000;
-const LOOK_EVERY = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 /**
  * Starts the installed containerd with directories of its own, or adopts the one that an earlier agent left running
@@ -77,12 +77,12 @@ class Supervisor implements Containerd {
   #socketWatcher: FSWatcher | undefined;
   #watched = true;
   #startedAt = 0;
-  #backoff = FIRST_BACKOFF;
+  #backoff = INITIAL_BACKOFF_MS;
 
   constructor(options: ContainerdOptions) {
     this.#options = options;
     this.socket = join(options.runDir, 'containerd.sock');
-    if (Buffer.byteLength(this.socket) > 100) throw new Error(`the path of the socket is too long: ${this.socket}`);
+    if (Buffer.byteLength(this.socket) > 100) throw new Error(`the socket path is too long: ${this.socket}`);
     this.#program = requireProgram('containerd', 'containerd');
     this.#pidFile = join(options.runDir, 'containerd.pid');
     this.#config = join(options.dataDir, 'config.toml');
@@ -116,9 +116,9 @@ class Supervisor implements Containerd {
     }
     const pid = this.#running();
     if (pid && (await answers(this.socket))) {
-      this.#options.log.info({ pid, socket: this.socket }, 'found containerd running');
+      this.#options.log.info({ pid, socket: this.socket }, 'adopted a running containerd');
       this.#pid = pid;
-      this.#look();
+      this.#pollProcess();
       return;
     }
     // One that does not answer yet holds the database lock.
@@ -162,7 +162,7 @@ class Supervisor implements Containerd {
     process.kill(pid, 'SIGTERM');
     for (let waited = 0; this.#running() === pid; waited += 20) {
       if (waited === 10_000) process.kill(pid, 'SIGKILL');
-      if (waited > 15_000) throw new Error(`containerd (process ${pid}) does not end`);
+      if (waited > 15_000) throw new Error(`containerd (process ${pid}) did not exit`);
       await sleep(20);
     }
     killAll(leakedShims(this.socket));
@@ -207,8 +207,8 @@ class Supervisor implements Containerd {
       ended = error.message;
     });
     child.once('exit', (code, signal) => {
-      ended = signal ? `it was killed by ${signal}` : `it ended with code ${code}`;
-      if (this.#pid && this.#pid === child.pid) this.#died(ended);
+      ended = signal ? `it was killed by ${signal}` : `it exited with code ${code}`;
+      if (this.#pid && this.#pid === child.pid) this.#onExit(ended);
     });
     child.unref();
     // A process that starts is waited for in real time, whatever the clock says.
@@ -229,25 +229,25 @@ class Supervisor implements Containerd {
   }
 
   /** An adopted process is no child of ours: nothing tells us that it has died. */
-  #look(): void {
-    this.#options.clock.after(LOOK_EVERY, () => {
+  #pollProcess(): void {
+    this.#options.clock.after(POLL_INTERVAL_MS, () => {
       if (!this.#watched) return;
-      if (this.#running()) this.#look();
-      else this.#died('it is gone');
+      if (this.#running()) this.#pollProcess();
+      else this.#onExit('it is gone');
     });
   }
 
-  #died(how: string): void {
+  #onExit(how: string): void {
     this.#pid = 0;
     if (!this.#watched) return;
     const { clock, log } = this.#options;
-    if (clock.now() - this.#startedAt > STABLE) this.#backoff = FIRST_BACKOFF;
+    if (clock.now() - this.#startedAt > STABLE) this.#backoff = INITIAL_BACKOFF_MS;
     const wait = this.#backoff;
-    this.#backoff = Math.min(2 * wait, LONGEST_BACKOFF);
-    log.error({ how, retryInMs: wait }, 'containerd died; containers go on, starting it again');
+    this.#backoff = Math.min(2 * wait, MAX_BACKOFF_MS);
+    log.error({ how, retryInMs: wait }, 'containerd exited, restarting it; containers keep running');
     clock.after(wait, () => {
       if (!this.#watched) return;
-      this.#launch().catch((error: unknown) => this.#died(String(error)));
+      this.#launch().catch((error: unknown) => this.#onExit(String(error)));
     });
   }
 }

@@ -205,7 +205,8 @@ export class CriClient {
     const request = { image: { image }, verbose: true };
     const { info } = await this.#call<{ info: Record<string, string> }>(this.#image, 'ImageStatus', request);
     const { chainID } = JSON.parse(info.info ?? '{}') as { readonly chainID?: unknown }; // checked below
-    if (typeof chainID !== 'string') throw new RpcError('NotFound', `the layers of image "${image}" are not known`);
+    if (typeof chainID !== 'string')
+      throw new RpcError('NotFound', `the runtime reported no layers for image "${image}"`);
     return chainID;
   }
 

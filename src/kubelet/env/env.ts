@@ -120,7 +120,7 @@ class Resolution {
       if (optional) return undefined;
       throw new ContainerConfigError(`couldn't find key ${key} in Secret ${namespace}/${name}`);
     }
-    throw new ContainerConfigError(`a variable cannot be taken from ${Object.keys(source).join(', ')} on this node`);
+    throw new ContainerConfigError(`unsupported environment variable source: ${Object.keys(source).join(', ')}`);
   }
 
   #field({ fieldPath }: ObjectFieldSelector): string {

@@ -7,8 +7,8 @@ import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { container, pod } from '../container/fixtures.ts';
 import { EvictionManager } from './manager.ts';
-import { evictionMessage, rank, storageExcess } from './ranking.ts';
-import { type Observations, shortages } from './thresholds.ts';
+import { evictionMessage, exceededStorageLimit, rank } from './ranking.ts';
+import { metThresholds, type Observations } from './thresholds.ts';
 import { diskUsage, type MeasuredPod } from './usage.ts';
 
 const MIB = 1024 ** 2;
@@ -24,7 +24,7 @@ const uses = (memory: number, disk = 0): MeasuredPod => ({
   emptyDirs: new Map(),
 });
 const low: Observations = { 'memory.available': { available: 50 * MIB, capacity: 4 * GIB } };
-const [memory] = shortages(low);
+const [memory] = metThresholds(low);
 
 describe('what the node is short of', () => {
   it.each<[string, Observations, string]>([
@@ -37,7 +37,7 @@ describe('what the node is short of', () => {
     ['processes', { 'pid.available': { available: 1, capacity: 100 } }, 'PIDPressure'],
   ])('%s', (_, seen, expected) =>
     expect(
-      shortages(seen)
+      metThresholds(seen)
         .map((s) => s.condition)
         .join(),
     ).toBe(expected),
@@ -97,7 +97,7 @@ describe('limits on storage', () => {
       'Container c exceeded its local ephemeral storage limit "10Mi". ',
     ],
   ])('%s', (_, usage, volume, expected) => {
-    expect(storageExcess(limited, usage, new Map([['v', volume]]))).toBe(expected);
+    expect(exceededStorageLimit(limited, usage, new Map([['v', volume]]))).toBe(expected);
   });
 
   it('are measured without following links', async () => {

@@ -4,10 +4,10 @@ import { tolerated } from '../../api/tolerations.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { Refusal } from '../allocation/admission.ts';
+import type { AdmissionFailure } from '../allocation/admission.ts';
 import { isCritical, podDescription, podUid } from '../container/pod.ts';
-import { evictionMessage, hasStorageLimits, rank, storageExcess } from './ranking.ts';
-import { type NodeCondition, type Observations, type Shortage, shortages } from './thresholds.ts';
+import { evictionMessage, exceededStorageLimit, hasStorageLimits, rank } from './ranking.ts';
+import { type MetThreshold, metThresholds, type NodeCondition, type Observations } from './thresholds.ts';
 import type { MeasuredPod } from './usage.ts';
 
 export interface EvictionOptions {
@@ -27,7 +27,7 @@ export interface EvictionOptions {
   readonly reclaimDisk: () => Promise<void>;
 }
 
-const LOOK_EVERY = 10_000;
+const POLL_INTERVAL_MS = 10_000;
 /** A condition stays so long after it was last seen, lest it flap. */
 const TRANSITION = 300_000;
 const CLEANUP_TIMEOUT = 30_000;
@@ -48,9 +48,9 @@ export class EvictionManager {
   }
 
   start(): void {
-    this.#timer = this.#options.clock.after(LOOK_EVERY, () => {
-      this.look()
-        .catch((error: unknown) => this.#options.log.warn({ err: error }, 'cannot see what the node is short of'))
+    this.#timer = this.#options.clock.after(POLL_INTERVAL_MS, () => {
+      this.synchronize()
+        .catch((error: unknown) => this.#options.log.warn({ err: error }, 'eviction check failed'))
         .finally(() => {
           if (!this.#stopped) this.start();
         });
@@ -67,7 +67,7 @@ export class EvictionManager {
   }
 
   /** Why the node does not take a pod now. */
-  refuses(pod: Pod): Refusal | undefined {
+  refuses(pod: Pod): AdmissionFailure | undefined {
     if (this.#lastSeen.size === 0 || isCritical(pod)) return undefined;
     if (this.#lastSeen.size === 1 && this.has('MemoryPressure')) {
       if (qosClass(pod.spec) !== 'BestEffort') return undefined;
@@ -78,16 +78,16 @@ export class EvictionManager {
   }
 
   /** Keeps the conditions current; cheap, and done before each report of the node too. */
-  observe(): Shortage[] {
+  observe(): MetThreshold[] {
     const now = this.#options.clock.now();
-    const found = shortages(this.#options.observe());
+    const found = metThresholds(this.#options.observe());
     for (const { condition } of found) this.#lastSeen.set(condition, now);
     for (const [condition, at] of this.#lastSeen) if (now - at >= TRANSITION) this.#lastSeen.delete(condition);
     return found;
   }
 
   /** One look, and at most one pod evicted for the node's sake. */
-  async look(): Promise<void> {
+  async synchronize(): Promise<void> {
     const { clock, isPresent, log, node, pods, recorder, reclaimDisk } = this.#options;
     let found = this.observe().filter(({ resource }) => resource !== 'pids');
     if (await this.#enforceStorageLimits()) return;
@@ -104,7 +104,7 @@ export class EvictionManager {
     const usage = await this.#options.measure(candidates, first.condition === 'DiskPressure');
     const [victim] = rank(candidates, usage, first);
     if (!victim) {
-      log.warn({ resource: first.resource }, 'the node is short of something, and there is no pod to evict');
+      log.warn({ resource: first.resource }, 'eviction threshold met, but no pod can be evicted');
       return;
     }
     this.#evict(victim, evictionMessage(victim, usage.get(podUid(victim)), first), true);
@@ -118,7 +118,7 @@ export class EvictionManager {
     let evicted = false;
     for (const pod of limited) {
       const used = usage.get(podUid(pod));
-      const why = used && storageExcess(pod, used, used.emptyDirs);
+      const why = used && exceededStorageLimit(pod, used, used.emptyDirs);
       if (!why) continue;
       this.#evict(pod, why, false);
       evicted = true;

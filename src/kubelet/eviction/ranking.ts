@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { podTotals, quantityOf } from '../../api/pod-resources.ts';
 import { quantityNumber } from '../../schema/quantity.ts';
-import { amount, type Shortage } from './thresholds.ts';
+import { amount, type MetThreshold } from './thresholds.ts';
 
 /** What a pod uses of the node; disk includes logs, writable layers and volumes on the node. */
 export interface PodUsage {
@@ -27,7 +27,7 @@ const request = (pod: Pod, resource: string): number => {
  * The pods in the order in which they are evicted: those that use more than they asked for, then by priority, then by
  * how much more. Pure.
  */
-export function rank(pods: readonly Pod[], usage: ReadonlyMap<string, PodUsage>, shortage: Shortage): Pod[] {
+export function rank(pods: readonly Pod[], usage: ReadonlyMap<string, PodUsage>, shortage: MetThreshold): Pod[] {
   const key = (pod: Pod): readonly number[] => {
     const used = usage.get(pod.metadata.uid ?? '');
     // Nothing is known of what has just begun, or is broken: that goes first.
@@ -50,7 +50,7 @@ export function rank(pods: readonly Pod[], usage: ReadonlyMap<string, PodUsage>,
 }
 
 /** Why that pod, in the kubelet's words (with the space at their end). */
-export function evictionMessage(pod: Pod, usage: PodUsage | undefined, shortage: Shortage): string {
+export function evictionMessage(pod: Pod, usage: PodUsage | undefined, shortage: MetThreshold): string {
   const { resource, least, available } = shortage;
   let message = `The node was low on resource: ${resource}. Threshold quantity: ${amount(least)}, available: ${amount(available)}. `;
   if (resource !== 'memory' && resource !== 'ephemeral-storage') return message;
@@ -70,7 +70,11 @@ export function evictionMessage(pod: Pod, usage: PodUsage | undefined, shortage:
 }
 
 /** A limit on storage of its own that a pod exceeds, in the kubelet's words. `emptyDirs` are bytes by volume. */
-export function storageExcess(pod: Pod, usage: PodUsage, emptyDirs: ReadonlyMap<string, number>): string | undefined {
+export function exceededStorageLimit(
+  pod: Pod,
+  usage: PodUsage,
+  emptyDirs: ReadonlyMap<string, number>,
+): string | undefined {
   for (const { name, emptyDir } of pod.spec.volumes ?? []) {
     const limit = emptyDir?.sizeLimit;
     if (limit === undefined || quantityNumber(limit) <= 0) continue;

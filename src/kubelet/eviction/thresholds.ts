@@ -55,7 +55,7 @@ const thresholds: readonly Threshold[] = [
 ];
 
 /** A threshold that has been met. */
-export interface Shortage {
+export interface MetThreshold {
   readonly signal: Signal;
   readonly condition: NodeCondition;
   readonly resource: string;
@@ -64,7 +64,7 @@ export interface Shortage {
 }
 
 /** What the node is short of; the first is what is to be had again first. */
-export function shortages(seen: Observations): Shortage[] {
+export function metThresholds(seen: Observations): MetThreshold[] {
   return thresholds.flatMap(({ signal, condition, resource, least }) => {
     const observed = seen[signal];
     if (!observed) return [];

@@ -33,7 +33,7 @@ export async function ctrImport({ socket, dataDir }: ImportTarget, open: () => R
     await once(child, 'close');
     if (archive.errored) throw archive.errored;
     if (child.exitCode === 0) return;
-    throw new Error(/^ctr: (.*)$/m.exec(stderr)?.[1] ?? `ctr ended with ${child.signalCode ?? child.exitCode}`);
+    throw new Error(/^ctr: (.*)$/m.exec(stderr)?.[1] ?? `ctr exited with ${child.signalCode ?? child.exitCode}`);
   } finally {
     archive.destroy();
   }

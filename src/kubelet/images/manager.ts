@@ -50,8 +50,8 @@ export interface ImageManagerOptions {
   readonly parallel?: number;
 }
 
-const FIRST_BACKOFF = 10_000;
-const LONGEST_BACKOFF = 300_000;
+const INITIAL_BACKOFF_MS = 10_000;
+const MAX_BACKOFF_MS = 300_000;
 
 /** Sees to it that images are on the node before containers are made of them. */
 export class ImageManager {
@@ -64,7 +64,7 @@ export class ImageManager {
 
   constructor(options: ImageManagerOptions) {
     this.#options = options;
-    this.#backoff = new KeyedBackoff(options.clock, FIRST_BACKOFF, LONGEST_BACKOFF);
+    this.#backoff = new KeyedBackoff(options.clock, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS);
     this.#free = options.parallel ?? 5;
   }
 
@@ -74,7 +74,7 @@ export class ImageManager {
     const allowed = getOrCreate(this.#allowed, podUid(pod), () => new Set<string>());
     const name = container.image ?? '';
     const tell = (type: 'Normal' | 'Warning', reason: string, message: string) =>
-      this.#tell(pod, container, type, reason, message);
+      this.#recordEvent(pod, container, type, reason, message);
 
     let image: string;
     try {
@@ -150,7 +150,7 @@ export class ImageManager {
     const { cri, clock, pullRecords } = this.#options;
     const pull = async (credential: Credential | undefined) => {
       const found = await cri.imageStatus(await cri.pullImage(image, credential?.auth, sandbox));
-      if (!found) throw new Error(`image ${JSON.stringify(image)} is gone after it was pulled`);
+      if (!found) throw new Error(`image ${JSON.stringify(image)} disappeared after it was pulled`);
       return found;
     };
     if (this.#free > 0) this.#free--;
@@ -173,7 +173,7 @@ export class ImageManager {
     }
   }
 
-  #tell(pod: Pod, user: ImageUser, type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #recordEvent(pod: Pod, user: ImageUser, type: 'Normal' | 'Warning', reason: string, message: string): void {
     const { name, namespace, uid, resourceVersion } = pod.metadata;
     const fieldPath = user.name === undefined ? {} : { fieldPath: containerFieldPath(pod, user.name) };
     const reference = { kind: 'Pod', apiVersion: 'v1', name, namespace, uid, resourceVersion, ...fieldPath };

@@ -31,13 +31,13 @@ export interface NodeAgentOptions {
   readonly observe: () => Promise<NodeObservation>;
 }
 
-const STATUS_EVERY = 5_000;
+const STATUS_INTERVAL_MS = 5_000;
 /** A node that is not Ready is checked this often at first, since start-up waits for it. */
-const STATUS_EVERY_UNREADY = 250;
+const UNREADY_STATUS_INTERVAL_MS = 250;
 const FAST_CHECKS = 120;
 /** An unchanged status is written again after this time. */
-const REPORT_EVERY = 300_000;
-const RENEW_EVERY = 8_000;
+const REPORT_INTERVAL_MS = 300_000;
+const RENEW_INTERVAL_MS = 8_000;
 
 /**
  * Keeps the Node and its Lease in the API server equal to the state of this machine, whoever changes or deletes them.
@@ -57,7 +57,7 @@ export class NodeAgent {
     this.#status = new SyncLoop(options, 'cannot update the node status', () => this.#syncStatus());
     this.#lease = new SyncLoop(options, 'cannot renew the node lease', async () => {
       if (this.#node) await renewLease(options.client, this.#node, options.clock.now());
-      return RENEW_EVERY;
+      return RENEW_INTERVAL_MS;
     });
   }
 
@@ -97,11 +97,11 @@ export class NodeAgent {
     if (this.#node.metadata.uid !== uid) this.#lease.wake();
     const isReady = status.conditions?.some((c) => c.type === 'Ready' && c.status === 'True');
     this.#unreadyChecks = isReady ? 0 : this.#unreadyChecks + 1;
-    return isReady || this.#unreadyChecks > FAST_CHECKS ? STATUS_EVERY : STATUS_EVERY_UNREADY;
+    return isReady || this.#unreadyChecks > FAST_CHECKS ? STATUS_INTERVAL_MS : UNREADY_STATUS_INTERVAL_MS;
   }
 
   #isStale(node: Node, status: NodeStatus): boolean {
-    const isDue = Math.abs(this.#options.clock.now() - this.#reportedAt) >= REPORT_EVERY;
+    const isDue = Math.abs(this.#options.clock.now() - this.#reportedAt) >= REPORT_INTERVAL_MS;
     return isDue || nodeStatusChanged(status, node.status);
   }
 

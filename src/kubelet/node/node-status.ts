@@ -78,8 +78,8 @@ const declaredFeatures = [
   'RestartAllContainersOnContainerExits',
 ];
 
-const MOST_IMAGES = 50;
-const MOST_NAMES = 5;
+const MAX_IMAGES = 50;
+const MAX_NAMES_PER_IMAGE = 5;
 
 /** The node's status; times of transitions are taken over from `old` where nothing changed. Pure but for nodeInfo. */
 export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeStatus | undefined): NodeStatus {
@@ -105,9 +105,9 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
     declaredFeatures,
     images: [...seen.images]
       .sort((a, b) => Number(b.size) - Number(a.size) || a.id.localeCompare(b.id))
-      .slice(0, MOST_IMAGES)
+      .slice(0, MAX_IMAGES)
       .map((image) => ({
-        names: [...image.repoDigests, ...image.repoTags].slice(0, MOST_NAMES),
+        names: [...image.repoDigests, ...image.repoTags].slice(0, MAX_NAMES_PER_IMAGE),
         sizeBytes: Number(image.size),
       })),
   };

@@ -20,5 +20,5 @@ export function packPauseImage(machine: Machine): Buffer {
 export function hostMachine(): Machine {
   if (process.arch === 'x64') return 'amd64';
   if (process.arch === 'arm64') return 'arm64';
-  throw new Error(`no pods on this machine: its architecture is ${process.arch}, Skiff knows x64 and arm64`);
+  throw new Error(`cannot run pods on ${process.arch}: only x64 and arm64 are supported`);
 }

@@ -8,8 +8,8 @@ import { cpuQuota, milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resource
 import type { RuntimeContainer } from '../container/state.ts';
 
 /** What the kernel rounds smaller requests and limits up to, in thousandths of a CPU: those are told as they were asked. */
-const LEAST_REQUEST = 2;
-const LEAST_LIMIT = 10;
+const MIN_CPU_REQUEST = 2;
+const MIN_CPU_LIMIT = 10;
 
 type List = Record<string, string>;
 
@@ -45,13 +45,13 @@ function actualResources(
   };
   const newLimits: List = { ...limits };
   if (actual?.cpuLimit === undefined) keep(newLimits, 'cpu', before?.limits);
-  else if (actual.cpuLimit > LEAST_LIMIT || milli(limits?.cpu) > LEAST_LIMIT)
+  else if (actual.cpuLimit > MIN_CPU_LIMIT || milli(limits?.cpu) > MIN_CPU_LIMIT)
     newLimits.cpu = cpuQuantity(actual.cpuLimit);
   if (actual?.memoryLimit === undefined) keep(newLimits, 'memory', before?.limits);
   else newLimits.memory = memoryQuantity(actual.memoryLimit);
   const newRequests: List = { ...requests };
   if (actual?.cpuRequest === undefined) keep(newRequests, 'cpu', before?.requests);
-  else if (actual.cpuRequest > LEAST_REQUEST || milli(requests?.cpu) > LEAST_REQUEST) {
+  else if (actual.cpuRequest > MIN_CPU_REQUEST || milli(requests?.cpu) > MIN_CPU_REQUEST) {
     newRequests.cpu = cpuQuantity(actual.cpuRequest);
   }
   return { ...(limits && { limits: newLimits }), ...(requests && { requests: newRequests }) };
@@ -76,10 +76,11 @@ function ofGroup(granted: ResourceRequirements, totals: Readonly<List>, actual: 
   const requests: List = { ...granted.requests };
   const limits: List = { ...granted.limits };
   const cpuRequest = milliCpuOfShares(actual.shares);
-  if (cpuRequest > LEAST_REQUEST || milli(requests.cpu) > LEAST_REQUEST) requests.cpu = cpuQuantity(cpuRequest);
+  if (cpuRequest > MIN_CPU_REQUEST || milli(requests.cpu) > MIN_CPU_REQUEST) requests.cpu = cpuQuantity(cpuRequest);
   if (requests.memory === undefined && totals.memory !== undefined) requests.memory = totals.memory;
   const cpuLimit = milliCpuOfQuota(actual.quota ?? 0, cpuQuota(0).period);
-  if (cpuLimit > LEAST_LIMIT || (cpuLimit > 0 && milli(limits.cpu) > LEAST_LIMIT)) limits.cpu = cpuQuantity(cpuLimit);
+  if (cpuLimit > MIN_CPU_LIMIT || (cpuLimit > 0 && milli(limits.cpu) > MIN_CPU_LIMIT))
+    limits.cpu = cpuQuantity(cpuLimit);
   if (actual.memory !== undefined) limits.memory = memoryQuantity(actual.memory);
   return { ...granted, requests, limits };
 }

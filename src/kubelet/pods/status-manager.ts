@@ -29,8 +29,8 @@ interface Entry {
   writing?: Promise<void>;
 }
 
-const FIRST_RETRY = 500;
-const LONGEST_RETRY = 2_000;
+const INITIAL_RETRY_MS = 500;
+const MAX_RETRY_MS = 2_000;
 /** Paces repairs: the node lifecycle controller undoes each one until the node is Ready again. */
 const REPAIR_DELAY = 500;
 
@@ -111,7 +111,7 @@ export class StatusManager {
     const { namespace = '', name } = entry.pod.metadata;
     const about = { pod: `${namespace}/${name}` };
     if (same(entry.status, entry.sent?.status)) await this.#clock.sleep(REPAIR_DELAY, signal);
-    for (let retry = FIRST_RETRY; this.#entries.get(uid) === entry && needsWrite(entry) && !signal.aborted; ) {
+    for (let retry = INITIAL_RETRY_MS; this.#entries.get(uid) === entry && needsWrite(entry) && !signal.aborted; ) {
       const { status } = entry;
       const known = latest(entry);
       try {
@@ -130,9 +130,10 @@ export class StatusManager {
           entry.sent = { status, result: known };
           return;
         }
-        if (retry === FIRST_RETRY) this.#log.warn({ ...about, err: error }, 'cannot update a pod status, retrying');
+        if (retry === INITIAL_RETRY_MS)
+          this.#log.warn({ ...about, err: error }, 'cannot update a pod status, retrying');
         await this.#clock.sleep(retry, signal);
-        retry = Math.min(2 * retry, LONGEST_RETRY);
+        retry = Math.min(2 * retry, MAX_RETRY_MS);
       }
     }
   }

@@ -2,7 +2,7 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { Refusal } from '../allocation/admission.ts';
+import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { AllocationManager } from '../allocation/manager.ts';
 import type { ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodCgroups } from '../cgroups/pod-cgroups.ts';
@@ -29,7 +29,7 @@ export interface WorkerContext extends StartGateOptions {
   readonly cgroups: PodCgroups;
   readonly allocation: AllocationManager;
   /** Whether the node takes the pod; resolves when that can be said. One that `runs` already has been taken. */
-  readonly admit: (pod: Pod, runs: boolean) => Promise<Refusal | undefined>;
+  readonly admit: (pod: Pod, runs: boolean) => Promise<AdmissionFailure | undefined>;
   /** Changes what running containers have of CPU and memory. Rejects with an Error for people. */
   readonly resize: (pod: Pod, plan: ResizePlan) => Promise<void>;
   /** Restarts of containers. */

@@ -20,8 +20,8 @@ import { startContainer } from './start-container.ts';
 import { podStatus } from './status.ts';
 import type { WorkerContext } from './worker-context.ts';
 
-const FIRST_RETRY = 1_000;
-const LONGEST_RETRY = 8_000;
+const INITIAL_RETRY_MS = 1_000;
+const MAX_RETRY_MS = 8_000;
 /** Grace period of an evicted pod, in seconds. */
 const EVICTION_GRACE = 1;
 
@@ -49,7 +49,7 @@ export class PodWorker {
   #dirty = false;
   #busy: Promise<void> | undefined;
   #timer: Timer | undefined;
-  #retry = FIRST_RETRY;
+  #retry = INITIAL_RETRY_MS;
   #failing = false;
   #stopped = false;
   #gone = false;
@@ -115,7 +115,7 @@ export class PodWorker {
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#timer?.stop();
-    this.#step.abort(new Error('the kubelet stops'));
+    this.#step.abort(new Error('the kubelet is stopping'));
     await this.#busy;
   }
 
@@ -128,15 +128,12 @@ export class PodWorker {
       try {
         this.#failing = false;
         next = await this.#advance();
-        if (!this.#failing) this.#retry = FIRST_RETRY;
+        if (!this.#failing) this.#retry = INITIAL_RETRY_MS;
       } catch (error) {
         if (!this.#step.signal.aborted) {
-          this.#context.log.warn(
-            { ...causeOf(error), pod: podDescription(this.#pod) },
-            'cannot sync a pod, trying again',
-          );
+          this.#context.log.warn({ ...causeOf(error), pod: podDescription(this.#pod) }, 'failed to sync pod, retrying');
           next = this.#retry;
-          this.#retry = Math.min(2 * this.#retry, LONGEST_RETRY);
+          this.#retry = Math.min(2 * this.#retry, MAX_RETRY_MS);
         }
       }
       if (next !== undefined && !this.#gone) this.#timer = this.#context.clock.after(next, () => this.wake());
@@ -281,7 +278,7 @@ export class PodWorker {
       this.#dirty = true;
     } catch (error) {
       const why = messageOf(error);
-      this.#context.log.warn({ why, pod: podDescription(pod) }, 'cannot resize a pod, trying again');
+      this.#context.log.warn({ why, pod: podDescription(pod) }, 'failed to resize pod, retrying');
       allocation.failed(pod, why);
       again = this.#retryLater();
     }
@@ -381,8 +378,8 @@ export class PodWorker {
         const done = terminator
           .killPod(pod, runtime, override)
           .catch((error: unknown) => {
-            log.warn({ ...causeOf(error), pod: podDescription(pod) }, 'cannot stop a pod, trying again');
-            return this.#context.clock.sleep(FIRST_RETRY);
+            log.warn({ ...causeOf(error), pod: podDescription(pod) }, 'failed to stop pod, retrying');
+            return this.#context.clock.sleep(INITIAL_RETRY_MS);
           })
           .finally(() => {
             this.#killing = undefined;
@@ -391,7 +388,7 @@ export class PodWorker {
         this.#killing = { done, grace };
       } else if (grace < this.#killing.grace) {
         this.#killing.grace = grace;
-        await terminator.hurry(runtime, grace);
+        await terminator.shortenGracePeriod(runtime, grace);
       }
       return undefined;
     }
@@ -476,7 +473,7 @@ export class PodWorker {
   #retryLater(): number {
     const wait = this.#retry;
     this.#failing = true;
-    this.#retry = Math.min(2 * wait, LONGEST_RETRY);
+    this.#retry = Math.min(2 * wait, MAX_RETRY_MS);
     return wait;
   }
 }

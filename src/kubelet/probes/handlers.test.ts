@@ -48,9 +48,13 @@ describe('HTTP', () => {
     expect(message).toContain('context deadline exceeded (Client.Timeout exceeded while awaiting headers)');
   });
 
-  it('goes round in circles only so often', async () => {
-    const path = `/302?to=${encodeURIComponent('/302?to=x')}`;
-    expect((await get(path)).result).not.toBe('unknown');
+  it('follows a chain of redirects, but not an endless one', async () => {
+    const chain = (length: number): string => (length ? `/302?to=${encodeURIComponent(chain(length - 1))}` : '/200');
+    expect((await get(chain(9))).result).toBe('success');
+    expect(await get(chain(11))).toMatchObject({
+      result: 'failure',
+      message: expect.stringContaining('stopped after 10 redirects'),
+    });
   });
 });
 

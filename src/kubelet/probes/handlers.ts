@@ -15,7 +15,7 @@ export interface ProbeOutcome {
 }
 
 /** Bytes of an answer that are read and shown. */
-const MOST_BODY = 10 * 1024;
+const MAX_BODY_BYTES = 10 * 1024;
 
 /** The number of a port given by number or by name; where there is none, that, in the kubelet's words. */
 export function resolvePort(port: number | string, container: AnyContainer): number | ProbeOutcome {
@@ -114,8 +114,8 @@ async function fetchOnce(
       };
       response.on('data', (chunk: Buffer) => {
         body += chunk.toString('utf8');
-        if (body.length >= MOST_BODY) {
-          body = body.slice(0, MOST_BODY);
+        if (body.length >= MAX_BODY_BYTES) {
+          body = body.slice(0, MAX_BODY_BYTES);
           finish();
         }
       });

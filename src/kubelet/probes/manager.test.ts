@@ -138,6 +138,7 @@ describe('start-up', () => {
 it('leaves no timers behind when the container has ended', async () => {
   start({ livenessProbe: probe('live'), readinessProbe: probe('ready') });
   await clock.advance(0);
+  expect(clock.pending).toBeGreaterThan(0);
   manager.update(pod(), runtime([]), []);
   expect(clock.pending).toBe(0);
 });

@@ -198,7 +198,7 @@ class ProbeWorker {
   async #ask(): Promise<void> {
     const outcome = await this.#options.run(this.#probe, this.#target);
     if (this.#stopped) return;
-    this.#tell(outcome);
+    this.#recordEvent(outcome);
     const good = outcome.result === 'success' || outcome.result === 'warning';
     // A probe that could not be run (the runtime is restarting) says nothing about the container.
     if (outcome.result !== 'unknown' && this.#count(good)) {
@@ -218,7 +218,7 @@ class ProbeWorker {
     return this.#run >= threshold && this.result !== good;
   }
 
-  #tell({ result, message }: ProbeOutcome): void {
+  #recordEvent({ result, message }: ProbeOutcome): void {
     if (result === 'success') return;
     const { pod, container } = this.#target;
     const name = `${this.#type[0]?.toUpperCase()}${this.#type.slice(1)}`;

@@ -9,10 +9,10 @@ import type { Container, ContainerStatus, PodSandbox } from '../cri/types.ts';
 import { readLogTail } from './log-tail.ts';
 
 /** A full look is only the fallback: changes come as events. */
-const RELIST_EVERY = 10_000;
+const RELIST_INTERVAL_MS = 10_000;
 const RESUBSCRIBE_AFTER = 1_000;
 /** Waits between looks at a container that has ended, until the runtime says so too. */
-const SETTLE = [5, 10, 20, 50, 100, 200, 400, 800, 1600];
+const EXIT_POLL_DELAYS_MS = [5, 10, 20, 50, 100, 200, 400, 800, 1600];
 /** https://kubernetes.io/docs/tasks/debug/debug-application/determine-reason-pod-failure/ */
 const TERMINATION_MESSAGE_LENGTH = 4096;
 const FALLBACK_LENGTH = 2048;
@@ -96,9 +96,9 @@ export class RuntimeCache {
 
   /** Asks the runtime about one pod, now. undefined: it has nothing of it. */
   async refresh(uid: string): Promise<RuntimePod | undefined> {
-    // Whoever asks wants a state that is not older than the question; a look under way may be.
+    // Whoever asks wants a state that is not older than the question; a refresh in progress may be.
     const before = this.#refreshing.get(uid);
-    const look = (async () => {
+    const refresh = (async () => {
       await before?.catch(() => {});
       const { cri } = this.#options;
       const labelSelector = { [labels.podUid]: uid };
@@ -110,11 +110,11 @@ export class RuntimeCache {
       this.#put(uid, pod);
       return pod;
     })();
-    this.#refreshing.set(uid, look);
+    this.#refreshing.set(uid, refresh);
     try {
-      return await look;
+      return await refresh;
     } finally {
-      if (this.#refreshing.get(uid) === look) this.#refreshing.delete(uid);
+      if (this.#refreshing.get(uid) === refresh) this.#refreshing.delete(uid);
     }
   }
 
@@ -141,7 +141,7 @@ export class RuntimeCache {
         await this.refresh(uid);
         onChange(uid);
       } catch (error) {
-        log.warn({ err: error, uid }, 'cannot ask the runtime about a pod');
+        log.warn({ err: error, uid }, 'failed to get pod status from the runtime');
       }
     }
     const alive = new Set(containers.map((c) => c.id));
@@ -260,9 +260,9 @@ export class RuntimeCache {
   }
 
   #schedule(): void {
-    this.#timer = this.#options.clock.after(RELIST_EVERY, () => {
+    this.#timer = this.#options.clock.after(RELIST_INTERVAL_MS, () => {
       this.relist()
-        .catch((error: unknown) => this.#options.log.warn({ err: error }, 'cannot list what the runtime has'))
+        .catch((error: unknown) => this.#options.log.warn({ err: error }, 'failed to list sandboxes and containers'))
         .finally(() => {
           if (!this.#stopped) this.#schedule();
         });
@@ -281,7 +281,7 @@ export class RuntimeCache {
       },
       (error) => {
         if (this.#stopped) return;
-        log.debug({ err: error }, "the stream of containerd's events ended");
+        log.debug({ err: error }, 'the containerd event stream ended');
         clock.after(RESUBSCRIBE_AFTER, () => {
           if (this.#stopped) return;
           this.#subscribe();
@@ -300,7 +300,7 @@ export class RuntimeCache {
         uid = container?.labels[labels.podUid];
       }
       if (!uid) return; // a sandbox that is being made, or not the kubelet's
-      for (const wait of SETTLE) {
+      for (const wait of EXIT_POLL_DELAYS_MS) {
         const pod = await this.refresh(uid);
         // The CRI plugin hears of an exit at the same time as we do, and may not have worked on it yet; of a container
         // that ended at once it may not even have noted the start.
@@ -312,7 +312,7 @@ export class RuntimeCache {
       }
       onChange(uid);
     } catch (error) {
-      log.debug({ err: error, id }, 'cannot look at a container that changed');
+      log.debug({ err: error, id }, 'failed to refresh a container after a runtime event');
     }
   }
 }

@@ -101,7 +101,7 @@ async function criReady(cri: CriClient, clock: Clock): Promise<string> {
       return `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`;
     } catch (error) {
       if (attempt === 30)
-        throw new Error(`the container runtime at ${cri.endpoint} does not answer: ${rpcMessage(error)}`);
+        throw new Error(`the container runtime at ${cri.endpoint} is not responding: ${rpcMessage(error)}`);
       await clock.sleep(RETRY);
     }
   }

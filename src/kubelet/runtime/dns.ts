@@ -10,9 +10,9 @@ export interface DnsSettings {
   readonly resolvConf?: string;
 }
 
-const MOST_SERVERS = 3;
-const MOST_SEARCHES = 32;
-const MOST_SEARCH_CHARACTERS = 2048;
+const MAX_NAMESERVERS = 3;
+const MAX_SEARCH_PATHS = 32;
+const MAX_SEARCH_LENGTH = 2048;
 
 /**
  * A pod's resolver configuration. https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
@@ -42,15 +42,15 @@ export function podDnsConfig(
   const own = pod.spec.dnsConfig ?? {};
   const servers = [...new Set([...base.servers, ...(own.nameservers ?? [])])];
   const searches = [...new Set([...base.searches, ...(own.searches ?? [])])];
-  return { servers: servers.slice(0, MOST_SERVERS), searches: bounded(searches), options: mergeOptions(base, own) };
+  return { servers: servers.slice(0, MAX_NAMESERVERS), searches: bounded(searches), options: mergeOptions(base, own) };
 }
 
 function bounded(searches: readonly string[]): string[] {
   const kept: string[] = [];
   let characters = 0;
-  for (const search of searches.slice(0, MOST_SEARCHES)) {
+  for (const search of searches.slice(0, MAX_SEARCH_PATHS)) {
     characters += search.length + 1;
-    if (characters > MOST_SEARCH_CHARACTERS) break;
+    if (characters > MAX_SEARCH_LENGTH) break;
     kept.push(search);
   }
   return kept;

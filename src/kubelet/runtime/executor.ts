@@ -133,7 +133,7 @@ export class Executor {
       await mkdir(logs, { recursive: true });
     } catch (error) {
       const message = messageOf(error);
-      this.#tell(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
+      this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
       throw new StartError('CreateContainerConfigError', message);
     }
     if (signal.aborted) throw signal.reason;
@@ -143,18 +143,18 @@ export class Executor {
       id = await cri.createContainer(sandbox.id, config, podSandbox);
     } catch (error) {
       const message = messageOf(error);
-      this.#tell(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
+      this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
       throw new StartError('CreateContainerError', message);
     }
-    this.#tell(pod, container.name, 'Normal', 'Created', 'Container created');
+    this.#recordEvent(pod, container.name, 'Normal', 'Created', 'Container created');
     try {
       await cri.startContainer(id);
     } catch (error) {
       const message = messageOf(error);
-      this.#tell(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
+      this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
       throw new StartError('RunContainerError', message);
     }
-    this.#tell(pod, container.name, 'Normal', 'Started', 'Container started');
+    this.#recordEvent(pod, container.name, 'Normal', 'Started', 'Container started');
 
     const hook = container.lifecycle?.postStart;
     if (!hook) return;
@@ -166,7 +166,7 @@ export class Executor {
     } catch (error) {
       if (signal.aborted) throw error;
       const message = messageOf(error);
-      this.#tell(pod, container.name, 'Warning', 'FailedPostStartHook', message);
+      this.#recordEvent(pod, container.name, 'Warning', 'FailedPostStartHook', message);
       await terminator.kill(
         pod,
         { container, id, message: 'FailedPostStartHook', reason: 'FailedPostStartHook' },
@@ -211,7 +211,7 @@ export class Executor {
     return file;
   }
 
-  #tell(pod: Pod, container: string, type: 'Normal' | 'Warning', reason: string, message: string): void {
+  #recordEvent(pod: Pod, container: string, type: 'Normal' | 'Warning', reason: string, message: string): void {
     this.#options.recorder.event(containerReference(pod, container), type, reason, message);
   }
 }

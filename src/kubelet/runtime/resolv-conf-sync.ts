@@ -23,7 +23,7 @@ export interface ResolvConfSyncOptions {
 }
 
 /** The host's files are symlinks that are replaced and re-pointed, which a file watch would lose. */
-const CHECK_EVERY = 5_000;
+const CHECK_INTERVAL_MS = 5_000;
 /** In the pod's directory: what the pod was last given. */
 const RECORD = 'resolv.conf';
 
@@ -52,7 +52,7 @@ export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
       await update(file, join(podsDir, podUid(pod), RECORD), wanted).catch(ignoreErrno('ENOENT'));
     }
     checked = next;
-    return CHECK_EVERY;
+    return CHECK_INTERVAL_MS;
   });
   loop.wake();
   return loop;

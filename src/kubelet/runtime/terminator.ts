@@ -84,7 +84,7 @@ export class Terminator {
   }
 
   /** Gives the containers of a pod that is being stopped already less time than they were given. */
-  async hurry(runtime: RuntimePod, grace: number): Promise<void> {
+  async shortenGracePeriod(runtime: RuntimePod, grace: number): Promise<void> {
     const running = runtime.containers.filter((c) => c.state === 'running');
     await Promise.all(running.map((c) => this.#options.cri.stopContainer(c.id, grace)));
   }

@@ -42,9 +42,9 @@ type Attributes = Pick<SubjectAccessReview['spec'], 'resourceAttributes' | 'nonR
 const TOKEN_TTL = 120_000;
 const ALLOWED_TTL = 300_000;
 const REFUSED_TTL = 30_000;
-const MOST_CACHED = 1024;
+const MAX_CACHE_ENTRIES = 1024;
 /** Questions to the API server about strangers' tokens at a time: it must hear of the node's own business, too. */
-const MOST_ASKING = 32;
+const MAX_CONCURRENT_REVIEWS = 32;
 
 /**
  * Who may use the kubelet's server: certificates of the cluster's authority and bearer tokens say who somebody is,
@@ -94,7 +94,7 @@ export class ServerAuth {
     const key = createHash('sha256').update(token).digest('base64');
     const known = this.#tokens.get(key);
     if (known) return known.value;
-    if (this.#asking >= MOST_ASKING) throw new HttpError(429, 'Too Many Requests');
+    if (this.#asking >= MAX_CONCURRENT_REVIEWS) throw new HttpError(429, 'Too Many Requests');
     this.#asking++;
     try {
       const { status } = await this.#options.client.resource(tokenreviews).create('', { spec: { token } });
@@ -160,7 +160,7 @@ function subresourcesOf(path: string): string[] {
   return ['proxy'];
 }
 
-/** At most `MOST_CACHED` values, each for its time; the oldest go first. */
+/** At most `MAX_CACHE_ENTRIES` values, each for its time; the oldest go first. */
 class ExpiringMap<T> {
   readonly #clock: Clock;
   readonly #entries = new Map<string, { readonly value: T; readonly until: number }>();
@@ -178,7 +178,7 @@ class ExpiringMap<T> {
 
   set(key: string, value: T, ttl: number): void {
     const [oldest] = this.#entries.keys();
-    if (this.#entries.size >= MOST_CACHED && oldest !== undefined) this.#entries.delete(oldest);
+    if (this.#entries.size >= MAX_CACHE_ENTRIES && oldest !== undefined) this.#entries.delete(oldest);
     this.#entries.set(key, { value, until: this.#clock.now() + ttl });
   }
 }

@@ -54,7 +54,7 @@ export class Bridge {
 
   /** Resolves when both sides are closed; input that the client sent before it left still reaches the runtime. */
   async closed(): Promise<void> {
-    this.channels.closed.then(() => this.session.end());
+    void this.channels.closed.then(() => this.session.end());
     await Promise.all([this.session.closed, this.channels.closed]);
     this.#signal.removeEventListener('abort', this.hangUp);
   }

@@ -16,7 +16,7 @@ export interface LogOptions {
 
 const CHUNK = 64 * 1024;
 /** The runtime breaks lines at 16 KiB. */
-const LONGEST_LINE = 1024 * 1024;
+const MAX_LINE_BYTES = 1024 * 1024;
 
 /** Opens a log for `readLog`, which closes it. Rejects in the kubelet's words. */
 export function openLog(path: string): Promise<FileHandle> {
@@ -125,7 +125,7 @@ class LineFilter {
       if (text) out.push(text);
       rest = rest.subarray(end + 1);
     }
-    if (rest.length > LONGEST_LINE) throw new Error('a line of the log is too long');
+    if (rest.length > MAX_LINE_BYTES) throw new Error('log line is too long');
     this.#rest = Buffer.from(rest);
     return out.length > 1 ? [Buffer.concat(out)] : out;
   }

@@ -51,7 +51,7 @@ export async function bridgeCommand(
     { streamType: 'error' },
     {
       data: (chunk) => {
-        if (said.length < LONGEST_STATUS) said += chunk.toString();
+        if (said.length < MAX_STATUS_BYTES) said += chunk.toString();
       },
       end: () => {
         if (--open === 0) finish();
@@ -68,7 +68,7 @@ export async function bridgeCommand(
   await bridge.closed();
 }
 
-const LONGEST_STATUS = 64 * 1024;
+const MAX_STATUS_BYTES = 64 * 1024;
 
 /** For clients of old: the text of a failure, nothing of a success. */
 function messageOf(status: string): string {

@@ -133,12 +133,12 @@ async function portForward(backend: ServerBackend, of: StreamRequest): Promise<v
   }
 }
 
-const MOST_PORTS = 100;
+const MAX_PORTS = 100;
 
 function parsePorts(query: URLSearchParams): number[] {
   const texts = [...query.getAll('port'), ...query.getAll('ports')].flatMap((text) => text.split(','));
   if (texts.length === 0) throw new HttpError(400, 'query parameter "port" is required');
-  if (texts.length > MOST_PORTS) throw new HttpError(400, 'too many ports');
+  if (texts.length > MAX_PORTS) throw new HttpError(400, 'too many ports');
   return texts.map((text) => {
     if (text === '') throw new HttpError(400, 'query parameter "port" cannot be empty');
     const port = Number(text);
@@ -190,7 +190,7 @@ function chosenProtocol(
   const channels = name === undefined ? undefined : known[name];
   if (name === undefined || !channels) {
     const offered = request.headers['sec-websocket-protocol'] ?? '';
-    throw new HttpError(400, `unable to upgrade: none of the protocols is known: ${offered}`);
+    throw new HttpError(400, `unable to upgrade: no supported protocol among: ${offered}`);
   }
   return { name, channels };
 }

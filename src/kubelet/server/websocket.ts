@@ -33,9 +33,9 @@ export const portForwardProtocols: Readonly<Record<string, ChannelProtocol>> = {
 };
 
 /** Clients send what they read at once, some 32 KiB; more than this in a message is none of theirs. */
-const LONGEST_MESSAGE = 1024 * 1024;
+const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** With so many bytes on their way to a client its source is stopped; it goes on when half of them are gone. */
-const MOST_UNSENT = 512 * 1024;
+const HIGH_WATER_BYTES = 512 * 1024;
 const CLOSE_CHANNEL = 255;
 
 /**
@@ -49,7 +49,7 @@ const serverOptions = {
   noServer: true,
   clientTracking: false,
   perMessageDeflate: false,
-  maxPayload: LONGEST_MESSAGE,
+  maxPayload: MAX_MESSAGE_BYTES,
   autoPong: false,
   // A slow reader answers the close frame only after everything before it.
   closeTimeout: 4 * 3_600_000,
@@ -82,14 +82,14 @@ export function acceptWebSocket(
   // The library would choose by itself, and takes no name with a slash (TUNNEL_PROTOCOL has one).
   delete request.headers['sec-websocket-protocol'];
   return new Promise((resolve, reject) => {
-    void whenClosed(socket).then(() => reject(new Error('the client is gone')));
+    void whenClosed(socket).then(() => reject(new Error('the client disconnected')));
     server.handleUpgrade(request, socket, head, (client) => resolve(client.on('ping', (data) => pong(client, data))));
   });
 }
 
 /** Skipped for a client that does not read, so that pongs cannot pile up. */
 function pong(socket: WebSocket, data?: Buffer): void {
-  if (socket.readyState === socket.OPEN && socket.bufferedAmount < 2 * MOST_UNSENT) socket.pong(data);
+  if (socket.readyState === socket.OPEN && socket.bufferedAmount < 2 * HIGH_WATER_BYTES) socket.pong(data);
 }
 
 export interface ChannelHandler {
@@ -107,7 +107,7 @@ export class Channels {
   readonly #outgoing: Outgoing;
   #heartbeat: NodeJS.Timeout | undefined;
 
-  constructor(socket: WebSocket, protocol: ChannelProtocol, handler: ChannelHandler, flow: Flow) {
+  constructor(socket: WebSocket, protocol: ChannelProtocol, handler: ChannelHandler, flow: FlowControl) {
     this.#socket = socket;
     this.#protocol = protocol;
     this.#outgoing = new Outgoing(socket, flow);
@@ -157,7 +157,7 @@ export class Channels {
 }
 
 /** Stops and starts what feeds a socket. */
-export interface Flow {
+export interface FlowControl {
   pause(): void;
   resume(): void;
 }
@@ -165,12 +165,12 @@ export interface Flow {
 /** Sends messages, and stops their source while the client does not keep up. */
 class Outgoing {
   readonly #socket: WebSocket;
-  readonly #flow: Flow;
+  readonly #flow: FlowControl;
   #unsent = 0;
   #sincePong = 0;
   #paused = false;
 
-  constructor(socket: WebSocket, flow: Flow) {
+  constructor(socket: WebSocket, flow: FlowControl) {
     this.#socket = socket;
     this.#flow = flow;
   }
@@ -185,11 +185,11 @@ class Outgoing {
     this.#unsent += message.length;
     this.#socket.send(message, () => {
       this.#unsent -= message.length;
-      if (!this.#paused || this.#unsent > MOST_UNSENT / 2) return;
+      if (!this.#paused || this.#unsent > HIGH_WATER_BYTES / 2) return;
       this.#paused = false;
       this.#flow.resume();
     });
-    if (this.#paused || this.#unsent <= MOST_UNSENT) return;
+    if (this.#paused || this.#unsent <= HIGH_WATER_BYTES) return;
     this.#paused = true;
     this.#flow.pause();
   }

@@ -1,7 +1,7 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { type HostPort, HostPortSet, hostPortsOf } from '../../api/host-ports.ts';
 import { addTo, noResources, podRequests, type Resources } from '../../api/resource-amounts.ts';
-import { checkRoom, portsTaken, type Refusal } from '../allocation/admission.ts';
+import { type AdmissionFailure, checkResources, hostPortConflict } from '../allocation/admission.ts';
 
 /** The kubelet's admission checks for resources and host ports on one simulated node, over running sums. */
 export class AdmittedPods {
@@ -16,11 +16,11 @@ export class AdmittedPods {
   }
 
   /** Counts the pod, or says why there is no room for it. */
-  admit(pod: Pod, node: Node): Refusal | undefined {
+  admit(pod: Pod, node: Node): AdmissionFailure | undefined {
     const requests = podRequests(pod);
-    const refusal = checkRoom(requests, node, { requested: this.#requested, pods: this.#pods.size });
+    const refusal = checkResources(requests, node, { requested: this.#requested, pods: this.#pods.size });
     if (refusal) return refusal;
-    if (this.#ports && hostPortsOf(pod).some((port) => this.#ports?.inUse.conflicts(port))) return portsTaken;
+    if (this.#ports && hostPortsOf(pod).some((port) => this.#ports?.inUse.conflicts(port))) return hostPortConflict;
     this.set(pod, requests);
     return undefined;
   }

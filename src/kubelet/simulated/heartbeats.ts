@@ -108,7 +108,7 @@ export class Heartbeats {
       if (!isAlreadyExists(error)) throw error;
       const node = await api.get('', spec.name);
       if (!isSimulated(node))
-        throw new Error(`there is a node ${spec.name} that is not simulated: give the simulated ones another name`);
+        throw new Error(`node ${spec.name} exists and is not simulated: choose another name for the simulated nodes`);
       if (isSilenced(node)) return this.silence(spec.name);
       await this.#report(spec, node);
       await this.#renew(node);

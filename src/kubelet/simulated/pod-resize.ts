@@ -9,7 +9,7 @@ type Type = 'PodResizePending' | 'PodResizeInProgress';
 const ofResizes = ({ type }: PodCondition): boolean => type.startsWith('PodResize');
 
 /** The pod with what its node has granted it, which may be other than what it asks for by now. */
-export function asGranted(pod: Pod): Pod {
+export function withAllocatedResources(pod: Pod): Pod {
   if (!pod.status.conditions?.some(ofResizes)) return pod;
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status;
   const containers = [...initContainerStatuses, ...containerStatuses].map(

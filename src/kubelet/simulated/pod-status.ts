@@ -3,17 +3,17 @@
 import type { Container, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
 import { isSidecar } from '../../api/pod-containers.ts';
 import { formatTime } from '../../schema/time.ts';
-import type { Refusal } from '../allocation/admission.ts';
+import type { AdmissionFailure } from '../allocation/admission.ts';
 import { goDuration } from '../util/backoff.ts';
 
-export interface PodPlace {
+export interface PodPlacement {
   readonly hostIP: string;
   readonly podIP: string;
 }
 
 type State = ContainerStatus['state'];
 
-export function running(pod: Pod, place: PodPlace, now: number): PodStatus {
+export function running(pod: Pod, place: PodPlacement, now: number): PodStatus {
   const startedAt = formatTime(now);
   return {
     phase: 'Running',
@@ -33,7 +33,7 @@ export function running(pod: Pod, place: PodPlace, now: number): PodStatus {
 
 export const readyAgain = (pod: Pod, now: number): PodStatus => ({ conditions: conditions(pod, now) });
 
-export const rejected = (pod: Pod, { reason, message }: Refusal, now: number): PodStatus => ({
+export const rejected = (pod: Pod, { reason, message }: AdmissionFailure, now: number): PodStatus => ({
   phase: 'Failed',
   observedGeneration: pod.metadata.generation,
   reason,

@@ -112,7 +112,7 @@ function checkNumbered(
     names.add(`${namespace}/${name}`);
     if (count >= 1 && count <= left) left -= count;
     else
-      found.push(fieldErrors.invalid(at.child('count'), count, `must be at least 1, and all together at most ${most}`));
+      found.push(fieldErrors.invalid(at.child('count'), count, `must be at least 1, with a total of at most ${most}`));
   }
 }
 
@@ -131,7 +131,7 @@ function checkNodeGroup(group: NodeGroup, path: Path, found: FieldErrorList): vo
     const at = path.child('conditions').index(i);
     checkQualifiedName(type, at.child('type'), found);
     if (type === 'Ready')
-      found.push(fieldErrors.forbidden(at.child('type'), 'nodeStages say when nodes are not Ready'));
+      found.push(fieldErrors.forbidden(at.child('type'), 'use nodeStages to control the Ready condition'));
     checkEnum(status, ['False', 'True', 'Unknown'], at.child('status'), found);
   }
 }

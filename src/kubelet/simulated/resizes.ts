@@ -1,11 +1,11 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { isPodActive } from '../../api/pod-status.ts';
 import type { Informer } from '../../client/informer.ts';
-import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import { keyOf } from '../../client/store.ts';
 import { checkNode } from '../allocation/admission.ts';
-import type { PodStep } from './pod-life.ts';
-import { asGranted, resizeStep, wantsResize } from './pod-resize.ts';
+import type { PodStep } from './pod-lifecycle.ts';
+import { resizeStep, wantsResize, withAllocatedResources } from './pod-resize.ts';
 
 /** Grants pods on simulated nodes other resources, and remembers for whom there was no room. */
 export class Resizes {
@@ -21,7 +21,7 @@ export class Resizes {
   /** Undefined where there is nothing new to say of the pod's size. */
   step(pod: Pod, now: number): PodStep | undefined {
     if (!wantsResize(pod)) return undefined;
-    const status = resizeStep(pod, () => this.#whyNoRoom(pod), now);
+    const status = resizeStep(pod, () => this.#checkFit(pod), now);
     if (!status) return undefined;
     if (status.conditions?.some(({ type }) => type === 'PodResizePending')) this.#deferred.add(keyOf(pod));
     else this.#deferred.delete(keyOf(pod));
@@ -37,12 +37,12 @@ export class Resizes {
     this.#deferred.delete(keyOf(pod));
   }
 
-  #whyNoRoom(pod: Pod): string | undefined {
+  #checkFit(pod: Pod): string | undefined {
     const { nodeName = '' } = pod.spec;
     const node = this.#nodes.store.get('', nodeName);
-    const others = podsOn(this.#pods, nodeName).filter(
+    const others = podsOnNode(this.#pods, nodeName).filter(
       (other) => other.metadata.uid !== pod.metadata.uid && isPodActive(other),
     );
-    return node && checkNode(pod, others.map(asGranted), node)?.message;
+    return node && checkNode(pod, others.map(withAllocatedResources), node)?.message;
   }
 }

@@ -3,16 +3,16 @@ import { isNotFound } from '../../api/errors.ts';
 import type { Client, ResourceClient } from '../../client/client.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
-import { indexByNode, podsOn } from '../../client/node-pods.ts';
+import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import type { Refusal } from '../allocation/admission.ts';
+import type { AdmissionFailure } from '../allocation/admission.ts';
 import { AdmittedPods } from './admitted-pods.ts';
-import { backAgain, nextStep, type PodLife, type PodStep, stageOf } from './pod-life.ts';
-import { asGranted, wantsResize } from './pod-resize.ts';
-import { type PodPlace, rejected } from './pod-status.ts';
+import { nextStep, type PodLifecycle, type PodStep, recoverPod, stageOf } from './pod-lifecycle.ts';
+import { wantsResize, withAllocatedResources } from './pod-resize.ts';
+import { type PodPlacement, rejected } from './pod-status.ts';
 import { Resizes } from './resizes.ts';
 import { type NodeSpec, podAddress } from './simulated-node.ts';
 import type { Stages } from './stages.ts';
@@ -29,14 +29,14 @@ export interface SimulatedPodsOptions {
 }
 
 /** What a node knows of a pod beyond its status. */
-interface PodRecord extends PodPlace {
+interface PodRecord extends PodPlacement {
   readonly admitted: AdmittedPods;
   /** When its present stage began, in milliseconds since the epoch: the status has whole seconds only. */
   since: number;
   /** Its node has been away while it ran. */
   wasLost: boolean;
   /** Stands even if room is freed later: the write that says so may have taken effect without an answer. */
-  refusal: Refusal | undefined;
+  refusal: AdmissionFailure | undefined;
 }
 
 const WORKERS = 64;
@@ -84,7 +84,7 @@ export class SimulatedPods {
 
   /** A node has come, or come back: its pods catch up. */
   resume(node: string): void {
-    for (const pod of podsOn(this.#pods, node)) {
+    for (const pod of podsOnNode(this.#pods, node)) {
       const record = this.#records.get(pod.metadata.uid);
       if (!record) continue;
       record.wasLost = true;
@@ -106,7 +106,7 @@ export class SimulatedPods {
     if (before && stageOf(before) !== stage) record.since = this.#options.clock.now();
     if (stage === 'ended') record.admitted.release(pod);
     else if (pod.status.phase === 'Running' && (!record.admitted.has(pod) || (before && wantsResize(before)))) {
-      record.admitted.set(asGranted(pod));
+      record.admitted.set(withAllocatedResources(pod));
     }
     const isAtRest =
       stage === 'running' && !record.wasLost && !wantsResize(pod) && this.#lifeOf(pod).runMs === undefined;
@@ -145,7 +145,7 @@ export class SimulatedPods {
     return this.#nodes.store.get('', spec.nodeName ?? '');
   }
 
-  #lifeOf(pod: Pod): PodLife {
+  #lifeOf(pod: Pod): PodLifecycle {
     return this.#options.stages.lifeOf(pod, this.#nodeOf(pod)?.metadata.labels);
   }
 
@@ -158,7 +158,7 @@ export class SimulatedPods {
       if (record.refusal) return { do: 'status', status: rejected(pod, record.refusal, now) };
     }
     return (
-      (record.wasLost && backAgain(pod, now)) ||
+      (record.wasLost && recoverPod(pod, now)) ||
       this.#resizes.step(pod, now) ||
       nextStep(pod, record, this.#lifeOf(pod), record.since, now)
     );

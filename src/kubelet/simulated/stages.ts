@@ -3,7 +3,7 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { type Labels, parseLabelSelector } from '../../api/labels.ts';
 import { keyOf } from '../../client/store.ts';
 import { parseDelay } from './delay.ts';
-import type { PodLife } from './pod-life.ts';
+import type { PodLifecycle } from './pod-lifecycle.ts';
 import type { Simulation } from './simulation.ts';
 
 /** A pod may say itself how many seconds it runs before it succeeds, whatever its restartPolicy. */
@@ -32,7 +32,7 @@ export class Stages {
   }
 
   /** Of the pod's present run: each restart draws anew. */
-  lifeOf(pod: Pod, nodeLabels: Labels | undefined): PodLife {
+  lifeOf(pod: Pod, nodeLabels: Labels | undefined): PodLifecycle {
     const { metadata, spec, status } = pod;
     const stages = this.#ofPods.find(
       ({ namespace = metadata.namespace, selector, nodeSelector }) =>

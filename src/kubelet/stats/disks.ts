@@ -22,20 +22,20 @@ export interface VolumeStats extends FsStats {
   readonly name: string;
 }
 
-export interface Used {
+export interface DiskUsage {
   readonly bytes: number;
   readonly inodes: number;
 }
 
 /** Directories are walked no more often, for a volume may be large. */
-const FRESH_MS = 60_000;
+const CACHE_TTL_MS = 60_000;
 
 /** The file system that a path is on; `used` is a part of it, or all that is used. */
-export async function fsStats(path: string, now: number, used?: Used): Promise<FsStats> {
+export async function fsStats(path: string, now: number, used?: DiskUsage): Promise<FsStats> {
   return statsOf(await statfs(path), now, used);
 }
 
-const statsOf = (disk: StatsFs, now: number, used: Used | undefined): FsStats => ({
+const statsOf = (disk: StatsFs, now: number, used: DiskUsage | undefined): FsStats => ({
   time: formatTime(now),
   availableBytes: disk.bavail * disk.bsize,
   capacityBytes: disk.blocks * disk.bsize,
@@ -65,7 +65,7 @@ export class PodVolumes {
         const known = before.get(podUid(pod));
         return [
           podUid(pod),
-          known && now - known.at < FRESH_MS ? known : { at: now, volumes: this.#measure(pod, now) },
+          known && now - known.at < CACHE_TTL_MS ? known : { at: now, volumes: this.#measure(pod, now) },
         ];
       }),
     );

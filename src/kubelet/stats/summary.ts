@@ -8,14 +8,14 @@ import { podUid } from '../container/pod.ts';
 import type { FilesystemUsage } from '../cri/types.ts';
 import { diskUsage } from '../eviction/usage.ts';
 import { podLogDir } from '../runtime/sandbox-config.ts';
-import { type FsStats, fsStats, PodVolumes, type Used } from './disks.ts';
+import { type DiskUsage, type FsStats, fsStats, PodVolumes } from './disks.ts';
 import { type MachineUsage, machineUsage, type NetworkInterface, networkOf } from './machine-usage.ts';
 import { type ContainerUsage, type PodUsage, usageOfPods } from './pod-usage.ts';
 
 /** The interface that is told of first. */
 const MAIN_INTERFACE = 'eth0';
 
-interface Look {
+interface StatsSnapshot {
   readonly time: number;
   readonly cpu: number;
   /** Billionths of a core. */
@@ -30,7 +30,7 @@ export class StatsSummary {
   readonly #backend: ServerBackend;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #volumes: PodVolumes;
-  #last = new Map<string, Look>();
+  #last = new Map<string, StatsSnapshot>();
 
   constructor(backend: ServerBackend, clock: Pick<Clock, 'now'>) {
     this.#backend = backend;
@@ -88,7 +88,7 @@ export class StatsSummary {
     const byContainer = new Map(layers.map(({ attributes, writableLayer }) => [attributes.id, usedOf(writableLayer)]));
     const [image] = images;
     const imageFs = image?.fsId && (await fsStats(image.fsId.mountpoint, now, usedOf(image)).catch(() => undefined));
-    const part = ({ bytes, inodes }: Used): FsStats => ({ ...nodeFs, usedBytes: bytes, inodesUsed: inodes });
+    const part = ({ bytes, inodes }: DiskUsage): FsStats => ({ ...nodeFs, usedBytes: bytes, inodesUsed: inodes });
     const { running, most } = machine.processes;
     return {
       node: {
@@ -140,7 +140,7 @@ export class StatsSummary {
   }
 
   #cpu(
-    before: ReadonlyMap<string, Look>,
+    before: ReadonlyMap<string, StatsSnapshot>,
     key: string,
     { time, cpuNanoseconds: cpu, pressure }: Pick<GroupUsage, 'time' | 'cpuNanoseconds'> & Partial<GroupUsage>,
   ) {
@@ -157,12 +157,12 @@ export class StatsSummary {
   }
 }
 
-const none: Used = { bytes: 0, inodes: 0 };
+const none: DiskUsage = { bytes: 0, inodes: 0 };
 
-const sum = (all: readonly Used[]): Used =>
+const sum = (all: readonly DiskUsage[]): DiskUsage =>
   all.reduce((total, { bytes, inodes }) => ({ bytes: total.bytes + bytes, inodes: total.inodes + inodes }), none);
 
-const usedOf = (disk: FilesystemUsage | null): Used => ({
+const usedOf = (disk: FilesystemUsage | null): DiskUsage => ({
   bytes: Number(disk?.usedBytes?.value ?? 0),
   inodes: Number(disk?.inodesUsed?.value ?? 0),
 });

@@ -2,11 +2,11 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { allContainers } from '../../api/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Refusal } from '../allocation/admission.ts';
+import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { PodActions } from '../container/actions.ts';
 import { isStopped, type RuntimePod } from '../container/state.ts';
 import type { NodeSupport } from './node-support.ts';
-import { containerRefusal, podRefusal, podWarning } from './unsupported.ts';
+import { checkContainerSupport, checkPodSupport, podWarning } from './unsupported.ts';
 
 export interface StartGateOptions {
   readonly support: NodeSupport;
@@ -19,8 +19,8 @@ export interface StartGateOptions {
 export class StartGate {
   readonly #options: StartGateOptions;
   #reported = new Set<string>();
-  #ofPod: Refusal | undefined;
-  #refused = new Map<string, Refusal>();
+  #ofPod: AdmissionFailure | undefined;
+  #refused = new Map<string, AdmissionFailure>();
   #handler: string | undefined;
 
   constructor(options: StartGateOptions) {
@@ -28,7 +28,7 @@ export class StartGate {
   }
 
   /** By container name, as of the last `update`. */
-  get refused(): ReadonlyMap<string, Refusal> {
+  get refused(): ReadonlyMap<string, AdmissionFailure> {
     return this.#refused;
   }
 
@@ -36,18 +36,18 @@ export class StartGate {
    * Why the pod fails at admission. Only new pods without a controller do: a controller would replace a failed pod in
    * a hot loop, and failing a pod that has run would delete its emptyDirs. The others wait.
    */
-  rejection(pod: Pod): Refusal | undefined {
+  rejection(pod: Pod): AdmissionFailure | undefined {
     const waits = pod.status.startTime || pod.metadata.ownerReferences?.some((owner) => owner.controller);
-    return waits ? undefined : podRefusal(pod, this.#options.support);
+    return waits ? undefined : checkPodSupport(pod, this.#options.support);
   }
 
   /** Decides again, since annotations and ephemeral containers change, and records an event for each new finding. */
   async update(pod: Pod, runtime: RuntimePod | undefined): Promise<void> {
     const { recorder, support } = this.#options;
-    this.#ofPod = podRefusal(pod, support) ?? (await this.#wrongHandler(pod, runtime));
+    this.#ofPod = checkPodSupport(pod, support) ?? (await this.#wrongHandler(pod, runtime));
     this.#refused = new Map();
     for (const container of allContainers(pod)) {
-      const refusal = this.#ofPod ?? containerRefusal(pod, container, support);
+      const refusal = this.#ofPod ?? checkContainerSupport(pod, container, support);
       if (refusal) this.#refused.set(container.name, refusal);
     }
     const findings = this.#ofPod ? [this.#ofPod] : [...this.#refused.values(), podWarning(pod) ?? []].flat();
@@ -64,7 +64,7 @@ export class StartGate {
   }
 
   /** A sandbox without a recorded handler was created by an agent that ran every RuntimeClass under runc. */
-  async #wrongHandler(pod: Pod, runtime: RuntimePod | undefined): Promise<Refusal | undefined> {
+  async #wrongHandler(pod: Pod, runtime: RuntimePod | undefined): Promise<AdmissionFailure | undefined> {
     const sandbox = runtime?.sandboxes[0];
     if (!pod.spec.runtimeClassName || !sandbox?.ready || sandbox.handler) return undefined;
     this.#handler ??= await this.#options.runtimeHandler(pod).catch(() => undefined);

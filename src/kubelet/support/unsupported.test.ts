@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Container, PodSpec } from '../../api/core/v1.gen.ts';
 import { container, pod } from '../container/fixtures.ts';
 import { sysctlAllowlist } from './sysctls.ts';
-import { containerRefusal, podRefusal, podWarning } from './unsupported.ts';
+import { checkContainerSupport, checkPodSupport, podWarning } from './unsupported.ts';
 
 const node = { sysctls: sysctlAllowlist(['net/core/*', 'kernel.sem']), appArmor: false, seLinux: false };
 const sysctl = (name: string) => ({ securityContext: { sysctls: [{ name, value: '1' }] } });
@@ -24,7 +24,7 @@ it.each<[Partial<PodSpec>, string | undefined]>([
   [{ securityContext: { seLinuxOptions: { user: 'user_u' } } }, 'SELinuxNotSupported'],
   [localhost, 'AppArmor'],
   [{ ...localhost, containers: [container('a', unconfined)] }, undefined],
-])('pod %j: %s', (spec, reason) => expect(podRefusal(pod(spec), node)?.reason).toBe(reason));
+])('pod %j: %s', (spec, reason) => expect(checkPodSupport(pod(spec), node)?.reason).toBe(reason));
 
 it.each<[Partial<Container>, string | undefined]>([
   [localhost, 'AppArmor'],
@@ -37,10 +37,13 @@ it.each<[Partial<Container>, string | undefined]>([
   [{ lifecycle: { stopSignal: 'SIGUSR1' } }, 'StopSignalNotSupported'],
 ])('container of any kind %j: %s', (fields, reason) => {
   const one = container('c', fields);
-  expect(podRefusal(pod({ containers: [one] }), node)?.reason).toBe(reason);
-  expect(podRefusal(pod({ initContainers: [one] }), node)?.reason).toBe(reason);
+  expect(checkPodSupport(pod({ containers: [one] }), node)?.reason).toBe(reason);
+  expect(checkPodSupport(pod({ initContainers: [one] }), node)?.reason).toBe(reason);
   const debugged = pod({ ephemeralContainers: [one] });
-  expect([podRefusal(debugged, node), containerRefusal(debugged, one, node)?.reason]).toEqual([undefined, reason]);
+  expect([checkPodSupport(debugged, node), checkContainerSupport(debugged, one, node)?.reason]).toEqual([
+    undefined,
+    reason,
+  ]);
 });
 
 it.each([
@@ -48,19 +51,19 @@ it.each([
   ['container.apparmor.security.beta.kubernetes.io/a', 'unconfined', undefined],
   ['kubernetes.io/egress-bandwidth', '1M', 'BandwidthNotSupported'],
 ])('annotation %s=%s: %s', (key, value, reason) => {
-  expect(podRefusal(pod({}, { annotations: { [key]: value } }), node)?.reason).toBe(reason);
+  expect(checkPodSupport(pod({}, { annotations: { [key]: value } }), node)?.reason).toBe(reason);
 });
 
 it('runs the default AppArmor profile only on a host with AppArmor', () => {
   const confined = pod({ securityContext: { appArmorProfile: { type: 'RuntimeDefault' } } });
-  expect(podRefusal(confined, node)?.reason).toBe('AppArmor');
-  expect(podRefusal(confined, { ...node, appArmor: true })).toBeUndefined();
+  expect(checkPodSupport(confined, node)?.reason).toBe('AppArmor');
+  expect(checkPodSupport(confined, { ...node, appArmor: true })).toBeUndefined();
 });
 
 it('warns about an SELinux level on a host without SELinux, and refuses it on others', () => {
   const labelled = pod({ securityContext: { seLinuxOptions: { level: 's0:c0,c1' } } });
-  expect([podRefusal(labelled, node), podWarning(labelled)?.reason]).toEqual([undefined, 'SELinuxNotApplied']);
-  expect(podRefusal(labelled, { ...node, seLinux: true })?.reason).toBe('SELinuxNotSupported');
+  expect([checkPodSupport(labelled, node), podWarning(labelled)?.reason]).toEqual([undefined, 'SELinuxNotApplied']);
+  expect(checkPodSupport(labelled, { ...node, seLinux: true })?.reason).toBe('SELinuxNotSupported');
 });
 
 it.each(['*', 'kernel.*', 'vm.swappiness', 'net.*.x', ''])('rejects --allowed-unsafe-sysctls=%s', (pattern) => {

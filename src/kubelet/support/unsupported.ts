@@ -2,12 +2,12 @@
 import type { Pod, SELinuxOptions } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
 import { quote } from '../../schema/quote.ts';
-import type { Refusal } from '../allocation/admission.ts';
+import type { AdmissionFailure } from '../allocation/admission.ts';
 import { appArmorProfile } from '../container/pod.ts';
 import type { NodeSupport } from './node-support.ts';
 import { forbiddenSysctl } from './sysctls.ts';
 
-const unsupported = (feature: string, field: string, remedy = 'remove it to run without'): Refusal => ({
+const unsupported = (feature: string, field: string, remedy = 'remove it to run without'): AdmissionFailure => ({
   reason: `${feature}NotSupported`,
   message: `${field} is not supported on this node; ${remedy}`,
 });
@@ -15,7 +15,7 @@ const unsupported = (feature: string, field: string, remedy = 'remove it to run 
 const BANDWIDTH = ['kubernetes.io/ingress-bandwidth', 'kubernetes.io/egress-bandwidth'];
 
 /** Why no container of the pod may start. Ephemeral containers do not count: they are refused one by one. */
-export function podRefusal(pod: Pod, node: NodeSupport): Refusal | undefined {
+export function checkPodSupport(pod: Pod, node: NodeSupport): AdmissionFailure | undefined {
   const { containers, hostUsers, initContainers = [], resourceClaims, securityContext, volumes } = pod.spec;
   const sysctl = forbiddenSysctl(pod, node.sysctls);
   if (sysctl) return { reason: 'SysctlForbidden', message: sysctl };
@@ -28,10 +28,14 @@ export function podRefusal(pod: Pod, node: NodeSupport): Refusal | undefined {
   if (medium) return unsupported('EmptyDirMedium', `emptyDir.medium ${quote(medium)}`, 'use Memory or the default');
   const bandwidth = BANDWIDTH.find((key) => pod.metadata.annotations?.[key] !== undefined);
   if (bandwidth) return unsupported('Bandwidth', `the annotation ${bandwidth}`);
-  return [...initContainers, ...containers].map((c) => containerRefusal(pod, c, node)).find(Boolean);
+  return [...initContainers, ...containers].map((c) => checkContainerSupport(pod, c, node)).find(Boolean);
 }
 
-export function containerRefusal(pod: Pod, container: AnyContainer, node: NodeSupport): Refusal | undefined {
+export function checkContainerSupport(
+  pod: Pod,
+  container: AnyContainer,
+  node: NodeSupport,
+): AdmissionFailure | undefined {
   const of = (field: string) => `${field} of container ${quote(container.name)}`;
   const profile = appArmorProfile(pod, container)?.type;
   if (profile === 'Localhost')
@@ -49,7 +53,7 @@ export function containerRefusal(pod: Pod, container: AnyContainer, node: NodeSu
 }
 
 /** What has no effect, but does not keep the pod from running. */
-export function podWarning(pod: Pod): Refusal | undefined {
+export function podWarning(pod: Pod): AdmissionFailure | undefined {
   const hasLevel = allContainers(pod).some((container) => seLinuxOptions(pod, container).level);
   if (!hasLevel && !pod.spec.securityContext?.seLinuxChangePolicy) return undefined;
   const message = 'seLinuxOptions.level and seLinuxChangePolicy have no effect: this node applies no SELinux labels';

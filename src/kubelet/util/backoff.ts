@@ -6,7 +6,7 @@ interface Entry {
 }
 
 /** More keys than containers that a node can hold; the oldest goes first. */
-const MOST_KEYS = 10_000;
+const MAX_KEYS = 10_000;
 
 /** Doubling waits by key (client-go's flowcontrol.Backoff), forgotten after twice the longest wait without a failure. */
 export class KeyedBackoff {
@@ -32,7 +32,7 @@ export class KeyedBackoff {
     const now = this.#clock.now();
     if (!entry || this.#expired(entry, eventTime)) {
       this.#entries.delete(key);
-      if (this.#entries.size >= MOST_KEYS) this.#entries.delete(this.#entries.keys().next().value as string);
+      if (this.#entries.size >= MAX_KEYS) this.#entries.delete(this.#entries.keys().next().value as string);
       this.#entries.set(key, { backoff: this.#initialMs, lastUpdate: now });
     } else {
       entry.backoff = Math.min(2 * entry.backoff, this.#maximumMs);

@@ -3,8 +3,8 @@ import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 
 /** Keeps a fight with another writer from becoming a hot loop. */
-const SHORTEST_INTERVAL = 250;
-const LONGEST_RETRY = 2_000;
+const MIN_INTERVAL_MS = 250;
+const MAX_RETRY_MS = 2_000;
 
 interface Dependencies {
   readonly clock: Clock;
@@ -46,9 +46,9 @@ export class SyncLoop {
     this.#busy = true;
     this.#woken = false;
     const wait = await this.#attempt();
-    await clock.sleep(SHORTEST_INTERVAL);
+    await clock.sleep(MIN_INTERVAL_MS);
     this.#busy = false;
-    if (!this.#stopped) this.#timer = clock.after(this.#woken ? 0 : wait - SHORTEST_INTERVAL, () => this.wake());
+    if (!this.#stopped) this.#timer = clock.after(this.#woken ? 0 : wait - MIN_INTERVAL_MS, () => this.wake());
   }
 
   async #attempt(): Promise<number> {
@@ -60,7 +60,7 @@ export class SyncLoop {
       const isNew = this.#failures === 0 || messageOf(error) !== this.#lastError;
       this.#lastError = messageOf(error);
       if (isNew && !this.#stopped) this.#dependencies.log.warn({ err: error }, this.#failure);
-      return Math.min(SHORTEST_INTERVAL * 2 ** this.#failures++, LONGEST_RETRY);
+      return Math.min(MIN_INTERVAL_MS * 2 ** this.#failures++, MAX_RETRY_MS);
     }
   }
 }

@@ -31,7 +31,7 @@ export type Payload = ReadonlyMap<string, FileProjection>;
 
 const DATA = '..data';
 const NEW_DATA = '..data_tmp';
-const LONGEST_PATH = 4096;
+const MAX_PATH_LENGTH = 4096;
 
 /**
  * Makes a volume's files those of the payload, all at once: they are written to a new directory, and the link
@@ -84,8 +84,8 @@ export async function writeAtomically(
 function checkPath(path: string): void {
   const parts = path.split('/');
   if (path === '' || path.startsWith('/')) throw new Error(`invalid path: must be relative path: ${path}`);
-  if (path.length > LONGEST_PATH)
-    throw new Error(`invalid path: must be less than or equal to ${LONGEST_PATH} characters`);
+  if (path.length > MAX_PATH_LENGTH)
+    throw new Error(`invalid path: must be less than or equal to ${MAX_PATH_LENGTH} characters`);
   if (parts.includes('..')) throw new Error(`invalid path: must not contain '..': ${path}`);
   if (path.startsWith('..')) throw new Error(`invalid path: must not start with '..': ${path}`);
 }

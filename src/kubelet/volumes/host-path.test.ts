@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ownPlace } from './host-path.ts';
+import { resolveHostPath } from './host-path.ts';
 
 it.each([
   ['/var/lib/kubelet', '/data/kubelet'],
@@ -8,5 +8,5 @@ it.each([
   ['/var/lib/kubelets', '/var/lib/kubelets'],
   ['/var/lib', '/var/lib'],
 ])('%s is %s here', (path, expected) => {
-  expect(ownPlace(path, { '/var/lib/kubelet': '/data/kubelet' })).toBe(expected);
+  expect(resolveHostPath(path, { '/var/lib/kubelet': '/data/kubelet' })).toBe(expected);
 });

@@ -5,12 +5,12 @@ import { makeDirectories } from '../util/make-directories.ts';
 /** Makes or checks what a hostPath volume points at. https://kubernetes.io/docs/concepts/storage/volumes/#hostpath */
 export async function checkHostPath({ path, type = '' }: HostPathVolumeSource): Promise<void> {
   if (type === '') return;
-  if (type === 'DirectoryOrCreate' && !(await look(path))) await makeDirectories(path, 0o755);
-  if (type === 'FileOrCreate' && !(await look(path))) {
+  if (type === 'DirectoryOrCreate' && !(await tryStat(path))) await makeDirectories(path, 0o755);
+  if (type === 'FileOrCreate' && !(await tryStat(path))) {
     await appendFile(path, '');
     await chmod(path, 0o644);
   }
-  const found = await look(path);
+  const found = await tryStat(path);
   const wrong = (what: string) => new Error(`hostPath type check failed: ${path} is not ${what}`);
   switch (type) {
     case 'Directory':
@@ -32,16 +32,16 @@ export async function checkHostPath({ path, type = '' }: HostPathVolumeSource): 
   }
 }
 
-const look = (path: string) => stat(path).catch(() => undefined);
+const tryStat = (path: string) => stat(path).catch(() => undefined);
 
 /**
  * Where directories of this node's agent are that pods expect in the same place on every node, as CSI drivers do
  * /var/lib/kubelet.
  */
-export type Places = Readonly<Record<string, string>>;
+export type PathAliases = Readonly<Record<string, string>>;
 
 /** The path on this node that a hostPath means. */
-export function ownPlace(path: string, places: Places): string {
+export function resolveHostPath(path: string, places: PathAliases): string {
   for (const [expected, own] of Object.entries(places))
     if (path === expected || path.startsWith(`${expected}/`)) return own + path.slice(expected.length);
   return path;

@@ -26,7 +26,7 @@ const VOLUME_NAME = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** Directories in `dir`, one a volume. */
 export function localPathStorage(dir: string, mounter: Pick<Mounter, 'mountsBelow'>): LocalPathStorage {
   const pathOf = (volume: string): string => {
-    if (!VOLUME_NAME.test(volume)) throw new Error(`${volume} is no name of a volume on a local path`);
+    if (!VOLUME_NAME.test(volume)) throw new Error(`${volume} is not a valid local-path volume name`);
     return join(dir, volume);
   };
   return {
@@ -61,13 +61,13 @@ export interface LocalPathAgentOptions {
 export function startLocalPathAgent(options: LocalPathAgentOptions): { stop(): Promise<void> } {
   const { client, isOwn, storage, clock, log } = options;
   const queue = new WorkQueue({ name: 'local-path', clock });
-  const look = (node: Node) => {
+  const check = (node: Node) => {
     const { name } = node.metadata;
     if (!isOwn(name)) return;
     for (const [volume, order] of ordersOf(node))
       if (order === 'create' || order === 'delete') queue.add(`${name}/${volume}`);
   };
-  const removeHandler = options.nodes.addHandler({ onAdd: look, onUpdate: (_, node) => look(node) });
+  const removeHandler = options.nodes.addHandler({ onAdd: check, onUpdate: (_, node) => check(node) });
   const controller = runController({
     name: 'local-path',
     queue,

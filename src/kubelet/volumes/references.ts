@@ -31,7 +31,7 @@ export function referencedObjects(pod: Pod, volumes: readonly Volume[]): ObjectR
 }
 
 /** The volume's files follow something that changes. */
-export const isLive = (volume: Volume): boolean =>
+export const needsRefresh = (volume: Volume): boolean =>
   !!(volume.configMap ?? volume.secret ?? volume.projected ?? volume.downwardAPI);
 
 /** A CSI driver may be behind the volume. */

@@ -11,7 +11,7 @@ import { type Payload, writeAtomically } from './atomic-writer.ts';
 import { NotAttachedError } from './csi/attachment.ts';
 import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
-import { checkHostPath, ownPlace, type Places } from './host-path.ts';
+import { checkHostPath, type PathAliases, resolveHostPath } from './host-path.ts';
 import {
   configMapPayload,
   DEFAULT_MODE,
@@ -23,7 +23,7 @@ import {
 import { boundVolume } from './persistent.ts';
 import { noPlugin, notAttached, UnresolvedVolumeError, VolumeError } from './util/errors.ts';
 import type { Mounter } from './util/mounter.ts';
-import { giveToPod, setGroup } from './util/ownership.ts';
+import { applyFsGroup, setGroup } from './util/ownership.ts';
 
 /** A volume that is ready on the node. */
 export interface MountedVolume {
@@ -44,7 +44,7 @@ export interface SetUpOptions extends PayloadSources {
   readonly mounter: Mounter;
   readonly clock: Clock;
   readonly csi: CsiVolumes | undefined;
-  readonly places: Places;
+  readonly places: PathAliases;
 }
 
 const PERMISSIONS = 0o777;
@@ -79,7 +79,7 @@ export class VolumeSetUp {
     const { objects, allocatable } = this.#options;
     const namespace = pod.metadata.namespace ?? '';
     if (volume.hostPath) {
-      const path = ownPlace(volume.hostPath.path, this.#options.places);
+      const path = resolveHostPath(volume.hostPath.path, this.#options.places);
       await checkHostPath({ ...volume.hostPath, path });
       return mounted(path);
     }
@@ -157,7 +157,7 @@ export class VolumeSetUp {
       throw new VolumeError(SET_UP, name, new Error(why));
     }
     if (!extra.isBlock && !readOnly) {
-      await giveToPod(pod, local.path).catch((error: unknown) => {
+      await applyFsGroup(pod, local.path).catch((error: unknown) => {
         throw new VolumeError(SET_UP, name, error);
       });
     }
@@ -182,7 +182,7 @@ export class VolumeSetUp {
     await mkdir(dir, { recursive: true, mode: PERMISSIONS });
     if (memory && !isMounted) await mounter.tmpfs(dir, this.#memorySize(pod, sizeLimit));
     await chmod(dir, memory ? STICKY | PERMISSIONS : PERMISSIONS);
-    await giveToPod(pod, dir);
+    await applyFsGroup(pod, dir);
     await mkdir(ready, { recursive: true, mode: 0o750 });
     await writeFile(join(ready, 'ready'), '', { mode: 0o640 });
     return dir;

@@ -124,8 +124,8 @@ const createConfigMap = (name: string, data: Record<string, string>, more: objec
   fixture.client.resource(configmaps).create('default', { metadata: { name }, data, ...more });
 
 /** Waits for what live updates bring, which may arm timers that are due already. */
-async function eventually(look: () => Promise<boolean>): Promise<void> {
-  while (!(await look().catch(() => false))) await fixture.clock.advance(0);
+async function eventually(check: () => Promise<boolean>): Promise<void> {
+  while (!(await check().catch(() => false))) await fixture.clock.advance(0);
 }
 
 /** Mounts while the clock goes on, for what waits in vain. */
@@ -457,7 +457,8 @@ describe('a path of the host', () => {
   );
 
   it('may be anything where no type is asked for', async () => {
-    await mount(at('/nowhere'));
+    const volumes = await mount(at('/nowhere'));
+    expect((await volumes.mountsFor('main', none)).mounts[0]).toMatchObject({ hostPath: '/nowhere' });
     await mount(at('/dev/null', 'CharDevice'));
   });
 });

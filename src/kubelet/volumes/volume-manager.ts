@@ -10,9 +10,9 @@ import { podDescription, podUid } from '../container/pod.ts';
 import type { NodeAllocatable } from '../env/downward-api.ts';
 import { containerMounts } from './container-mounts.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
-import type { Places } from './host-path.ts';
+import type { PathAliases } from './host-path.ts';
 import { ObjectCache } from './object-cache.ts';
-import { isLive, mayBeCsi, referencedObjects, usedVolumes } from './references.ts';
+import { mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
 import type { MountImage, PodVolumes, VolumeManager } from './types.ts';
@@ -32,7 +32,7 @@ export interface VolumeManagerOptions {
   readonly mounter?: Mounter;
   /** Absent: the node has no volumes of CSI drivers. */
   readonly csi?: CsiVolumes;
-  readonly places?: Places;
+  readonly places?: PathAliases;
 }
 
 /** Failed refreshes of files are tried again after so long; changes of objects come by themselves. */
@@ -200,7 +200,7 @@ class NodeVolumes implements VolumeManager {
     if (this.#stopped || isPodTerminal(pod) || pod.metadata.deletionTimestamp) return;
     const uid = podUid(pod);
     const volumes = usedVolumes(pod);
-    if (!volumes.some((volume) => isLive(volume) || mayBeCsi(volume))) return;
+    if (!volumes.some((volume) => needsRefresh(volume) || mayBeCsi(volume))) return;
     if (!existsSync(join(this.#podsDir, uid, 'volumes'))) return;
     this.#track(pod, true);
     this.#objects.use(uid, referencedObjects(pod, volumes));
@@ -232,10 +232,7 @@ class NodeVolumes implements VolumeManager {
           state.mounted.set(volume.name, await this.#setUp.setUp(state.pod, volume, signal, true));
         } catch (error) {
           failed = true;
-          this.#log.warn(
-            { err: error, pod: podDescription(state.pod) },
-            'cannot bring the files of a volume up to date',
-          );
+          this.#log.warn({ err: error, pod: podDescription(state.pod) }, 'failed to update the files of a volume');
         }
       }
       this.#schedule(uid, state, failed ? this.#clock.now() + REFRESH_RETRY : undefined);
@@ -254,6 +251,6 @@ class NodeVolumes implements VolumeManager {
 /** Whether a volume must be set up again, now that something has changed or it is time. */
 function isDue({ adopted, hasCsi, mounted }: PodState, volume: Volume): boolean {
   const known = mounted.get(volume.name);
-  if (known) return isLive(volume) || known.refreshAt !== undefined;
-  return adopted && (isLive(volume) || (hasCsi && mayBeCsi(volume)));
+  if (known) return needsRefresh(volume) || known.refreshAt !== undefined;
+  return adopted && (needsRefresh(volume) || (hasCsi && mayBeCsi(volume)));
 }

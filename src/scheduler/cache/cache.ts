@@ -3,10 +3,10 @@ import { deepEqual } from '../../schema/equal.ts';
 import { type PodInfo, podInfo } from '../model/pod-info.ts';
 import { withEffectiveRequests } from '../model/resized-pods.ts';
 import { ChangeLog } from './change-log.ts';
+import { ExtendedResourceIndex } from './extended-resource-index.ts';
 import { NodeColumns } from './node-columns.ts';
 import type { NodeIndex } from './node-index.ts';
 import { NodeInfo } from './node-info.ts';
-import { Offers } from './offers.ts';
 import { PodCounts } from './pod-counts.ts';
 
 /**
@@ -23,7 +23,7 @@ export class Cache implements NodeIndex {
   readonly #nominations = new Map<string, string>();
   #list: NodeInfo[] | undefined;
   readonly #columns = new NodeColumns();
-  readonly #offers = new Offers();
+  readonly #offers = new ExtendedResourceIndex();
   /** Nodes that changed, or whose pods did. */
   readonly changes = new ChangeLog();
   /** Changes when any node says something else that scheduling looks at. */
@@ -56,7 +56,7 @@ export class Cache implements NodeIndex {
   setNode(node: Node): void {
     const info = this.#infoOf(node.metadata.name);
     if (!info.node || zoneOf(info.node) !== zoneOf(node)) this.#list = undefined;
-    const isNews = !info.node || !saysTheSame(info.node, node);
+    const isNews = !info.node || !isIrrelevantUpdate(info.node, node);
     if (!info.node || !isPlacedTheSame(info.node, node)) this.placesVersion++;
     this.#offers.remove(info);
     info.setNode(node);
@@ -190,7 +190,7 @@ const isPlacedTheSame = (a: Node, b: Node): boolean =>
   deepEqual(a.metadata.labels, b.metadata.labels) && deepEqual(a.spec.taints, b.spec.taints);
 
 /** Heartbeats, most updates of nodes by far, change nothing that is looked at here. */
-function saysTheSame(a: Node, b: Node): boolean {
+function isIrrelevantUpdate(a: Node, b: Node): boolean {
   return (
     deepEqual(a.metadata.labels, b.metadata.labels) &&
     deepEqual(a.spec, b.spec) &&

@@ -1,7 +1,7 @@
 import type { NodeInfo } from './node-info.ts';
 
 /** Entries kept at least; who is further behind has to look at every node. */
-const KEPT = 8192;
+const MAX_ENTRIES = 8192;
 
 /** The nodes that changed, or whose pods did, in the order of the changes. Positions count from the first change ever. */
 export class ChangeLog {
@@ -17,9 +17,9 @@ export class ChangeLog {
     node.changed = this.end;
     node.generation++;
     this.#nodes.push(node);
-    if (this.#nodes.length < 2 * KEPT) return;
-    this.#first += this.#nodes.length - KEPT;
-    this.#nodes = this.#nodes.slice(-KEPT);
+    if (this.#nodes.length < 2 * MAX_ENTRIES) return;
+    this.#first += this.#nodes.length - MAX_ENTRIES;
+    this.#nodes = this.#nodes.slice(-MAX_ENTRIES);
   }
 
   /** Undefined where that is forgotten, or still to come. */

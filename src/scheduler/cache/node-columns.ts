@@ -1,12 +1,12 @@
 import type { Resources } from '../../api/resource-amounts.ts';
 
-const FIRST_SIZE = 16;
+const INITIAL_CAPACITY = 16;
 
 /** Amounts of the resources that all nodes have, by a node's slot. The arrays are replaced as they grow. */
 export class ResourceColumns {
-  milliCpu = new Float64Array(FIRST_SIZE);
-  memory = new Float64Array(FIRST_SIZE);
-  ephemeralStorage = new Float64Array(FIRST_SIZE);
+  milliCpu = new Float64Array(INITIAL_CAPACITY);
+  memory = new Float64Array(INITIAL_CAPACITY);
+  ephemeralStorage = new Float64Array(INITIAL_CAPACITY);
 
   grow(): void {
     this.milliCpu = doubled(this.milliCpu);
@@ -25,7 +25,7 @@ export class NodeColumns {
   /** Requested, with defaults for containers without requests. */
   readonly nonZero = new ResourceColumns();
   /** How many more pods a node may have. */
-  freePods = new Float64Array(FIRST_SIZE);
+  freePods = new Float64Array(INITIAL_CAPACITY);
   readonly #released: number[] = [];
   #slots = 0;
 

@@ -5,14 +5,14 @@ import { getOrCreate } from '../../utils/get-or-create.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import type { AffinityTerm } from '../model/affinity-terms.ts';
 import type { PodInfo } from '../model/pod-info.ts';
-import { chooses, type PodSelector, type Selectable } from '../model/pod-selector.ts';
+import { type PodSelector, type Selectable, selectsPod } from '../model/pod-selector.ts';
 import type { NodeInfo } from './node-info.ts';
 import { PodTally } from './pod-tally.ts';
 import { SelectorIndex } from './selector-index.ts';
 import { type NodeSet, Topology } from './topology.ts';
 
 /** Selectors whose pods are counted, and ways to divide nodes that are remembered: those asked for last. */
-const KEPT = 10_000;
+const MAX_ENTRIES = 10_000;
 
 /** Pods that no selector tells apart. */
 interface PodGroup extends Selectable {
@@ -41,9 +41,9 @@ export class PodCounts {
   readonly #all: NodeSet;
   /** By namespace, then by what else tells pods apart. */
   readonly #groups = new Map<string, Map<string, PodGroup>>();
-  readonly #counted = new LruMap<string, Counted>(KEPT, (counted) => this.#forget(counted));
+  readonly #counted = new LruMap<string, Counted>(MAX_ENTRIES, (counted) => this.#forget(counted));
   readonly #bySelector = new SelectorIndex<Counted>();
-  readonly #topologies = new LruMap<string, Topology>(KEPT);
+  readonly #topologies = new LruMap<string, Topology>(MAX_ENTRIES);
   readonly #terms = new Map<string, PlacedTerm>();
   readonly #termsBySelector = new SelectorIndex<PlacedTerm>();
   readonly #namespaces = new Map<string, Labels>();
@@ -190,7 +190,7 @@ export class PodCounts {
   }
 
   #chooses(selector: PodSelector, pod: Selectable): boolean {
-    return chooses(selector, pod, (namespace) => this.#namespaces.get(namespace));
+    return selectsPod(selector, pod, (namespace) => this.#namespaces.get(namespace));
   }
 }
 

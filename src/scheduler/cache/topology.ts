@@ -30,13 +30,13 @@ export class Topology {
 
   /** How many domains there are. */
   get size(): number {
-    this.#look();
+    this.#refresh();
     return this.#domains;
   }
 
   /** Whether every domain is a single node, as those of kubernetes.io/hostname are. */
   get hasSingleNodes(): boolean {
-    this.#look();
+    this.#refresh();
     return this.#domains === this.#nodes;
   }
 
@@ -49,7 +49,7 @@ export class Topology {
     return value !== undefined && info.node && (!this.#includes || this.#includes(info.node)) ? value : undefined;
   }
 
-  #look(): void {
+  #refresh(): void {
     if (this.#version === this.version) return;
     this.#version = this.version;
     this.#nodes = 0;

@@ -19,9 +19,9 @@ import { storageClassOf } from '../../api/storage-class.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';
-import { indexByUse } from '../../client/volume-index.ts';
+import { indexVolumes } from '../../client/volume-index.ts';
 import type { ClusterEvent } from '../model/events.ts';
-import { Watchers } from './watchers.ts';
+import { ObjectWaiters } from './object-waiters.ts';
 
 const BY_NODE = 'node';
 
@@ -39,12 +39,12 @@ export class VolumeCache {
   readonly #attachments;
   readonly #removeHandlers: (() => void)[] = [];
   /** Who waits for something to become of a claim or its volume, by the claim's key. */
-  readonly watchers = new Watchers();
+  readonly watchers = new ObjectWaiters();
   readonly hasSynced: Promise<unknown>;
 
   constructor(informers: InformerFactory, onEvent: OnEvent) {
     const claims = informers.informer(persistentvolumeclaims);
-    const volumes = indexByUse(informers.informer(persistentvolumes));
+    const volumes = indexVolumes(informers.informer(persistentvolumes));
     // Before the handlers below, so that whoever they wake sees what is new.
     this.claims = new AssumeCache(claims);
     this.volumes = new AssumeCache(volumes);

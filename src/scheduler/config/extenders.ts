@@ -20,7 +20,7 @@ const verbs = ['filterVerb', 'prioritizeVerb', 'preemptVerb', 'bindVerb'] as con
 export type Verb = (typeof verbs)[number];
 
 /** One without verbs only names resources to ignore. */
-export const isCalled = (extender: Pick<Extender, Verb>): boolean => verbs.some((verb) => extender[verb]);
+export const hasVerbs = (extender: Pick<Extender, Verb>): boolean => verbs.some((verb) => extender[verb]);
 
 const DEFAULT_TIMEOUT_MS = 5000;
 
@@ -39,7 +39,7 @@ export function readExtenders(
     const { urlPrefix = '', httpTimeout = '0s', enableHTTPS: _, tlsConfig: __, ...rest } = extender;
     const { prioritizeVerb, weight = 0, managedResources = [] } = extender;
     const path = root.index(i);
-    if (isCalled(extender) && !/^https?:$/.test(URL.parse(urlPrefix)?.protocol ?? ''))
+    if (hasVerbs(extender) && !/^https?:$/.test(URL.parse(urlPrefix)?.protocol ?? ''))
       found.push(fieldErrors.invalid(path.child('urlPrefix'), urlPrefix, 'must be an http:// or https:// URL'));
     if (prioritizeVerb && weight <= 0)
       found.push(fieldErrors.invalid(path.child('weight'), weight, 'must have a positive weight applied to it'));

@@ -90,9 +90,9 @@ export function parseSchedulerConfiguration(text: string, directory = '.'): Sche
   };
 }
 
-export function warnOfIgnored(fields: readonly string[], log: Logger): void {
+export function warnAboutIgnoredFields(fields: readonly string[], log: Logger): void {
   if (fields.length > 0)
-    log.warn(`ignored in the scheduler's configuration, as they mean nothing here: ${fields.join(', ')}`);
+    log.warn(`these scheduler configuration fields have no effect and are ignored: ${fields.join(', ')}`);
 }
 
 function configure(file: KubeSchedulerConfiguration, directory: string, found: FieldErrorList): SchedulerConfiguration {
@@ -177,7 +177,7 @@ function readPluginConfig(
     if (factories.has(name)) found.push(fieldErrors.duplicate(at, name));
     if (module) {
       const invalid = (why: string) => found.push(fieldErrors.invalid(at.child('name'), name, why));
-      if (registry.has(name)) invalid('is the name of a built-in plugin: give the module another one');
+      if (registry.has(name)) invalid('is the name of a built-in plugin: give the module another name');
       else if (!enabled.has(name)) invalid('has a module but is not enabled: add it to plugins.multiPoint.enabled');
       else factories.set(name, loadPluginModule(name, module, args, directory));
       continue;

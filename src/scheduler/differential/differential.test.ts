@@ -14,10 +14,10 @@ import { RandomCluster } from '../random-cluster.ts';
 import { Rankings } from '../runtime/rankings.ts';
 import { compileProfile, schedulePod } from '../runtime/schedule-pod.ts';
 import { nodeProfile } from '../testing.ts';
-import { PlainAffinity } from './plain-affinity.ts';
-import * as plain from './plain-node-rules.ts';
-import { PlainSpread } from './plain-spread.ts';
 import { GPU, randomDetails, randomNodeAffinity, randomStrategy } from './random-details.ts';
+import { ReferenceAffinity } from './reference-affinity.ts';
+import * as plain from './reference-node-rules.ts';
+import { ReferenceSpread } from './reference-spread.ts';
 
 const CLUSTERS = 2100;
 const STEPS = 4;
@@ -39,8 +39,8 @@ const withoutZeros = (scores: Readonly<Record<string, number>>) =>
 function byThePlainRules(cluster: RandomCluster, args: Args, pod: Pod): Record<string, Judgement> {
   const nodes = [...cluster.nodes.values()];
   const on = ({ metadata }: Node) => [...cluster.pods.values()].filter(({ spec }) => spec.nodeName === metadata.name);
-  const between = [new PlainAffinity(cluster, 1, false), new PlainSpread(cluster, undefined, selectors.of)];
-  const [affinity, spread] = between.map((rules) => rules.judge(pod));
+  const between = [new ReferenceAffinity(cluster, 1, false), new ReferenceSpread(cluster, undefined, selectors.of)];
+  const [affinity, spread] = between.map((rules) => rules.evaluate(pod));
   const refusers = (node: Node) =>
     Object.entries({
       InterPodAffinity: typeof affinity?.get(node.metadata.name) === 'number',
@@ -55,7 +55,7 @@ function byThePlainRules(cluster: RandomCluster, args: Args, pod: Pod): Record<s
       TaintToleration: plain.untolerated(pod, node, 'hard') === 0,
     }).flatMap(([plugin, passes]) => (passes ? [] : plugin));
   const feasible = nodes.filter((node) => refusers(node).length === 0);
-  const [nearness, evenness] = between.map((rules) => rules.judge(pod, feasible));
+  const [nearness, evenness] = between.map((rules) => rules.evaluate(pod, feasible));
   const percent = (node: Node, of: (one: Node) => number) =>
     Math.floor((100 * of(node)) / Math.max(1, ...feasible.map(of)));
   const scores = (node: Node) =>

@@ -20,14 +20,18 @@ export interface Choice {
 }
 
 /** What a claim gets. */
-export interface Found {
+export interface ClaimAllocation {
   /** Of each request the alternative that was chosen. */
   readonly requests: readonly Request[];
   readonly choices: readonly Choice[];
 }
 
 /** What is written into the claim's status: devices, how drivers are to set them up, and from where they can be used. */
-export function allocationResult(claim: ResourceClaim, { requests, choices }: Found, node: Node): AllocationResult {
+export function allocationResult(
+  claim: ResourceClaim,
+  { requests, choices }: ClaimAllocation,
+  node: Node,
+): AllocationResult {
   const config = [...configOfClasses(requests), ...configOfClaim(claim, requests)];
   const nodeSelector = nodesFor(choices, node);
   return {

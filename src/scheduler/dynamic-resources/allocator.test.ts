@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import type { Node } from '../../api/core/v1.gen.ts';
 import type { Device, DeviceRequest, ResourceClaim } from '../../api/resource/v1.gen.ts';
 import { makeNode } from '../testing.ts';
-import { allocate, DRIVER, exactly, makeClaim, makeClass, makeSlice, selector, type World } from './testing.ts';
+import { allocate, DRIVER, exactly, makeClaim, makeClass, makeSlice, selector, type TestCluster } from './testing.ts';
 
 const node = makeNode({ name: 'n1', labels: { rack: 'a' } });
 
 /** "request device" for each device, by claim; or what is said instead. */
-function ask(world: World, claims: readonly ResourceClaim[] | DeviceRequest, on: Node = node): unknown {
+function ask(world: TestCluster, claims: readonly ResourceClaim[] | DeviceRequest, on: Node = node): unknown {
   const answer = allocate(world, Array.isArray(claims) ? claims : [makeClaim('c', [claims as DeviceRequest])], on);
   if ('refusal' in answer) return answer.refusal;
   if ('error' in answer) return answer.error;

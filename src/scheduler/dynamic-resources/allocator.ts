@@ -4,7 +4,7 @@ import type { AllocatedDevices } from './allocated-devices.ts';
 import { allocationResult } from './allocation-result.ts';
 import type { NodeDevices, ResourcePools } from './pools.ts';
 import { type ClassLister, requestsOf } from './requests.ts';
-import { DeviceSearch, MOST_DEVICES, OutOfTime, type Wanted } from './search.ts';
+import { type ClaimRequests, DeviceSearch, MAX_DEVICES, SearchTimeoutError } from './search.ts';
 import { AllocationError } from './selectors.ts';
 
 export interface AllocatorOptions {
@@ -14,7 +14,7 @@ export interface AllocatorOptions {
   /** Milliseconds. */
   readonly now: () => number;
   /** How long it may look for devices on one node, and on all together, in milliseconds. */
-  readonly patience: { readonly node: number; readonly total: number };
+  readonly timeouts: { readonly node: number; readonly total: number };
   readonly newShareId: () => string;
 }
 
@@ -33,7 +33,7 @@ export class DeviceAllocator {
   readonly #options: AllocatorOptions;
   #spent = 0;
   /** What the claims say that were asked about last, where it is the same for all nodes. */
-  #read: { readonly claims: readonly ResourceClaim[]; readonly wanted: readonly Wanted[] } | undefined;
+  #read: { readonly claims: readonly ResourceClaim[]; readonly wanted: readonly ClaimRequests[] } | undefined;
 
   constructor(options: AllocatorOptions) {
     this.#options = options;
@@ -41,9 +41,9 @@ export class DeviceAllocator {
 
   /** Throws AllocationError where something is wrong with a claim or a class, whatever the node. */
   allocate(node: Node, claims: readonly ResourceClaim[]): Allocation {
-    const { pools, now, patience, allocated, newShareId } = this.#options;
+    const { pools, now, timeouts, allocated, newShareId } = this.#options;
     const began = now();
-    const until = began + Math.min(patience.node, patience.total - this.#spent);
+    const until = began + Math.min(timeouts.node, timeouts.total - this.#spent);
     try {
       const near = pools.on(node);
       const wanted = this.#wantedBy(claims, near);
@@ -61,14 +61,14 @@ export class DeviceAllocator {
       const isSpoilt = near.unusable.some(({ why }) => why === 'invalid');
       return { refusal: isSpoilt ? 'invalid resource pools were encountered' : 'cannot allocate all claims' };
     } catch (error) {
-      if (error instanceof OutOfTime) return { refusal: 'timed out trying to allocate devices' };
+      if (error instanceof SearchTimeoutError) return { refusal: 'timed out trying to allocate devices' };
       throw error;
     } finally {
       this.#spent += now() - began;
     }
   }
 
-  #wantedBy(claims: readonly ResourceClaim[], near: NodeDevices): readonly Wanted[] {
+  #wantedBy(claims: readonly ResourceClaim[], near: NodeDevices): readonly ClaimRequests[] {
     if (this.#read?.claims === claims) return this.#read.wanted;
     const wanted = claims.map((claim) => readClaim(claim, this.#options.classes, near));
     // Who wants all of a node's devices wants something else of each.
@@ -78,7 +78,7 @@ export class DeviceAllocator {
   }
 }
 
-function readClaim(claim: ResourceClaim, classes: ClassLister, near: NodeDevices): Wanted {
+function readClaim(claim: ResourceClaim, classes: ClassLister, near: NodeDevices): ClaimRequests {
   const name = `${claim.metadata.namespace}/${claim.metadata.name}`;
   const { constraints = [] } = claim.spec.devices;
   const requests = requestsOf(claim, classes, near);
@@ -87,9 +87,9 @@ function readClaim(claim: ResourceClaim, classes: ClassLister, near: NodeDevices
     least.unshift((least[0] ?? 0) + Math.min(...ways.map(({ count }) => count)));
   }
   const [total = 0] = least;
-  if (total > MOST_DEVICES) {
+  if (total > MAX_DEVICES) {
     throw new AllocationError(
-      `claim ${name}: number of requested devices ${total} exceeds the claim limit of ${MOST_DEVICES}`,
+      `claim ${name}: number of requested devices ${total} exceeds the claim limit of ${MAX_DEVICES}`,
     );
   }
   return { name, requests, least, constraints };

@@ -7,13 +7,13 @@ import { isOverdue, readiness } from './binding-conditions.ts';
 import { extendedResourceClaim, type Mappings, type ResourceClasses } from './extended-resources.ts';
 
 /** What a pod still needs: the same on all nodes that have the same extended resources themselves. */
-interface Wish {
+interface PendingClaims {
   readonly claims: readonly ResourceClaim[];
   /** The last of the claims, where extended resources have to be devices. */
   readonly extended: { readonly claim: ResourceClaim; readonly mappings: Mappings } | undefined;
 }
 
-interface Finding extends Wish {
+interface Finding extends PendingClaims {
   readonly results: () => readonly AllocationResult[];
 }
 
@@ -39,7 +39,7 @@ export class Attempt {
   readonly #options: AttemptOptions;
   /** Where claims that have devices can be used. */
   readonly #reachable: ReadonlyMap<ResourceClaim, NodeMatcher>;
-  readonly #wishes = new Map<string, Wish>();
+  readonly #wishes = new Map<string, PendingClaims>();
   /** By node. */
   readonly #found = new Map<string, Finding>();
 
@@ -56,10 +56,10 @@ export class Attempt {
   }
 
   /** Looks for devices on a node. Answers with why there are none, in kube-scheduler's words. Throws AllocationError. */
-  lookAt({ node, name, allocatable }: NodeInfo): string | undefined {
+  allocateOn({ node, name, allocatable }: NodeInfo): string | undefined {
     if (!node) return undefined;
     if (this.leftover) return 'cannot schedule extended resource claim';
-    const wish = this.#wishFor(allocatable.scalar);
+    const wish = this.#pendingClaims(allocatable.scalar);
     const allocation = wish.claims.length > 0 ? this.#options.allocator.allocate(node, wish.claims) : undefined;
     if (allocation && 'refusal' in allocation) return allocation.refusal;
     const unavailable = this.claims.filter((claim) => !this.#isUsable(claim, node));
@@ -75,11 +75,11 @@ export class Attempt {
     return new Map(results().map((result, i) => [claims[i] as ResourceClaim, result]));
   }
 
-  extendedOn(node: string): Wish['extended'] {
+  extendedOn(node: string): PendingClaims['extended'] {
     return this.#found.get(node)?.extended;
   }
 
-  #wishFor(own: NodeInfo['allocatable']['scalar']): Wish {
+  #pendingClaims(own: NodeInfo['allocatable']['scalar']): PendingClaims {
     const missing = [...this.#options.extended].filter(([resource]) => !own?.get(resource));
     const key = missing.map(([resource]) => resource).join();
     let wish = this.#wishes.get(key);

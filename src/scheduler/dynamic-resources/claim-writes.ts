@@ -10,7 +10,7 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Mappings } from './extended-resources.ts';
 
 const TRIES = 5;
-const READ_AGAIN_MS = 1000;
+const REREAD_DELAY_MS = 1000;
 
 /** Tries again with the claim as it is now, where somebody else has written to it meanwhile. */
 async function write(
@@ -82,7 +82,7 @@ export async function readClaim(
       return await client.resource(resourceclaims).get(namespace, name);
     } catch (error) {
       if (isNotFound(error)) break;
-      await clock.sleep(READ_AGAIN_MS, signal);
+      await clock.sleep(REREAD_DELAY_MS, signal);
     }
   } while (!signal.aborted);
   return undefined;

@@ -22,7 +22,7 @@ export class SharedCounters {
     return enough;
   }
 
-  giveBack(device: PoolDevice): void {
+  release(device: PoolDevice): void {
     const left = this.#leftOf(device.pool);
     for (const [name, amount] of uses(device)) left.set(name, addQuantities(left.get(name) ?? '0', amount));
   }

@@ -12,8 +12,8 @@ import { AssumeCache } from '../../client/assume-cache.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';
 import { deepEqual } from '../../schema/equal.ts';
+import { ObjectWaiters } from '../cache/object-waiters.ts';
 import type { OnEvent } from '../cache/volume-cache.ts';
-import { Watchers } from '../cache/watchers.ts';
 import { AllocatedDevices } from './allocated-devices.ts';
 import { classesByResource } from './extended-resources.ts';
 import { claimsOf } from './pod-claims.ts';
@@ -27,7 +27,7 @@ export class DeviceCache {
   readonly pools = new ResourcePools();
   readonly allocated = new AllocatedDevices();
   /** Who waits for something to become of a claim, by its key. */
-  readonly watchers = new Watchers();
+  readonly watchers = new ObjectWaiters();
   readonly hasSynced: Promise<unknown>;
   readonly #classes: Informer<DeviceClass>;
   #byResource: ReadonlyMap<string, DeviceClass> | undefined;

@@ -36,7 +36,7 @@ export const isDelegated = (state: CycleState, resource: string): boolean =>
   state.read<ResourceClasses>(KEY)?.has(resource) ?? false;
 
 /** A name that no claim in the API can have: this one is made when its pod's node is decided. */
-const UNMADE = '<extended-resources>';
+const PLACEHOLDER_NAME = '<extended-resources>';
 
 /** The claim for a pod's extended resources, as it would be on a node where these have to be devices. */
 export function extendedResourceClaim(
@@ -52,10 +52,10 @@ export function extendedResourceClaim(
       apiVersion: 'resource.k8s.io/v1',
       kind: 'ResourceClaim',
       metadata: {
-        name: UNMADE,
+        name: PLACEHOLDER_NAME,
         generateName: `${name}-extended-resources-`,
         ...(namespace && { namespace }),
-        uid: `${UNMADE}${uid}`,
+        uid: `${PLACEHOLDER_NAME}${uid}`,
         resourceVersion: '',
         creationTimestamp: '',
         ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid, controller: true }],

@@ -61,12 +61,12 @@ export class ResourcePools {
   on(node: Node): NodeDevices {
     const known = this.#known.get(node);
     if (known?.version === this.#version) return known.devices;
-    const devices = this.#look(node);
+    const devices = this.#scanNode(node);
     this.#known.set(node, { version: this.#version, devices });
     return devices;
   }
 
-  #look(node: Node): NodeDevices {
+  #scanNode(node: Node): NodeDevices {
     const pools = [...(this.#local.get(node.metadata.name) ?? []), ...this.#shared].sort(byName);
     const devices: PoolDevice[] = [];
     /** Who has to be asked first whether it is ready comes last. */
@@ -98,7 +98,7 @@ const byName = (a: Pool, b: Pool): number => compare(a.driver, b.driver) || comp
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** A slice of the newest generation. */
-interface Shelf {
+interface SliceEntry {
   readonly reaches: NodeMatcher;
   readonly devices: readonly { readonly device: PoolDevice; readonly reaches: NodeMatcher }[];
   /** Its devices, where all are reached from the same nodes. */
@@ -179,7 +179,7 @@ interface Contents {
   readonly isComplete: boolean;
   /** Whether all counters are there that devices use, each once. */
   readonly isValid: boolean;
-  readonly shelves: readonly Shelf[];
+  readonly shelves: readonly SliceEntry[];
   readonly counters: ReadonlyMap<string, CounterSet>;
   readonly consumers: readonly PoolDevice[];
 }
@@ -204,7 +204,7 @@ function readSlices(pool: Pool, all: readonly ResourceSlice[]): Contents {
   };
 }
 
-function readDevices(pool: Pool, { spec }: ResourceSlice): Shelf {
+function readDevices(pool: Pool, { spec }: ResourceSlice): SliceEntry {
   const isEach = spec.perDeviceNodeSelection ?? false;
   const reaches = nodeMatcher(spec);
   const devices = (spec.devices ?? []).map((device) => {

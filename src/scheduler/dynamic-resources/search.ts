@@ -1,6 +1,6 @@
 import type { DeviceConstraint } from '../../api/resource/v1.gen.ts';
 import type { AllocatedDevices, Amounts } from './allocated-devices.ts';
-import type { Choice, Found } from './allocation-result.ts';
+import type { Choice, ClaimAllocation } from './allocation-result.ts';
 import { Constraint } from './constraints.ts';
 import { consumedCapacity } from './consumable-capacity.ts';
 import { SharedCounters } from './counters.ts';
@@ -9,17 +9,17 @@ import { isSelected, isTolerated, type Request } from './requests.ts';
 import { AllocationError } from './selectors.ts';
 
 /** Devices that a claim may have: the API's AllocationResultsMaxSize. */
-export const MOST_DEVICES = 32;
+export const MAX_DEVICES = 32;
 /** Steps between two looks at the clock. */
 const STEPS = 64;
 
-export class OutOfTime extends Error {}
+export class SearchTimeoutError extends Error {}
 
 export interface SearchOptions {
   /** In the order in which they are to be tried. */
   readonly devices: readonly PoolDevice[];
   readonly allocated: AllocatedDevices;
-  readonly claims: readonly Wanted[];
+  readonly claims: readonly ClaimRequests[];
   readonly now: () => number;
   /** On the clock of `now`. */
   readonly until: number;
@@ -27,7 +27,7 @@ export interface SearchOptions {
 }
 
 /** What a claim asks for: of each request one alternative. */
-export interface Wanted {
+export interface ClaimRequests {
   readonly name: string;
   readonly requests: readonly (readonly Request[])[];
   /** The fewest devices that the requests from the one at an index on can do with. */
@@ -36,7 +36,7 @@ export interface Wanted {
 }
 
 interface ClaimState {
-  readonly wanted: Wanted;
+  readonly wanted: ClaimRequests;
   readonly constraints: readonly Constraint[];
   readonly requests: Request[];
   readonly choices: Choice[];
@@ -70,7 +70,7 @@ export class DeviceSearch {
   }
 
   /** For each claim what it gets; undefined where they cannot all have something. Throws AllocationError, OutOfTime. */
-  run(): readonly Found[] | undefined {
+  run(): readonly ClaimAllocation[] | undefined {
     return this.#fill(0, 0) ? this.#claims : undefined;
   }
 
@@ -82,7 +82,7 @@ export class DeviceSearch {
     if (!alternatives) return this.#fill(claimIndex + 1, 0);
     for (const request of alternatives) {
       const total = claim.choices.length + request.count + (claim.wanted.least[index + 1] ?? 0);
-      if (total > MOST_DEVICES || request.count === 0) continue;
+      if (total > MAX_DEVICES || request.count === 0) continue;
       claim.requests[index] = request;
       if (this.#pick(claimIndex, index, request, 0, 0)) return true;
     }
@@ -92,7 +92,7 @@ export class DeviceSearch {
   /** Finds the devices of a request that it does not have yet, from a place in the list on: their order does not matter. */
   #pick(claimIndex: number, index: number, request: Request, has: number, from: number): boolean {
     if (has === request.count) return this.#fill(claimIndex, index + 1);
-    if (++this.#steps % STEPS === 0 && this.#options.now() > this.#options.until) throw new OutOfTime();
+    if (++this.#steps % STEPS === 0 && this.#options.now() > this.#options.until) throw new SearchTimeoutError();
     const candidates = request.all ?? this.#options.devices;
     const failed = new Set<string>();
     for (let i = from; i <= candidates.length - (request.count - has); i++) {
@@ -100,7 +100,7 @@ export class DeviceSearch {
       const isHopeless = failed.size > 0 && failed.has(this.#kindOf(device));
       if (!isHopeless && this.#take(claimIndex, request, device)) {
         if (this.#pick(claimIndex, index, request, has + 1, i + 1)) return true;
-        this.#giveBack(claimIndex);
+        this.#undoTake(claimIndex);
         if (!request.all) failed.add(this.#kindOf(device));
       }
       // All means each of them.
@@ -122,7 +122,7 @@ export class DeviceSearch {
     const misfit = claim.constraints.findIndex((constraint) => !constraint.add(request, device));
     if (misfit >= 0) {
       for (const constraint of claim.constraints.slice(0, misfit)) constraint.remove(request);
-      if (this.#needsCounters(device)) this.#counters.giveBack(device);
+      if (this.#needsCounters(device)) this.#counters.release(device);
       if (!request.all) return false;
       // Whoever asks for all of them and for what they do not have in common, has made a mistake.
       throw new AllocationError(
@@ -141,13 +141,13 @@ export class DeviceSearch {
   }
 
   /** Undoes the last `take` for a claim. */
-  #giveBack(claimIndex: number): void {
+  #undoTake(claimIndex: number): void {
     const claim = this.#claims[claimIndex] as ClaimState;
     const { request, device, share } = claim.choices.pop() as Choice;
     const left = (share ? this.#shares : this.#taken).get(device.name);
     left?.pop();
     for (const constraint of claim.constraints) constraint.remove(request);
-    if (this.#needsCounters(device)) this.#counters.giveBack(device);
+    if (this.#needsCounters(device)) this.#counters.release(device);
   }
 
   #isFree(claimIndex: number, request: Request, { name, spec }: PoolDevice): boolean {

@@ -10,7 +10,7 @@ export class AllocationError extends Error {}
 
 /** What a device said to an expression does not change as long as its slice is the same. */
 const answers = new WeakMap<Device, LruMap<string, boolean | CelError>>();
-const ANSWERS = 32;
+const MAX_CACHED_RESULTS = 32;
 
 const compiled = new LruMap<string, ReturnType<typeof compileDeviceSelector>>(1000);
 
@@ -27,7 +27,7 @@ export function selects(selectors: readonly DeviceSelector[] = [], device: PoolD
 }
 
 function ask(expression: string, { pool, spec }: PoolDevice, which: string): boolean | CelError {
-  const known = answers.get(spec) ?? new LruMap(ANSWERS);
+  const known = answers.get(spec) ?? new LruMap(MAX_CACHED_RESULTS);
   const before = known.get(expression);
   if (before !== undefined) return before;
   const selector = compiled.get(expression) ?? compileDeviceSelector(expression);

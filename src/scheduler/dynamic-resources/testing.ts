@@ -76,7 +76,7 @@ export const makeClaim = (
 
 export const selector = (expression: string) => ({ cel: { expression } });
 
-export interface World {
+export interface TestCluster {
   readonly slices: readonly ResourceSlice[];
   readonly classes?: readonly DeviceClass[];
   /** What other claims have. */
@@ -90,7 +90,7 @@ type Answer =
   | { readonly error: string };
 
 /** Asks for devices on a node. */
-export function allocate(world: World, claims: readonly ResourceClaim[], node: Node): Answer {
+export function allocate(world: TestCluster, claims: readonly ResourceClaim[], node: Node): Answer {
   const pools = new ResourcePools();
   for (const slice of world.slices) pools.set(slice);
   const allocated = new AllocatedDevices();
@@ -102,7 +102,7 @@ export function allocate(world: World, claims: readonly ResourceClaim[], node: N
     allocated,
     classes: (name) => classes.get(name),
     now: world.now ?? (() => 0),
-    patience: { node: 1, total: 1 },
+    timeouts: { node: 1, total: 1 },
     newShareId: () => `share-${++shares}`,
   });
   try {

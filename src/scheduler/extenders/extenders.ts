@@ -2,10 +2,10 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
-import { type ExtenderConfiguration, isCalled, type Verb } from '../config/extenders.ts';
+import { type ExtenderConfiguration, hasVerbs, type Verb } from '../config/extenders.ts';
 import type { Candidate } from '../framework/preemption.ts';
 import type { Code, Status } from '../framework/types.ts';
-import type { ExtenderAnswers } from '../runtime/extender-answers.ts';
+import type { ExtenderResults } from '../runtime/extender-results.ts';
 import { HttpExtender } from './http-extender.ts';
 
 /** Stands for all extenders where a plugin is named. It lists no events, so any brings back a pod that it refused. */
@@ -23,7 +23,7 @@ export class Extenders {
     this.#log = log;
     // kube-scheduler asks the ignorable ones last.
     this.#all = configurations
-      .filter(isCalled)
+      .filter(hasVerbs)
       .sort((a, b) => Number(a.ignorable ?? false) - Number(b.ignorable ?? false))
       .map((config) => new HttpExtender(config, clock));
   }
@@ -38,7 +38,7 @@ export class Extenders {
   }
 
   /** Has the nodes filtered, by one extender after the other, and those that are left scored, by all at once. */
-  async ask(pod: Pod, nodes: readonly NodeInfo[]): Promise<ExtenderAnswers> {
+  async ask(pod: Pod, nodes: readonly NodeInfo[]): Promise<ExtenderResults> {
     const { accepted, refusals } = await this.#filter(pod, nodes);
     const scorers = accepted.length > 1 ? this.#with('prioritizeVerb', pod) : [];
     // Scores can be done without, whether the extender is ignorable or not.
@@ -106,7 +106,7 @@ export class Extenders {
   }
 
   #skip({ name }: HttpExtender, error: unknown): undefined {
-    this.#log.warn({ err: error, extender: name }, 'an extender failed and is skipped');
+    this.#log.warn({ err: error, extender: name }, 'skipping an ignorable extender that failed');
     return undefined;
   }
 }

@@ -155,7 +155,7 @@ export class HttpExtender {
     try {
       return parseJson(body.toString());
     } catch {
-      throw new Error(`${failed}, the answer is not JSON`);
+      throw new Error(`${failed}, the response is not JSON`);
     }
   }
 }

@@ -6,7 +6,7 @@
 import { isJsonObject } from '../../schema/json.ts';
 
 /** Characters of a message that are kept: messages end up in conditions of pods. */
-const LONGEST_MESSAGE = 1024;
+const MAX_MESSAGE_LENGTH = 1024;
 
 /** ExtenderFilterResult. The maps have a reason by node name. */
 export interface FilterResult {
@@ -71,7 +71,7 @@ function field(object: unknown, name: string): unknown {
 function reader<T>(type: string, zero: T, read: (value: unknown) => T | undefined) {
   return (value: unknown, what: string): T => {
     const result = value === undefined || value === null ? zero : read(value);
-    if (result === undefined) throw new Error(`in the answer of the extender, ${what} is not ${type}`);
+    if (result === undefined) throw new Error(`invalid extender response: ${what} is not ${type}`);
     return result;
   };
 }
@@ -79,6 +79,6 @@ function reader<T>(type: string, zero: T, read: (value: unknown) => T | undefine
 const entries = reader('an object', [], (value) => (isJsonObject(value) ? Object.entries(value) : undefined));
 const list = reader<readonly unknown[]>('a list', [], (value) => (Array.isArray(value) ? value : undefined));
 const text = reader('a string', '', (value) =>
-  typeof value === 'string' ? value.slice(0, LONGEST_MESSAGE) : undefined,
+  typeof value === 'string' ? value.slice(0, MAX_MESSAGE_LENGTH) : undefined,
 );
 const integer = reader('an integer', 0, (value) => (Number.isSafeInteger(value) ? Number(value) : undefined));

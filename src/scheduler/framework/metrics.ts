@@ -13,7 +13,7 @@ const attemptBounds = exponential(0.001, 2, 15);
 const sliBounds = exponential(0.01, 2, 20);
 const pointBounds = exponential(0.0001, 2, 12);
 /** So many attempts and more are counted as one number. */
-const MOST_ATTEMPTS = 15;
+const MAX_ATTEMPTS = 15;
 
 /** Writing labels out costs more than choosing a node. For arguments that have few values. */
 function memoized<K, V>(make: (key: K) => V): (key: K) => V {
@@ -38,62 +38,65 @@ export class SchedulerMetrics {
     memoized((event: string) => this.#incoming.of(labelText({ event, queue }))),
   );
   readonly #sliOf = memoized((attempts: number) =>
-    this.#sli.of(labelText({ attempts: attempts === MOST_ATTEMPTS ? `${attempts}+` : attempts })),
+    this.#sli.of(labelText({ attempts: attempts === MAX_ATTEMPTS ? `${attempts}+` : attempts })),
   );
 
   constructor(registry: Registry, pending: () => Readonly<Record<QueueName, number>>) {
     this.#attempts = registry.counter(
       'scheduler_schedule_attempts_total',
-      '[STABLE] Attempts to schedule pods, by what came of them.',
+      '[STABLE] Number of pod scheduling attempts, by result.',
     );
     this.#duration = registry.histogram(
       'scheduler_scheduling_attempt_duration_seconds',
-      '[STABLE] Seconds that attempts took, from the choice of a node to its binding.',
+      '[STABLE] Duration of scheduling attempts in seconds, including binding.',
       attemptBounds,
     );
     this.#algorithm = registry.histogram(
       'scheduler_scheduling_algorithm_duration_seconds',
-      '[ALPHA] Seconds that the choice of a node took.',
+      '[ALPHA] Duration of the scheduling algorithm in seconds.',
       attemptBounds,
     );
     this.#points = registry.histogram(
       'scheduler_framework_extension_point_duration_seconds',
-      '[STABLE] Seconds that all plugins of an extension point took.',
+      '[STABLE] Duration of all plugins at an extension point in seconds.',
       pointBounds,
     );
     this.#sli = registry.histogram(
       'scheduler_pod_scheduling_sli_duration_seconds',
-      '[BETA] Seconds from when a pod could be scheduled to its node.',
+      '[BETA] Seconds from a pod entering the queue to its binding.',
       sliBounds,
     );
     this.#tries = registry.histogram(
       'scheduler_pod_scheduling_attempts',
-      '[STABLE] Attempts that pods took that have a node.',
+      '[STABLE] Number of attempts per scheduled pod.',
       exponential(1, 2, 5),
     );
     this.#incoming = registry.counter(
       'scheduler_queue_incoming_pods_total',
-      '[STABLE] Pods that came into a queue, by what brought them.',
+      '[STABLE] Number of pods added to each queue, by event.',
     );
-    this.#preemptions = registry.counter('scheduler_preemption_attempts_total', '[STABLE] Attempts to make room.');
+    this.#preemptions = registry.counter(
+      'scheduler_preemption_attempts_total',
+      '[STABLE] Number of preemption attempts.',
+    );
     this.#preemptions.set('', 0);
     this.#victims = registry.histogram(
       'scheduler_preemption_victims',
-      '[STABLE] Pods that had to go from a node for another one.',
+      '[STABLE] Number of victims per preemption.',
       exponential(1, 2, 7),
     );
     this.#groupAttempts = registry.counter(
       'scheduler_podgroup_schedule_attempts_total',
-      '[ALPHA] Attempts to schedule pod groups, by what came of them.',
+      '[ALPHA] Number of pod group scheduling attempts, by result.',
     );
     this.#groupDuration = registry.histogram(
       'scheduler_podgroup_scheduling_attempt_duration_seconds',
-      '[ALPHA] Seconds that attempts to schedule pod groups took.',
+      '[ALPHA] Duration of pod group scheduling attempts in seconds.',
       attemptBounds,
     );
     registry.add({
       render(lines) {
-        const waiting = new Values('gauge', 'scheduler_pending_pods', '[STABLE] Pods that wait for a node, by queue.');
+        const waiting = new Values('gauge', 'scheduler_pending_pods', '[STABLE] Number of pending pods, by queue.');
         for (const [queue, count] of Object.entries(pending())) waiting.set(labelText({ queue }), count);
         waiting.render(lines);
       },
@@ -112,7 +115,7 @@ export class SchedulerMetrics {
   /** `now` as the clock of the queue has it. */
   bound({ attempts, added }: QueuedPodInfo, now: number): void {
     this.#tries.observe('', attempts);
-    this.#sliOf(Math.min(attempts, MOST_ATTEMPTS)).observe((now - added) / 1000);
+    this.#sliOf(Math.min(attempts, MAX_ATTEMPTS)).observe((now - added) / 1000);
   }
 
   /** Somebody looks for pods that could make room. */

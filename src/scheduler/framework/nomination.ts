@@ -11,5 +11,7 @@ export async function writeNomination(
   await client
     .resource(pods)
     .patch(namespace, name, { type: 'merge', body: { status: { nominatedNodeName } } }, { subresource: 'status' })
-    .catch((error: unknown) => log.debug({ err: error, pod: `${namespace}/${name}` }, 'could not write a nomination'));
+    .catch((error: unknown) =>
+      log.debug({ err: error, pod: `${namespace}/${name}` }, 'failed to set nominatedNodeName'),
+    );
 }

@@ -5,7 +5,7 @@ import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
 import { decodeKind } from '../../schema/decode.ts';
 import { Cache } from '../cache/cache.ts';
 import { podInfo } from '../model/pod-info.ts';
-import { compileProfile, refuserFor } from '../runtime/schedule-pod.ts';
+import { compileProfile, nodeFilterFor } from '../runtime/schedule-pod.ts';
 import { makeNode, makePod, nodeProfile } from '../testing.ts';
 import { bestCandidate, findCandidates } from './preemption.ts';
 
@@ -49,7 +49,7 @@ function preempt(
     pod,
     nodes: cache.nodes,
     candidates: 100,
-    refusal: refuserFor(profile, pod, cache.nodes),
+    refusal: nodeFilterFor(profile, pod, cache.nodes),
     budgets,
     random: () => 0,
   });

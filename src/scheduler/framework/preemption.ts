@@ -34,13 +34,13 @@ export interface PreemptionOptions {
   readonly refusal: (node: NodeInfo) => Status | undefined;
   readonly budgets: readonly PodDisruptionBudget[];
   /** What was found for pods that are alike, where it depends on nothing but the node. */
-  readonly trials?: Trials;
+  readonly trials?: DryRunCache;
   /** In [0, 1). */
   readonly random: () => number;
 }
 
 /** Caches each node's dry run until the node changes. */
-export class Trials {
+export class DryRunCache {
   readonly #known = new WeakMap<NodeInfo, { readonly generation: number; readonly trial: Trial }>();
 
   get(node: NodeInfo, make: () => Trial): Trial {

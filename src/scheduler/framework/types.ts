@@ -173,7 +173,7 @@ export interface ScorePlugin extends Plugin {
 }
 
 /** A pod that no node would take. */
-export interface Unplaced {
+export interface UnschedulablePod {
   readonly nodes: readonly NodeInfo[];
   /** Nodes that might take it if they had fewer pods. */
   readonly resolvable: readonly NodeInfo[];
@@ -189,16 +189,16 @@ export interface Unplaced {
 
 export interface PostFilterPlugin extends Plugin {
   /** Looks for room that can be made, or says why there is none. */
-  postFilter(pod: PodInfo, unplaced: Unplaced): Room | NoRoom;
+  postFilter(pod: PodInfo, unplaced: UnschedulablePod): Nomination | NoNomination;
 }
 
 /** Where a pod can be once others are gone. */
-export interface Room {
+export interface Nomination {
   readonly nominated: NodeInfo;
   readonly victims: readonly PodInfo[];
   /** Sends them away, beside other work. */
   make(): void;
-  readonly review?: Review<Room | NoRoom>;
+  readonly review?: Review<Nomination | NoNomination>;
 }
 
 /** Lets extenders have their say before room is made. */
@@ -209,15 +209,15 @@ export interface Review<Result> {
   choose(candidates: readonly Candidate[]): Result;
 }
 
-export interface NoRoom {
+export interface NoNomination {
   readonly message: string;
   /** No other plugin is asked, and what others have said is dropped. */
   readonly isFinal?: boolean;
   /** The node that was nominated for the pod is of no use to it any more. */
   readonly clearsNomination?: boolean;
   /** Room that is being made already. */
-  readonly coming?: Room;
-  readonly review?: Review<Room | NoRoom>;
+  readonly coming?: Nomination;
+  readonly review?: Review<Nomination | NoNomination>;
 }
 
 /** Reserve, Permit and PreBind come after the choice of a node, and are left out where the plugin's PreFilter said Skip. */

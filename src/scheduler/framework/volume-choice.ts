@@ -10,7 +10,7 @@ import {
   volumeAnnotations,
 } from '../../api/persistent-volumes.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
-import { candidatesFor } from '../../client/volume-index.ts';
+import { candidateVolumes } from '../../client/volume-index.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
 import type { VolumeCache } from '../cache/volume-cache.ts';
@@ -47,7 +47,7 @@ export function volumeNeeds(pod: Pod, cache: VolumeCache): VolumeNeeds | string 
 
 /** Wherever they are: those that are reserved for the claim, then the others from the smallest up. */
 function suitableFor(claim: PersistentVolumeClaim, cache: VolumeCache): PersistentVolume[] {
-  return candidatesFor(cache.volumes, claim)
+  return candidateVolumes(cache.volumes, claim)
     .filter((volume) => findVolume(claim, [volume], {}))
     .sort(({ spec: a }, { spec: b }) =>
       a.claimRef || b.claimRef
@@ -57,7 +57,7 @@ function suitableFor(claim: PersistentVolumeClaim, cache: VolumeCache): Persiste
 }
 
 /** Whether the pod has all its volumes, and every node can reach them. */
-export const isAnywhere = ({ bound, delayed }: VolumeNeeds): boolean =>
+export const fitsAnyNode = ({ bound, delayed }: VolumeNeeds): boolean =>
   delayed.length === 0 && bound.every((volume) => volume && !volume.spec.nodeAffinity?.required);
 
 function unusable(
@@ -101,7 +101,7 @@ export function chooseVolumes(needs: VolumeNeeds, node: Node, cache: VolumeCache
     else {
       provisioned.push(claim);
       const isElsewhere = selected !== undefined && selected !== node.metadata.name;
-      why ??= isElsewhere ? NONE_THERE : whyNotProvisioned(claim, node, cache);
+      why ??= isElsewhere ? NO_MATCHING_VOLUME : whyNotProvisioned(claim, node, cache);
     }
   }
   if (why) reasons.push(why);
@@ -110,16 +110,16 @@ export function chooseVolumes(needs: VolumeNeeds, node: Node, cache: VolumeCache
   return reasons.length > 0 ? reasons : { found, provisioned };
 }
 
-const NONE_THERE = "node(s) didn't find available persistent volumes to bind";
+const NO_MATCHING_VOLUME = "node(s) didn't find available persistent volumes to bind";
 
 function whyNotProvisioned(claim: PersistentVolumeClaim, node: Node, cache: VolumeCache): string | undefined {
   const storageClass = cache.classOf(claim);
-  if (!storageClass || storageClass.provisioner === 'kubernetes.io/no-provisioner') return NONE_THERE;
+  if (!storageClass || storageClass.provisioner === 'kubernetes.io/no-provisioner') return NO_MATCHING_VOLUME;
   const { allowedTopologies = [] } = storageClass;
   const isAllowed = allowedTopologies.some(({ matchLabelExpressions = [] }) =>
     matchLabelExpressions.every(({ key, values }) => values.includes(node.metadata.labels?.[key] ?? '')),
   );
-  if (allowedTopologies.length > 0 && !isAllowed) return NONE_THERE;
+  if (allowedTopologies.length > 0 && !isAllowed) return NO_MATCHING_VOLUME;
   return hasSpace(claim, storageClass, node, cache) ? undefined : 'node(s) did not have enough free storage';
 }
 

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Status } from './types.ts';
 
 /** No plugin can make a pod wait for longer. */
-const LONGEST_WAIT_MS = 15 * 60_000;
+const MAX_WAIT_MS = 15 * 60_000;
 
 /** A pod that has a node and is held back by plugins (Permit). */
 export class WaitingPod {
@@ -26,7 +26,7 @@ export class WaitingPod {
       resolve(status);
     };
     for (const [plugin, timeout] of timeouts) {
-      const ms = Math.min(timeout, LONGEST_WAIT_MS);
+      const ms = Math.min(timeout, MAX_WAIT_MS);
       const waited = formatDuration(BigInt(Math.round(ms)) * 1_000_000n);
       const why = `rejected due to timeout after waiting ${waited} at plugin ${plugin}`;
       this.#pending.set(

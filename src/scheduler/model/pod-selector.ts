@@ -27,7 +27,7 @@ export function podSelector(options: Omit<PodSelector, 'key'>): PodSelector {
 }
 
 /** `labelsOf` gives a namespace's labels. */
-export function chooses(
+export function selectsPod(
   { namespaces, namespaceSelector, selector, staying }: PodSelector,
   { namespace, labels, leaving }: Selectable,
   labelsOf: (namespace: string) => Labels | undefined,

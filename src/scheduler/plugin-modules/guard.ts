@@ -8,8 +8,8 @@ import {
   extensionPoints,
   hasPoint,
   maxNodeScore,
-  type NoRoom,
-  type Room,
+  type Nomination,
+  type NoNomination,
   type Status,
 } from '../framework/types.ts';
 import { clusterEvents } from '../model/events.ts';
@@ -117,7 +117,7 @@ function readStatus(plugin: string, answer: unknown): Status | undefined {
   throw wrong(answer, 'undefined or { code, reasons }');
 }
 
-function readRoom(plugin: string, answer: unknown, log: Logger): Room | NoRoom {
+function readRoom(plugin: string, answer: unknown, log: Logger): Nomination | NoNomination {
   const { message, nominated, make } = isJsonObject(answer) ? answer : {};
   if (nominated instanceof NodeInfo && typeof make === 'function')
     return {
@@ -133,7 +133,7 @@ function readEvents(events: unknown): AnyPlugin['events'] {
   if (events === undefined) return undefined;
   return [events].flat().map((event) => {
     const known = clusterEvents.find((one) => one === event);
-    if (!known) throw new Error(`there is no event ${inspect(event)}; there are ${clusterEvents.join(', ')}`);
+    if (!known) throw new Error(`unknown event ${inspect(event)}; valid events: ${clusterEvents.join(', ')}`);
     return known;
   });
 }

@@ -7,15 +7,15 @@ import { writeNomination } from '../framework/nomination.ts';
 import {
   bestCandidate,
   type Candidate,
+  DryRunCache,
   findCandidates,
   NO_VICTIMS,
   priorityOf,
-  Trials,
 } from '../framework/preemption.ts';
-import type { Handle, NoRoom, PostFilterPlugin, Room, Unplaced } from '../framework/types.ts';
+import type { Handle, Nomination, NoNomination, PostFilterPlugin, UnschedulablePod } from '../framework/types.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 
-const SORTS_KEPT = 16;
+const MAX_CACHED_SIGNATURES = 16;
 const PREEMPTED = 'PreemptionByScheduler';
 
 /** Room is looked for until so many nodes could be had, of which the best is taken: the larger of the two numbers. */
@@ -38,7 +38,7 @@ export class DefaultPreemption implements PostFilterPlugin {
   /** Victims whose deletion is on its way, by uid. */
   readonly #leaving = new Set<string>();
   /** By the pods' sort; for as long as the budgets stay as they are. */
-  #trials = new LruMap<number, Trials>(SORTS_KEPT);
+  #trials = new LruMap<number, DryRunCache>(MAX_CACHED_SIGNATURES);
   #triedWith: readonly PodDisruptionBudget[] = [];
 
   constructor(handle: Handle, args: DefaultPreemptionArgs) {
@@ -47,23 +47,23 @@ export class DefaultPreemption implements PostFilterPlugin {
     this.#budgets = handle.informers.informer(poddisruptionbudgets).store;
   }
 
-  postFilter(pod: PodInfo, unplaced: Unplaced): Room | NoRoom {
+  postFilter(pod: PodInfo, unplaced: UnschedulablePod): Nomination | NoNomination {
     try {
       return this.#preempt(pod, unplaced);
     } catch (error) {
       // A filter failed that was reached only with the victims gone. The pod is unschedulable all the same.
       const { namespace, name } = pod.pod.metadata;
-      this.#handle.log.warn({ err: error, pod: `${namespace}/${name}` }, 'could not look for pods to preempt');
+      this.#handle.log.warn({ err: error, pod: `${namespace}/${name}` }, 'preemption failed');
       return { message: `preemption: ${messageOf(error)}`, isFinal: true };
     }
   }
 
-  #preempt(pod: PodInfo, unplaced: Unplaced): Room | NoRoom {
+  #preempt(pod: PodInfo, unplaced: UnschedulablePod): Nomination | NoNomination {
     const { random, metrics } = this.#handle;
     metrics?.preemption();
     const notEligible = 'preemption: not eligible due to';
     if (pod.pod.spec.preemptionPolicy === 'Never') return { message: `${notEligible} preemptionPolicy=Never.` };
-    const coming = this.#roomInTheMaking(pod, unplaced);
+    const coming = this.#pendingPreemption(pod, unplaced);
     if (coming) return { message: `${notEligible} a terminating pod on the nominated node.`, coming };
     const { nodes, resolvable, refusal, sort } = unplaced;
     const { minCandidateNodesPercentage, minCandidateNodesAbsolute } = this.#args;
@@ -72,7 +72,7 @@ export class DefaultPreemption implements PostFilterPlugin {
     const budgets = this.#budgets.list();
     const trials = sort === undefined ? undefined : this.#trialsOf(sort, budgets);
     const found = findCandidates({ pod, nodes: resolvable, candidates, refusal, budgets, trials, random });
-    const choose = (among: readonly Candidate[]): Room | NoRoom => {
+    const choose = (among: readonly Candidate[]): Nomination | NoNomination => {
       const best = bestCandidate(among);
       if (best) return { nominated: best.node, victims: best.victims, make: () => void this.#makeRoom(pod, best) };
       const reasons = new Map(found.reasons)
@@ -91,18 +91,18 @@ export class DefaultPreemption implements PostFilterPlugin {
     return { ...choose(found.candidates), review: { candidates: found.candidates, choose: afterExtenders } };
   }
 
-  #trialsOf(sort: number, budgets: readonly PodDisruptionBudget[]): Trials {
+  #trialsOf(sort: number, budgets: readonly PodDisruptionBudget[]): DryRunCache {
     const before = this.#triedWith;
     if (budgets.length !== before.length || budgets.some((budget, i) => budget !== before[i])) {
       this.#triedWith = budgets;
-      this.#trials = new LruMap(SORTS_KEPT);
+      this.#trials = new LruMap(MAX_CACHED_SIGNATURES);
     }
-    const trials = this.#trials.get(sort) ?? new Trials();
+    const trials = this.#trials.get(sort) ?? new DryRunCache();
     this.#trials.set(sort, trials);
     return trials;
   }
 
-  #roomInTheMaking(pod: PodInfo, { resolvable }: Unplaced): Room | undefined {
+  #pendingPreemption(pod: PodInfo, { resolvable }: UnschedulablePod): Nomination | undefined {
     const node = this.#handle.cache.nominatedNode(pod.pod.metadata.uid);
     if (!node || !resolvable.includes(node)) return undefined;
     const leaves = (other: PodInfo) =>

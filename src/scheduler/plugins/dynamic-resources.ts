@@ -25,7 +25,7 @@ const plugin = 'DynamicResources';
 /** How many nodes may take all the time that one may take, for one pod: other work of the process waits as long. */
 const SLOW_NODES = 10;
 /** Alternatives that a request may have: the API's FirstAvailableDeviceRequestMaxSize. */
-const MOST_ALTERNATIVES = 8;
+const MAX_ALTERNATIVES = 8;
 /** How long the informer may take to show a claim that was just made. */
 const SHOWN_WITHIN_MS = 120_000;
 
@@ -50,12 +50,14 @@ export function dynamicResources(
 ): AnyPlugin {
   // 0: for as long as it takes.
   const node = filterTimeoutMs || Number.POSITIVE_INFINITY;
-  const patience = { node, total: node * SLOW_NODES };
+  const timeouts = { node, total: node * SLOW_NODES };
 
   const attemptOf = (state: CycleState) => state.read<Attempt>(plugin);
 
   const inBackground = (pod: Pod, work: Promise<unknown>) =>
-    void work.catch((error: unknown) => log.warn({ err: error, pod: keyOf(pod) }, 'a claim could not be freed'));
+    void work.catch((error: unknown) =>
+      log.warn({ err: error, pod: keyOf(pod) }, 'failed to deallocate a ResourceClaim'),
+    );
 
   /** The extended resources of a pod for which there are device classes. */
   const extendedOf = ({ requests }: PodInfo): ResourceClasses => {
@@ -112,7 +114,7 @@ export function dynamicResources(
           allocated,
           classes: (name) => devices.classNamed(name),
           now: () => performance.now(),
-          patience,
+          timeouts,
           newShareId: randomUUID,
         }),
         overdue: clock.now() - bindingTimeoutMs,
@@ -122,7 +124,7 @@ export function dynamicResources(
     },
     filter(state, _pod, node) {
       try {
-        const reason = attemptOf(state)?.lookAt(node);
+        const reason = attemptOf(state)?.allocateOn(node);
         return reason === undefined ? undefined : refuse(reason);
       } catch (error) {
         throw error instanceof AllocationError
@@ -244,7 +246,7 @@ function preference({ spec }: ResourceClaim, allocation: AllocationResult | unde
   let sum = 0;
   for (const { name, firstAvailable = [] } of spec.devices.requests ?? []) {
     const at = firstAvailable.findIndex((alternative) => got.has(`${name}/${alternative.name}`));
-    if (at >= 0) sum += MOST_ALTERNATIVES - at;
+    if (at >= 0) sum += MAX_ALTERNATIVES - at;
   }
   return sum;
 }

@@ -4,7 +4,7 @@ import type { AnyPlugin, Handle } from '../framework/types.ts';
 export const GANG_SCHEDULING = 'GangScheduling';
 
 /** How long a pod keeps its place for others of its gang. */
-const LONGEST_WAIT_MS = 5 * 60_000;
+const MAX_WAIT_MS = 5 * 60_000;
 
 /**
  * Pods of a gang are looked at once there are enough of them, and bound once enough of them have places.
@@ -32,7 +32,7 @@ export const gangScheduling = ({ podGroups, waitingPods }: Handle): AnyPlugin =>
       const group = podGroups.of(pod);
       const gang = group?.object?.spec.schedulingPolicy.gang;
       if (!group || !gang) return undefined;
-      if (group.placed.size < gang.minCount) return { code: 'Wait', timeoutMs: LONGEST_WAIT_MS };
+      if (group.placed.size < gang.minCount) return { code: 'Wait', timeoutMs: MAX_WAIT_MS };
       for (const uid of group.placed) waitingPods.get(uid)?.allow(GANG_SCHEDULING);
       return undefined;
     },

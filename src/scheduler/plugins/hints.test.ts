@@ -13,11 +13,11 @@ it.each([
     const plugin = make({ counts: cluster.cache.counts, selectors: { of: () => undefined } });
     const waiting = Array.from({ length: 5 }, () => cluster.newPod());
     for (let step = 0; step < 20; step++) {
-      const before = waiting.map((pod) => cluster.judge(plugin, pod));
+      const before = waiting.map((pod) => cluster.evaluate(plugin, pod));
       const change = cluster.step();
       if (!change) continue;
       for (const [i, pod] of waiting.entries()) {
-        const isHelped = [...cluster.judge(plugin, pod)].some(
+        const isHelped = [...cluster.evaluate(plugin, pod)].some(
           ([node, said]) => typeof said === 'number' && typeof before[i]?.get(node) === 'string',
         );
         const hint = plugin.isHelpedBy(pod, ...change);

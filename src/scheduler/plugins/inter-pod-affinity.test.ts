@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PlainAffinity } from '../differential/plain-affinity.ts';
+import { ReferenceAffinity } from '../differential/reference-affinity.ts';
 import { RandomCluster } from '../random-cluster.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 
@@ -11,10 +11,10 @@ describe('InterPodAffinity against the rules written plainly', () => {
       const ignorePreferredTermsOfExistingPods = cluster.random() < 0.2;
       const args = { hardPodAffinityWeight, ignorePreferredTermsOfExistingPods };
       const plugin = interPodAffinity(cluster.cache, args);
-      const rules = new PlainAffinity(cluster, hardPodAffinityWeight, ignorePreferredTermsOfExistingPods);
+      const rules = new ReferenceAffinity(cluster, hardPodAffinityWeight, ignorePreferredTermsOfExistingPods);
       for (let step = 0; step < 10; step++) {
         const pod = cluster.newPod();
-        expect(cluster.judge(plugin, pod)).toEqual(rules.judge(pod));
+        expect(cluster.evaluate(plugin, pod)).toEqual(rules.evaluate(pod));
         cluster.step();
       }
     }

@@ -42,7 +42,7 @@ export function interPodAffinity(
     ignorePreferredTermsOfExistingPods: false,
   },
 ) {
-  function look(pod: PodInfo): Neighbours {
+  function computeState(pod: PodInfo): Neighbours {
     const { affinity, antiAffinity, preferred } = pod.affinity;
     const over = (topologyKey: string) => counts.topology(topologyKey);
     const wanted = affinity.length > 0 ? counts.of(...affinity.map(({ pods }) => pods)) : undefined;
@@ -73,7 +73,7 @@ export function interPodAffinity(
   function neighbours(state: CycleState, pod: PodInfo): Neighbours {
     let found = state.read<Neighbours>(name);
     if (found?.version !== counts.termsVersion) {
-      found = look(pod);
+      found = computeState(pod);
       state.write(name, found);
     }
     return found;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { labelSet } from '../../api/labels.ts';
-import { hostname, PlainSpread } from '../differential/plain-spread.ts';
+import { hostname, ReferenceSpread } from '../differential/reference-spread.ts';
 import { RandomCluster } from '../random-cluster.ts';
 import { podTopologySpread } from './pod-topology-spread.ts';
 
@@ -17,10 +17,10 @@ describe('PodTopologySpread against the rules written plainly', () => {
         of: ({ metadata: { labels } }: Pod) => (labels?.app === 'web' ? labelSet(labels) : undefined),
       };
       const plugin = podTopologySpread({ counts: cluster.cache.counts, selectors }, { defaultConstraints });
-      const rules = new PlainSpread(cluster, defaultConstraints, selectors.of);
+      const rules = new ReferenceSpread(cluster, defaultConstraints, selectors.of);
       for (let step = 0; step < 10; step++) {
         const pod = cluster.newPod();
-        expect(cluster.judge(plugin, pod)).toEqual(rules.judge(pod));
+        expect(cluster.evaluate(plugin, pod)).toEqual(rules.evaluate(pod));
         cluster.step();
       }
     }

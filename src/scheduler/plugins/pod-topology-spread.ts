@@ -113,7 +113,7 @@ export function podTopologySpread(
     return { constraints: selector ? defaults : [], selector };
   }
 
-  function look(info: PodInfo): Spread {
+  function computeState(info: PodInfo): Spread {
     const { constraints, selector } = constraintsOf(info.pod);
     const needsAllLabels = selector === undefined || defaultConstraints !== undefined;
     const those = (when: TopologySpreadConstraint['whenUnsatisfiable']) =>
@@ -129,7 +129,7 @@ export function podTopologySpread(
   function spread(state: CycleState, pod: PodInfo): Spread {
     let found = state.read<Spread>(name);
     if (!found) {
-      found = look(pod);
+      found = computeState(pod);
       state.write(name, found);
     }
     return found;

@@ -29,7 +29,7 @@ export function nodeScorer({ type, resources, shape = [] }: ScoringStrategy): No
   if (type === 'LeastAllocated' && isUsual && one.weight === other.weight) return leastAllocated;
   if (type === 'LeastAllocated') return average(resources, leastRequested);
   if (type === 'MostAllocated') return average(resources, mostRequested);
-  return average(resources, (used, all) => worthOf(shape, percentOf(Math.min(used, all), all)), true);
+  return average(resources, (used, all) => scoreOnShape(shape, percentOf(Math.min(used, all), all)), true);
 }
 
 /** The default, for the thousands of nodes that nearly every pod is held against: the same without loops over names. */
@@ -74,7 +74,7 @@ const leastRequested = (used: number, all: number): number => (used > all ? 0 : 
 const mostRequested = (used: number, all: number): number => percentOf(Math.min(used, all), all);
 
 /** Points of 0 to 10 become 0 to maxNodeScore. */
-function worthOf(shape: readonly UtilizationPoint[], utilization: number): number {
+function scoreOnShape(shape: readonly UtilizationPoint[], utilization: number): number {
   const scale = maxNodeScore / 10;
   const next = shape.findIndex((point) => utilization <= point.utilization);
   const to = shape.at(next);

@@ -12,7 +12,7 @@ import type { VolumeCache } from '../cache/volume-cache.ts';
 import type { AnyPlugin, Handle } from '../framework/types.ts';
 import {
   chooseVolumes,
-  isAnywhere,
+  fitsAnyNode,
   type VolumeChoice,
   type VolumeNeeds,
   volumeNeeds,
@@ -54,7 +54,7 @@ export function volumeBinding(
       if (claims.length === 0) return 'Skip';
       const needs = volumeNeeds(pod, cache);
       if (typeof needs === 'string') return { code: 'UnschedulableAndUnresolvable', plugin: name, reasons: [needs] };
-      if (isAnywhere(needs)) return 'Skip';
+      if (fitsAnyNode(needs)) return 'Skip';
       state.write(needsKey, needs);
       return undefined;
     },

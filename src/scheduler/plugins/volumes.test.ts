@@ -137,6 +137,7 @@ test('a pod that goes does not leave its place taken', async () => {
   await lazyClass('disks.example.com');
   await claim('data', 'lazy');
   await pod('p', 'data');
+  expect(Object.keys(await annotationsOf('data'))).toContain('volume.kubernetes.io/selected-node');
   await cluster.client.resource(pods).delete(NAMESPACE, 'p', { gracePeriodSeconds: 0 });
   await cluster.quiet();
   expect((await cluster.list(pods)).length).toBe(0);

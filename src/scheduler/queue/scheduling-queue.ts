@@ -24,12 +24,12 @@ export interface SchedulingQueueOptions {
 }
 
 /** A pod that no event helped is tried again after so long all the same. */
-const longestUnschedulableMs = 5 * 60_000;
+const MAX_UNSCHEDULABLE_MS = 5 * 60_000;
 /**
  * How often a pod is popped during one backoff. kube-scheduler has no limit; here, pods that wake each other by failing
  * would take the thread from the API server.
  */
-const mostEarlyAttempts = 3;
+const MAX_EARLY_ATTEMPTS = 3;
 const noPlugins: ReadonlySet<string> = new Set();
 
 /** A pod that is being tried. Its failure must not outlive the events that come meanwhile. */
@@ -177,7 +177,9 @@ export class SchedulingQueue {
     this.#backOff(item, plugins.size === 0);
     const missed = [...(tried.missed ?? [])];
     for (const [one, number] of this.#lastSeen) if (number > tried.since) missed.push(one);
-    const event = missed.find((one) => one === 'Pod/Update' || [...plugins].some((plugin) => this.#cares(plugin, one)));
+    const event = missed.find(
+      (one) => one === 'Pod/Update' || [...plugins].some((plugin) => this.#isRegisteredFor(plugin, one)),
+    );
     if (plugins.size === 0 || event !== undefined) this.#requeue(item, event ?? 'ScheduleAttemptFailure');
     else {
       this.#unschedulable.set(uid, item, plugins);
@@ -214,7 +216,7 @@ export class SchedulingQueue {
   #wake(event: ClusterEvent, isHelped: (pod: Pod, plugin: string) => boolean = () => true): void {
     if (this.#unschedulable.size + this.#gated.size === 0) return;
     const helped = this.#unschedulable.take(
-      (plugin) => this.#cares(plugin, event),
+      (plugin) => this.#isRegisteredFor(plugin, event),
       ({ pod }, plugin) => isHelped(pod, plugin),
     );
     for (const item of helped) this.#requeue(item, event);
@@ -223,7 +225,7 @@ export class SchedulingQueue {
     for (const pod of this.#gated.take(opens, isHelped)) this.add(pod);
   }
 
-  #cares(plugin: string, event: ClusterEvent): boolean {
+  #isRegisteredFor(plugin: string, event: ClusterEvent): boolean {
     return this.#options.events.get(plugin)?.has(event) ?? true;
   }
 
@@ -252,7 +254,7 @@ export class SchedulingQueue {
     if (first) next = backoffEnd(first);
     // Kept in the order in which they were added, so the first is the one that waits longest.
     const stuck = this.#unschedulable.first;
-    if (stuck) next = Math.min(next, stuck.timestamp + longestUnschedulableMs);
+    if (stuck) next = Math.min(next, stuck.timestamp + MAX_UNSCHEDULABLE_MS);
     if (next === Number.POSITIVE_INFINITY) return;
     this.#timer = clock.after(next - clock.now(), () => {
       this.#timer = undefined;
@@ -266,7 +268,7 @@ export class SchedulingQueue {
       this.#activate(item, 'BackoffComplete');
     }
     for (let item = this.#unschedulable.first; item; item = this.#unschedulable.first) {
-      if (item.timestamp + longestUnschedulableMs > now) break;
+      if (item.timestamp + MAX_UNSCHEDULABLE_MS > now) break;
       this.#unschedulable.delete(uidOf(item));
       this.#requeue(item, 'UnschedulableTimeout');
     }
@@ -282,7 +284,7 @@ export class SchedulingQueue {
     }
     const { initialBackoffMs, longestBackoffMs } = this.#options;
     const ms = Math.min(backoff ? 2 * backoff.ms : initialBackoffMs, longestBackoffMs);
-    item.backoff = { ms, end: timestamp + ms, earlyAttempts: isError ? 0 : mostEarlyAttempts };
+    item.backoff = { ms, end: timestamp + ms, earlyAttempts: isError ? 0 : MAX_EARLY_ATTEMPTS };
   }
 
   #pushBackoff(item: QueuedPodInfo): void {

@@ -186,6 +186,7 @@ describe('a pod that a plugin makes wait', () => {
   it('waits for no more than a quarter of an hour', async () => {
     await start(gate('a', 60 * 60_000));
     await pod('late');
+    expect(waiting()).toHaveLength(1);
     await cluster.advance(15 * 60_000);
     expect(waiting()).toEqual([]);
   });

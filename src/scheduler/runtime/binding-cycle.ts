@@ -107,7 +107,7 @@ export class BindingCycle {
         throw new PluginError('Bind', plugin, error);
       }
     }
-    throw new Error(`no plugin binds pods like ${this.pod.pod.metadata.name}`);
+    throw new Error(`no bind plugin accepted pod ${this.pod.pod.metadata.name}`);
   }
 
   postBind(): void {

@@ -3,12 +3,12 @@ import type { EventRecorder } from '../../client/recorder.ts';
 import type { Cache } from '../cache/cache.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { ProfileMetrics } from '../framework/metrics.ts';
-import type { AnyPlugin, NoRoom, Profile, QueuedPodInfo, Review, Room } from '../framework/types.ts';
+import type { AnyPlugin, Nomination, NoNomination, Profile, QueuedPodInfo, Review } from '../framework/types.ts';
 import { CycleState } from '../model/cycle-state.ts';
 import type { ClusterEvent } from '../model/events.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { BindingCycle } from './binding-cycle.ts';
-import { type ExtenderAnswers, withAnswers } from './extender-answers.ts';
+import { type ExtenderResults, withExtenderResults } from './extender-results.ts';
 import { Rankings } from './rankings.ts';
 import {
   type CompiledProfile,
@@ -16,8 +16,8 @@ import {
   type Decision,
   failureMessage,
   feasibleNodes,
+  nodeFilterFor,
   type Rotation,
-  refuserFor,
   schedulePod,
 } from './schedule-pod.ts';
 
@@ -39,11 +39,11 @@ export interface Attempt {
   readonly began: number;
 }
 
-export type Unplaceable = Extract<Decision, { readonly node: undefined }>;
+export type UnschedulableDecision = Extract<Decision, { readonly node: undefined }>;
 
 /** What all PostFilter plugins together made of a pod; the message says why it waits. */
-export interface PostFilterResult extends Pick<NoRoom, 'message' | 'coming' | 'clearsNomination'> {
-  readonly room?: Room;
+export interface PostFilterResult extends Pick<NoNomination, 'message' | 'coming' | 'clearsNomination'> {
+  readonly room?: Nomination;
   readonly review?: Review<PostFilterResult>;
 }
 
@@ -113,20 +113,20 @@ export class Framework {
   feasibleNodes(info: PodInfo, only?: NodeInfo): readonly NodeInfo[] {
     const { cache, rotation } = this.#options;
     if (!only) return feasibleNodes(this.#compiled, info, cache.nodes, rotation);
-    return only.node && !refuserFor(this.#compiled, info, cache.nodes)(only) ? [only] : [];
+    return only.node && !nodeFilterFor(this.#compiled, info, cache.nodes)(only) ? [only] : [];
   }
 
   /** The same for a pod of a group: all nodes that may pass once others of the group are placed, or pods are preempted. */
   possibleNodes(info: PodInfo): readonly NodeInfo[] {
     const { nodes } = this.#options.cache;
-    const refusal = refuserFor(this.#compiled.perNode, info, nodes);
+    const refusal = nodeFilterFor(this.#compiled.perNode, info, nodes);
     return nodes.filter((node) => refusal(node)?.code !== 'UnschedulableAndUnresolvable');
   }
 
   /** As `decide`, among the nodes that extenders have accepted. */
-  decideWith(answers: ExtenderAnswers, info: PodInfo, only?: NodeInfo): Decision {
+  decideWith(answers: ExtenderResults, info: PodInfo, only?: NodeInfo): Decision {
     const { cache, random } = this.#options;
-    const profile = withAnswers(this.#compiled, answers);
+    const profile = withExtenderResults(this.#compiled, answers);
     if (only) return this.#decideOn(only, profile, info);
     return schedulePod(profile, info, cache.nodes, { next: 0 }, random, this.metrics?.point, cache);
   }
@@ -142,7 +142,7 @@ export class Framework {
   }
 
   /** Asks the plugins that may make room (PostFilter), and says why the pod waits. */
-  findRoom(info: PodInfo, { failure, state }: Unplaceable): PostFilterResult {
+  runPostFilter(info: PodInfo, { failure, state }: UnschedulableDecision): PostFilterResult {
     const { nodes } = this.#options.cache;
     const message = failureMessage(failure);
     if (nodes.length === 0) return { message };
@@ -150,12 +150,12 @@ export class Framework {
     const unplaced = {
       nodes,
       resolvable,
-      refusal: refuserFor(this.#compiled, info, nodes),
+      refusal: nodeFilterFor(this.#compiled, info, nodes),
       state,
       refusedBy: preFilter === undefined ? undefined : [...plugins][0],
-      ...(this.#rankings.judgesNodesAlone(info) && { sort: info.sort }),
+      ...(this.#rankings.isNodeLocal(info) && { sort: info.sort }),
     };
-    const results: (Room | NoRoom)[] = [];
+    const results: (Nomination | NoNomination)[] = [];
     for (const plugin of this.#compiled.postFilter) {
       const result = plugin.postFilter(info, unplaced);
       if ('message' in result && result.isFinal) return combine(message, [result]);
@@ -166,7 +166,7 @@ export class Framework {
   }
 }
 
-function combine(why: string, results: readonly (Room | NoRoom)[]): PostFilterResult {
+function combine(why: string, results: readonly (Nomination | NoNomination)[]): PostFilterResult {
   const at = results.findIndex(({ review }) => review);
   const open = results[at]?.review;
   const review: PostFilterResult['review'] = open && {

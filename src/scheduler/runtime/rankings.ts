@@ -10,7 +10,7 @@ import {
   type CompiledProfile,
   type ExtensionPoints,
   filtersFor,
-  firstRefusal,
+  firstFilterFailure,
   numFeasibleNodesToFind,
   type Scorer,
   scoreNodes,
@@ -18,9 +18,9 @@ import {
 } from './schedule-pod.ts';
 
 /** Rankings that are kept, those asked for last. */
-const KEPT = 16;
+const MAX_RANKINGS = 16;
 /** With more classes than these it is quicker to look at nodes. */
-const MOST_CLASSES = 200;
+const MAX_CLASSES = 200;
 const REFUSED = -1;
 const oneScore = new Float64Array(1);
 
@@ -33,7 +33,7 @@ const oneScore = new Float64Array(1);
 export class Rankings {
   readonly #profile: CompiledProfile;
   readonly #cache: Cache;
-  readonly #kept = new LruMap<string, Ranking>(KEPT);
+  readonly #kept = new LruMap<string, Ranking>(MAX_RANKINGS);
   /**
    * How often there was no ranking to answer with. Making one takes a look at every node, where `schedulePod` is content
    * with some: it is made once that would have looked at as many.
@@ -59,13 +59,16 @@ export class Rankings {
     }
     const classes = joinClasses(divisions);
     const ranking = this.#rankingFor(pod, classes);
-    if (!ranking || ranking.classes > MOST_CLASSES) return undefined;
+    if (!ranking || ranking.classes > MAX_CLASSES) return undefined;
     const leaders = ranking.leaders();
-    return choose(divisions.length > 0 ? this.#judge(state, pod, leaders, ranking.compares) : leaders, random);
+    return choose(
+      divisions.length > 0 ? this.#evaluateClasses(state, pod, leaders, ranking.compares) : leaders,
+      random,
+    );
   }
 
   /** Whether a node takes the pod or not for nothing but what the pod asks for and what is on that node. */
-  judgesNodesAlone(pod: PodInfo): boolean {
+  isNodeLocal(pod: PodInfo): boolean {
     const state = new CycleState();
     return this.#profile.others.every((plugin) =>
       plugin.classes ? !plugin.classes(state, pod) : this.#isSilent(plugin, state, pod),
@@ -97,10 +100,15 @@ export class Rankings {
   }
 
   /** Asks the plugins that look at more than one node about the best of each class. */
-  #judge(state: CycleState, pod: PodInfo, leaders: readonly Leaders[], compares: boolean): readonly Leaders[] {
+  #evaluateClasses(
+    state: CycleState,
+    pod: PodInfo,
+    leaders: readonly Leaders[],
+    compares: boolean,
+  ): readonly Leaders[] {
     const { byClass } = this.#profile;
     const filters = filtersFor(byClass, state, pod, this.#cache.nodes);
-    const accepted = leaders.filter(({ node }) => !firstRefusal(filters, state, pod, node));
+    const accepted = leaders.filter(({ node }) => !firstFilterFailure(filters, state, pod, node));
     // The others' scores are in proportion to all nodes that would do, and these are fewer now.
     if (compares && accepted.length < leaders.length) return [];
     const nodes = accepted.map(({ node }) => node);
@@ -152,7 +160,7 @@ function choose(leaders: readonly Leaders[], random: () => number): NodeInfo | u
 }
 
 /** Nodes of one class by their totals. */
-interface Shelf {
+interface ScoreBuckets {
   readonly name: string;
   readonly rows: number[][];
   top: number;
@@ -174,9 +182,9 @@ class Ranking {
   /** By row; REFUSED where the node will not do. */
   readonly #totals: Int32Array;
   readonly #classes: NodeClasses;
-  readonly #shelves = new Map<string, Shelf>();
+  readonly #shelves = new Map<string, ScoreBuckets>();
   /** Where a row is: its shelf, and its place among those with the same total. */
-  readonly #shelfOf: Shelf[] = [];
+  readonly #shelfOf: ScoreBuckets[] = [];
   readonly #places: Int32Array;
   /** Whether there are others: their scores change with what any node says of itself, and with which nodes are left. */
   readonly compares: boolean;
@@ -266,7 +274,7 @@ class Ranking {
   }
 
   #accepts(node: NodeInfo): boolean {
-    return firstRefusal(this.#filters, this.#state, this.#pod, node) === undefined;
+    return firstFilterFailure(this.#filters, this.#state, this.#pod, node) === undefined;
   }
 
   #insert(node: NodeInfo, total: number): void {

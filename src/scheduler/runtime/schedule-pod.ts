@@ -90,10 +90,10 @@ export function schedulePod(
   // Where nobody prefers one to another, the first will do.
   const enough = (all: number) =>
     profile.score.length > 0 ? numFeasibleNodesToFind(all, profile.percentageOfNodesToScore) : 1;
-  const lookAt = (some: readonly NodeInfo[]) => search(filters, state, pod, some, rotation, enough(some.length));
-  let found = few && lookAt(few);
+  const searchNodes = (some: readonly NodeInfo[]) => search(filters, state, pod, some, rotation, enough(some.length));
+  let found = few && searchNodes(few);
   // Only a look at each tells why none would do.
-  if (!found?.feasible.length) found = lookAt(eligible);
+  if (!found?.feasible.length) found = searchNodes(eligible);
   rotation.next %= nodes.length || 1;
   const { feasible } = found;
   const [only] = feasible;
@@ -200,7 +200,7 @@ function search(
   for (; evaluated < nodes.length && feasible.length < wanted; evaluated++) {
     const node = nodes[at] as NodeInfo;
     if (++at === nodes.length) at = 0;
-    const status = firstRefusal(filters, state, pod, node);
+    const status = firstFilterFailure(filters, state, pod, node);
     if (!status) feasible.push(node);
     else {
       refusals.push(status);
@@ -212,7 +212,7 @@ function search(
 }
 
 /** Says why a node would not take the pod, as things are whenever it is asked. */
-export function refuserFor(
+export function nodeFilterFor(
   profile: ExtensionPoints,
   pod: PodInfo,
   nodes: readonly NodeInfo[],
@@ -221,14 +221,14 @@ export function refuserFor(
   const { skipped, refusal } = preFilter(profile, state, pod, nodes);
   if (refusal) return () => refusal;
   const filters = profile.filter.filter(({ name }) => !skipped.has(name));
-  return (node) => firstRefusal(filters, state, pod, node);
+  return (node) => firstFilterFailure(filters, state, pod, node);
 }
 
 /**
  * Why the node will not do. Where room is being made on it for others, there must be room beside them, unless they are
  * less important; and without them too, since they may not come.
  */
-export function firstRefusal(
+export function firstFilterFailure(
   filters: readonly FilterPlugin[],
   state: CycleState,
   pod: PodInfo,
@@ -348,7 +348,7 @@ function failureOf({ refusals, resolvable, evaluated }: Found, nodes: number, na
 }
 
 /** Why the one node that was chosen will not do after all. */
-export const refusedByOne = ({ reasons, plugin }: Status): Failure => ({
+export const singleNodeFailure = ({ reasons, plugin }: Status): Failure => ({
   nodes: 1,
   reasons: new Map(reasons.map((reason) => [reason, 1])),
   plugins: new Set([plugin]),

@@ -4,7 +4,7 @@ import { RuntimeSocket } from './runtime-socket.ts';
 
 const CONNECT_TIMEOUT = 30_000;
 /** As much of a refusal as anybody reads. */
-const LONGEST_REFUSAL = 2048;
+const MAX_ERROR_BYTES = 2048;
 
 /** The runtime's streaming server would not talk; `message` is its answer. */
 export class StreamRefusedError extends Error {
@@ -51,7 +51,7 @@ export function dialSpdy(
     asked.once('response', (response) => {
       refusal(response).then((text) => reject(new StreamRefusedError(response.statusCode ?? 500, text)), reject);
     });
-    asked.once('timeout', () => asked.destroy(new Error('the runtime does not answer')));
+    asked.once('timeout', () => asked.destroy(new Error('the container runtime is not responding')));
     asked.on('error', reject);
     asked.end();
   });
@@ -61,8 +61,8 @@ async function refusal(response: IncomingMessage): Promise<string> {
   let text = '';
   for await (const chunk of response) {
     text += String(chunk);
-    if (text.length >= LONGEST_REFUSAL) break;
+    if (text.length >= MAX_ERROR_BYTES) break;
   }
   response.destroy();
-  return text.slice(0, LONGEST_REFUSAL).trim();
+  return text.slice(0, MAX_ERROR_BYTES).trim();
 }

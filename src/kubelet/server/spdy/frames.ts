@@ -24,7 +24,7 @@ const VERSION = 3;
 /** zlib's header (deflate, 32 KiB window, with dictionary), and the checksum of SPDY/3's dictionary. */
 const ZLIB_HEADER = Buffer.from([0x78, 0xbb, 0xe3, 0xc6, 0xa7, 0xc2]);
 /** Control frames are headers of streams and numbers; data frames are passed on as they come and need no limit. */
-const LONGEST_CONTROL_FRAME = 64 * 1024;
+const MAX_CONTROL_FRAME_BYTES = 64 * 1024;
 
 export function controlFrame(type: number, flags: number, payload: Uint8Array): Buffer {
   const frame = Buffer.alloc(8 + payload.length);
@@ -134,7 +134,7 @@ export class FrameParser {
       }
       if (first >>> 16 !== (0x8000 | VERSION))
         throw new Error(`not a SPDY/3 frame: version ${(first >>> 16) & 0x7fff}`);
-      if (length > LONGEST_CONTROL_FRAME) throw new Error(`SPDY control frame of ${length} bytes`);
+      if (length > MAX_CONTROL_FRAME_BYTES) throw new Error(`SPDY control frame of ${length} bytes`);
       if (rest.length < 8 + length) break;
       const payload = rest.subarray(8, 8 + length);
       rest = rest.subarray(8 + length);

@@ -20,7 +20,7 @@ export interface StreamHandler {
   end(): void;
 }
 
-const LARGEST_DATA_FRAME = 64 * 1024;
+const MAX_DATA_FRAME_BYTES = 64 * 1024;
 
 /** The client's end of a SPDY/3.1 session: opens streams, and refuses those that the server would open. */
 export class SpdySession {
@@ -132,8 +132,8 @@ export class SpdyStream {
   write(data: Uint8Array): boolean {
     if (this.#ended) return true;
     let more = true;
-    for (let at = 0; at < data.length; at += LARGEST_DATA_FRAME) {
-      const part = data.subarray(at, at + LARGEST_DATA_FRAME);
+    for (let at = 0; at < data.length; at += MAX_DATA_FRAME_BYTES) {
+      const part = data.subarray(at, at + MAX_DATA_FRAME_BYTES);
       more = this.#write(dataFrame(this.#id, part, false));
     }
     return more;

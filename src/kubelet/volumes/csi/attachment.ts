@@ -84,10 +84,10 @@ export class Attachments {
     if (isAttached(this.#nodes.store.get('', this.#nodeName))) return;
     let remove = () => {};
     const attached = new Promise<void>((resolve) => {
-      const look = (node: Node) => {
+      const check = (node: Node) => {
         if (node.metadata.name === this.#nodeName && isAttached(node)) resolve();
       };
-      remove = this.#nodes.addHandler({ onAdd: look, onUpdate: (_, node) => look(node) });
+      remove = this.#nodes.addHandler({ onAdd: check, onUpdate: (_, node) => check(node) });
     });
     const over = new AbortController();
     const timeout = this.#clock.sleep(TIMEOUT, over.signal).then(() => {

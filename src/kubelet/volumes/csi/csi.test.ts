@@ -25,7 +25,7 @@ import { startCsi } from './csi.ts';
 import { TestDriver, type TestDriverOptions } from './test-driver.ts';
 
 /** Sockets and directories of the system have no clock to turn. */
-const eventually = (look: () => unknown) => vi.waitFor(look, 20_000);
+const eventually = (check: () => unknown) => vi.waitFor(check, 20_000);
 const never = new AbortController().signal;
 const driverName = 'disks.example.com';
 const volumeName = uniqueVolumeName(driverName, 'disk-1');

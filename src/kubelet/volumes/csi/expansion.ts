@@ -40,7 +40,7 @@ export interface ExpansionOptions {
 }
 
 /** Whether a volume has grown, and waits for its node to make its file system as large. */
-export function mustGrow({ persistent, readOnly }: CsiSource): boolean {
+export function needsExpansion({ persistent, readOnly }: CsiSource): boolean {
   if (!persistent || readOnly) return false;
   const { capacity, allocatedResourceStatuses } = persistent.claim.status ?? {};
   const stage = allocatedResourceStatuses?.storage;
@@ -53,7 +53,7 @@ export function mustGrow({ persistent, readOnly }: CsiSource): boolean {
  * can work with a volume that is as large as it was.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims
  */
-export async function grow(
+export async function expandVolume(
   { client, recorder, nodeName, clock }: ExpansionOptions,
   pod: Pod,
   { name, persistent }: CsiSource,

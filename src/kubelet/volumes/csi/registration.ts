@@ -71,18 +71,18 @@ export class Drivers {
       workers: 1,
       log,
       reconcile: async (socket) => {
-        if (socket !== NODE) return this.#look(socket);
+        if (socket !== NODE) return this.#inspectSocket(socket);
         await node.ensure();
         // A node that was deleted and comes back knows nothing of its drivers.
         for (const known of this.#sockets.keys()) this.#queue.add(known);
       },
     });
-    const look = ({ metadata }: Node) => {
+    const check = ({ metadata }: Node) => {
       if (metadata.name === nodeName) this.#queue.add(NODE);
     };
     this.#removeHandler = nodes.addHandler({
-      onAdd: look,
-      onUpdate: (before, now) => before.metadata.uid !== now.metadata.uid && look(now),
+      onAdd: check,
+      onUpdate: (before, now) => before.metadata.uid !== now.metadata.uid && check(now),
     });
     this.#watcher = watch(dir, (_, file) => file && this.#queue.add(file));
     for (const file of await readdir(dir)) this.#queue.add(file);
@@ -99,7 +99,7 @@ export class Drivers {
     for (const driver of this.#drivers.values()) driver.close();
   }
 
-  async #look(file: string): Promise<void> {
+  async #inspectSocket(file: string): Promise<void> {
     const { log, node, paths } = this.#options;
     const entries = await readdir(paths.registry, { withFileTypes: true });
     const isThere = entries.some((entry) => entry.name === file && entry.isSocket()) && !file.startsWith('.');
@@ -108,7 +108,7 @@ export class Drivers {
       const name = await this.#register(join(paths.registry, file));
       if (name) this.#sockets.set(file, name);
     } else if (known !== undefined) {
-      log.info({ driver: known }, 'a CSI driver has left');
+      log.info({ driver: known }, 'CSI driver deregistered');
       this.#drivers.get(known)?.close();
       this.#drivers.delete(known);
       this.#sockets.delete(file);
@@ -137,7 +137,7 @@ export class Drivers {
         throw error;
       }
       await ask('NotifyRegistrationStatus', { pluginRegistered: true, error: '' });
-      log.info({ driver: name }, 'a CSI driver has registered');
+      log.info({ driver: name }, 'CSI driver registered');
       return name;
     } finally {
       channel.close();

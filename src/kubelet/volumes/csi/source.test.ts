@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Pod } from '../../../api/core/v1.gen.ts';
 import type { CSIDriver } from '../../../api/storage/v1.gen.ts';
 import { podInfo } from './pod-info.ts';
-import { type CsiSource, capabilityOf, takesGroup } from './source.ts';
+import { type CsiSource, capabilityOf, supportsFsGroup } from './source.ts';
 
 const source = (changes: Partial<CsiSource> = {}): CsiSource => ({
   name: 'pv',
@@ -55,7 +55,7 @@ it.each([
   ['a device', { isBlock: true }, 'File', false],
 ])('%s: fsGroup', (_, changes, fsGroupPolicy, expected) => {
   const about = fsGroupPolicy === undefined ? undefined : driver({ fsGroupPolicy });
-  expect(takesGroup(source(changes), about)).toBe(expected);
+  expect(supportsFsGroup(source(changes), about)).toBe(expected);
 });
 
 it('gives tokens for the audiences that a driver names, where it wants them', async () => {

@@ -96,7 +96,7 @@ export function capabilityOf(
  * Whether the kubelet gives a volume's files to the pod's fsGroup.
  * https://kubernetes-csi.github.io/docs/support-fsgroup.html
  */
-export function takesGroup(
+export function supportsFsGroup(
   { accessModes, fsType, isBlock, readOnly }: CsiSource,
   driver: CSIDriver | undefined,
 ): boolean {

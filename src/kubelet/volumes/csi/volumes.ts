@@ -10,15 +10,15 @@ import { KeyedLock } from '../../../utils/keyed-lock.ts';
 import { podUid } from '../../container/pod.ts';
 import { VolumeError } from '../util/errors.ts';
 import type { Mounter } from '../util/mounter.ts';
-import { giveToPod } from '../util/ownership.ts';
+import { applyFsGroup } from '../util/ownership.ts';
 import { ServiceAccountTokens } from '../util/tokens.ts';
 import type { Attachments } from './attachment.ts';
 import type { CsiDriver } from './driver.ts';
-import { grow, mustGrow } from './expansion.ts';
+import { expandVolume, needsExpansion } from './expansion.ts';
 import type { CsiPaths } from './paths.ts';
 import { driverObject, podInfo, secretData } from './pod-info.ts';
 import { type VolumeRecord, VolumeRecords } from './records.ts';
-import { type CsiSource, capabilityOf, takesGroup } from './source.ts';
+import { type CsiSource, capabilityOf, supportsFsGroup } from './source.ts';
 
 /** How often drivers that want to be asked again are, and volumes are looked at that may have grown. */
 const REFRESH = 60_000;
@@ -69,7 +69,7 @@ export class CsiVolumes {
     const path = paths.target(podUid(pod), source.name, source.isBlock);
     if (this.#published.get(path) ?? true) await this.#setUp(pod, source, path, signal);
     const canGrow = !!source.persistent && (await this.#driver(source.driver).capabilities()).has('EXPAND_VOLUME');
-    if (canGrow && mustGrow(source)) await this.#serialize(source, () => this.#grow(pod, source, path));
+    if (canGrow && needsExpansion(source)) await this.#serialize(source, () => this.#grow(pod, source, path));
     return { path, refreshAt: canGrow || this.#published.get(path) ? clock.now() + REFRESH : undefined };
   }
 
@@ -168,7 +168,7 @@ export class CsiVolumes {
       secrets: { ...(await secretData(this.#options.client, source.publishSecret)), ...info?.secrets },
       volumeContext: { ...source.attributes, ...info?.attributes },
     });
-    if (takesGroup(source, about) && !capabilities.has('VOLUME_MOUNT_GROUP')) await giveToPod(pod, path);
+    if (supportsFsGroup(source, about) && !capabilities.has('VOLUME_MOUNT_GROUP')) await applyFsGroup(pod, path);
   }
 
   /** When the last pod of the node has left a volume, the node does. */
@@ -190,7 +190,7 @@ export class CsiVolumes {
     const { client, paths } = this.#options;
     const { driver: driverName, expandSecret, handle, isBlock, name, persistent } = source;
     const capacity = persistent?.volume.spec.capacity?.storage ?? '0';
-    return grow(this.#options, pod, source, async () => {
+    return expandVolume(this.#options, pod, source, async () => {
       const driver = this.#driver(driverName);
       const capabilities = await driver.capabilities();
       await driver.expand({

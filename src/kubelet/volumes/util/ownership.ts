@@ -38,7 +38,7 @@ export async function hasGroup(path: string, group: number, readOnly: boolean): 
 }
 
 /** Gives a volume to the pod's fsGroup, where it has one and the volume is not the group's yet. */
-export async function giveToPod(pod: Pod, path: string): Promise<void> {
+export async function applyFsGroup(pod: Pod, path: string): Promise<void> {
   const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
   if (fsGroup === undefined) return;
   if (fsGroupChangePolicy === 'OnRootMismatch' && (await hasGroup(path, fsGroup, false))) return;

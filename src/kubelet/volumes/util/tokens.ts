@@ -5,7 +5,7 @@ import { timeToMs } from '../../../schema/time.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 
-const LONGEST_USE = 24 * 3600 * 1000;
+const MAX_TOKEN_AGE_MS = 24 * 3600 * 1000;
 const JITTER = 10_000;
 /** Of its life a token is used this much before another is fetched. */
 const USED = 0.8;
@@ -77,7 +77,7 @@ export class ServiceAccountTokens {
     const now = this.#clock.now();
     const expires = expirationTimestamp ? timeToMs(expirationTimestamp) : now + life;
     const jitter = this.#random() * JITTER;
-    const due = expires - life + Math.min(life * USED, LONGEST_USE) - jitter;
+    const due = expires - life + Math.min(life * USED, MAX_TOKEN_AGE_MS) - jitter;
     // Where the server's clock is far from ours it would be due at once, over and over.
     return { token, expires, fetchedAt: now, refreshAt: Math.max(due, now + RETRY) };
   }

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../utils/clock.ts';
 
-interface Patience {
+interface WaitOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   /** Aborts when the pod is gone for which somebody waits. */
@@ -10,25 +10,25 @@ interface Patience {
 }
 
 /** Those who wait until something has become of objects, by key. */
-export class Watchers {
+export class ObjectWaiters {
   readonly #looks = new Map<string, Set<() => void>>();
 
   /** Something became of the object. */
   wake(key: string): void {
-    for (const look of [...(this.#looks.get(key) ?? [])]) look();
+    for (const check of [...(this.#looks.get(key) ?? [])]) check();
   }
 
   /** Asks now, and whenever something becomes of one of the objects. Rejects with what `isDone` throws, and when it is late. */
   async until(
     keys: readonly string[],
     isDone: () => boolean,
-    { clock, timeoutMs, signal, late = 'context deadline exceeded' }: Patience,
+    { clock, timeoutMs, signal, late = 'context deadline exceeded' }: WaitOptions,
   ): Promise<void> {
     let timer: Timer | undefined;
-    let look = () => {};
+    let check = () => {};
     try {
       await new Promise<void>((resolve, reject) => {
-        look = () => {
+        check = () => {
           try {
             if (isDone()) resolve();
           } catch (error) {
@@ -37,14 +37,14 @@ export class Watchers {
         };
         timer = clock.after(timeoutMs, () => reject(new Error(late)));
         signal.addEventListener('abort', () => reject(new Error('pod does not exist any more')), { once: true });
-        for (const key of keys) this.#looks.set(key, (this.#looks.get(key) ?? new Set()).add(look));
-        look();
+        for (const key of keys) this.#looks.set(key, (this.#looks.get(key) ?? new Set()).add(check));
+        check();
       });
     } finally {
       timer?.stop();
       for (const key of keys) {
         const looks = this.#looks.get(key);
-        looks?.delete(look);
+        looks?.delete(check);
         if (looks?.size === 0) this.#looks.delete(key);
       }
     }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { makePod } from '../../scheduler/testing.ts';
-import { nextStep } from './pod-life.ts';
+import { nextStep } from './pod-lifecycle.ts';
 import { running as runningStatus } from './pod-status.ts';
 import { runSecondsAnnotation, Stages } from './stages.ts';
 

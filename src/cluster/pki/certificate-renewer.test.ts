@@ -10,8 +10,8 @@ import { MemoryStore } from '../../store/memory.ts';
 import { type Clock, FakeClock, realClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { createControlPlane } from '../server/control-plane.ts';
-import { askForRotation, finishRotation } from './authorities.ts';
-import { CertificateKeeper } from './certificate-keeper.ts';
+import { finishRotation, requestRotation } from './ca.ts';
+import { CertificateRenewer } from './certificate-renewer.ts';
 import { rotateCertificates } from './certs.ts';
 
 const hour = 3_600_000;
@@ -23,7 +23,7 @@ let dir: string;
 let fake: FakeClock;
 /** What `fake` does not show of the time: days that nobody counted hour by hour. */
 let skipped: number;
-let keeper: CertificateKeeper;
+let keeper: CertificateRenewer;
 beforeEach(() => {
   dataDir = mkdtempSync(join(tmpdir(), 'skiff-keeper-'));
   dir = join(dataDir, 'pki');
@@ -34,7 +34,7 @@ beforeEach(() => {
     after: (ms, run) => fake.after(ms, run),
     sleep: (ms, signal) => fake.sleep(ms, signal),
   };
-  keeper = new CertificateKeeper({ dir, names, clock, log: silent });
+  keeper = new CertificateRenewer({ dir, names, clock, log: silent });
 });
 afterEach(() => {
   keeper.stop();
@@ -145,7 +145,7 @@ test('a watch goes on while certificates, and then the authority, are replaced',
       () => {
         skipped = 279 * day;
       },
-      () => askForRotation(dir, 'ca'),
+      () => requestRotation(dir, 'ca'),
       () => finishRotation(dir, 'ca'),
     ]) {
       change();

@@ -1,9 +1,9 @@
 import type { Pod, PodStatus } from '../../api/core/v1.gen.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
-import { backingOff, ended, type PodPlace, readyAgain, restarted, running } from './pod-status.ts';
+import { backingOff, ended, type PodPlacement, readyAgain, restarted, running } from './pod-status.ts';
 
 /** How a pod on a simulated node lives. Its containers start and exit together. */
-export interface PodLife {
+export interface PodLifecycle {
   /** From bound to running. */
   readonly startupMs: number;
   /** From running to the exit; undefined: until it is deleted. */
@@ -31,7 +31,7 @@ export function stageOf(pod: Pod): 'starting' | 'running' | 'backing off' | 'end
 }
 
 /** What a pod that its node has admitted needs next; `since` is when its present stage began (ms since the epoch). */
-export function nextStep(pod: Pod, place: PodPlace, life: PodLife, since: number, now: number): PodStep {
+export function nextStep(pod: Pod, place: PodPlacement, life: PodLifecycle, since: number, now: number): PodStep {
   const { deletionGracePeriodSeconds: grace, finalizers } = pod.metadata;
   const wait = (ms: number): PodStep | undefined =>
     since + ms > now ? { do: 'wait', ms: since + ms - now } : undefined;
@@ -58,7 +58,7 @@ export function nextStep(pod: Pod, place: PodPlace, life: PodLife, since: number
 }
 
 /** What a node does when it comes back to a pod that was taken for dead with it: says that the pod still runs. */
-export function backAgain(pod: Pod, now: number): PodStep | undefined {
+export function recoverPod(pod: Pod, now: number): PodStep | undefined {
   const lost = pod.status.conditions?.some(({ type, status }) => type === 'Ready' && status !== 'True');
   return lost && stageOf(pod) === 'running' ? write(readyAgain(pod, now)) : undefined;
 }

@@ -3,13 +3,13 @@ import type { BindPlugin, FilterPlugin, ScorePlugin } from '../framework/types.t
 import type { CompiledProfile } from './schedule-pod.ts';
 
 /** What extenders said about one pod, as a plugin that says the same without I/O. */
-export interface ExtenderAnswers extends FilterPlugin, ScorePlugin, BindPlugin {
+export interface ExtenderResults extends FilterPlugin, ScorePlugin, BindPlugin {
   /** The nodes that all of them let through. */
   readonly accepted: readonly NodeInfo[];
 }
 
 /** Extenders filter after the plugins, add to their scores, and bind in their place. */
-export const withAnswers = (profile: CompiledProfile, answers: ExtenderAnswers): CompiledProfile => ({
+export const withExtenderResults = (profile: CompiledProfile, answers: ExtenderResults): CompiledProfile => ({
   ...profile,
   // The nodes that extenders were asked about are a sample already.
   percentageOfNodesToScore: 100,

@@ -15,7 +15,7 @@ interface ServiceWrites {
  * What a controller wrote for each Service and its informer has not shown yet: who decides on what was there before
  * writes it again. Keys are of Services.
  */
-export class OwnWrites {
+export class SliceTracker {
   readonly #services = new Map<string, ServiceWrites>();
 
   written(key: string, { metadata: { resourceVersion } }: KubeObject): void {

@@ -9,7 +9,7 @@ const INTERVAL = 3_600_000;
 /** Several events of one change are one. Milliseconds. */
 const PAUSE = 50;
 
-export interface KeeperOptions {
+export interface CertificateRenewerOptions {
   readonly dir: string;
   readonly names: CertificateNames;
   readonly clock: Clock;
@@ -20,8 +20,8 @@ export interface KeeperOptions {
  * The cluster's certificates, kept good: looked at when their directory changes (`skiff certs rotate`) and once an hour,
  * made anew long before they end, and told to whoever uses them.
  */
-export class CertificateKeeper {
-  #options: KeeperOptions;
+export class CertificateRenewer {
+  #options: CertificateRenewerOptions;
   readonly #listeners: ((certificates: ClusterCertificates) => void)[] = [];
   #current: ClusterCertificates;
   #watcher: FSWatcher | undefined;
@@ -29,11 +29,11 @@ export class CertificateKeeper {
   #soon: Timer | undefined;
 
   /** Throws where an authority is damaged or its time is over. */
-  constructor(options: KeeperOptions) {
+  constructor(options: CertificateRenewerOptions) {
     this.#options = options;
     const { clock, dir, names } = options;
     this.#current = ensureCertificates(dir, names, clock, { log: options.log });
-    this.#timer = clock.after(INTERVAL, () => this.#regularly());
+    this.#timer = clock.after(INTERVAL, () => this.#scheduleCheck());
     try {
       this.#watcher = watch(dir, { persistent: false }, () => {
         this.#soon ??= clock.after(PAUSE, () => {
@@ -70,10 +70,10 @@ export class CertificateKeeper {
       if (deepEqual(found, this.#current)) return;
       const authority = found.ca.cert !== this.#current.ca.cert;
       this.#current = found;
-      log.info(authority ? 'the cluster has a new certificate authority' : 'certificates were renewed');
+      log.info(authority ? 'rotated the cluster CA' : 'certificates were renewed');
       for (const listener of this.#listeners) listener(found);
     } catch (error) {
-      log.error({ err: error }, 'the certificates could not be looked after');
+      log.error({ err: error }, 'failed to check or renew certificates');
     }
   }
 
@@ -83,8 +83,8 @@ export class CertificateKeeper {
     this.#soon?.stop();
   }
 
-  #regularly(): void {
+  #scheduleCheck(): void {
     this.check();
-    this.#timer = this.#options.clock.after(INTERVAL, () => this.#regularly());
+    this.#timer = this.#options.clock.after(INTERVAL, () => this.#scheduleCheck());
   }
 }

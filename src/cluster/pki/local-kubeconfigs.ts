@@ -6,7 +6,7 @@ import { buildKubeconfig } from './kubeconfig.ts';
 import { serverUrl } from './server-url.ts';
 
 /** Writes the kubeconfigs that lie in the data directory: for the administrator, and the parts of a node on this machine. */
-export function writeOwnKubeconfigs(
+export function writeLocalKubeconfigs(
   paths: ClusterPaths,
   certificates: ClusterCertificates,
   options: {

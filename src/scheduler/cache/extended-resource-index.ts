@@ -1,7 +1,7 @@
 import type { NodeInfo } from './node-info.ts';
 
 /** Which nodes have any of an extended resource. */
-export class Offers {
+export class ExtendedResourceIndex {
   readonly #nodes = new Map<string, Set<NodeInfo>>();
   readonly #lists = new Map<string, readonly NodeInfo[]>();
 

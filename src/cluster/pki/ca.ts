@@ -10,10 +10,10 @@ import {
   loadCa,
   privateKeyPem,
 } from '../../utils/x509.ts';
-import { backdate, pkiReader, read, write } from './key-pairs.ts';
-import { checkAuthority, parsePrivateKey } from './pki-check.ts';
+import { BACKDATE_MS, pkiReader, read, write } from './key-pairs.ts';
+import { checkCa, parsePrivateKey } from './pki-check.ts';
 
-const authorityLifetime = 3650 * 86_400_000;
+const CA_LIFETIME_MS = 3650 * 86_400_000;
 
 /** An authority that signs, and what others need to believe it. */
 export interface Signer {
@@ -44,12 +44,12 @@ const names = (dir: string, file: string) => ({
 });
 
 /** Asks for a new authority: the server makes it at once where it runs, else when it starts. Throws where the last is not over. */
-export function askForRotation(dir: string, file: string): void {
+export function requestRotation(dir: string, file: string): void {
   const { asked, cert, previous } = names(dir, file);
-  if (!existsSync(cert)) throw new Error(`There is no ${cert} yet: it is made when the cluster starts.`);
+  if (!existsSync(cert)) throw new Error(`${cert} does not exist yet: it is created when the cluster starts.`);
   if (existsSync(previous)) {
     throw new Error(
-      `The authority before this one is still trusted (${previous}): end that first, with "skiff certs rotate --ca --finish".`,
+      `A CA rotation is in progress (${previous} is still trusted): finish it first with "skiff certs rotate --ca --finish".`,
     );
   }
   write(asked, '');
@@ -59,7 +59,7 @@ export function isRotating(dir: string, file: string): boolean {
   return existsSync(names(dir, file).previous);
 }
 
-export function isRotationAsked(dir: string, file: string): boolean {
+export function isRotationRequested(dir: string, file: string): boolean {
   return existsSync(names(dir, file).asked);
 }
 
@@ -75,11 +75,11 @@ export function finishRotation(dir: string, file: string): void {
 export function loadSigner(dir: string, file: string, commonName: string, now: number): Signer {
   const { asked, previous, cross, nextCert } = names(dir, file);
   if (existsSync(nextCert)) replace(dir, file, now);
-  let pair = readAuthority(dir, file, now);
+  let pair = readCa(dir, file, now);
   if (existsSync(asked) && !existsSync(previous)) {
-    createAuthority(dir, `${file}-next`, `${commonName}@${Math.floor(now / 1000)}`, now);
+    createCa(dir, `${file}-next`, `${commonName}@${Math.floor(now / 1000)}`, now);
     replace(dir, file, now);
-    pair = readAuthority(dir, file, now);
+    pair = readCa(dir, file, now);
   }
   rmSync(asked, { force: true });
   const { cert: ownCert } = pair;
@@ -88,7 +88,7 @@ export function loadSigner(dir: string, file: string, commonName: string, now: n
   return {
     pair,
     certificate: new X509Certificate(ownCert),
-    bundle: [ownCert, read(previous) ?? ''].filter((text) => text !== '' && !hasEnded(text, now)).join(''),
+    bundle: [ownCert, read(previous) ?? ''].filter((text) => text !== '' && !hasExpired(text, now)).join(''),
     chain: chainFor(ownCert, read(cross), now),
     authority: () => {
       authority ??= loadCa(own);
@@ -102,40 +102,40 @@ function replace(dir: string, file: string, now: number): void {
   const { cert, key, nextCert, nextKey, previous, cross } = names(dir, file);
   if (existsSync(nextKey)) {
     rmSync(cross, { force: true });
-    const current = readAuthority(dir, file, now);
-    const next = readAuthority(dir, `${file}-next`, now);
+    const current = readCa(dir, file, now);
+    const next = readCa(dir, `${file}-next`, now);
     replaceFile(previous, current.cert);
     replaceFile(cross, crossSigned(next, current, now));
     renameSync(nextKey, key);
   } else {
     // The key must have been moved already; otherwise a good certificate would be overwritten.
-    checkAuthority(dir, `${file}-next`, (name) => read(name.endsWith('.key') ? key : join(dir, name)));
+    checkCa(dir, `${file}-next`, (name) => read(name.endsWith('.key') ? key : join(dir, name)));
   }
   renameSync(nextCert, cert);
 }
 
 /** What crosses over to the authority, if it is for this one: after a crash between two steps it may be for none. */
 function chainFor(cert: string, cross: string | undefined, now: number): string {
-  if (cross === undefined || hasEnded(cross, now)) return '';
+  if (cross === undefined || hasExpired(cross, now)) return '';
   const [one, other] = [new X509Certificate(cert), new X509Certificate(cross)];
   return one.publicKey.equals(other.publicKey) ? cross : '';
 }
 
-const hasEnded = (cert: string, now: number) => new X509Certificate(cert).validToDate.getTime() <= now;
+const hasExpired = (cert: string, now: number) => new X509Certificate(cert).validToDate.getTime() <= now;
 
-function readAuthority(dir: string, file: string, now: number): KeyPair {
+function readCa(dir: string, file: string, now: number): KeyPair {
   const { cert, key } = names(dir, file);
-  checkAuthority(dir, file, pkiReader(dir));
+  checkCa(dir, file, pkiReader(dir));
   const pair = { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') };
   const end = new X509Certificate(pair.cert).validToDate;
-  if (end.getTime() <= now) throw new Error(`the certificate authority ${cert} ended at ${end.toISOString()}`);
+  if (end.getTime() <= now) throw new Error(`the CA certificate ${cert} expired at ${end.toISOString()}`);
   return pair;
 }
 
-const authorityUsages = ['digital signature', 'key encipherment', 'cert sign'] as const;
+const caUsages = ['digital signature', 'key encipherment', 'cert sign'] as const;
 
 /** Creates a self-signed CA unless its certificate exists. A key left by an interrupted attempt is used, not replaced. */
-export function createAuthority(dir: string, file: string, commonName: string, now: number): void {
+export function createCa(dir: string, file: string, commonName: string, now: number): void {
   const paths = names(dir, file);
   if (existsSync(paths.cert)) return;
   if (!existsSync(paths.key)) replaceFile(paths.key, privateKeyPem(generateKey().privateKey));
@@ -145,10 +145,10 @@ export function createAuthority(dir: string, file: string, commonName: string, n
     subject: { commonName, organizations: [] },
     publicKey,
     signingKey: privateKey,
-    notBefore: now - backdate,
-    notAfter: now + authorityLifetime,
+    notBefore: now - BACKDATE_MS,
+    notAfter: now + CA_LIFETIME_MS,
     isCa: true,
-    usages: authorityUsages,
+    usages: caUsages,
     names: { dns: [commonName.replace(/@.*/, '')] },
   });
   replaceFile(paths.cert, cert);
@@ -162,9 +162,9 @@ function crossSigned(next: KeyPair, by: KeyPair, now: number): string {
     publicKey: createPublicKey(createPrivateKey(next.key)),
     issuer: authority,
     signingKey: authority.key,
-    notBefore: now - backdate,
-    notAfter: Math.min(now + authorityLifetime, authority.notAfter),
+    notBefore: now - BACKDATE_MS,
+    notAfter: Math.min(now + CA_LIFETIME_MS, authority.notAfter),
     isCa: true,
-    usages: authorityUsages,
+    usages: caUsages,
   });
 }

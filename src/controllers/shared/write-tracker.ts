@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../api/resource.ts';
 
 /** What a controller wrote last to each of its objects, by key: an informer that does not show it yet tells of the past. */
-export class OwnWrites {
+export class WriteTracker {
   readonly #written = new Map<string, { readonly uid: string; readonly version: number }>();
 
   wrote(key: string, { metadata }: KubeObject): void {

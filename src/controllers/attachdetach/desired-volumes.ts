@@ -4,7 +4,7 @@ import { isPodTerminal } from '../../api/pod-status.ts';
 import { attachmentName, uniqueVolumeName } from '../../api/volume-attachments.ts';
 
 /** A volume that has to be at a node, for the pods there. */
-export interface WantedVolume {
+export interface DesiredVolume {
   readonly volume: PersistentVolume;
   readonly driver: string;
   /** As the node's status calls it. */
@@ -20,10 +20,14 @@ export interface VolumeLookup {
 }
 
 /** The volumes that a node's pods need attached, by the name of their VolumeAttachment. */
-export function wantedVolumes(nodeName: string, pods: readonly Pod[], lookup: VolumeLookup): Map<string, WantedVolume> {
-  const wanted = new Map<string, WantedVolume>();
+export function desiredVolumes(
+  nodeName: string,
+  pods: readonly Pod[],
+  lookup: VolumeLookup,
+): Map<string, DesiredVolume> {
+  const wanted = new Map<string, DesiredVolume>();
   for (const pod of pods) {
-    if (hasLetGo(pod)) continue;
+    if (hasReleasedVolumes(pod)) continue;
     for (const name of claimNamesOf(pod)) {
       const claim = lookup.claim(pod.metadata.namespace ?? '', name);
       const volume = claim?.status.phase === 'Bound' ? lookup.volume(claim.spec.volumeName ?? '') : undefined;
@@ -40,12 +44,12 @@ export function wantedVolumes(nodeName: string, pods: readonly Pod[], lookup: Vo
 }
 
 /** A pod needs no volumes any more: it is finished, or it is being deleted and none of its containers runs. */
-export function hasLetGo(pod: Pod): boolean {
+export function hasReleasedVolumes(pod: Pod): boolean {
   if (isPodTerminal(pod)) return true;
   if (!pod.metadata.deletionTimestamp) return false;
   return (pod.status.containerStatuses ?? []).every(({ state }) => state?.terminated ?? state?.waiting);
 }
 
 /** Whether a volume may be at several nodes at a time. */
-export const isShared = ({ spec }: PersistentVolume): boolean =>
+export const allowsMultiAttach = ({ spec }: PersistentVolume): boolean =>
   !spec.accessModes?.length || spec.accessModes.some((mode) => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany');

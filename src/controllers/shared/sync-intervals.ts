@@ -4,10 +4,10 @@
  */
 
 /** Where pods are counted: a fifth of a second for five thousand, none for fewer than 250. */
-export const countingPause = (pods: number): number => Math.floor(pods / 250) * 10;
+export const statusSyncInterval = (pods: number): number => Math.floor(pods / 250) * 10;
 
 /**
  * Where each pod is written out, as a Service's are: none for fewer than 50, and a second at most, since traffic goes by it.
  * kube-controller-manager has a fixed --endpoint-updates-batch-period for this.
  */
-export const listingPause = (pods: number): number => Math.min(Math.floor(pods / 50) * 20, 1000);
+export const endpointsSyncInterval = (pods: number): number => Math.min(Math.floor(pods / 50) * 20, 1000);

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../utils/clock.ts';
  * Keys that come up again and again, each a fixed time after it was last dealt with. As all wait equally long they come
  * up in the order in which they were added, and one timer serves them all.
  */
-export class Rounds {
+export class ResyncQueue {
   readonly #clock: Clock;
   readonly #periodMs: number;
   readonly #due: (key: string) => void;
@@ -36,10 +36,11 @@ export class Rounds {
 
   #arm(): void {
     const [first] = this.#waiting.values();
-    this.#timer = first === undefined ? undefined : this.#clock.after(first - this.#clock.now(), () => this.#comeUp());
+    this.#timer =
+      first === undefined ? undefined : this.#clock.after(first - this.#clock.now(), () => this.#enqueueDue());
   }
 
-  #comeUp(): void {
+  #enqueueDue(): void {
     const now = this.#clock.now();
     for (const [key, at] of this.#waiting) {
       if (at > now) break;

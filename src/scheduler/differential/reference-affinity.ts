@@ -3,7 +3,7 @@ import { labelSelector } from '../../api/labels.ts';
 import type { RandomCluster } from '../random-cluster.ts';
 
 /** The documented rules, plainly: every pod is looked at, nothing is kept. */
-export class PlainAffinity {
+export class ReferenceAffinity {
   readonly #cluster: RandomCluster;
   readonly #hardWeight: number;
   readonly #ignorePreferred: boolean;
@@ -15,7 +15,7 @@ export class PlainAffinity {
   }
 
   /** Of each of the nodes: why not, or its score among those of them that will do. */
-  judge(pod: Pod, nodes = [...this.#cluster.nodes.values()]): Map<string, string | number> {
+  evaluate(pod: Pod, nodes = [...this.#cluster.nodes.values()]): Map<string, string | number> {
     const said = new Map<string, string | number>();
     const feasible: Node[] = [];
     for (const node of nodes) {

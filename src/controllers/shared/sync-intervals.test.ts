@@ -7,7 +7,7 @@ import { startDisruptionController } from '../disruption/disruption-controller.t
 import { startEndpointsController } from '../endpoints/endpoints-controller.ts';
 import { startEndpointSliceController } from '../endpointslice/endpointslice-controller.ts';
 import { startResourceQuotaController } from '../resourcequota/resource-quota-controller.ts';
-import { listingPause } from './pauses.ts';
+import { endpointsSyncInterval } from './sync-intervals.ts';
 
 let cluster: TestCluster;
 beforeEach(async () => {
@@ -62,6 +62,6 @@ test('among many pods a lone change shows at once, and those on its heels togeth
     await cluster.quiet();
     expect(await counts()).toEqual([299, 299, 299, 299]);
   }
-  await cluster.advance(listingPause(300));
+  await cluster.advance(endpointsSyncInterval(300));
   expect(await counts()).toEqual([290, 290, 290, 290]);
 });

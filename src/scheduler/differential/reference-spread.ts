@@ -1,7 +1,7 @@
 import type { Node, Pod, TopologySpreadConstraint } from '../../api/core/v1.gen.ts';
 import { labelSelector, type Selector } from '../../api/labels.ts';
 import type { RandomCluster } from '../random-cluster.ts';
-import { isSelected, untolerated } from './plain-node-rules.ts';
+import { isSelected, untolerated } from './reference-node-rules.ts';
 
 export const hostname = 'kubernetes.io/hostname';
 const uneven = "node(s) didn't match pod topology spread constraints";
@@ -13,7 +13,7 @@ interface Rule extends TopologySpreadConstraint {
 }
 
 /** The documented rules, plainly: every pod is looked at, nothing is kept. */
-export class PlainSpread {
+export class ReferenceSpread {
   readonly #cluster: RandomCluster;
   readonly #defaults: readonly TopologySpreadConstraint[] | undefined;
   readonly #selectorOf: (pod: Pod) => Selector | undefined;
@@ -29,7 +29,7 @@ export class PlainSpread {
   }
 
   /** Of each of the nodes: why not, or its score among those of them that will do. */
-  judge(pod: Pod, nodes = [...this.#cluster.nodes.values()]): Map<string, string | number> {
+  evaluate(pod: Pod, nodes = [...this.#cluster.nodes.values()]): Map<string, string | number> {
     const rules = this.#rulesFor(pod);
     const hard = rules.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule');
     const soft = rules.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'ScheduleAnyway');
