@@ -5,7 +5,7 @@ import { dirname, join, normalize, relative } from 'node:path';
 const apiLibraries = ['utils', 'schema', 'api', 'cel'];
 const libraries = [...apiLibraries, 'client', 'component-base', 'dataplane'];
 /** Ordinary API clients. Each may import the libraries, and none imports another. */
-const components = ['controllers', 'scheduler', 'kubelet', 'proxy', 'network', 'network-policy', 'addons/*'];
+const components = ['controllers', 'scheduler', 'kubelet', 'proxy', 'network', 'network-policy', 'tunnel', 'addons/*'];
 const wiring = [...libraries, ...components, 'addons', 'store', 'apiserver'];
 
 /** What each folder of src may import besides itself. "addons/*" stands for each add-on's folder. */
