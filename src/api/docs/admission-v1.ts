@@ -1,4 +1,4 @@
-/** What admission/v1's types and fields are for. */
+/** `kubectl explain` text of admission/v1. */
 export const admissionV1Docs = `
 AdmissionRequest: A request that a webhook is asked about.
   uid: Tells answers apart.
@@ -9,7 +9,7 @@ AdmissionRequest: A request that a webhook is asked about.
   requestResource: Resource as the client asked.
   requestSubResource: Subresource as the client asked.
   name: Name of the object.
-  namespace: Its namespace.
+  namespace: Namespace.
   operation: CREATE, UPDATE, DELETE or CONNECT.
   userInfo: Who asks.
   object: The object.

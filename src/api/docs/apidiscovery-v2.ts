@@ -1,4 +1,4 @@
-/** What apidiscovery/v2's types and fields are for. */
+/** `kubectl explain` text of apidiscovery/v2. */
 export const apidiscoveryV2Docs = `
 APIGroupDiscovery: A group, with all that is in it.
   versions: Its versions, the best first.

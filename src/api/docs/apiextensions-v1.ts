@@ -1,4 +1,4 @@
-/** What apiextensions/v1's types and fields are for. */
+/** `kubectl explain` text of apiextensions/v1. */
 export const apiextensionsV1Docs = `
 ConversionRequest: Objects to be converted.
   uid: Tells answers apart.
@@ -18,36 +18,36 @@ CustomResourceColumnDefinition: A column when objects are printed.
   description: What it says.
   priority: 0 is always shown, more only in wide output.
   jsonPath: Where its value is in the object.
-CustomResourceConversion: How objects get from version to version.
-  strategy: None changes apiVersion alone, Webhook asks a server.
+CustomResourceConversion: Conversion between versions of a custom resource.
+  strategy: None changes only apiVersion; Webhook calls a conversion webhook.
   webhook: The server.
-CustomResourceDefinition: A kind of object that you define.
-CustomResourceDefinitionCondition: Something that holds of a CustomResourceDefinition.
+CustomResourceDefinition: Adds a custom resource type to the API.
+CustomResourceDefinitionCondition: A condition of a CustomResourceDefinition.
   type: Established, NamesAccepted, NonStructuralSchema, ...
-CustomResourceDefinitionNames: What a kind is called.
-  plural: In paths.
-  singular: For one; the kind in small letters by default.
-  shortNames: For people in a hurry.
-  kind: In objects.
+CustomResourceDefinitionNames: Names of a custom resource.
+  plural: Plural name, used in URLs.
+  singular: Singular name; the lowercase kind by default.
+  shortNames: Abbreviations that kubectl accepts.
+  kind: Kind in manifests, in CamelCase.
   listKind: In lists; the kind with List by default.
   categories: Sets that it belongs to, such as all.
-CustomResourceDefinitionSpec: What is defined.
+CustomResourceDefinitionSpec: Group, names, scope and versions of a CRD.
   group: The group.
   names: What the kind is called.
   scope: Namespaced or Cluster.
   versions: The versions.
   conversion: How objects get from version to version.
   preserveUnknownFields: Must be false.
-CustomResourceDefinitionStatus: How it does.
-  acceptedNames: Names that are its own now.
+CustomResourceDefinitionStatus: Observed state of a CRD.
+  acceptedNames: Names under which the resource is served.
   storedVersions: Versions in which objects may be stored.
-CustomResourceDefinitionVersion: A version of a kind.
+CustomResourceDefinitionVersion: One version of a custom resource.
   name: Its name: v1, v1beta1, ...
-  served: Whether clients can ask for it.
+  served: Whether the API serves this version.
   storage: Whether objects are stored in it; true for one.
   deprecated: Whether clients are warned.
-  deprecationWarning: With what words.
-  schema: What objects look like.
+  deprecationWarning: Overrides the default deprecation warning.
+  schema: OpenAPI v3 schema for validation, pruning and defaulting.
   subresources: Whether it has status and scale.
   additionalPrinterColumns: Columns when objects are printed; the age by default.
   selectableFields: Fields for field selectors.
@@ -63,8 +63,8 @@ CustomResourceValidation: What objects look like.
   openAPIV3Schema: As a schema.
 ExternalDocumentation: More to read.
   description: What it is.
-  url: Where it is.
-JSONSchemaProps: A schema: what a value looks like, in the words of OpenAPI 3.
+  url: Location.
+JSONSchemaProps: An OpenAPI v3 schema.
   id: Not used.
   $schema: Not used.
   $ref: Not allowed.
@@ -73,20 +73,20 @@ JSONSchemaProps: A schema: what a value looks like, in the words of OpenAPI 3.
   format: More about the type.
   title: A name for people.
   default: The value where none is given.
-  maximum: Most it may be.
+  maximum: Maximum value.
   exclusiveMaximum: Whether it must be less than the maximum.
-  minimum: Least it may be.
+  minimum: Minimum value.
   exclusiveMinimum: Whether it must be more than the minimum.
-  maxLength: Most characters.
-  minLength: Least characters.
+  maxLength: Maximum number of characters.
+  minLength: Minimum number of characters.
   pattern: A regular expression that must match.
-  maxItems: Most elements.
-  minItems: Least elements.
+  maxItems: Maximum number of elements.
+  minItems: Minimum number of elements.
   uniqueItems: Not allowed to be true.
   multipleOf: What it must be a multiple of.
   enum: Values it may have.
-  maxProperties: Most properties.
-  minProperties: Least properties.
+  maxProperties: Maximum number of properties.
+  minProperties: Minimum number of properties.
   required: Properties that must be there.
   items: What elements look like.
   allOf: Schemas that must all fit.
@@ -101,7 +101,7 @@ JSONSchemaProps: A schema: what a value looks like, in the words of OpenAPI 3.
   definitions: Not allowed.
   externalDocs: More to read.
   example: An example.
-  nullable: Whether null will do.
+  nullable: Whether null is allowed.
   x-kubernetes-preserve-unknown-fields: Keep fields that the schema does not name.
   x-kubernetes-embedded-resource: It is an object with apiVersion, kind and metadata.
   x-kubernetes-int-or-string: It is an integer or a string.
@@ -121,22 +121,22 @@ JSONSchemaPropsOrStringArray: A schema, or names of properties.
 SelectableField: A field for field selectors.
   jsonPath: Where it is in the object.
 ServiceReference: A Service.
-  namespace: Its namespace.
-  name: Its name.
-  path: Path to ask for.
-  port: Its port; 443 by default.
-ValidationRule: Something that must be true of a value.
-  rule: CEL that says whether it is; self is the value, oldSelf the one before.
-  message: What to say when it is not.
-  messageExpression: CEL that makes what to say.
-  reason: Reason of the refusal; FieldValueInvalid by default.
-  fieldPath: Field that the complaint is about.
+  namespace: Namespace.
+  name: Name.
+  path: URL path.
+  port: Port; 443 by default.
+ValidationRule: A CEL validation rule.
+  rule: CEL expression that must be true. self is the value and oldSelf the previous value.
+  message: Error message if the expression is false.
+  messageExpression: CEL expression that returns the error message.
+  reason: Reason in the error status; FieldValueInvalid by default.
+  fieldPath: Field to report the error on.
   optionalOldSelf: Whether oldSelf is optional, so that new values are looked at too.
 WebhookClientConfig: Where a webhook is: one of url and service.
   url: Its address.
   service: The Service in front of it.
-  caBundle: Authorities that its certificate must come from, in PEM.
+  caBundle: PEM CA bundle that verifies the serving certificate.
 WebhookConversion: A server that converts.
-  clientConfig: Where it is.
+  clientConfig: Location.
   conversionReviewVersions: Versions of ConversionReview it understands, the best first.
 `;

@@ -1,101 +1,101 @@
-/** What apps/v1's types and fields are for. */
+/** `kubectl explain` text of apps/v1. */
 export const appsV1Docs = `
-ControllerRevision: A former or present state of what a controller makes, to go back to.
+ControllerRevision: A snapshot of a DaemonSet or StatefulSet template, kept for rollbacks.
   data: The state.
   revision: Its number; higher is newer.
-DaemonSet: Runs a pod on every node, or on those of a kind.
-DaemonSetCondition: Something that holds of a DaemonSet.
-DaemonSetSpec: What pods, and where.
+DaemonSet: Runs one pod on each eligible node.
+DaemonSetCondition: A condition of a DaemonSet.
+DaemonSetSpec: Desired state of a DaemonSet.
   selector: Labels of its pods; those of the template must match.
-  template: A pod to be made on each node; its node selector and affinity say on which.
+  template: Pod template. Its node selector, affinity and tolerations decide the eligible nodes.
   updateStrategy: How pods are replaced when the template changes.
   minReadySeconds: Seconds a pod must be ready to be available.
-  revisionHistoryLimit: How many former templates are kept to go back to; 10 by default.
-DaemonSetStatus: How many nodes have their pod.
-  currentNumberScheduled: Nodes that have it and should.
-  numberMisscheduled: Nodes that have it and should not.
-  desiredNumberScheduled: Nodes that should have it.
+  revisionHistoryLimit: Number of old revisions kept for rollback; 10 by default.
+DaemonSetStatus: Observed state of a DaemonSet.
+  currentNumberScheduled: Eligible nodes that run the pod.
+  numberMisscheduled: Ineligible nodes that run the pod.
+  desiredNumberScheduled: Eligible nodes.
   numberReady: Nodes whose pod is ready.
   updatedNumberScheduled: Nodes whose pod is of the newest template.
   numberAvailable: Nodes whose pod has been ready for minReadySeconds.
-  numberUnavailable: Nodes that should have it available and have not.
-  collisionCount: How often a name for a revision was taken.
+  numberUnavailable: Eligible nodes without an available pod.
+  collisionCount: Number of hash collisions in revision names.
 DaemonSetUpdateStrategy: How pods of a DaemonSet are replaced.
   type: RollingUpdate (the default), or OnDelete, which leaves it to you.
-  rollingUpdate: How many at a time.
-Deployment: Keeps a number of pods alike, and replaces them little by little when they are to change.
-DeploymentCondition: Something that holds of a Deployment.
+  rollingUpdate: Rolling update settings.
+Deployment: Runs replicas of a pod through ReplicaSets, with rolling updates and rollbacks.
+DeploymentCondition: A condition of a Deployment.
   type: Available, Progressing or ReplicaFailure.
-DeploymentSpec: What pods, and how many.
-  replicas: How many; 1 by default.
-  selector: Labels of its pods; those of the template must match. Fixed.
-  template: A pod to be made.
+DeploymentSpec: Desired state of a Deployment.
+  replicas: Desired number of pods; 1 by default.
+  selector: Labels of its pods; those of the template must match. Immutable.
+  template: Pod template.
   strategy: How pods are replaced when the template changes.
   minReadySeconds: Seconds a pod must be ready to be available.
-  revisionHistoryLimit: How many former templates are kept to go back to; 10 by default.
-  paused: Whether changes of the template wait.
-  progressDeadlineSeconds: Seconds without progress after which it is said to have failed; 600 by default.
-DeploymentStatus: How many pods there are.
-  replicas: All that are not being stopped.
-  updatedReplicas: Those of the newest template.
-  readyReplicas: Those that are ready.
-  availableReplicas: Those that have been ready for minReadySeconds.
+  revisionHistoryLimit: Number of old revisions kept for rollback; 10 by default.
+  paused: If true, template changes do not start a rollout.
+  progressDeadlineSeconds: Seconds without progress before the rollout is reported as failed; 600 by default.
+DeploymentStatus: Observed state of a Deployment.
+  replicas: Pods that are not terminating.
+  updatedReplicas: Pods of the newest template.
+  readyReplicas: Pods that are ready.
+  availableReplicas: Pods that have been ready for minReadySeconds.
   unavailableReplicas: How many more must become available.
-  terminatingReplicas: Those that are being stopped.
-  collisionCount: How often a name for a ReplicaSet was taken.
+  terminatingReplicas: Terminating pods.
+  collisionCount: Number of hash collisions in ReplicaSet names.
 DeploymentStrategy: How pods of a Deployment are replaced.
   type: RollingUpdate (the default), or Recreate, which stops all before it starts any.
-  rollingUpdate: How many at a time.
-ReplicaSet: Keeps a number of pods alike. Deployments make them.
-ReplicaSetCondition: Something that holds of a ReplicaSet.
-ReplicaSetSpec: What pods, and how many.
-  replicas: How many; 1 by default.
+  rollingUpdate: Rolling update settings.
+ReplicaSet: Keeps a number of identical pods running. Usually managed by a Deployment.
+ReplicaSetCondition: A condition of a ReplicaSet.
+ReplicaSetSpec: Pod template and replica count.
+  replicas: Desired number of pods; 1 by default.
   minReadySeconds: Seconds a pod must be ready to be available.
-  selector: Labels of its pods; those of the template must match. Fixed.
-  template: A pod to be made.
-ReplicaSetStatus: How many pods there are.
+  selector: Labels of its pods; those of the template must match. Immutable.
+  template: Pod template.
+ReplicaSetStatus: Observed replica counts.
   replicas: All that are not being stopped.
-  fullyLabeledReplicas: Those with all labels of the template.
-  readyReplicas: Those that are ready.
-  availableReplicas: Those that have been ready for minReadySeconds.
-  terminatingReplicas: Those that are being stopped.
-RollingUpdateDaemonSet: How many pods are replaced at a time.
-  maxUnavailable: How many nodes may be without, a number or a percentage; 1 by default.
+  fullyLabeledReplicas: Pods with all labels of the template.
+  readyReplicas: Pods that are ready.
+  availableReplicas: Pods that have been ready for minReadySeconds.
+  terminatingReplicas: Terminating pods.
+RollingUpdateDaemonSet: Rolling update settings of a DaemonSet.
+  maxUnavailable: Number or percentage of nodes that may lack an available pod; 1 by default.
   maxSurge: How many nodes may have the old pod and the new one, a number or a percentage; 0 by default.
-RollingUpdateDeployment: How many pods are replaced at a time.
-  maxUnavailable: How many may be missing, a number or a percentage; 25% by default.
-  maxSurge: How many there may be too many, a number or a percentage; 25% by default.
+RollingUpdateDeployment: Rolling update settings of a Deployment.
+  maxUnavailable: Number or percentage of replicas that may be unavailable; 25% by default.
+  maxSurge: Number or percentage of extra pods allowed above replicas; 25% by default.
 RollingUpdateStatefulSetStrategy: Which pods are replaced, and how many at a time.
   partition: Only pods from this number on.
   maxUnavailable: How many may be missing, a number or a percentage; 1 by default.
-StatefulSet: Keeps numbered pods, each with a name and storage that stay its own.
-StatefulSetCondition: Something that holds of a StatefulSet.
+StatefulSet: Runs pods with stable names, ordinals and storage.
+StatefulSetCondition: A condition of a StatefulSet.
 StatefulSetOrdinals: The pods' numbers.
   start: The first; 0 by default.
-StatefulSetPersistentVolumeClaimRetentionPolicy: What becomes of claims that were made for pods.
-  whenDeleted: When the StatefulSet goes: Retain (the default) or Delete.
-  whenScaled: When there are to be fewer pods: Retain (the default) or Delete.
-StatefulSetSpec: What pods, and how many.
-  replicas: How many; 1 by default.
-  selector: Labels of its pods; those of the template must match. Fixed.
-  template: A pod to be made; it is called after the StatefulSet and its number.
+StatefulSetPersistentVolumeClaimRetentionPolicy: Whether claims created from volumeClaimTemplates are deleted.
+  whenDeleted: On deletion of the StatefulSet: Retain (the default) or Delete.
+  whenScaled: On scale-down: Retain (the default) or Delete.
+StatefulSetSpec: Desired state of a StatefulSet.
+  replicas: Desired number of pods; 1 by default.
+  selector: Labels of its pods; those of the template must match. Immutable.
+  template: Pod template. Pods are named NAME-ORDINAL.
   volumeClaimTemplates: Claims to be made for each pod.
   serviceName: Headless Service that gives the pods names in DNS.
   podManagementPolicy: OrderedReady (the default) goes one by one, Parallel does not wait.
   updateStrategy: How pods are replaced when the template changes.
-  revisionHistoryLimit: How many former templates are kept to go back to; 10 by default.
+  revisionHistoryLimit: Number of old revisions kept for rollback; 10 by default.
   minReadySeconds: Seconds a pod must be ready to be available.
   persistentVolumeClaimRetentionPolicy: What becomes of the claims.
   ordinals: The pods' numbers.
-StatefulSetStatus: How many pods there are.
-  replicas: All.
-  readyReplicas: Those that are ready.
-  currentReplicas: Those of currentRevision.
-  updatedReplicas: Those of updateRevision.
-  currentRevision: State from which an update comes.
-  updateRevision: State to which it goes.
-  collisionCount: How often a name for a revision was taken.
-  availableReplicas: Those that have been ready for minReadySeconds.
+StatefulSetStatus: Observed state of a StatefulSet.
+  replicas: Total number of pods.
+  readyReplicas: Pods that are ready.
+  currentReplicas: Pods of currentRevision.
+  updatedReplicas: Pods of updateRevision.
+  currentRevision: ControllerRevision that pods are updated from.
+  updateRevision: ControllerRevision that pods are updated to.
+  collisionCount: Number of hash collisions in revision names.
+  availableReplicas: Pods that have been ready for minReadySeconds.
 StatefulSetUpdateStrategy: How pods of a StatefulSet are replaced.
   type: RollingUpdate (the default), or OnDelete, which leaves it to you.
   rollingUpdate: Which, and how many at a time.

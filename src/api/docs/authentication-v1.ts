@@ -1,22 +1,22 @@
-/** What authentication/v1's types and fields are for. */
+/** `kubectl explain` text of authentication/v1. */
 export const authenticationV1Docs = `
 BoundObjectReference: The object that a token lives and dies with.
   kind: Pod, Secret or Node.
   apiVersion: Group and version of the kind.
-  name: Its name.
-  uid: Its UID.
-SelfSubjectReview: Asks who one is.
+  name: Name.
+  uid: UID.
+SelfSubjectReview: Returns the caller's user information.
 SelfSubjectReviewStatus: Who one is.
   userInfo: The user.
-TokenRequest: Asks for a token of a ServiceAccount.
+TokenRequest: Requests a token for a ServiceAccount.
 TokenRequestSpec: What token is wanted.
-  audiences: Whom it is meant for.
+  audiences: Audience of the token.
   expirationSeconds: Seconds it is to be good for; the answer says how long it is.
   boundObjectRef: Object with which it lives and dies.
 TokenRequestStatus: The token.
   token: The token itself.
   expirationTimestamp: Until when it is good.
-TokenReview: Asks whose a token is.
+TokenReview: Authenticates a bearer token.
 TokenReviewSpec: The token.
   token: The token itself.
   audiences: Whom it should be meant for; the API server by default.

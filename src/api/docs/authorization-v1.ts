@@ -1,4 +1,4 @@
-/** What authorization/v1's types and fields are for. */
+/** `kubectl explain` text of authorization/v1. */
 export const authorizationV1Docs = `
 FieldSelectorAttributes: A field selector of a request.
   rawSelector: As it stands in the request.
@@ -6,7 +6,7 @@ FieldSelectorAttributes: A field selector of a request.
 LabelSelectorAttributes: A label selector of a request.
   rawSelector: As it stands in the request.
   requirements: In pieces.
-LocalSubjectAccessReview: Asks whether a user may do something in a namespace.
+LocalSubjectAccessReview: Checks whether a user may do something in a namespace.
 NonResourceAttributes: A request for a path that is no resource.
   path: The path.
   verb: The method.
@@ -28,14 +28,14 @@ ResourceRule: What one may do with resources.
   apiGroups: Groups; * for all.
   resources: Resources; * for all.
   resourceNames: Objects; none for all.
-SelfSubjectAccessReview: Asks whether one may do something.
-SelfSubjectAccessReviewSpec: The request: one of the two.
+SelfSubjectAccessReview: Checks whether the caller is authorized for an action.
+SelfSubjectAccessReviewSpec: The request. Set exactly one field.
   resourceAttributes: For a resource.
   nonResourceAttributes: For a path.
-SelfSubjectRulesReview: Asks what one may do in a namespace, as far as that can be told.
+SelfSubjectRulesReview: Lists the caller's permissions in a namespace. The list may be incomplete.
 SelfSubjectRulesReviewSpec: The question.
   namespace: The namespace.
-SubjectAccessReview: Asks whether a user may do something.
+SubjectAccessReview: Checks whether a user is authorized for an action.
 SubjectAccessReviewSpec: The request, and whose it would be.
   resourceAttributes: For a resource.
   nonResourceAttributes: For a path.

@@ -1,4 +1,4 @@
-/** What autoscaling/v1's types and fields are for. */
+/** `kubectl explain` text of autoscaling/v1. */
 export const autoscalingV1Docs = `
 ContainerResourceMetricSource: Use of a resource by one container of each pod.
   name: The resource.
@@ -11,32 +11,32 @@ ContainerResourceMetricStatus: Use of a resource by one container of each pod.
   currentAverageValue: For each pod.
   container: The container.
 CrossVersionObjectReference: An object, whatever the version.
-  kind: Its kind.
-  name: Its name.
+  kind: Kind.
+  name: Name.
   apiVersion: Group and version of the kind.
 ExternalMetricSource: A metric from outside the cluster.
-  metricName: Its name.
+  metricName: Name.
   metricSelector: Labels that tell more precisely which.
   targetValue: What it should be in all.
   targetAverageValue: What it should be for each pod.
 ExternalMetricStatus: A metric from outside the cluster.
-  metricName: Its name.
+  metricName: Name.
   metricSelector: Labels that tell more precisely which.
   currentValue: In all.
   currentAverageValue: For each pod.
 HorizontalPodAutoscaler: Sets the number of pods by how busy their CPUs are.
-HorizontalPodAutoscalerCondition: Something that holds of a HorizontalPodAutoscaler.
+HorizontalPodAutoscalerCondition: A condition of a HorizontalPodAutoscaler.
 HorizontalPodAutoscalerSpec: What is scaled, and by what.
   scaleTargetRef: What has the number: a Deployment for one.
   minReplicas: The least; 1 by default.
   maxReplicas: The most.
   targetCPUUtilizationPercentage: How busy the CPUs should be, in percent of what is requested; 80 by default.
-HorizontalPodAutoscalerStatus: What it does.
+HorizontalPodAutoscalerStatus: Observed state.
   lastScaleTime: When it last changed the number.
   currentReplicas: How many there are.
   desiredReplicas: How many there should be.
   currentCPUUtilizationPercentage: How busy the CPUs are, in percent of what is requested.
-MetricSpec: What to go by: a type, and what belongs to it.
+MetricSpec: What to go by. Set type and the matching field.
   type: ContainerResource, External, Object, Pods or Resource.
   object: A metric of one object.
   pods: A metric of each pod, on average.
@@ -57,11 +57,11 @@ ObjectMetricStatus: A metric of one object.
   selector: Labels that tell more precisely which.
   averageValue: What it is for each pod.
 PodsMetricSource: A metric of each pod, on average.
-  metricName: Its name.
+  metricName: Name.
   targetAverageValue: What it should be.
   selector: Labels that tell more precisely which.
 PodsMetricStatus: A metric of each pod, on average.
-  metricName: Its name.
+  metricName: Name.
   currentAverageValue: What it is.
   selector: Labels that tell more precisely which.
 ResourceMetricSource: Use of a resource by the pods.

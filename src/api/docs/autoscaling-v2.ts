@@ -1,4 +1,4 @@
-/** What autoscaling/v2's types and fields are for. */
+/** `kubectl explain` text of autoscaling/v2. */
 export const autoscalingV2Docs = `
 ContainerResourceMetricSource: Use of a resource by one container of each pod.
   name: The resource.
@@ -9,14 +9,14 @@ ContainerResourceMetricStatus: Use of a resource by one container of each pod.
   current: What it is.
   container: The container.
 CrossVersionObjectReference: An object, whatever the version.
-  kind: Its kind.
-  name: Its name.
+  kind: Kind.
+  name: Name.
   apiVersion: Group and version of the kind.
 ExternalMetricSource: A metric from outside the cluster.
-  metric: Which one.
+  metric: Identifies the one.
   target: What it should be.
 ExternalMetricStatus: A metric from outside the cluster.
-  metric: Which one.
+  metric: Identifies the one.
   current: What it is.
 HPAScalingPolicy: How much may change in a while.
   type: Pods counts them, Percent goes by how many there are.
@@ -27,11 +27,11 @@ HPAScalingRules: How fast the number may go one way.
   selectPolicy: Max takes the policy that allows most, Min the one that allows least, Disabled none.
   policies: How much may change in a while.
   tolerance: How far off the metric may be before anything changes; a tenth by default.
-HorizontalPodAutoscaler: Sets the number of pods by how busy they are.
+HorizontalPodAutoscaler: Scales a workload's replicas based on metrics.
 HorizontalPodAutoscalerBehavior: How fast the number may change.
   scaleUp: Upwards.
   scaleDown: Downwards.
-HorizontalPodAutoscalerCondition: Something that holds of a HorizontalPodAutoscaler.
+HorizontalPodAutoscalerCondition: A condition of a HorizontalPodAutoscaler.
   type: ScalingActive, AbleToScale or ScalingLimited.
 HorizontalPodAutoscalerSpec: What is scaled, and by what.
   scaleTargetRef: What has the number: a Deployment for one.
@@ -39,15 +39,15 @@ HorizontalPodAutoscalerSpec: What is scaled, and by what.
   maxReplicas: The most.
   metrics: What to go by; the one that wants most decides. CPU at 80% by default.
   behavior: How fast the number may change.
-HorizontalPodAutoscalerStatus: What it does.
+HorizontalPodAutoscalerStatus: Observed state.
   lastScaleTime: When it last changed the number.
   currentReplicas: How many there are.
   desiredReplicas: How many there should be.
   currentMetrics: What the metrics are.
 MetricIdentifier: A metric.
-  name: Its name.
+  name: Name.
   selector: Labels that tell more precisely which.
-MetricSpec: What to go by: a type, and what belongs to it.
+MetricSpec: A metric to scale on. Set type and the matching field.
   type: ContainerResource, External, Object, Pods or Resource.
   object: A metric of one object.
   pods: A metric of each pod, on average.
@@ -55,7 +55,7 @@ MetricSpec: What to go by: a type, and what belongs to it.
   containerResource: Use of a resource by one container of each pod.
   external: A metric from outside the cluster.
 MetricStatus < MetricSpec: What a metric is.
-MetricTarget: What a metric should be.
+MetricTarget: Target value of a metric.
   type: Value, AverageValue or Utilization.
   value: In all.
   averageValue: For each pod.
@@ -67,16 +67,16 @@ MetricValueStatus: What a metric is.
 ObjectMetricSource: A metric of one object.
   describedObject: The object.
   target: What it should be.
-  metric: Which one.
+  metric: Identifies the one.
 ObjectMetricStatus: A metric of one object.
-  metric: Which one.
+  metric: Identifies the one.
   current: What it is.
   describedObject: The object.
 PodsMetricSource: A metric of each pod, on average.
-  metric: Which one.
+  metric: Identifies the one.
   target: What it should be.
 PodsMetricStatus: A metric of each pod, on average.
-  metric: Which one.
+  metric: Identifies the one.
   current: What it is.
 ResourceMetricSource: Use of a resource by the pods.
   name: The resource.

@@ -1,6 +1,6 @@
-/** What certificates/v1's types and fields are for. */
+/** `kubectl explain` text of certificates/v1. */
 export const certificatesV1Docs = `
-CertificateSigningRequest: Asks for a certificate.
+CertificateSigningRequest: Requests a certificate.
 CertificateSigningRequestCondition: A decision about a request.
   type: Approved, Denied or Failed.
 CertificateSigningRequestSpec: What certificate is wanted, and who asks.

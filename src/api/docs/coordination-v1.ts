@@ -1,6 +1,6 @@
-/** What coordination/v1's types and fields are for. */
+/** `kubectl explain` text of coordination/v1. */
 export const coordinationV1Docs = `
-Lease: Something that one holds at a time, and must renew.
+Lease: A renewable lock, used for leader election and node heartbeats.
 LeaseSpec: Who holds it.
   holderIdentity: Who.
   leaseDurationSeconds: Seconds after renewal at which others may take it.

@@ -1,15 +1,15 @@
-/** What discovery/v1's types and fields are for. */
+/** `kubectl explain` text of discovery/v1. */
 export const discoveryV1Docs = `
 Endpoint: Somewhere that traffic can go, usually a pod.
   addresses: Its addresses; only the first counts.
-  conditions: How it does.
+  conditions: Observed state.
   hostname: Its host name.
   targetRef: What it is.
   deprecatedTopology: Labels of the former version.
   nodeName: The node that it is on.
   zone: The zone that it is in.
   hints: Who should use it.
-EndpointConditions: How an endpoint does.
+EndpointConditions: Observed state of an endpoint.
   ready: Whether to send traffic there; unknown counts as yes.
   serving: Whether it can serve, even while it is being stopped.
   terminating: Whether it is being stopped.
@@ -26,7 +26,7 @@ EndpointSlice: Some of the endpoints of a Service.
   endpoints: The endpoints.
   ports: The ports of each.
 ForNode: A node.
-  name: Its name.
+  name: Name.
 ForZone: A zone.
-  name: Its name.
+  name: Name.
 `;

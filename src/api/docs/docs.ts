@@ -13,28 +13,28 @@ export interface TypeDocs {
 /** What fields of these names are for wherever nothing else is said. */
 export const common: ReadonlyMap<string, string> = new Map([
   ['apiVersion', 'Group and version of the kind: apps/v1, or v1 for the core group.'],
-  ['kind', 'What kind of object it is.'],
-  ['metadata', 'What every object has: name, labels, annotations, ...'],
+  ['kind', 'Kind of this object.'],
+  ['metadata', 'Object metadata, such as name, labels and annotations.'],
   ['items', 'The objects.'],
-  ['spec', 'What is wanted.'],
-  ['status', 'How it is.'],
-  ['conditions', 'What holds of it.'],
-  ['observedGeneration', 'The metadata.generation that this is about.'],
-  ['reason', 'Why, in one word.'],
-  ['message', 'Why, for people.'],
-  ['lastTransitionTime', 'When it last changed.'],
-  ['lastUpdateTime', 'When it was last looked at.'],
+  ['spec', 'Desired state.'],
+  ['status', 'Observed state.'],
+  ['conditions', 'Current conditions.'],
+  ['observedGeneration', 'The metadata.generation that this status reflects.'],
+  ['reason', 'Machine-readable reason, in CamelCase.'],
+  ['message', 'Human-readable details.'],
+  ['lastTransitionTime', 'Time of the last status change.'],
+  ['lastUpdateTime', 'Time of the last update.'],
   ['fsType', 'File system of the volume.'],
-  ['readOnly', 'Whether it can only be read.'],
+  ['readOnly', 'Mount read-only.'],
   ['secretRef', 'Secret with credentials.'],
-  ['optional', 'Whether it will do that it is not there.'],
-  ['defaultMode', 'Permissions of files that say nothing themselves; 0644 by default.'],
-  ['name', 'Its name.'],
+  ['optional', 'If true, a missing object or key is not an error.'],
+  ['defaultMode', 'Mode of files that set none; 0644 by default.'],
+  ['name', 'Name.'],
 ]);
 
 const condition: ReadonlyMap<string, string> = new Map([
-  ['type', 'What may hold.'],
-  ['status', 'Whether it does: True, False or Unknown.'],
+  ['type', 'Condition type.'],
+  ['status', 'True, False or Unknown.'],
 ]);
 
 /**

@@ -1,6 +1,6 @@
-/** What events/v1's types and fields are for. */
+/** `kubectl explain` text of events/v1. */
 export const eventsV1Docs = `
-Event: Something that happened to an object. Kept for a while; do not build on it.
+Event: Something that happened to an object. Events expire, so do not rely on them as state.
   eventTime: When it was first seen.
   series: How it has gone on, for one that repeats.
   reportingController: Name of the controller that says so.

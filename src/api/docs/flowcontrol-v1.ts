@@ -1,4 +1,4 @@
-/** What flowcontrol/v1's types and fields are for. */
+/** `kubectl explain` text of flowcontrol/v1. */
 export const flowcontrolV1Docs = `
 ExemptPriorityLevelConfiguration: What a level without bounds counts for.
   nominalConcurrencyShares: Its share of the seats.
@@ -6,13 +6,13 @@ ExemptPriorityLevelConfiguration: What a level without bounds counts for.
 FlowDistinguisherMethod: What makes requests one flow.
   type: ByUser or ByNamespace.
 FlowSchema: Which requests belong to which priority level.
-FlowSchemaCondition: Something that holds of a FlowSchema.
+FlowSchemaCondition: A condition of a FlowSchema.
 FlowSchemaSpec: Which requests, and where they belong.
   priorityLevelConfiguration: The level.
   matchingPrecedence: Lower is asked first; 1000 by default.
   distinguisherMethod: What makes them one flow.
-  rules: Which requests; any will do.
-FlowSchemaStatus: How it does.
+  rules: Which requests; one match is enough.
+FlowSchemaStatus: Observed state.
 GroupSubject: Everybody in a group.
   name: The group; * for all.
 LimitResponse: What becomes of requests for which there is no seat.
@@ -30,15 +30,15 @@ PolicyRulesWithSubjects: Requests of somebody.
   subjects: Whose.
   resourceRules: For resources.
   nonResourceRules: For paths.
-PriorityLevelConfiguration: How many requests of a kind are served at a time.
-PriorityLevelConfigurationCondition: Something that holds of a priority level.
+PriorityLevelConfiguration: Concurrency share and queuing of one priority level.
+PriorityLevelConfigurationCondition: A condition of a priority level.
 PriorityLevelConfigurationReference: A priority level.
-  name: Its name.
-PriorityLevelConfigurationSpec: Its bounds: a type, and what belongs to it.
+  name: Name.
+PriorityLevelConfigurationSpec: Its bounds. Set type and the matching field.
   type: Limited or Exempt.
   limited: For Limited.
   exempt: For Exempt.
-PriorityLevelConfigurationStatus: How it does.
+PriorityLevelConfigurationStatus: Observed state.
 QueuingConfiguration: How requests queue.
   queues: How many queues; 64 by default.
   handSize: How many of them a flow may be in; 8 by default.
@@ -50,9 +50,9 @@ ResourcePolicyRule: Requests for resources.
   clusterScope: Whether requests without a namespace are meant.
   namespaces: Namespaces; * for all.
 ServiceAccountSubject: A ServiceAccount.
-  namespace: Its namespace.
+  namespace: Namespace.
   name: Its name; * for all.
-Subject: Somebody: a kind, and what belongs to it.
+Subject: Somebody. Set kind and the matching field.
   kind: User, Group or ServiceAccount.
   user: A user.
   group: Everybody in a group.

@@ -1,4 +1,4 @@
-/** What metrics/v1beta1's types and fields are for. */
+/** `kubectl explain` text of metrics/v1beta1. */
 export const metricsV1beta1Docs = `
 ContainerMetrics: What a container uses.
   name: The container.

@@ -1,4 +1,4 @@
-/** What networking/v1's types and fields are for. */
+/** `kubectl explain` text of networking/v1. */
 export const networkingV1Docs = `
 HTTPIngressPath: Where requests for a path go.
   path: The path.
@@ -13,28 +13,28 @@ IPBlock: A range of addresses.
   cidr: The range.
   except: Ranges in it that are not meant.
 Ingress: Where HTTP requests from outside go, by host and path.
-IngressBackend: Where requests go: one of the two.
+IngressBackend: Where requests go. Set exactly one field.
   service: A Service.
   resource: Another object, which the controller knows how to use.
 IngressClass: A controller for Ingresses, and how it is to be.
 IngressClassParametersReference: An object with settings for a controller.
   apiGroup: Group of its kind; core by default.
-  kind: Its kind.
-  name: Its name.
+  kind: Kind.
+  name: Name.
   scope: Cluster or Namespace.
-  namespace: Its namespace.
-IngressClassSpec: Which controller.
+  namespace: Namespace.
+IngressClassSpec: Identifies the controller.
   controller: Its name: example.com/ingress-controller.
   parameters: Its settings.
 IngressLoadBalancerIngress: An address at which a load balancer takes traffic.
   ip: Its address, where it has one.
   hostname: Its name, where it goes by name.
-  ports: How each port does.
+  ports: Observed state of each port.
 IngressLoadBalancerStatus: What a load balancer has come to.
   ingress: Where traffic enters.
-IngressPortStatus: How a port of a load balancer does.
+IngressPortStatus: Observed state of a port of a load balancer.
   port: The port.
-  protocol: Its protocol.
+  protocol: Protocol.
   error: What is wrong with it.
 IngressRule: Where requests for a host go.
   host: The host; a first label of * stands for any one. All hosts by default.
@@ -42,14 +42,14 @@ IngressRule: Where requests for a host go.
 IngressRuleValue: What a rule says.
   http: By paths.
 IngressServiceBackend: A Service that requests go to.
-  name: Its name.
-  port: Its port.
+  name: Name.
+  port: Port.
 IngressSpec: Where requests go.
   ingressClassName: IngressClass whose controller serves it.
   defaultBackend: Where requests go that no rule is for.
   tls: Hosts with their certificates.
   rules: Rules.
-IngressStatus: How it does.
+IngressStatus: Observed state.
   loadBalancer: What the load balancer has come to.
 IngressTLS: A certificate and its hosts.
   hosts: The hosts.
@@ -75,15 +75,15 @@ NetworkPolicySpec: Which traffic which pods may have.
   egress: What may go out.
   policyTypes: Which directions it is about: Ingress, Egress.
 ParentReference: An object.
-  group: Its group; core by default.
-  resource: Its resource.
-  namespace: Its namespace.
-  name: Its name.
-ServiceBackendPort: A port of a Service: one of the two.
+  group: Group; core by default.
+  resource: Resource.
+  namespace: Namespace.
+  name: Name.
+ServiceBackendPort: A port of a Service. Set exactly one field.
   name: By name.
   number: By number.
 ServiceCIDR: Addresses for Services to have.
-ServiceCIDRSpec: Which addresses.
+ServiceCIDRSpec: Selects the addresses.
   cidrs: The ranges, one of each address family at most.
 ServiceCIDRStatus: Whether addresses are given from it.
 `;

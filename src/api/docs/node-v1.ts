@@ -1,8 +1,8 @@
-/** What node/v1's types and fields are for. */
+/** `kubectl explain` text of node/v1. */
 export const nodeV1Docs = `
 Overhead: What running pods takes beyond their containers.
   podFixed: For each pod.
-RuntimeClass: A way of running pods.
+RuntimeClass: Selects a container runtime handler for pods.
   handler: What the nodes' runtimes call it.
   overhead: What it takes.
   scheduling: Which nodes have it.

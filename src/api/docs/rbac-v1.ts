@@ -1,29 +1,29 @@
-/** What rbac/v1's types and fields are for. */
+/** `kubectl explain` text of rbac/v1. */
 export const rbacV1Docs = `
-AggregationRule: Roles that a role is put together from.
+AggregationRule: Selects ClusterRoles whose rules are combined into this one.
   clusterRoleSelectors: Labels of ClusterRoles; any selector will do.
-ClusterRole: What may be done, in any namespace or in none.
-  rules: What may be done.
-  aggregationRule: Where rules come from; they are then the controller's.
-ClusterRoleBinding: Gives a ClusterRole to somebody, everywhere.
-  subjects: To whom.
-  roleRef: The role; fixed.
-PolicyRule: Something that may be done.
+ClusterRole: A cluster-scoped set of permissions.
+  rules: The permissions.
+  aggregationRule: If set, a controller overwrites rules with those of the selected ClusterRoles.
+ClusterRoleBinding: Grants a ClusterRole to subjects in all namespaces.
+  subjects: Users, groups and service accounts.
+  roleRef: The role; immutable.
+PolicyRule: Allows verbs on resources or on non-resource URLs.
   verbs: Verbs; * for all.
   apiGroups: Groups; "" is core, * is all.
   resources: Resources and, with a slash, subresources; * for all.
-  resourceNames: Objects; none for all.
-  nonResourceURLs: Paths that are no resources; * at the end for all below.
-Role: What may be done in a namespace.
-  rules: What may be done.
-RoleBinding: Gives a Role, or a ClusterRole, to somebody in a namespace.
-  subjects: To whom.
-  roleRef: The role; fixed.
+  resourceNames: Restricts the rule to these object names.
+  nonResourceURLs: URL paths such as /healthz. A trailing * matches a prefix.
+Role: A set of permissions in one namespace.
+  rules: The permissions.
+RoleBinding: Grants a Role or ClusterRole to subjects in one namespace.
+  subjects: Users, groups and service accounts.
+  roleRef: The role; immutable.
 RoleRef: A role.
-  apiGroup: Its group: rbac.authorization.k8s.io.
+  apiGroup: Group: rbac.authorization.k8s.io.
   kind: Role or ClusterRole.
-  name: Its name.
-Subject: Somebody.
+  name: Name.
+Subject: A user, group or service account.
   kind: User, Group or ServiceAccount.
   apiGroup: Group of the kind; none for ServiceAccount.
   name: The name.

@@ -1,9 +1,9 @@
-/** What resource/v1's types and fields are for. */
+/** `kubectl explain` text of resource/v1. */
 export const resourceV1Docs = `
 AllocatedDeviceStatus: How a device does that a claim has.
   driver: Driver of the device.
   pool: Pool that it is in.
-  device: Its name.
+  device: Name.
   shareID: Which share of it.
   conditions: What holds of it.
   data: What the driver says.
@@ -11,7 +11,7 @@ AllocatedDeviceStatus: How a device does that a claim has.
 AllocationResult: What a claim has been given.
   devices: The devices.
   nodeSelector: Nodes that can reach them.
-  allocationTimestamp: Since when.
+  allocationTimestamp: Start time.
 CELDeviceSelector: Devices for which an expression is true.
   expression: The CEL; device is the device.
 CapacityRequestPolicy: How much of a device's capacity can be asked for.
@@ -49,7 +49,7 @@ DeviceAllocationConfiguration: Settings of devices that were given.
 DeviceAllocationResult: The devices that a claim has been given.
   results: The devices.
   config: Their settings.
-DeviceAttribute: A value: one of these.
+DeviceAttribute: A value. Set exactly one field.
   int: A number.
   bool: True or false.
   string: A text.
@@ -69,7 +69,7 @@ DeviceClaimConfiguration: Settings of devices.
   requests: For which requests; all by default.
 DeviceClass: A kind of device.
 DeviceClassConfiguration: Settings of devices of a class.
-DeviceClassSpec: Which devices.
+DeviceClassSpec: Selects the devices.
   selectors: What must be true of them; all of it.
   config: Their settings.
   extendedResourceName: Extended resource by which pods can ask for them.
@@ -90,9 +90,9 @@ DeviceRequestAllocationResult: A device that was given.
   request: For which request.
   driver: Driver of the device.
   pool: Pool that it is in.
-  device: Its name.
+  device: Name.
   adminAccess: Whether it is given beside its user, for looking after it.
-  tolerations: Taints of the device that the request can live with.
+  tolerations: Taints of the device that the request tolerates.
   bindingConditions: What must be true of it before a pod is bound.
   bindingFailureConditions: What means that it will not be.
   shareID: Which share of it.
@@ -102,23 +102,23 @@ DeviceSelector: Devices.
 DeviceSubRequest < ExactDeviceRequest: One of several requests that would do.
   name: Its name, unique among them.
 DeviceTaint: Keeps claims away that do not tolerate it.
-  key: Its name.
-  value: Its value.
+  key: Name.
+  value: Value.
   effect: NoSchedule, or NoExecute, which also evicts; None does nothing.
   timeAdded: When it was added.
-DeviceToleration: A taint that a request can live with.
+DeviceToleration: A taint that a request tolerates.
   key: Name of the taint; none with Exists means all.
   operator: Equal (the default) compares values, Exists does not.
   value: Value of the taint.
   effect: Effect of the taint; all by default.
-  tolerationSeconds: How long it can live with NoExecute; for ever by default.
+  tolerationSeconds: How long it tolerates NoExecute; for ever by default.
 ExactDeviceRequest: A device, or several alike.
   deviceClassName: Class of the devices.
   selectors: What must be true of them; all of it.
   allocationMode: ExactCount (the default), or All that there are.
-  count: How many; 1 by default.
+  count: Desired number of pods; 1 by default.
   adminAccess: Whether they are wanted beside their user, for looking after them.
-  tolerations: Taints it can live with.
+  tolerations: Taints it tolerates.
   capacity: How much of each is wanted.
 NetworkDeviceData: A network device.
   interfaceName: Its interface in the pod.
@@ -130,26 +130,26 @@ NodeAllocatableResourceMapping: How a device stands for a resource of the node.
 OpaqueDeviceConfiguration: Settings that only a driver understands.
   driver: The driver.
   parameters: The settings.
-ResourceClaim: Asks for devices, for pods to use.
+ResourceClaim: Requests devices, for pods to use.
 ResourceClaimConsumerReference: Somebody who uses a claim.
   apiGroup: Group of the resource; core by default.
   resource: The resource.
-  name: Its name.
-  uid: Its UID.
+  name: Name.
+  uid: UID.
 ResourceClaimSpec: What is wanted.
   devices: The devices.
 ResourceClaimStatus: What was given.
   allocation: The devices.
   reservedFor: Who may use it now.
   devices: How the devices do.
-ResourceClaimTemplate: A claim to be made for each pod.
-ResourceClaimTemplateSpec: A claim to be made.
+ResourceClaimTemplate: Template of a claim for each pod.
+ResourceClaimTemplateSpec: Template of a claim.
 ResourcePool: The pool that devices are in.
-  name: Its name.
+  name: Name.
   generation: Which state of it.
   resourceSliceCount: How many slices this state has.
 ResourceSlice: Some of the devices of a pool.
-ResourceSliceSpec: Which devices.
+ResourceSliceSpec: Selects the devices.
   driver: Their driver.
   pool: Their pool.
   nodeName: The node that can reach them.

@@ -1,6 +1,6 @@
-/** What scheduling/v1's types and fields are for. */
+/** `kubectl explain` text of scheduling/v1. */
 export const schedulingV1Docs = `
-PriorityClass: A name for how important pods are.
+PriorityClass: A named pod priority.
   value: How important; higher is more.
   globalDefault: Whether pods have it that name none.
   description: When to use it.

@@ -1,4 +1,4 @@
-/** What scheduling/v1alpha2's types and fields are for. */
+/** `kubectl explain` text of scheduling/v1alpha2. */
 export const schedulingV1alpha2Docs = `
 BasicSchedulingPolicy: Each pod for itself.
 GangSchedulingPolicy: All or none.
@@ -33,8 +33,8 @@ PodGroupTemplateReference: Where the template of a PodGroup is.
 TopologyConstraint: All pods of the group on nodes with the same value of a label.
   key: The label: topology.kubernetes.io/zone.
 TypedLocalObjectReference: An object of the same namespace.
-  apiGroup: Its group; empty for the core group.
-  kind: Its kind.
+  apiGroup: Group; empty for the core group.
+  kind: Kind.
 Workload: The groups of pods that an application is made of.
 WorkloadSpec: The groups.
   controllerRef: Whose pods they are: a Job, for one.

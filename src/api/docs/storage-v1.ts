@@ -1,4 +1,4 @@
-/** What storage/v1's types and fields are for. */
+/** `kubectl explain` text of storage/v1. */
 export const storageV1Docs = `
 CSIDriver: A CSI driver, and how it is to be used.
 CSIDriverSpec: How a driver is to be used.
@@ -21,40 +21,40 @@ CSINodeDriver: A CSI driver on a node.
   allocatable: How many volumes it can take.
 CSINodeSpec: The drivers.
   drivers: One by one.
-CSIStorageCapacity: How much room a driver has, somewhere.
+CSIStorageCapacity: Free capacity of a StorageClass in one topology segment.
   nodeTopology: Nodes that can reach it.
   storageClassName: For volumes of this class.
   capacity: How much.
   maximumVolumeSize: How large one volume can be.
-StorageClass: A kind of volume, and who makes it.
-  provisioner: Who makes volumes.
-  parameters: What the provisioner is told.
-  reclaimPolicy: What becomes of a volume when its claim goes; Delete by default.
+StorageClass: A provisioner and its parameters, for dynamic provisioning.
+  provisioner: Name of the provisioner.
+  parameters: Parameters passed to the provisioner.
+  reclaimPolicy: Reclaim policy of provisioned volumes; Delete by default.
   mountOptions: Options for mount.
   allowVolumeExpansion: Whether volumes can grow.
   volumeBindingMode: Immediate, or WaitForFirstConsumer, which makes volumes where their pod will be.
   allowedTopologies: Where volumes may be.
 TokenRequest: A token that a driver is given.
-  audience: Whom it is meant for.
-  expirationSeconds: Seconds it is good for.
-VolumeAttachment: Asks for a volume to be attached to a node.
-VolumeAttachmentSource: The volume: one of the two.
+  audience: Audience of the token.
+  expirationSeconds: Seconds of validity.
+VolumeAttachment: Requests a volume to be attached to a node.
+VolumeAttachmentSource: The volume. Set exactly one field.
   persistentVolumeName: A PersistentVolume.
   inlineVolumeSpec: A volume written out.
 VolumeAttachmentSpec: What to attach, and where.
   attacher: Who does it.
   source: The volume.
   nodeName: The node.
-VolumeAttachmentStatus: How it went.
+VolumeAttachmentStatus: Result of the attach or detach operation.
   attached: Whether it is attached.
   attachmentMetadata: What mounting has to know.
   attachError: Why it could not be attached.
   detachError: Why it could not be detached.
 VolumeAttributesClass: Attributes of volumes that may change while they are in use.
   driverName: The driver they are for.
-  parameters: The attributes; fixed.
+  parameters: The attributes; immutable.
 VolumeError: Something that went wrong.
-  time: When.
+  time: Timestamp.
   errorCode: The driver's code for it.
 VolumeNodeResources: How many volumes a node can take.
   count: The number; without it there is no bound.
