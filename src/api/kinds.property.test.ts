@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeKind } from '../schema/decode.ts';
 import type { Schema } from '../schema/model.ts';
-import { decodeProto, encodeProto } from '../schema/protobuf.ts';
 import { generateObject } from '../schema/testing/generate.ts';
+import { decodeProto, encodeProto } from '../schema/testing/protobuf.ts';
 import { model } from './model.ts';
 
 const kinds = model.groups.flatMap(({ group, version, resources }) =>

@@ -50,7 +50,7 @@ import { evictPod } from './registry/eviction.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
 import { patcher } from './registry/patcher.ts';
 import { bindPod } from './registry/pods.ts';
-import { groupResourceOf, Registry, setNamespace, type Write } from './registry/registry.ts';
+import { Registry } from './registry/registry.ts';
 import type { RepeatedBody } from './registry/repeated-bodies.ts';
 import { createAgain, createAnew } from './registry/repeated-creates.ts';
 import { checkScales, scaleOf } from './registry/scale.ts';
@@ -65,6 +65,7 @@ import {
   unstoredResponse,
 } from './registry/targets.ts';
 import { prepareVirtual } from './registry/virtual.ts';
+import { groupResourceOf, setNamespace, type Write } from './registry/write.ts';
 import type { Resources } from './resources/resource-table.ts';
 
 export type { CoreOptions } from './core-options.ts';

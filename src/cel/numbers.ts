@@ -86,7 +86,7 @@ const quantityFunctions: readonly FunctionDeclaration[] = [
   }),
 ];
 
-export class Semver extends CelObject {
+class Semver extends CelObject {
   readonly numbers: readonly [bigint, bigint, bigint];
   readonly prerelease: readonly string[];
   constructor(numbers: readonly [bigint, bigint, bigint], prerelease: readonly string[]) {

@@ -7,12 +7,13 @@ import { check } from './checker.ts';
 import type { Environment } from './environment.ts';
 import { displayIssues } from './issues.ts';
 import { parse } from './parser.ts';
-import { plan, type Step } from './planner.ts';
+import type { Step } from './plan-steps.ts';
+import { plan } from './planner.ts';
 import { Cancelled, Paused, Run } from './run.ts';
 import { CelError, type Value } from './values.ts';
 
 /** What Kubernetes lets one expression cost at run time. */
-export const COST_LIMIT = 1_000_000;
+const COST_LIMIT = 1_000_000;
 
 export interface EvaluateOptions {
   /** In units of cost; COST_LIMIT without one. */

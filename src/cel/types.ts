@@ -72,8 +72,6 @@ export function declaredTypeName(type: CelType): string {
   return type.params.length === 0 ? name : `${name}(${type.params.map(declaredTypeName).join(', ')})`;
 }
 
-export const isDynOrError = (type: CelType): boolean => type.kind === 'dyn' || type.kind === 'error';
-
 /** The T of optional_type(T). */
 export function unwrapOptional(type: CelType): CelType | undefined {
   return type.kind === 'opaque' && type.name === 'optional_type' ? type.params[0] : undefined;

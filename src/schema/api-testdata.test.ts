@@ -5,7 +5,8 @@ import { model } from '../api/model.ts';
 import { parseApiVersion } from '../api/resource.ts';
 import { decodeKind } from './decode.ts';
 import { isJsonObject, type JsonObject } from './json.ts';
-import { decodeProto, encodeProto, openProto } from './protobuf.ts';
+import { openProto } from './protobuf.ts';
+import { decodeProto, encodeProto } from './testing/protobuf.ts';
 
 const directory = '../shared/api-testdata';
 const present = existsSync(directory);

@@ -3,14 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { model } from '../api/model.ts';
 import { decode, decodeKind } from './decode.ts';
 import { parseJson } from './json.ts';
-import {
-  decodeProto,
-  decodeProtoMessage,
-  encodeProto,
-  encodeProtoMessage,
-  openProto,
-  ProtobufError,
-} from './protobuf.ts';
+import { decodeProtoMessage, encodeProtoMessage, openProto, ProtobufError } from './protobuf.ts';
+import { decodeProto, encodeProto } from './testing/protobuf.ts';
 
 const gvk = { apiVersion: 'v1', kind: 'Pod' };
 const pod = model.type('core/v1.Pod');

@@ -24,15 +24,6 @@ export interface ProtoEnvelope {
 /** Whether bytes begin as a Kubernetes protobuf body does. */
 const isProto = (bytes: Buffer): boolean => bytes.subarray(0, 4).equals(MAGIC);
 
-/** An object in its envelope (runtime.Unknown). */
-export function encodeProto(
-  schema: ObjectSchema,
-  gvk: { readonly apiVersion: string; readonly kind: string },
-  object: object,
-): Buffer {
-  return encodeProtoEnvelope(gvk, encodeProtoMessage(schema, object));
-}
-
 /** The object's message alone. */
 export function encodeProtoMessage(schema: ObjectSchema, object: object): Buffer {
   const writer = new ProtoWriter(1024);
@@ -80,18 +71,6 @@ export function openProto(bytes: Buffer): ProtoEnvelope {
     else reader.skip();
   }
   return { apiVersion, kind, raw };
-}
-
-/**
- * Decodes a body in its envelope. The object is JSON-shaped, in the message's order: give it to `decodeKind` for the
- * canonical form. Throws ProtobufError.
- */
-export function decodeProto(
-  schema: ObjectSchema,
-  bytes: Buffer,
-): { apiVersion: string; kind: string; object: JsonObject } {
-  const { apiVersion, kind, raw } = openProto(bytes);
-  return { apiVersion, kind, object: decodeProtoMessage(schema, raw) };
 }
 
 export function decodeProtoMessage(schema: ObjectSchema, message: Buffer): JsonObject {

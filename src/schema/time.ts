@@ -10,7 +10,7 @@ export interface Instant {
   readonly micros: number;
 }
 
-export class TimeError extends Error {
+class TimeError extends Error {
   constructor(message: string) {
     super(message);
     this.name = 'TimeError';

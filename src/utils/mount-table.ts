@@ -41,7 +41,7 @@ export function parseMountTable(text: string): Mount[] {
 }
 
 /** The mounts of this process's namespace; none on a system without /proc. */
-export async function readMountTable(): Promise<Mount[]> {
+async function readMountTable(): Promise<Mount[]> {
   return parseMountTable((await readFile('/proc/self/mountinfo', 'utf8').catch(ignoreErrno('ENOENT'))) ?? '');
 }
 
@@ -57,7 +57,7 @@ export async function canonicalPath(path: string): Promise<string> {
 }
 
 /** The mount that a lookup of the canonical `path` ends on; mounts covered by later ones do not count. */
-export function findMount(table: readonly Mount[], path: string): Mount | undefined {
+function findMount(table: readonly Mount[], path: string): Mount | undefined {
   const above = table.filter((m) => isWithin(m.point, path)).sort((a, b) => a.point.length - b.point.length);
   const descend = (mount: Mount): Mount => {
     const child = above.find((m) => m !== mount && m.parentId === mount.id);

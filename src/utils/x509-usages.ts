@@ -2,7 +2,7 @@
 import * as der from './der.ts';
 
 /** In the order of their bits. */
-export const keyUsages = [
+const keyUsages = [
   'digital signature',
   'content commitment',
   'key encipherment',

@@ -3,7 +3,7 @@ import { model } from '../../src/api/model.ts';
 import { parseApiVersion } from '../../src/api/resource.ts';
 import { decodeKind } from '../../src/schema/decode.ts';
 import { isJsonObject } from '../../src/schema/json.ts';
-import { encodeProto } from '../../src/schema/protobuf.ts';
+import { encodeProto } from '../../src/schema/testing/protobuf.ts';
 import type { Chance } from './chance.ts';
 import { generated, resources, type Sample } from './samples.ts';
 import { anything, keys, mutate } from './values.ts';

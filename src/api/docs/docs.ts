@@ -11,7 +11,7 @@ export interface TypeDocs {
 }
 
 /** What fields of these names are for wherever nothing else is said. */
-export const common: ReadonlyMap<string, string> = new Map([
+const common: ReadonlyMap<string, string> = new Map([
   ['apiVersion', 'Group and version of the kind: apps/v1, or v1 for the core group.'],
   ['kind', 'Kind of this object.'],
   ['metadata', 'Object metadata, such as name, labels and annotations.'],

@@ -109,7 +109,7 @@ export function configKeyProblems(key: string): readonly string[] {
   return found;
 }
 
-export const BAD_IP = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
+const BAD_IP = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 export const BAD_CIDR = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 
 /** What is wrong with an address in a field that has always taken any spelling of one; undefined where nothing is. */

@@ -7,7 +7,7 @@ import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import { withToleration } from './tolerations.ts';
 
 /** Whether a resource is one that nodes advertise beside those of Kubernetes: "example.com/gpu". */
-export const isExtended = (name: string): boolean =>
+const isExtended = (name: string): boolean =>
   !isNative(name) && !name.startsWith('requests.') && qualifiedNameProblems(`requests.${name}`).length === 0;
 
 /**

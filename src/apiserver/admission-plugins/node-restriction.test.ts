@@ -65,7 +65,7 @@ describe('NodeRestriction', () => {
     ],
     ['a token of its pod', token({ boundObjectRef })],
   ])('lets a node write %s', async (_what, request) => {
-    await runPlugins(plugins(), { ...request, user: n1 });
+    await expect(runPlugins(plugins(), { ...request, user: n1 })).resolves.toMatchObject({ handled: true });
   });
 
   test.each<[string, TestRequest, string]>([

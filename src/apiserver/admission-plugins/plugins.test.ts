@@ -57,8 +57,8 @@ describe('NamespaceLifecycle', () => {
       }),
     ),
   ];
-  test('lets be what may be', async () => {
-    await runPlugins(plugins, pod());
+  test('admits active namespaces, cluster-scoped objects and access reviews', async () => {
+    await expect(runPlugins(plugins, pod())).resolves.toMatchObject({ handled: true });
     await runPlugins(plugins, { ...pod(), namespace: '', resource: 'nodes', kind: 'Node' });
     const review = { resource: 'localsubjectaccessreviews.authorization.k8s.io', kind: 'LocalSubjectAccessReview' };
     await runPlugins(plugins, { ...review, namespace: 'none', object: {} });
@@ -67,10 +67,13 @@ describe('NamespaceLifecycle', () => {
     const error = await refusal(runPlugins(plugins, { ...pod(), namespace: 'none' }));
     expect(error.status).toMatchObject({ code: 404, message: 'namespaces "none" not found' });
   });
-  test('a namespace that was made this moment', async () => {
+  test('waits for a namespace that is not in the cache yet', async () => {
     const none = async () => undefined;
     const fresh = { namespace: async () => namespace('new'), serviceAccount: none, workload: none };
-    await runPlugins([namespaceLifecycle(readersOf({ fresh }))], { ...pod(), namespace: 'new' });
+    const create = (readers: Parameters<typeof readersOf>[0]) =>
+      runPlugins([namespaceLifecycle(readersOf(readers))], { ...pod(), namespace: 'new' });
+    expect((await refusal(create({}))).status.code).toBe(404);
+    await create({ fresh });
   });
   test('a namespace that is going', async () => {
     const error = await refusal(runPlugins(plugins, { ...pod(), namespace: 'going' }));

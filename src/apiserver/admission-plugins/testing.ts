@@ -67,7 +67,8 @@ export async function runPlugins(plugins: readonly AdmissionPlugin[], test: Test
     dryRun: test.dryRun ?? false,
   };
   const chain = new AdmissionChain(plugins);
+  const handled = plugins.some((plugin) => plugin.handles(request.operation, group.join('.'), resource, subresource));
   await chain.mutate(request);
   await chain.validate(request);
-  return { object: request.object, warnings };
+  return { object: request.object, warnings, handled };
 }

@@ -82,7 +82,7 @@ export class DenialLog {
 }
 
 /** Whether a client was told no, and not merely that it is mistaken. */
-export function isDenial(error: ApiError, refusal: Denial | undefined): boolean {
+function isDenial(error: ApiError, refusal: Denial | undefined): boolean {
   const { code } = error;
   if (code === 401 || code === 403 || code === 429) return true;
   return refusal?.by === 'admission plugin' && code !== 404 && code < 500;

@@ -27,7 +27,7 @@ describe('token file', () => {
   test.each([
     ['a,b,c\nx,y\n', "token file 'f' must have at least 3 columns (token, user name, user uid), found 2 in line 2"],
     [',b,c', 'empty token in line 1'],
-    ['a,b,c\n\na,d,e', 'again in line 3'],
+    ['a,b,c\n\na,d,e', 'duplicate token in line 3'],
     ['a,Jos\ufffd,c', 'line 1: invalid UTF-8'],
     ['a,b,"c', 'unclosed " in line 1'],
     ['a,b,"c"d', 'after a closing " in line 1'],

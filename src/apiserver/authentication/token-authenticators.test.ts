@@ -150,7 +150,8 @@ describe('bootstrap tokens', () => {
     expect(find(change)(token)).toBeUndefined();
   });
 
-  it('are nobody of another form or type', () => {
+  it('do not authenticate with a wrong form, secret or Secret type', () => {
+    expect(find({})(token)).toBeDefined();
     for (const other of ['abcdef.0123456789abcdeg', 'ABCDEF.0123456789abcdef', 'abcdef', 'bbbbbb.0123456789abcdef'])
       expect(find({})(other)).toBeUndefined();
     expect(find({}, { type: 'Opaque' })(token)).toBeUndefined();

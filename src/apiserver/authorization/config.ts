@@ -9,7 +9,6 @@ import { compileMatchConditions } from './match-conditions.ts';
 
 /** In Kubernetes' order, in which complaints name them. */
 export const authorizerTypes = ['AlwaysAllow', 'AlwaysDeny', 'ABAC', 'Webhook', 'RBAC', 'Node'] as const;
-export type AuthorizerType = (typeof authorizerTypes)[number];
 
 export interface AuthorizationConfiguration {
   readonly authorizers?: readonly AuthorizerConfiguration[];
@@ -104,7 +103,7 @@ function decoded(text: string) {
   }
 }
 
-export function validateAuthorizationConfiguration(config: AuthorizationConfiguration): readonly FieldError[] {
+function validateAuthorizationConfiguration(config: AuthorizationConfiguration): readonly FieldError[] {
   const found: FieldError[] = [];
   const list = config.authorizers ?? [];
   const root = Path.of('authorizers');

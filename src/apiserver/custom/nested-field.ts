@@ -5,7 +5,7 @@ import { isJsonObject } from '../../schema/json.ts';
 /** What is at a path of field names: a value, nothing, or why it cannot be read, in Kubernetes' words. */
 export type Nested<T> = { readonly value: T | undefined } | { readonly why: string };
 
-export function nestedField(object: object, path: readonly string[]): Nested<unknown> {
+function nestedField(object: object, path: readonly string[]): Nested<unknown> {
   let value: unknown = object;
   for (const [i, step] of path.entries()) {
     if (value === null) return { value: undefined };

@@ -72,7 +72,7 @@ export function parseGroupResource(text: string): { readonly group: string; read
   return dot < 0 ? { group: '', resource: text } : { group: text.slice(dot + 1), resource: text.slice(0, dot) };
 }
 
-export const providerNames = ['kms', 'aesgcm', 'aescbc', 'secretbox', 'identity'] as const;
+const providerNames = ['kms', 'aesgcm', 'aescbc', 'secretbox', 'identity'] as const;
 
 /** What is wrong with a configuration, in Kubernetes' words, or undefined. Keys are never shown. */
 export function encryptionConfigurationProblem({ resources }: EncryptionConfiguration): string | undefined {

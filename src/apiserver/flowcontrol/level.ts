@@ -32,7 +32,7 @@ export class PriorityLevel {
   current = 0;
   /** What one request may have; 0: whatever it needs. */
   mostSeats = 0;
-  /** Time on the processor that it has had, over its seats: who has had least goes first (slices.ts). */
+  /** CPU time used, divided by seats. The level with the least goes first (time-slicer.ts). */
   pass = 0;
   #fresh = true;
 

@@ -1,6 +1,6 @@
 import { type ApiError, errors } from '../../api/errors.ts';
 import type { ServedResource } from '../interfaces/core.ts';
-import { groupResourceOf } from '../registry/registry.ts';
+import { groupResourceOf } from '../registry/write.ts';
 import type { Route } from './route.ts';
 import type { RequestInfo } from './transport/request-info.ts';
 

@@ -45,7 +45,7 @@ describe('what is refused, and in which words', () => {
     [{ tlsCertFile: '/x' }, 'missing filename for serving cert'],
     [{ tlsMinVersion: 'VersionTLS14' }, 'unknown tls version "VersionTLS14"'],
     [{ tlsCipherSuites: ['TLS_X'] }, "Cipher suite TLS_X not supported or doesn't exist"],
-    [{ tlsCipherSuites: ['TLS_RSA_WITH_RC4_128_SHA'] }, 'none of these can be offered'],
+    [{ tlsCipherSuites: ['TLS_RSA_WITH_RC4_128_SHA'] }, 'none of the listed cipher suites is supported'],
     [{ tlsSniCertKey: ['a'] }, 'expected comma separated certificate and key file paths'],
     [{ tlsSniCertKey: ['a,b:'] }, 'empty names list is not allowed'],
     [{ tlsSniCertKey: ['/nowhere,/nowhere'] }, '--tls-sni-cert-key: /nowhere does not exist'],

@@ -20,7 +20,7 @@ export const text: Write = (writer, tag, value) => {
 export const flag: Write = (writer, tag, value) => writer.varint(tag, value === true ? 1 : 0);
 
 /** A field that is a message around `write`. */
-export const inside =
+const inside =
   (write: (writer: ProtoWriter, value: unknown) => void): Write =>
   (writer, tag, value) => {
     const end = writer.length;
@@ -62,7 +62,7 @@ export function entries(value: unknown): [string, unknown][] {
   return Object.entries(value).reverse();
 }
 
-export const extension = entry(any);
+const extension = entry(any);
 
 /**
  * A message of named fields; what begins with "x-" goes to `extensions`. Documents of extension servers have fields

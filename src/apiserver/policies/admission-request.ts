@@ -17,7 +17,7 @@ const optionsFields = {
 } as const;
 
 /** What the request asked for beside its object, as an object of meta.k8s.io; null of a conversation. */
-export function operationOptions({ request }: Attributes): JsonObject | null {
+function operationOptions({ request }: Attributes): JsonObject | null {
   const kind = optionsKinds[request.operation];
   if (!kind) return null;
   const given: Readonly<Record<string, unknown>> = { ...request.options };

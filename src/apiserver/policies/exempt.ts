@@ -17,7 +17,7 @@ const reviews: ReadonlySet<string> = new Set([
 ]);
 
 /** What no policy is asked about: policies, so that none locks out who would mend it, and what is only a question. */
-export const isExempt = (group: string, resource: string): boolean =>
+const isExempt = (group: string, resource: string): boolean =>
   group === 'admissionregistration.k8s.io' ? configurations.has(resource) : reviews.has(`${resource}.${group}`);
 
 /** Whether a plugin for these operations looks at a request. */

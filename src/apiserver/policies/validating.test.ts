@@ -162,7 +162,7 @@ test.each<[string, MatchResources]>([
   ['another operation', { resourceRules: [{ ...configMaps, operations: ['DELETE'] }] }],
   ['cluster scope', { resourceRules: [{ ...configMaps, scope: 'Cluster' }] }],
   ['a subresource', { resourceRules: [{ ...configMaps, resources: ['configmaps/status'] }] }],
-])('a policy is not asked: %s', async (_, constraints) => {
+])('a policy is skipped: %s', async (_, constraints) => {
   await using fixture = await policyFixture();
   const matchConstraints: MatchResources = { resourceRules: [configMaps], ...constraints };
   await fixture.validating('other', { matchConstraints, validations: [{ expression: 'false' }] });
@@ -170,6 +170,10 @@ test.each<[string, MatchResources]>([
   // A binding narrows a policy down in the same way.
   await fixture.validating('bound', { validations: [{ expression: 'false' }] }, { matchResources: matchConstraints });
   await fixture.client.resource(configmaps).create(NAMESPACE, config('a2'));
+  // Without the constraints, the same policy denies the same request.
+  await fixture.validating('unconstrained', { validations: [{ expression: 'false' }] });
+  const denied = await refusalOf(fixture.client.resource(configmaps).create(NAMESPACE, config('a3')));
+  expect(denied.message).toContain("ValidatingAdmissionPolicy 'unconstrained'");
 });
 
 test('deletions show the object that was, and one of a collection by its name alone', async () => {

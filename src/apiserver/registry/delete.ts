@@ -14,7 +14,9 @@ import type {
 } from '../interfaces/core.ts';
 import { FOREGROUND_FINALIZER, ORPHAN_FINALIZER } from '../metadata/object-meta.ts';
 import { isCrdResource, markCrdTerminating } from './crd-deletion.ts';
-import { groupResourceOf, MODIFIED, type Registry, type Write } from './registry.ts';
+import type { Registry } from './registry.ts';
+import { MODIFIED } from './update-checks.ts';
+import { groupResourceOf, type Write } from './write.ts';
 
 const MAX_RACES = 100;
 

@@ -11,7 +11,9 @@ import type { Resources } from '../resources/resource-table.ts';
 import { deleteObject } from './delete.ts';
 import { validateDeleteOptions } from './options.ts';
 import { success } from './pods.ts';
-import { groupResourceOf, MODIFIED, type Registry, type Write } from './registry.ts';
+import type { Registry } from './registry.ts';
+import { MODIFIED } from './update-checks.ts';
+import { groupResourceOf, type Write } from './write.ts';
 
 /** Evictions of a budget that its controller has not seen yet. */
 const MAX_DISRUPTED = 2000;

@@ -6,9 +6,9 @@ import type { PatchBody, PatchParameters, RequestContext, Target } from '../inte
 import { appliedObject, reportDuplicateFields } from './apply.ts';
 import { checkManagedFields } from './custom-field-managers.ts';
 import { patchedObject } from './patch.ts';
-import { groupResourceOf } from './registry.ts';
 import { resetFields } from './reset-fields.ts';
 import { checkIdentity, expectedKind } from './targets.ts';
+import { groupResourceOf } from './write.ts';
 
 /** What a patch makes of an object, each time another one is there; without one only apply makes anything. */
 export function patcher(

@@ -5,7 +5,9 @@ import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { formatTime } from '../../schema/time.ts';
-import { groupResourceOf, MODIFIED, type Registry, type Write } from './registry.ts';
+import type { Registry } from './registry.ts';
+import { MODIFIED } from './update-checks.ts';
+import { groupResourceOf, type Write } from './write.ts';
 
 const MAX_RACES = 100;
 

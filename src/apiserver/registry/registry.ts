@@ -1,14 +1,7 @@
 import { ApiError, errors } from '../../api/errors.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
 import { trackUpdate } from '../../api/managed-fields.ts';
-import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
-import {
-  apiVersionOf,
-  type GroupResource,
-  groupResourceName,
-  type KubeObject,
-  type Mutable,
-} from '../../api/resource.ts';
+import { apiVersionOf, groupResourceName, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import type { JsonObject } from '../../schema/json.ts';
@@ -23,17 +16,10 @@ import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';
 import { parseResourceVersion } from '../cache/resource-version.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
-import { toServedVersion, type Versions } from '../conversion/versions.ts';
+import { toServedVersion } from '../conversion/versions.ts';
 import type { AdmissionOperation, AdmissionRequest } from '../interfaces/admission.ts';
-import type {
-  DeleteParameters,
-  RequestContext,
-  ServedResource,
-  Stored,
-  Target,
-  WriteParameters,
-} from '../interfaces/core.ts';
-import type { Dependencies, TrackingReader } from '../interfaces/dependencies.ts';
+import type { RequestContext, ServedResource, Stored, Target } from '../interfaces/core.ts';
+import type { TrackingReader } from '../interfaces/dependencies.ts';
 import type { ExtraAuthorization, StrategyContext } from '../interfaces/strategy.ts';
 import {
   createdMetadataProblems,
@@ -49,6 +35,8 @@ import type { RegistryHooks, Reservation } from './hooks.ts';
 import { dedupeOwnerReferences, runMutatingAdmission } from './mutating-admission.ts';
 import { maxStoredBytes, objectTooLarge } from './object-size.ts';
 import { resetFields } from './reset-fields.ts';
+import { checkVersion, isNoOpUpdate, MODIFIED, revisionOf } from './update-checks.ts';
+import { groupResourceOf, keyOf, setNamespace, type Write } from './write.ts';
 
 export interface RegistryOptions {
   readonly store: Store;
@@ -68,30 +56,6 @@ export interface RegistryOptions {
   readonly objects: TrackingReader;
 }
 
-/** A write as the registry sees it: the target names what clients see, `storage` what is stored. */
-export interface Write {
-  readonly context: RequestContext;
-  readonly target: Target;
-  readonly storage: ServedResource;
-  readonly dryRun: boolean;
-  /** As the client gave them. */
-  readonly options?: WriteParameters | DeleteParameters;
-  /** One of a collection that is deleted: admission sees it without a name. */
-  readonly ofCollection?: true;
-  /** Who comes to own the fields that the write changes; absent where apply has settled that already. */
-  readonly tracking?: { readonly manager: string; readonly subresource: string };
-  /** Asked before an update creates what is not there: that takes the right to create, too. */
-  readonly authorizeCreate?: () => Promise<void>;
-  /** Of custom resources, which are written as `storage`, the version of the request, and converted to be stored. */
-  readonly versions?: Versions;
-  /** A patch: what it says of the uid is no precondition. */
-  readonly patches?: true;
-  /** False where admission saw another object that stands for this write (Scale). */
-  readonly admission?: false;
-  /** Takes what the outcome depends on. */
-  readonly dependencies?: Dependencies;
-}
-
 /** Gives the object to write from the one that is there (undefined: none); called anew when another writer was first. */
 export type MakeObject = (old: Entry | undefined) => Mutable<KubeObject> | Promise<Mutable<KubeObject>>;
 
@@ -99,7 +63,6 @@ export type MakeObject = (old: Entry | undefined) => Mutable<KubeObject> | Promi
 export const NAME_ATTEMPTS = 8;
 /** How often a write is tried against others who change the same object. */
 const MAX_RACES = 100;
-export const MODIFIED = 'the object has been modified; please apply your changes to the latest version and try again';
 
 /**
  * What every kind's create and update share: names, uid, times, namespaces, optimistic concurrency, admission around
@@ -318,13 +281,13 @@ export class Registry {
       object.metadata = canonicalMetadata(object.metadata);
       // Through the stored version as well: it may not know all that the request's version does.
       const saved = formed(storage, await toStorage(object));
-      return old && same(saved, old.object) ? old : Entry.unstored(key, old?.revision ?? 0, saved);
+      return old && isNoOpUpdate(saved, old.object) ? old : Entry.unstored(key, old?.revision ?? 0, saved);
     }
     const converted = write.versions ? await toStorage(object) : object;
     const ttlSeconds = storage.strategy.ttlSeconds?.(object);
     for (let race = 0; race < MAX_RACES; race++) {
       const saved = formed(storage, converted, old?.object);
-      if (old && same(saved, old.object) && !(await this.store.stale?.(key))) return old;
+      if (old && isNoOpUpdate(saved, old.object) && !(await this.store.stale?.(key))) return old;
       const entry = Entry.forWrite(key, saved, old);
       const put = new EntryPut(entry, old?.revision ?? 0, ttlSeconds, maxStoredBytes(saved, old));
       let result: TxnResult;
@@ -518,57 +481,9 @@ export class Registry {
   }
 }
 
-/** The revision that an object names, 0 for none. Kubernetes lets its parser's error through as it is. */
-function revisionOf(resourceVersion: string | undefined): number {
-  const parsed = parseResourceVersion(resourceVersion);
-  if (parsed && 'why' in parsed) throw errors.unknown(parsed.why);
-  return parsed?.revision ?? 0;
-}
-
-/** Optimistic concurrency: who names another revision than the present one may not write, nor, for some kinds, who names none. */
-function checkVersion({ target, storage }: Write, resourceVersion: string | undefined): void {
-  const gr = groupResourceOf(target.resource);
-  if (revisionOf(resourceVersion) !== 0) throw errors.conflict(gr, target.name, MODIFIED);
-  if (storage.strategy.allowUnconditionalUpdate !== false) return;
-  const why = 'must be specified for an update';
-  const problem = fieldErrors.invalid(Path.of('metadata', 'resourceVersion'), 0, why);
-  throw errors.invalid({ group: gr.group, kind: gr.resource }, target.name, [problem]);
-}
-
-export const groupResourceOf = (resource: ServedResource): GroupResource => ({
-  group: resource.group,
-  resource: resource.data.resource,
-});
-
-/** Joined, so that it is a plain string: it is compared for as long as the object lives. */
-export const keyOf = (resource: ServedResource, namespace: string, name: string): string =>
-  (resource.data.namespaced ? [resource.prefix, namespace, '/', name] : [resource.prefix, name]).join('');
-
-/** The namespace of the path is the object's; throws BadRequest where it names another. */
-export function setNamespace(meta: Mutable<ObjectMeta>, target: Target): void {
-  if (target.resource.data.namespaced && meta.namespace && meta.namespace !== target.namespace) {
-    throw errors.badRequest('the namespace of the provided object does not match the namespace sent on the request');
-  }
-  meta.namespace = target.resource.data.namespaced ? target.namespace : undefined;
-}
-
 /** Built-in kinds are stored in their types; custom resources have none. */
 const formed = (storage: ServedResource, object: Mutable<KubeObject>, old?: KubeObject): Mutable<KubeObject> =>
   storage.custom ? untypedForm(object) : storedForm(storage.schema, object, old);
 
 const knowing = (context: StrategyContext, metadataProblems: readonly FieldError[]): StrategyContext =>
   metadataProblems.length === 0 ? context : { ...context, metadataProblems };
-
-/** Equal but for the order of fields, the resourceVersion and when managers wrote what they own still. */
-function same(object: KubeObject, old: KubeObject): boolean {
-  // What differs after most writes, before anything is copied.
-  if (object.metadata.generation !== old.metadata.generation) return false;
-  if (object.metadata.deletionTimestamp !== old.metadata.deletionTimestamp) return false;
-  if ('status' in object && 'status' in old && !deepEqual(object.status, old.status)) return false;
-  const { resourceVersion, managedFields } = old.metadata;
-  const timeless = object.metadata.managedFields?.map((entry, i) => ({ ...entry, time: managedFields?.[i]?.time }));
-  return (
-    deepEqual({ ...object, metadata: { ...object.metadata, resourceVersion, managedFields } }, old) &&
-    deepEqual(timeless, managedFields)
-  );
-}

@@ -10,8 +10,9 @@ import { changedSections, storedText } from '../cache/stored-text.ts';
 import type { RequestContext, Stored, Target } from '../interfaces/core.ts';
 import { Dependencies } from '../interfaces/dependencies.ts';
 import { generateName, newUid } from '../metadata/names.ts';
-import { groupResourceOf, keyOf, NAME_ATTEMPTS, type Registry, type Write } from './registry.ts';
+import { NAME_ATTEMPTS, type Registry } from './registry.ts';
 import type { RepeatedBody } from './repeated-bodies.ts';
+import { groupResourceOf, keyOf, type Write } from './write.ts';
 
 /** The result of the last create with each body; null if it cannot be reused. */
 const lastCreates = new WeakMap<RepeatedBody, RepeatedCreate | null>();
@@ -98,7 +99,7 @@ interface Template {
  * What a create with a generated name came to. While nothing changes that admission, defaults and validation looked at,
  * the next one with the same body differs from it in name, uid and times alone: all else, and its text, is shared.
  */
-export class RepeatedCreate {
+class RepeatedCreate {
   readonly #createContext: CreateContext;
   readonly #dependencies: Dependencies;
   #template: Template;

@@ -2,7 +2,7 @@ import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { toServedVersion, type Versions } from '../conversion/versions.ts';
 import type { ScalePaths, Stored, Target } from '../interfaces/core.ts';
-import { groupResourceOf, type Registry, type Write } from './registry.ts';
+import type { Registry } from './registry.ts';
 import {
   asScale,
   builtinScale,
@@ -14,6 +14,7 @@ import {
   withScale,
 } from './scale.ts';
 import { unstoredResponse } from './targets.ts';
+import { groupResourceOf, type Write } from './write.ts';
 
 /** Where the target's kind has what a Scale shows. */
 export const scalePathsOf = ({ resource }: Target): ScalePaths => resource.custom?.scale ?? builtinScale;

@@ -2,7 +2,7 @@ import { trackUpdate } from '../../api/managed-fields.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import type { Target } from '../interfaces/core.ts';
 import type { ExpectedKind } from './body.ts';
-import { setNamespace, type Write } from './registry.ts';
+import { setNamespace, type Write } from './write.ts';
 
 /**
  * What happens to every object that is sent to be created, be it one that is only answered (reviews, tokens): it is

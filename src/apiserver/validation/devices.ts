@@ -8,7 +8,7 @@ import { fieldErrors, type Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { isJsonObject } from '../../schema/json.ts';
 
-export const MAX_SELECTORS = 32;
+const MAX_SELECTORS = 32;
 export const MAX_CONFIG = 32;
 const MAX_DRIVER = 63;
 const MAX_POOL = 253;

@@ -222,13 +222,19 @@ describe('validating webhooks', () => {
     expect(asked()).toEqual([]);
   });
 
-  test('are not asked about the configurations of webhooks', async () => {
+  test('are not called for webhook configurations', async () => {
     answers['/a'] = deny;
     const everything = rule({ apiGroups: ['*'], resources: ['*'] });
     await validate('v', hook('/a', { rules: [everything] }));
+    await expect(
+      client()
+        .resource(configmaps)
+        .create('default', { metadata: { name: 'denied' } }),
+    ).rejects.toThrow('denied the request');
+    expect(asked()).toHaveLength(1);
     await mutate('m', hook('/b'));
     await client().resource(validatingwebhookconfigurations).delete('', 'v');
-    expect(asked()).toEqual([]);
+    expect(asked()).toHaveLength(1);
   });
 
   test('of a version that is stored as another see what they asked for', async () => {

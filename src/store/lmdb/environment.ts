@@ -22,7 +22,7 @@ export interface Environment {
   readonly times: Table<number>;
 }
 
-/** Maps the store file. An existing file must have passed lmdb-verify.ts. */
+/** Maps the store file. An existing file must have passed verify.ts. */
 export function openEnvironment(directory: string, mode: Mode): Environment {
   requireAccess(directory, mode);
   const root = openRoot(directory, mode);

@@ -61,7 +61,7 @@ export interface LmdbOptions {
 /**
  * The embedded store. Transactions are judged at once against what is durable and what is on its way, and committed
  * in batches, one after the other: while one batch goes to disk the next one collects. Nobody sees a write, or an
- * answer that rests on it, before it is durable. See README.md and, for the file, lmdb-tables.ts.
+ * answer that rests on it, before it is durable. See README.md and, for the file, tables.ts.
  */
 export class LmdbStore implements Store {
   readonly #tables: Tables;

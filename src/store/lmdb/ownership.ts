@@ -66,7 +66,7 @@ const otherProcesses = (env: Environment): number[] =>
     .map((line) => Number.parseInt(line, 10))
     .filter((pid) => pid > 0 && pid !== process.pid);
 
-/** Removes the markers of killed backups and the directories of interrupted builds (lmdb-build.ts). */
+/** Removes the markers of killed backups and the directories of interrupted builds (build.ts). */
 function removeLeftovers(directory: string, readers: readonly number[]): void {
   for (const name of readdirSync(directory)) {
     const pid = Number(/^reader-(\d+)$/.exec(name)?.[1]);

@@ -12,7 +12,7 @@ import { CHECKSUM_BYTES } from './checksum.ts';
  *   meta    "format", "state"  -> State
  *
  * A value is written once, to the log; an update moves the index and leaves the old value to compaction. A position
- * is revision * MAX_OPERATIONS + place in the transaction. Every row ends with a checksum (lmdb-checksum.ts).
+ * is revision * MAX_OPERATIONS + place in the transaction. Every row ends with a checksum (checksum.ts).
  */
 export const TABLE_NAMES = ['meta', 'index', 'log', 'expiry', 'times'] as const;
 

@@ -15,7 +15,7 @@ import { admissionForbidden, objectOf, oldObjectOf } from '../../admission/reade
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
 import type { LimitedResource } from './configuration.ts';
 
-export const resourceOf = ({ target: { resource } }: AdmissionRequest): GroupResource => ({
+const resourceOf = ({ target: { resource } }: AdmissionRequest): GroupResource => ({
   group: resource.group,
   resource: resource.data.resource,
 });

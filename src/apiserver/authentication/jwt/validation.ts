@@ -138,7 +138,7 @@ function checkUrl(text: string, path: Path, disallowed: readonly string[], probl
 }
 
 /** What is wrong with PEM certificates; undefined for good ones, and for none at all. */
-export function caProblem(pem: string): string | undefined {
+function caProblem(pem: string): string | undefined {
   if (pem === '') return undefined;
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g) ?? [];
   if (blocks.length === 0) return 'data does not contain any valid RSA or ECDSA certificates';

@@ -1,13 +1,10 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { TLSSocket } from 'node:tls';
 import type { WebSocket } from 'ws';
 import type { Connection } from '../../../component-base/http/connection.ts';
 
 /** Lower-case names; a name with several values (Warning) has an array. */
 export type ResponseHeaders = Readonly<Record<string, string | readonly string[]>>;
-
-export type PeerCertificate = ReturnType<TLSSocket['getPeerCertificate']>;
 
 /**
  * A request and the way to answer it, over HTTP/1.1 or HTTP/2: what handlers see. Exactly one of `respond` and

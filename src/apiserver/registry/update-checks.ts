@@ -1,0 +1,39 @@
+import { errors } from '../../api/errors.ts';
+import type { KubeObject } from '../../api/resource.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { parseResourceVersion } from '../cache/resource-version.ts';
+import { groupResourceOf, type Write } from './write.ts';
+
+export const MODIFIED = 'the object has been modified; please apply your changes to the latest version and try again';
+
+/** The revision that an object names, 0 for none. Kubernetes lets its parser's error through as it is. */
+export function revisionOf(resourceVersion: string | undefined): number {
+  const parsed = parseResourceVersion(resourceVersion);
+  if (parsed && 'why' in parsed) throw errors.unknown(parsed.why);
+  return parsed?.revision ?? 0;
+}
+
+/** Optimistic concurrency: who names another revision than the present one may not write, nor, for some kinds, who names none. */
+export function checkVersion({ target, storage }: Write, resourceVersion: string | undefined): void {
+  const gr = groupResourceOf(target.resource);
+  if (revisionOf(resourceVersion) !== 0) throw errors.conflict(gr, target.name, MODIFIED);
+  if (storage.strategy.allowUnconditionalUpdate !== false) return;
+  const why = 'must be specified for an update';
+  const problem = fieldErrors.invalid(Path.of('metadata', 'resourceVersion'), 0, why);
+  throw errors.invalid({ group: gr.group, kind: gr.resource }, target.name, [problem]);
+}
+
+/** Equal but for the order of fields, the resourceVersion and when managers wrote what they own still. */
+export function isNoOpUpdate(object: KubeObject, old: KubeObject): boolean {
+  // What differs after most writes, before anything is copied.
+  if (object.metadata.generation !== old.metadata.generation) return false;
+  if (object.metadata.deletionTimestamp !== old.metadata.deletionTimestamp) return false;
+  if ('status' in object && 'status' in old && !deepEqual(object.status, old.status)) return false;
+  const { resourceVersion, managedFields } = old.metadata;
+  const timeless = object.metadata.managedFields?.map((entry, i) => ({ ...entry, time: managedFields?.[i]?.time }));
+  return (
+    deepEqual({ ...object, metadata: { ...object.metadata, resourceVersion, managedFields } }, old) &&
+    deepEqual(timeless, managedFields)
+  );
+}

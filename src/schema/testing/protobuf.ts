@@ -1,0 +1,24 @@
+import type { JsonObject } from '../json.ts';
+import type { ObjectSchema } from '../model.ts';
+import { decodeProtoMessage, encodeProtoEnvelope, encodeProtoMessage, openProto } from '../protobuf.ts';
+
+/** An object in its envelope (runtime.Unknown). */
+export function encodeProto(
+  schema: ObjectSchema,
+  gvk: { readonly apiVersion: string; readonly kind: string },
+  object: object,
+): Buffer {
+  return encodeProtoEnvelope(gvk, encodeProtoMessage(schema, object));
+}
+
+/**
+ * Decodes a body in its envelope. The object is JSON-shaped, in the message's order: give it to `decodeKind` for the
+ * canonical form. Throws ProtobufError.
+ */
+export function decodeProto(
+  schema: ObjectSchema,
+  bytes: Buffer,
+): { apiVersion: string; kind: string; object: JsonObject } {
+  const { apiVersion, kind, raw } = openProto(bytes);
+  return { apiVersion, kind, object: decodeProtoMessage(schema, raw) };
+}
