@@ -55,38 +55,28 @@ function interpolate(
   count: number,
   write: (clause: Clause, index: number, precision: number) => string,
 ): string {
-  let out = '';
-  let index = 0;
-  for (let i = 0; i < format.length; i++) {
-    if (format[i] !== '%') {
-      out += format[i];
-      continue;
-    }
-    if (format[i + 1] === '%') {
-      out += '%';
-      i++;
-      continue;
-    }
-    if (index >= count) throw new FormatError(`index ${index} out of range`);
-    if (i + 1 >= format.length) throw new FormatError('unexpected end of string');
-    let precision = DEFAULT_PRECISION;
-    if (format[i + 1] === '.') {
-      const digits = /^[0-9]*/.exec(format.slice(i + 2))?.[0] ?? '';
-      if (i + 2 + digits.length >= format.length) {
-        throw unparsed('error while parsing precision: could not find end of precision specifier');
-      }
-      if (digits === '') {
-        const why = 'strconv.Atoi: parsing "": invalid syntax';
-        throw unparsed(`error while parsing precision: error while converting precision to integer: ${why}`);
-      }
-      precision = Number(digits);
-      i += 1 + digits.length;
-    }
-    const clause = format[++i] ?? '';
-    if (!isClause(clause)) throw unparsed(`unrecognized formatting clause "${clause}"`);
-    out += write(clause, index++, precision);
+  let used = 0;
+  return format.replace(CLAUSE, (text: string, digits: string | undefined, letter: string) => {
+    if (text === '%%') return '%';
+    if (used === count) throw new FormatError(`index ${used} out of range`);
+    if (digits === '' || !isClause(letter)) throw clauseError(digits, letter);
+    return write(letter, used++, Number(digits ?? DEFAULT_PRECISION));
+  });
+}
+
+/** Each part is optional, so that malformed clauses match too. */
+const CLAUSE = /%(?:\.([0-9]*))?(.?)/gs;
+
+function clauseError(digits: string | undefined, letter: string): FormatError {
+  const precision = (why: string) => unparsed(`error while parsing precision: ${why}`);
+  if (letter === '') {
+    return digits === undefined
+      ? new FormatError('unexpected end of string')
+      : precision('could not find end of precision specifier');
   }
-  return out;
+  if (digits === '')
+    return precision('error while converting precision to integer: strconv.Atoi: parsing "": invalid syntax');
+  return unparsed(`unrecognized formatting clause "${letter}"`);
 }
 
 const isClause = (text: string): text is Clause => Object.hasOwn(accepted, text);

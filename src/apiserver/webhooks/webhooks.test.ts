@@ -226,11 +226,7 @@ describe('validating webhooks', () => {
     answers['/a'] = deny;
     const everything = rule({ apiGroups: ['*'], resources: ['*'] });
     await validate('v', hook('/a', { rules: [everything] }));
-    await expect(
-      client()
-        .resource(configmaps)
-        .create('default', { metadata: { name: 'denied' } }),
-    ).rejects.toThrow('denied the request');
+    expect((await status(create('denied'))).message).toContain('denied the request');
     expect(asked()).toHaveLength(1);
     await mutate('m', hook('/b'));
     await client().resource(validatingwebhookconfigurations).delete('', 'v');
