@@ -2,6 +2,7 @@ import { CLUSTER_TRAFFIC_MARK as MARK } from '../dataplane/names.ts';
 import { type Chain, elementKey, type Fragment } from './fragment.ts';
 
 export const LOCALHOST = '127.0.0.1';
+const LOOPBACK = '127.0.0.0/8';
 const PORTS = 'localhost-ports';
 
 /**
@@ -9,18 +10,18 @@ const PORTS = 'localhost-ports';
  *
  * The kernel routes loopback addresses to other interfaces only with route_localnet, which also opens the host's
  * loopback services to its neighbours whenever a guard rule is missing (CVE-2020-8558). Instead, the packets of these
- * connections carry `nodeIP` during the route lookup. Without the rules nothing is reachable.
+ * connections carry `nodeIP` during the route lookup. Without the rules nothing is reachable. A client that is bound
+ * to a routable address of the host needs only the DNAT.
  *
  * `listeners` ("tcp . 5432") are ports that a program of the host listens on; it keeps them.
  */
 export function localhostFragment(nodeIP: string, listeners: readonly string[]): Fragment {
-  const ours = `ct status dnat ct original ip saddr ${LOCALHOST} ct mark and ${MARK} == ${MARK}`;
+  const ours = `ct status dnat ct original ip saddr ${LOOPBACK} ct mark and ${MARK} == ${MARK}`;
   const rewrite = (hook: string, rule: string): Chain => ({
     hook: `type filter hook ${hook};`,
     rules: [`${ours} ${rule}`],
   });
   const dispatch = [
-    `ip saddr != ${LOCALHOST} return`,
     'meta l4proto . th dport @localhost-listeners return',
     `ip daddr . meta l4proto . th dport vmap @${PORTS}`,
   ];
@@ -29,11 +30,17 @@ export function localhostFragment(nodeIP: string, listeners: readonly string[]):
       ['localhost-output', { hook: 'type nat hook output priority -98;', rules: dispatch }],
       [
         'from-localhost',
-        { rules: ['jump mark-cluster-traffic', 'jump mark-for-masquerade', `ip saddr set ${nodeIP}`] },
+        {
+          rules: [
+            'jump mark-cluster-traffic',
+            'jump mark-for-masquerade',
+            `ip saddr ${LOOPBACK} ip saddr set ${nodeIP}`,
+          ],
+        },
       ],
       ['localhost-request', rewrite('output priority -105', `ct direction original ip saddr set ${nodeIP}`)],
       ['localhost-reply', rewrite('prerouting priority -90', `ct direction reply ip daddr set ${nodeIP}`)],
-      ['localhost-deliver', rewrite('input priority 90', `ct direction reply ip daddr set ${LOCALHOST}`)],
+      ['localhost-deliver', rewrite('input priority 90', 'ct direction reply ip daddr set ct original ip saddr')],
     ]),
     sets: new Map([
       [PORTS, { kind: 'map', body: 'type ipv4_addr . inet_proto . inet_service : verdict;' }],

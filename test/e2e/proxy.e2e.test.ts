@@ -22,10 +22,10 @@ const server = (name: string) => `
 
 /** Connects `times` times, one after the other, and prints each answer or error code. */
 const client = `
-  const [host, port, times] = process.argv.slice(1);
+  const [host, port, times, localAddress] = process.argv.slice(1);
   const once = () => new Promise((resolve) => {
     let text = '';
-    const s = require('node:net').connect({ host, port: Number(port), timeout: 1000 });
+    const s = require('node:net').connect({ host, port: Number(port), localAddress, timeout: 1000 });
     s.on('data', (d) => (text += d)).on('end', () => resolve(text)).on('error', (e) => resolve(e.code));
     s.on('timeout', () => { s.destroy(); resolve('timeout'); });
   });
@@ -215,6 +215,20 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     const names = (await ask(node, '127.0.0.1', 30082, 24)).map((line) => line.split(' ')[0]);
     expect(new Set(names)).toEqual(new Set(['node', 'outside']));
   });
+
+  test.each(['192.0.2.10', '10.244.0.1', '127.0.0.2'])(
+    'localhost ports answer a client bound to %s',
+    async (source) => {
+      const connect = (port: string, times: string) =>
+        node(process.execPath, ['-e', client, '127.0.0.1', port, times, source]);
+      expect(await connect('30080', '1')).toMatch(/^pod[12] 10\.244\.0\.1\n$/);
+      const names = (await connect('30082', '24'))
+        .trim()
+        .split('\n')
+        .map((line) => line.split(' ')[0]);
+      expect(new Set(names)).toEqual(new Set(['node', 'outside']));
+    },
+  );
 
   test("a pod that routes 127.0.0.1 to the node reaches nothing on the node's loopback", async () => {
     const pod = await network.pod('node', 'pod3', '10.244.0.7', '10.244.0.1');
