@@ -7,7 +7,7 @@ import type { Clock } from '../utils/clock.ts';
 import { familyOf, rangeContains } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { announce } from './announce.ts';
-import { SyncLoop } from './sync-loop.ts';
+import { SyncLoop } from '../dataplane/sync-loop.ts';
 
 export interface BalancerAddressesOptions {
   readonly informers: InformerFactory;

@@ -5,7 +5,7 @@ import { endpointslices } from '../api/discovery/v1.gen.ts';
 import { CommandError, type Run } from '../dataplane/run.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
-import type { Nft } from './nft.ts';
+import type { Nft } from '../dataplane/nft.ts';
 import { type RunningProxy, startProxy } from './proxy.ts';
 
 let clock: FakeClock;

@@ -13,14 +13,14 @@ import { familyOfRange, type IPFamily } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { poll } from '../utils/poll.ts';
 import { ConntrackCleaner, hostPortFrontends, serviceFrontends, type UdpFrontends } from './conntrack.ts';
-import type { Fragment } from './fragment.ts';
+import type { Fragment } from '../dataplane/fragment.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
 import { readLocalhostListeners } from './listeners.ts';
-import { createNft, type Nft } from './nft.ts';
+import { createNft, type Nft } from '../dataplane/nft.ts';
 import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS, withDnsPort } from './node-rules.ts';
 import { baseFragment, type NodeInfo, serviceFragment, tableFamily } from './ruleset.ts';
 import { servicePorts } from './service-ports.ts';
-import { TableModel } from './table.ts';
+import { TableModel } from '../dataplane/table.ts';
 
 export interface ProxyOptions extends NodeInfo {
   readonly informers: InformerFactory;

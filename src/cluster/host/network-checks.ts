@@ -8,7 +8,7 @@ import { probeFromPod } from '../../network/probe-pods.ts';
 import { findConflict, usedRanges } from '../../network/range-conflicts.ts';
 import { type NetworkPaths, type NetworkRecord, readNetworkRecord } from '../../network/record.ts';
 import { IP_FORWARD, Sysctls } from '../../network/sysctl.ts';
-import { createNft } from '../../proxy/nft.ts';
+import { createNft } from '../../dataplane/nft.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { addressInRange } from '../../utils/ip.ts';
 import { messageOf } from '../../utils/message-of.ts';

@@ -1,4 +1,4 @@
-import { TRANSACTION_MARKER } from '../dataplane/names.ts';
+import { TRANSACTION_MARKER } from './names.ts';
 
 export interface NftEventHandlers {
   /** Something other than the proxy changed the cluster's table. */
@@ -16,12 +16,12 @@ export function nftEventReader(table: string, handlers: NftEventHandlers): (line
   let touched = false;
   let marked = false;
   return (line) => {
-    const [, kind, family, name, object] = /^\w+ (\w+) (ip|inet) (\S+) ?(\S*)/.exec(line) ?? [];
-    if (family === 'ip' && name === table) {
+    const [, kind, family, name, object] = /^\w+ (\w+) (ip6?|inet) (\S+) ?(\S*)/.exec(line) ?? [];
+    if (name === table) {
       touched = true;
       marked ||= object === TRANSACTION_MARKER;
     } else if (name !== undefined) {
-      if (kind !== 'element') handlers.onFirewallChange();
+      if (kind !== 'element' && family !== 'ip6') handlers.onFirewallChange();
     } else if (line.startsWith('# ERROR')) {
       handlers.onEventsLost();
     } else if (line.startsWith('# new generation')) {
