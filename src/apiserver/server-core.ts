@@ -15,6 +15,7 @@ import { CachedObjects } from './cache/object-reader.ts';
 import { Reader } from './cache/reader.ts';
 import { validateListOptions } from './cache/resource-version.ts';
 import { splitSelection } from './cache/selection.ts';
+import { projectionOf } from './conversion/projections.ts';
 import { identity, toServedVersion, type Versions, versionsOf } from './conversion/versions.ts';
 import { builtinHooks, type CoreOptions } from './core-options.ts';
 import { listCustom } from './custom/converted-list.ts';
@@ -154,9 +155,11 @@ export class Core implements ApiCore {
   }
 
   async list(context: RequestContext, target: Target, options: ListParameters): Promise<StoredList> {
-    await this.#authorize(context, target, 'list', options);
+    const projection = projectionOf(target, options);
+    await this.#authorize(context, projection ? { ...target, subresource: 'network' } : target, 'list', options);
     requireVerb(target, 'list');
     validateListOptions(options, false);
+    if (projection) return this.#reader.list(target.resource, target.namespace, target.name, options, projection);
     const virtual = this.#virtualOf(target);
     if (virtual) {
       if (!virtual.list) throw errors.methodNotAllowed();
@@ -182,7 +185,8 @@ export class Core implements ApiCore {
     options: WatchParameters,
     sink: CoreWatchSink,
   ): Promise<CoreWatch> {
-    await this.#authorize(context, target, 'watch', options);
+    const projection = projectionOf(target, options);
+    await this.#authorize(context, projection ? { ...target, subresource: 'network' } : target, 'watch', options);
     requireVerb(target, 'watch');
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     validateListOptions(options, !options.byPath);
@@ -203,7 +207,7 @@ export class Core implements ApiCore {
       name,
       inStoredFields(resource, options),
       sink,
-      storage === resource && !resource.custom ? undefined : view,
+      storage === resource && !resource.custom ? projection : view,
       context.signal,
     );
   }

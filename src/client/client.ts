@@ -46,6 +46,8 @@ export interface ListOptions {
   readonly continue?: string;
   /** Answer with metadata only (PartialObjectMetadata); the objects' other fields are absent. */
   readonly metadataOnly?: boolean;
+  /** Only the labels, addresses and named ports of pods, or labels of namespaces. Other API servers send whole objects. */
+  readonly projection?: 'network';
 }
 
 export interface WatchOptions extends ListOptions {

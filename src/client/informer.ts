@@ -24,6 +24,7 @@ export interface InformerOptions {
   readonly fieldSelector?: string;
   /** Keep only apiVersion, kind and metadata. */
   readonly metadataOnly?: boolean;
+  readonly projection?: ListOptions['projection'];
 }
 
 export interface InformerDependencies {
@@ -173,11 +174,12 @@ export class Informer<T extends KubeObject> {
   }
 
   #selection(): ListOptions {
-    const { labelSelector, fieldSelector, metadataOnly } = this.#options;
+    const { labelSelector, fieldSelector, metadataOnly, projection } = this.#options;
     return {
       ...(labelSelector && { labelSelector }),
       ...(fieldSelector && { fieldSelector }),
       ...(metadataOnly && { metadataOnly }),
+      ...(projection && { projection }),
     };
   }
 
@@ -330,6 +332,6 @@ export class InformerFactory {
 }
 
 function informerKey({ group, version, resource }: ResourceType, options: InformerOptions): string {
-  const { namespace = '', labelSelector = '', fieldSelector = '', metadataOnly = false } = options;
-  return JSON.stringify([group, version, resource, namespace, labelSelector, fieldSelector, metadataOnly]);
+  const { namespace = '', labelSelector = '', fieldSelector = '', metadataOnly = false, projection } = options;
+  return JSON.stringify([group, version, resource, namespace, labelSelector, fieldSelector, metadataOnly, projection]);
 }

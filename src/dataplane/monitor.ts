@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { systemEnv } from './run.ts';
 import type { Clock, Timer } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import { systemEnv } from './run.ts';
 
 export interface MonitorOptions {
   /** "ip monitor" or "nft monitor", with arguments. */

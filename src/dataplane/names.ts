@@ -27,3 +27,6 @@ export const MASQUERADE_MARK = '0x4000';
 
 /** A chain that each of the proxy's transactions adds and deletes, to tell them from others' in `nft monitor`. */
 export const TRANSACTION_MARKER = 'agent-transaction';
+
+/** The nftables table of NetworkPolicy, in family inet. Longer than any cluster id, so it is no cluster's `table`. */
+export const policyTableName = ({ table }: KernelNames): string => `${table}-network-policy`;

@@ -5,6 +5,7 @@ import type { Logger } from '../utils/log.ts';
 import type { StartStreamsServer } from './backend/types.ts';
 import type { ResolveEnv } from './env/types.ts';
 import type { RuntimeOptions } from './runtime/connect.ts';
+import type { NetworkPolicyHooks } from './runtime/network-policy-hooks.ts';
 import type { VolumeManager } from './volumes/types.ts';
 
 export interface KubeletOptions {
@@ -28,6 +29,7 @@ export interface KubeletOptions {
   readonly cgroupRoot: string;
   readonly volumes: VolumeManager;
   readonly resolveEnv: ResolveEnv;
+  readonly networkPolicy?: NetworkPolicyHooks;
   /** Starts the HTTPS server for logs and streams; its port goes into the Node. */
   readonly startServer?: StartStreamsServer;
   /** Addresses of the cluster's DNS service. */

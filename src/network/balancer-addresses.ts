@@ -3,11 +3,11 @@ import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
 import { type KernelNames, kernelNames } from '../dataplane/names.ts';
 import { CommandError, type Run, run } from '../dataplane/run.ts';
+import { SyncLoop } from '../dataplane/sync-loop.ts';
 import type { Clock } from '../utils/clock.ts';
 import { familyOf, rangeContains } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { announce } from './announce.ts';
-import { SyncLoop } from '../dataplane/sync-loop.ts';
 
 export interface BalancerAddressesOptions {
   readonly informers: InformerFactory;

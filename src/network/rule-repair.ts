@@ -1,13 +1,13 @@
 import { readFile } from 'node:fs/promises';
+import { startMonitor } from '../dataplane/monitor.ts';
+import { nftEventReader } from '../dataplane/nft-events.ts';
 import { run } from '../dataplane/run.ts';
+import { SyncLoop } from '../dataplane/sync-loop.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { poll } from '../utils/poll.ts';
 import { readFirewall, readLegacyFirewall, syncAcceptRules } from './firewall/host-firewall.ts';
 import { LEGACY_TABLES } from './firewall/iptables.ts';
-import { startMonitor } from '../dataplane/monitor.ts';
-import { nftEventReader } from '../dataplane/nft-events.ts';
-import { SyncLoop } from '../dataplane/sync-loop.ts';
 
 /** iptables-legacy has no change events. It is polled only on hosts that have loaded its filter table. */
 const LEGACY_POLL_MS = 5000;

@@ -1,5 +1,5 @@
-import { MASQUERADE_MARK } from '../dataplane/names.ts';
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
+import { MASQUERADE_MARK } from '../dataplane/names.ts';
 
 /**
  * Defines "the cluster's own traffic" and marks its connections; the host's firewall has one rule that accepts the mark

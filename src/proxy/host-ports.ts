@@ -1,5 +1,5 @@
-import type { HostPort } from '../dataplane/host-ports.ts';
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
+import type { HostPort } from '../dataplane/host-ports.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
 
 /** DNAT from the host's addresses to pods, which see the client's address. Of two claims to a port the last wins. */

@@ -1,5 +1,5 @@
-import { CLUSTER_TRAFFIC_MARK as MARK } from '../dataplane/names.ts';
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
+import { CLUSTER_TRAFFIC_MARK as MARK } from '../dataplane/names.ts';
 
 export const LOCALHOST = '127.0.0.1';
 const LOOPBACK = '127.0.0.0/8';

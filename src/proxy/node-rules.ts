@@ -1,7 +1,7 @@
+import type { Fragment } from '../dataplane/fragment.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
 import { familyOfRange } from '../utils/ip.ts';
 import { clusterTrafficFragment } from './cluster-traffic.ts';
-import type { Fragment } from '../dataplane/fragment.ts';
 import { hostPortFragment } from './host-ports.ts';
 import { localhostFragment, localhostPortsOf } from './localhost.ts';
 import { localhostSource, type NodeInfo } from './ruleset.ts';

@@ -2,10 +2,10 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { FakeCluster, makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
 import { services } from '../api/core/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
+import type { Nft } from '../dataplane/nft.ts';
 import { CommandError, type Run } from '../dataplane/run.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
-import type { Nft } from '../dataplane/nft.ts';
 import { type RunningProxy, startProxy } from './proxy.ts';
 
 let clock: FakeClock;

@@ -4,23 +4,23 @@ import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
 import { SERVICE_INDEX, serviceOfSlice } from '../api/service-slices.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
+import type { Fragment } from '../dataplane/fragment.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
 import { kernelNames, TRANSACTION_MARKER } from '../dataplane/names.ts';
+import { createNft, type Nft } from '../dataplane/nft.ts';
 import { type Run, run } from '../dataplane/run.ts';
+import { TableModel } from '../dataplane/table.ts';
 import { deepEqual } from '../schema/equal.ts';
 import type { Clock, Timer } from '../utils/clock.ts';
 import { familyOfRange, type IPFamily } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { poll } from '../utils/poll.ts';
 import { ConntrackCleaner, hostPortFrontends, serviceFrontends, type UdpFrontends } from './conntrack.ts';
-import type { Fragment } from '../dataplane/fragment.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
 import { readLocalhostListeners } from './listeners.ts';
-import { createNft, type Nft } from '../dataplane/nft.ts';
 import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS, withDnsPort } from './node-rules.ts';
 import { baseFragment, type NodeInfo, serviceFragment, tableFamily } from './ruleset.ts';
 import { servicePorts } from './service-ports.ts';
-import { TableModel } from '../dataplane/table.ts';
 
 export interface ProxyOptions extends NodeInfo {
   readonly informers: InformerFactory;

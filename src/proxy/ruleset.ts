@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
+import { type Chain, elementKey, type Fragment, type SetDeclaration } from '../dataplane/fragment.ts';
 import { CLUSTER_TRAFFIC_MARK, type KernelNames, kernelNames, MASQUERADE_MARK } from '../dataplane/names.ts';
 import type { IPFamily } from '../utils/ip.ts';
 import { familyOf, familyOfRange, rangeContains } from '../utils/ip.ts';
-import { type Chain, elementKey, type Fragment, type SetDeclaration } from '../dataplane/fragment.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
 import type { ProxyEndpoint, ServicePortInfo } from './service-ports.ts';
 import { categorizeEndpoints, type NodeTopology } from './topology.ts';

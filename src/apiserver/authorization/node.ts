@@ -37,6 +37,7 @@ export class NodeAuthorizer implements Authorizer, RuleResolver {
     if (!user.groups.includes(groups.nodes) || !user.name.startsWith('system:node:')) return noOpinion;
     const node = nodeNameOf(user);
     if (node === undefined) return refuse(`unknown node for user ${quote(user.name)}`);
+    if (enforcesNetworkPolicy(attributes)) return allowed;
     switch (group ? `${resource}.${group}` : resource) {
       case 'secrets':
       case 'configmaps':
@@ -153,6 +154,13 @@ export class NodeAuthorizer implements Authorizer, RuleResolver {
         return noOpinion;
     }
   }
+}
+
+/** What the agent's NetworkPolicy enforcer reads. The subresources are projections without pod specs. */
+function enforcesNetworkPolicy({ verb, group, resource, subresource }: AuthorizerAttributes): boolean {
+  if (verb !== 'list' && verb !== 'watch') return false;
+  if (group === 'networking.k8s.io') return resource === 'networkpolicies' && subresource === '';
+  return group === '' && subresource === 'network' && (resource === 'pods' || resource === 'namespaces');
 }
 
 function byRules(attributes: AuthorizerAttributes): AuthorizerDecision {

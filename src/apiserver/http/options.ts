@@ -48,6 +48,7 @@ function selection(query: URLSearchParams): ListParameters {
     resourceVersionMatch: query.get('resourceVersionMatch') || undefined,
     limit: integerParameter(query, 'limit') || undefined,
     continue: query.get('continue') || undefined,
+    projection: query.get('projection') || undefined,
   };
 }
 

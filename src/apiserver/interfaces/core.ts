@@ -148,6 +148,8 @@ export interface ListParameters {
   readonly resourceVersionMatch?: string;
   readonly limit?: number;
   readonly continue?: string;
+  /** A reduced form of the objects with a permission of its own; see conversion/projections.ts. */
+  readonly projection?: string;
 }
 
 export interface WatchParameters extends ListParameters {

@@ -26,6 +26,7 @@ export const listQuery = (options: ListOptions) => ({
   resourceVersionMatch: options.resourceVersionMatch,
   limit: options.limit,
   continue: options.continue,
+  projection: options.projection,
 });
 
 export const watchQuery = (options: WatchOptions) => ({

@@ -1,4 +1,5 @@
 import { ComponentManager, type Running } from '../../component-base/component.ts';
+import { addressInRange } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
 import { addons } from '../addons/catalog.ts';
 import { followAddons } from '../addons/follower.ts';
@@ -8,10 +9,11 @@ import { checkNode } from '../host/preflight.ts';
 import { connectAgent } from './context.ts';
 import { startNodeKubelet } from './node-kubelet.ts';
 import { startNodeNetwork } from './node-network.ts';
+import { startNodePolicy } from './node-policy.ts';
 import type { AgentOptions } from './options.ts';
 import { startNodeTunnels } from './tunnel.ts';
 
-/** Starts a node: pod network, Service proxy, add-ons and kubelet. `stop` leaves containers and rules in place. */
+/** Starts a node: pod network, Service proxy, NetworkPolicy, add-ons and kubelet. `stop` leaves containers and rules in place. */
 export async function startAgent(options: AgentOptions & { readonly log: Logger }): Promise<Running> {
   checkNode();
   checkRange(options.serviceClusterIpRange, 'service-cluster-ip-range');
@@ -20,13 +22,17 @@ export async function startAgent(options: AgentOptions & { readonly log: Logger 
     const context = await connectAgent(options, options.log, manager);
     const addonsReady = Promise.withResolvers<void>();
     const network = manager.add('network', await startNodeNetwork({ ...context, addonsReady: addonsReady.promise }));
+    const policy = startNodePolicy(context, manager);
     context.informers.start();
     const { nodeName, clusterCidr, serviceClusterIpRange, resolvConf } = context;
-    const { setDnsServer } = network;
+    const setDnsServer: typeof network.setDnsServer = (server) => {
+      policy.setDnsServiceIPs(server ? [addressInRange(serviceClusterIpRange, 10)] : []);
+      return network.setDnsServer(server);
+    };
     const parts = nodeParts(addons, { nodeName, clusterCidr, serviceClusterIpRange, resolvConf, setDnsServer });
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);
     manager.add('tunnels', startNodeTunnels(context));
-    await startNodeKubelet(context, network, manager);
+    await startNodeKubelet(context, network, policy, manager);
     return manager;
   });
 }

@@ -5,6 +5,7 @@ import type { ComponentManager } from '../../component-base/component.ts';
 import { createEnvResolver } from '../../kubelet/env/env.ts';
 import { startKubelet } from '../../kubelet/kubelet.ts';
 import { machineResources } from '../../kubelet/node/machine.ts';
+import type { NetworkPolicyHooks } from '../../kubelet/runtime/network-policy-hooks.ts';
 import { createStreamsServer } from '../../kubelet/server/server.ts';
 import { startCsi } from '../../kubelet/volumes/csi/csi.ts';
 import { STANDARD_ROOT } from '../../kubelet/volumes/csi/paths.ts';
@@ -20,6 +21,7 @@ import type { NodeNetwork } from './node-network.ts';
 export async function startNodeKubelet(
   context: AgentContext,
   network: NodeNetwork,
+  networkPolicy: NetworkPolicyHooks | undefined,
   manager: ComponentManager,
 ): Promise<void> {
   const { paths, nodeName, credentials, client, proxyClient, informers, clock, log } = context;
@@ -81,6 +83,7 @@ export async function startNodeKubelet(
         log,
       }),
     }),
+    networkPolicy,
     clusterDns: [addressInRange(context.serviceClusterIpRange, 10)],
     clusterDomain,
     clock,

@@ -1,6 +1,7 @@
 // The verdicts of `skiff status`, from facts that status.ts gathers.
 import type { StatsFs } from 'node:fs';
 import type { Node } from '../../api/core/v1.gen.ts';
+import { policyFailureOf } from '../../network-policy/condition.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import type { ComponentState } from '../supervisor/supervision.ts';
 
@@ -69,6 +70,9 @@ export function checkNodeStatus(
   if (ready?.status !== 'True') return failed(title, `not ready: ${ready?.message ?? 'no status posted'}`, remedy);
   if (leaseAgeMs > MAX_LEASE_AGE_MS)
     return failed(title, `no heartbeat for ${Math.round(leaseAgeMs / 1000)} s`, 'See "skiff logs agent".');
+  const policyFailure = policyFailureOf(node.status);
+  if (policyFailure)
+    return failed(title, `NetworkPolicy enforcement fails: ${policyFailure}`, 'See "skiff logs agent" on that node.');
   const pressures = conditions.filter(({ type, status }) => type.endsWith('Pressure') && status === 'True');
   // A pressure condition outlasts its cause by minutes, so it is shown but does not fail the check.
   return passed(title, ['ready', ...pressures.map(({ type }) => `${type}: new pods may be rejected`)].join('; '));

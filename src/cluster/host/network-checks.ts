@@ -1,5 +1,6 @@
 import { clusterDomain } from '../../component-base/cluster-domain.ts';
 import { kernelNames } from '../../dataplane/names.ts';
+import { createNft } from '../../dataplane/nft.ts';
 import { run } from '../../dataplane/run.ts';
 import { diagnose, type NetworkFacts } from '../../network/diagnosis.ts';
 import { readFirewall } from '../../network/firewall/host-firewall.ts';
@@ -8,7 +9,6 @@ import { probeFromPod } from '../../network/probe-pods.ts';
 import { findConflict, usedRanges } from '../../network/range-conflicts.ts';
 import { type NetworkPaths, type NetworkRecord, readNetworkRecord } from '../../network/record.ts';
 import { IP_FORWARD, Sysctls } from '../../network/sysctl.ts';
-import { createNft } from '../../dataplane/nft.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { addressInRange } from '../../utils/ip.ts';
 import { messageOf } from '../../utils/message-of.ts';

@@ -1,11 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { kernelNames } from '../../dataplane/names.ts';
+import { run } from '../../dataplane/run.ts';
 import { startContainerd } from '../../kubelet/containerd/containerd.ts';
 import { killAll, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
 import { tearDownNetwork } from '../../network/teardown.ts';
+import { removePolicyTable } from '../../network-policy/table-writer.ts';
 import { realClock } from '../../utils/clock.ts';
 import { createLogger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -42,7 +45,10 @@ export async function tearDownNode(
   await unmountBelow(paths.runDir, { keepSelf: true });
   // A worker node's links and rules go with its namespace. The host's belong to the first node.
   if (ownNamespace) for (const dir of [paths.cniConfDir, paths.cniStateDir]) await removeTree(dir);
-  else await tearDownNetwork(paths);
+  else {
+    await removePolicyTable(kernelNames(paths.clusterId), run);
+    await tearDownNetwork(paths);
+  }
   removeCniCacheEntries(paths.instance);
   removeRuntimeDirs(paths);
   if (busyCgroups.length > 0)

@@ -1,8 +1,8 @@
 import { followResolvConf } from '../../addons/dns/resolv-conf.ts';
 import type { Running } from '../../component-base/component.ts';
+import { startMonitor } from '../../dataplane/monitor.ts';
+import { SyncLoop } from '../../dataplane/sync-loop.ts';
 import type { RegistryFlags } from '../../kubelet/containerd/registry-flags.ts';
-import { startMonitor } from '../../network/monitor.ts';
-import { SyncLoop } from '../../network/sync-loop.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { poll } from '../../utils/poll.ts';

@@ -9,6 +9,7 @@ import type { PodCgroups } from '../cgroups/pod-cgroups.ts';
 import type { ProbeManager } from '../probes/manager.ts';
 import type { RuntimeCache } from '../runtime/cache.ts';
 import type { Executor } from '../runtime/executor.ts';
+import type { NetworkPolicyHooks } from '../runtime/network-policy-hooks.ts';
 import type { Terminator } from '../runtime/terminator.ts';
 import type { StartGateOptions } from '../support/start-gate.ts';
 import type { KeyedBackoff } from '../util/backoff.ts';
@@ -38,6 +39,7 @@ export interface WorkerContext extends StartGateOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly hostIPs: () => readonly string[];
+  readonly networkPolicy?: NetworkPolicyHooks;
   /** Why pods cannot have a network; undefined: they can. */
   readonly networkError: () => string | undefined;
   /** The same for cgroups. */

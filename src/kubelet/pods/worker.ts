@@ -409,6 +409,7 @@ export class PodWorker {
     if (!this.#cleaned) {
       if (!this.#removed) this.#report(pod, runtime);
       probes.remove(this.#uid);
+      if (!pod.spec.hostNetwork) this.#context.networkPolicy?.setSandbox(pod, undefined);
       if (runtime) await terminator.releaseDeadSandboxes(runtime);
       await unmount(this.#uid);
       await cgroups.remove(this.#uid);
@@ -434,7 +435,10 @@ export class PodWorker {
 
   /** Reports the pod's status. Returns true if the phase just became terminal. */
   #report(pod: Pod, runtime: RuntimePod | undefined): boolean {
-    const { allocation, clock, hostIPs, probes, statuses } = this.#context;
+    const { allocation, clock, hostIPs, networkPolicy, probes, statuses } = this.#context;
+    const sandbox = runtime?.sandboxes[0];
+    if (!pod.spec.hostNetwork && this.#stage !== 'terminated')
+      networkPolicy?.setSandbox(pod, sandbox?.ips.length ? sandbox : undefined);
     const status = podStatus({
       pod,
       runtime,

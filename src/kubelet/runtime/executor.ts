@@ -21,6 +21,7 @@ import type { PodVolumes } from '../volumes/types.ts';
 import { containerConfig } from './container-config.ts';
 import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
+import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
 import { ignoreNotFound, type Terminator } from './terminator.ts';
@@ -47,6 +48,7 @@ export interface ExecutorOptions {
   readonly clock: Clock;
   readonly terminator: Terminator;
   readonly ensureSandboxImage?: () => Promise<void>;
+  readonly networkPolicy?: NetworkPolicyHooks;
   readonly settings: SandboxSettings;
   /** `<podsDir>/<uid>`: hosts file and termination messages; volumes are beside them. */
   readonly podsDir: string;
@@ -98,6 +100,8 @@ export class Executor {
       if (error instanceof ImageError) throw new StartError(error.reason, error.message, error.retryAfter);
       throw error;
     });
+    if (!pod.spec.hostNetwork && !runtime?.containers.some(({ sandboxId }) => sandboxId === sandbox.id))
+      await this.#prepareNetwork(pod, container, podIPs, signal);
     const earlier = findContainer(runtime, container.name);
     const logs = join(podLogDir(this.#options.settings.logDir, pod), container.name);
     const restartCount = earlier ? earlier.restartCount + 1 : await attemptsInLogs(logs);
@@ -195,6 +199,24 @@ export class Executor {
     }
     await removeTree(podLogDir(settings.logDir, { metadata: runtime }));
     for (const part of ['etc-hosts', 'containers']) await removeTree(join(podsDir, runtime.uid, part));
+  }
+
+  async #prepareNetwork(
+    pod: Pod,
+    { name }: AnyContainer,
+    podIPs: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { networkPolicy } = this.#options;
+    if (!networkPolicy) return;
+    try {
+      await untilAborted(networkPolicy.prepare(pod, podIPs), signal);
+    } catch (error) {
+      if (signal.aborted) throw error;
+      const message = `NetworkPolicy is not in force for the pod: ${messageOf(error)}`;
+      this.#recordEvent(pod, name, 'Warning', 'NetworkPolicyNotReady', message);
+      throw new StartError('NetworkPolicyNotReady', message);
+    }
   }
 
   #sandboxConfig(pod: Pod, attempt: number): Promise<PodSandboxConfig> {

@@ -3,8 +3,8 @@ import { coreFixture } from '../../../../test/support/core-fixture.ts';
 import { networkpolicies } from '../../../api/networking/v1.gen.ts';
 import { strategies } from '../index.ts';
 
-it('warns that a NetworkPolicy is not enforced', async () => {
+it('accepts a NetworkPolicy without a warning', async () => {
   await using fixture = coreFixture({ strategies });
   await fixture.client.resource(networkpolicies).create('default', { metadata: { name: 'deny-all' }, spec: {} });
-  expect(fixture.warnings).toEqual([expect.stringContaining('not enforced')]);
+  expect(fixture.warnings).toEqual([]);
 });

@@ -6,8 +6,6 @@ import { age, selectorCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges } from '../shared/spec-and-status.ts';
 
-const NOT_ENFORCED = "NetworkPolicy is stored but not enforced: Skiff's pod network allows all traffic";
-
 function policyWarnings({ spec }: NetworkPolicy): readonly string[] {
   const found: string[] = [];
   const ways = [
@@ -22,7 +20,7 @@ function policyWarnings({ spec }: NetworkPolicy): readonly string[] {
       for (const [j, range] of (ipBlock.except ?? []).entries()) warnOfCidr(range, at.child('except').index(j), found);
     }
   }
-  return [...found, NOT_ENFORCED];
+  return found;
 }
 
 /** https://kubernetes.io/docs/concepts/services-networking/network-policies/ */

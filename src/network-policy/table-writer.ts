@@ -1,0 +1,97 @@
+import type { Fragment } from '../dataplane/fragment.ts';
+import { type KernelNames, policyTableName, TRANSACTION_MARKER } from '../dataplane/names.ts';
+import { createNft, type Nft } from '../dataplane/nft.ts';
+import type { Run } from '../dataplane/run.ts';
+import { TableModel } from '../dataplane/table.ts';
+import type { IPFamily } from '../utils/ip.ts';
+import { messageOf } from '../utils/message-of.ts';
+import type { Policy } from './policy.ts';
+import { policyRules } from './policy-rules.ts';
+import type { FragmentChanges } from './ruleset.ts';
+
+/** The policy table in the kernel. Every write is one transaction, so no packet sees half of it. */
+export class TableWriter {
+  readonly #run: Run;
+  readonly #nft: Nft;
+  readonly #table: string;
+  #model: TableModel;
+
+  constructor(names: KernelNames, run: Run) {
+    this.#run = run;
+    this.#nft = createNft(run);
+    this.#table = `inet ${policyTableName(names)}`;
+    this.#model = new TableModel(this.#table);
+  }
+
+  async update(changes: FragmentChanges): Promise<void> {
+    const plan = this.#model.plan(changes);
+    if (plan.text !== '') await this.#apply(plan.text);
+    plan.commit();
+  }
+
+  /** Makes the table hold `fragments` and nothing else, whatever it holds now. */
+  async replace(fragments: FragmentChanges): Promise<void> {
+    this.#model = new TableModel(this.#table);
+    const existing = await this.#nft.list(this.#table);
+    let plan = this.#model.replace(fragments, existing);
+    try {
+      await this.#apply(plan.text);
+    } catch (error) {
+      if (!existing) throw error;
+      // A set or hook of another type cannot be changed in place.
+      plan = this.#model.replace(fragments, undefined);
+      await this.#apply(this.#deletion + plan.text);
+    }
+    plan.commit();
+  }
+
+  remove(): Promise<void> {
+    return this.#nft.apply(this.#deletion);
+  }
+
+  async isPresent(): Promise<boolean> {
+    return (await this.#run('nft', ['list', 'tables', 'inet'])).includes(`table ${this.#table}\n`);
+  }
+
+  /** Bisects with dry runs for the policies that nft refuses. Empty if it refuses even an empty table. */
+  async findRefused(policies: readonly Policy[], families: readonly IPFamily[]): Promise<Map<Policy, string>> {
+    const refused = new Map<Policy, string>();
+    const search = async (some: readonly Policy[]): Promise<void> => {
+      const [first] = some;
+      const error = first && (await this.#dryRun(some, families));
+      if (!first || !error) return;
+      if (some.length === 1) return void refused.set(first, error);
+      await search(some.slice(0, some.length >> 1));
+      await search(some.slice(some.length >> 1));
+    };
+    if ((await this.#dryRun([], families)) === undefined) await search(policies);
+    return refused;
+  }
+
+  async #dryRun(policies: readonly Policy[], families: readonly IPFamily[]): Promise<string | undefined> {
+    const fragments = new Map<string, Fragment>();
+    for (const [index, policy] of policies.entries()) {
+      const { fragment, podSets } = policyRules(policy, families);
+      fragments.set(String(index), fragment);
+      for (const set of podSets) fragments.set(set.name, set.fragment);
+    }
+    const { text } = new TableModel(`${this.#table}-check`).replace(fragments, undefined);
+    return this.#run('nft', ['--check', '-f', '-'], text).then(() => undefined, firstLine);
+  }
+
+  /** "add" first, so that "delete" succeeds where the table is gone. */
+  get #deletion(): string {
+    return `add table ${this.#table}\ndelete table ${this.#table}\n`;
+  }
+
+  #apply(script: string): Promise<void> {
+    const marker = `chain ${this.#table} ${TRANSACTION_MARKER}\n`;
+    return this.#nft.apply(`${script}add ${marker}delete ${marker}`);
+  }
+}
+
+/** Ends enforcement on a node whose agent does not write the table. */
+export const removePolicyTable = (names: KernelNames, run: Run): Promise<void> => new TableWriter(names, run).remove();
+
+/** nft follows its message with the offending rule, which can be very long. */
+export const firstLine = (error: unknown): string => messageOf(error).split('\n', 1)[0] ?? '';

@@ -1,0 +1,117 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { busyboxImageName } from './busybox-image.ts';
+import { whyNoContainers, whyNoKubectl } from './requirements.ts';
+import { eventually, SkiffCluster } from './skiff-cluster.ts';
+
+const reason = whyNoContainers() ?? whyNoKubectl();
+if (reason) console.log(`end-to-end tests of NetworkPolicy are skipped: ${reason}`);
+
+const SERVE = 'mkdir -p /www; echo hello >/www/index.html; exec httpd -f -p 8080 -h /www';
+const NODE_IP = '192.168.77.2';
+
+const pod = (name: string, script: string, container: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name, labels: { app: name } },
+  spec: {
+    terminationGracePeriodSeconds: 0,
+    containers: [{ name: 'main', image: busyboxImageName, command: ['sh', '-c', script], ...container }],
+  },
+});
+const policy = (app: string, spec: object) => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: app },
+  spec: { podSelector: { matchLabels: { app } }, ...spec },
+});
+const list = (...items: object[]) => ({ apiVersion: 'v1', kind: 'List', items });
+
+describe.skipIf(reason !== undefined)('NetworkPolicy in a cluster', () => {
+  let cluster: SkiffCluster;
+  let webIP: string;
+  let commands: Record<string, string>;
+
+  const field = (object: string, path: string) => cluster.kubectl(['get', object, '-o', `jsonpath={${path}}`]);
+  /** Waits until exactly these of the `commands` succeed in a pod. */
+  const reaches = (from: string, wanted: readonly string[]) =>
+    eventually(async () => {
+      const jobs = Object.entries(commands).map(
+        ([name, command]) => `(timeout 1 ${command} >/dev/null 2>&1 && echo ${name}) &`,
+      );
+      const output = await cluster.kubectl(['exec', from, '--', 'sh', '-c', `${jobs.join('')} wait`]);
+      expect(output.split('\n').filter(Boolean).sort()).toEqual(wanted.toSorted());
+    });
+  const WEB = ['pod', 'clusterIP', 'nodePort', 'hostPort'];
+
+  beforeAll(async () => {
+    cluster = await SkiffCluster.create('policy');
+    await cluster.up();
+    const web = pod('web', SERVE, {
+      ports: [{ name: 'http', containerPort: 8080, hostPort: 8088 }],
+      readinessProbe: { httpGet: { port: 'http' }, periodSeconds: 1, timeoutSeconds: 5 },
+    });
+    const service = {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 'web' },
+      spec: { type: 'NodePort', selector: { app: 'web' }, ports: [{ port: 80, targetPort: 'http', nodePort: 30080 }] },
+    };
+    // The policy comes first, so the pod becomes ready only if the kubelet's probes pass it.
+    await eventually(() => cluster.apply(list(policy('web', {}), web, pod('client', 'exec sleep 9999'), service)));
+    await cluster.kubectl(['wait', '--for=condition=Ready', 'pod', '--all', '--timeout=120s']);
+    webIP = await field('pod/web', '.status.podIP');
+    const connect = (host: string, port: number) => `nc ${host} ${port} -e true`;
+    commands = {
+      pod: connect(webIP, 8080),
+      clusterIP: connect(await field('service/web', '.spec.clusterIP'), 80),
+      nodePort: connect(NODE_IP, 30080),
+      hostPort: connect(NODE_IP, 8088),
+      api: connect('$KUBERNETES_SERVICE_HOST', 443),
+      kubelet: connect(NODE_IP, 10250),
+      dns: 'nslookup -type=a kubernetes.default.svc.cluster.local.',
+      dnsTcp: connect('10.96.0.10', 53),
+    };
+  });
+  afterAll(() => cluster?.remove());
+
+  it('isolates a pod for ingress on every path, but not from itself or its node', async () => {
+    await reaches('client', ['api', 'kubelet', 'dns', 'dnsTcp']);
+    await reaches('web', Object.keys(commands));
+    expect(await cluster.fetch(`http://${webIP}:8080/`)).toBe('hello\n');
+    const from = [{ podSelector: { matchLabels: { app: 'client' } } }];
+    await cluster.apply(policy('web', { ingress: [{ from, ports: [{ port: 'http' }] }] }));
+    await reaches('client', Object.keys(commands));
+  });
+
+  it('isolates a pod for egress from pods, DNS, the node and the API server', async () => {
+    const allow = (...egress: object[]) => cluster.apply(policy('client', { policyTypes: ['Egress'], egress }));
+    await allow();
+    await reaches('client', []);
+    const kubeDns = {
+      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
+      podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } },
+    };
+    await allow(
+      { to: [kubeDns], ports: [{ protocol: 'UDP', port: 53 }] },
+      { to: [{ ipBlock: { cidr: `${NODE_IP}/32` } }], ports: [{ port: 6443 }] },
+    );
+    await reaches('client', ['dns', 'api']);
+    await allow({ ports: [{ port: 53 }] }, { to: [{ podSelector: {} }], ports: [{ port: 'http' }] });
+    await reaches('client', ['dnsTcp', ...WEB]);
+  });
+
+  it("is in force for a pod's first packet", async () => {
+    const first = pod('first', `timeout 1 nc ${NODE_IP} 6443 -e true && echo open || echo denied; exec sleep 9999`);
+    await cluster.apply(list(policy('first', { policyTypes: ['Egress'] }), first));
+    expect(
+      await eventually(async () => (await cluster.kubectl(['logs', 'first'])) || Promise.reject(new Error('no log'))),
+    ).toMatch(/^denied$/m);
+  });
+
+  it('removes its rules with the cluster', async () => {
+    expect((await cluster.namespace.run('nft', ['list', 'tables'])).stdout).toContain('network-policy');
+    expect((await cluster.skiff('status')).code).toBe(0);
+    await cluster.skiff('down');
+    expect(await cluster.leftovers()).toEqual([]);
+  });
+});
