@@ -176,7 +176,7 @@ it("certs rotate does not delete the user's certificate in pki", async () => {
   const dir = scratchDir();
   ensureCertificates(join(dir, 'pki'), certificateNames);
   writeFiles(dir, ['pki/jane.crt'], readFileSync(join(dir, 'pki/admin.crt'), 'utf8'));
-  await expect(rotateCertificates(dir, ['jane'])).rejects.toThrow('There is no certificate "jane"');
+  await expect(rotateCertificates(dir, ['jane'])).rejects.toThrow('Unknown certificate "jane"');
   expect(existsSync(join(dir, 'pki/jane.crt'))).toBe(true);
 });
 

@@ -113,7 +113,7 @@ describe('parseApiServerFlags', () => {
     [['--feature-gates=A=true'], 'unrecognized feature gate: A'],
     [['--feature-gates=A=x'], 'invalid value of A=x, err: strconv.ParseBool: parsing "x": invalid syntax'],
     [['--runtime-config=api/all'], 'invalid value api/all='],
-    [['--egress-selector-config-file=f'], "--egress-selector-config-file is not there in Skiff's API server for tests"],
+    [['--egress-selector-config-file=f'], "--egress-selector-config-file is not supported by Skiff's test API server"],
   ])('refuses %j as kube-apiserver does', (args, message) => {
     expect(() => parseApiServerFlags(args)).toThrow(expect.objectContaining({ message }));
   });

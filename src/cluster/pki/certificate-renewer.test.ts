@@ -73,7 +73,7 @@ test('a certificate that was taken away is made anew, under its own name alone',
   expect(keeper.current.admin).not.toEqual(first.admin);
   expect({ ...keeper.current, admin: undefined }).toEqual({ ...first, admin: undefined });
   await expect(rotateCertificates(dataDir, ['ca'])).rejects.toThrow('skiff certs rotate --ca');
-  await expect(rotateCertificates(dataDir, ['nobody'])).rejects.toThrow('There is no certificate "nobody"');
+  await expect(rotateCertificates(dataDir, ['nobody'])).rejects.toThrow('Unknown certificate "nobody"');
   expect(readdirSync(dir)).toContain('apiserver.crt');
 });
 
