@@ -1,0 +1,197 @@
+import { isIPv6 } from 'node:net';
+import type { HttpMatch } from '../model/model.ts';
+import { normalizePath, prefixOf } from '../model/paths.ts';
+import { quoteRegex } from '../model/regex.ts';
+import { isNamed, type Socket, tlsOf } from '../model/sockets.ts';
+import { argument, equalTo, wholeRegex, word } from './escape.ts';
+import { respond } from './filters.ts';
+
+/** What the frontends of a socket need besides the socket. */
+export interface FrontendOptions {
+  /** Also listen on IPv6 where a listener has no address. */
+  readonly ipv6: boolean;
+  readonly accessLog: boolean;
+  /** The directory of internal sockets as servers see it, which is after chroot. */
+  readonly jail: string;
+}
+
+export const socketName = (socket: Socket): string => socket.key.replace('/', '_').replaceAll(':', '_');
+export const crtListOf = (socket: Socket): string => `${socketName(socket)}.list`;
+
+/** Values of the paths map that hand a TLS connection to the frontend that terminates it. */
+export const TERMINATE = { HTTP: 'https', TLS: 'tls' } as const;
+
+const section = (header: string, lines: readonly string[]) => `${header}\n${lines.map((line) => `  ${line}\n`).join('')}`;
+
+const DICE = 'set-var(txn.dice) rand(10000),add(10000)';
+const pickBackend = (otherwise: string) =>
+  `use_backend %[var(txn.route),field(2,|),concat(/,txn.dice),map_beg(targets.map,${otherwise})]`;
+
+const logFormat = (fields: string) =>
+  `log-format '{"time":%Ts.%ms,"client":"%ci",${fields},"bytes":%B,"route":"%[var(txn.route),field(2,|),field(1,/,3)]","endpoint":"%si:%sp","termination":"%ts"}'`;
+// Without the query, which may hold credentials.
+const HTTP_LOG = logFormat(
+  '"method":"%[capture.req.method,json(utf8s)]","host":"%[var(txn.host),json(utf8s)]","path":"%[var(txn.path),bytes(0,512),json(utf8s)]","status":%ST,"ms":%Ta',
+);
+const TCP_LOG = logFormat('"port":%fp,"ms":%Tt');
+
+function logLines({ accessLog }: FrontendOptions, format: string): string[] {
+  if (!accessLog) return [];
+  return ['log stdout len 4096 format raw local0', 'option dontlognull', format, `error-log-format '{"time":%Ts.%ms,"client":"%ci","error":"%[fc_err_str]"}'`];
+}
+
+function publicBinds({ address, port }: Socket, { ipv6 }: FrontendOptions): string[] {
+  if (address === undefined) return [`ipv4@:${port}`, ...(ipv6 ? [`ipv6@:${port} v6only`] : [])];
+  // "transparent" allows an address that the node does not have yet.
+  return [`${isIPv6(address) ? 'ipv6' : 'ipv4'}@${address}:${port} transparent`];
+}
+
+const internalBind = (name: string) => `unix@../jail/${name}.sock mode 666`;
+
+/** Sets the variable to the virtual host for the name in txn.NAME: exact, then one-label wildcard, then by suffix. */
+function hostLookup(phase: string, socket: Socket, name: string, variable: string): string[] {
+  const set = `${phase} set-var(txn.${variable})`;
+  const unlessFound = `unless { var(txn.${variable}) -m found }`;
+  return [
+    `${set} var(txn.${name}),concat(|${socket.key}),map_str(hosts.map)`,
+    `${set} var(txn.${name}),field(2,.,0),concat(|?${socket.key}),map_str(hosts.map) ${unlessFound}`,
+    `${set} str(),concat(,txn.${name},|${socket.key}),map_end(wildcards.map) ${unlessFound}`,
+  ];
+}
+
+/** A rule that a path lookup cannot decide. It applies if it comes before the rule that the lookup found. */
+export function conditionLines(vhost: string, rank: number, match: HttpMatch, id: string): string[] {
+  const { path, method, headers = [], query = [] } = match;
+  const compare = (type: string, value: string) => (type === 'Regex' ? `-m reg ${wholeRegex(value)}` : equalTo(value));
+  const pathTest = {
+    Regex: () => compare('Regex', path.value),
+    Exact: () => equalTo(normalizePath(path.value)),
+    Prefix: () => compare('Regex', `${quoteRegex(prefixOf(path.value))}(?:/.*)?`),
+  }[path.type]();
+  const tests = [
+    `var(txn.path) ${pathTest}`,
+    ...(method ? [`method,concat() ${equalTo(method)}`] : []),
+    ...headers.map(({ type, name, value }) => `req.fhdr(${argument(name)}) ${compare(type, value)}`),
+    ...query.map(({ type, name, value }) => `urlp(${argument(name)},&),url_dec(1) ${compare(type, value)}`),
+  ];
+  // Named ACLs, because a line has at most 64 words.
+  const names = tests.map((_, index) => `${id}_${index}`);
+  const applies = `{ var(txn.vhost) -m str ${word(vhost)} } { var(txn.route),field(1,|) -m int gt ${rank} }`;
+  return [
+    ...tests.map((test, index) => `acl ${names[index]} ${test}`),
+    `http-request set-var(txn.route) var(txn.vhost),concat(@${rank}@),map_beg(paths.map) if ${applies} ${names.join(' ')}`,
+  ];
+}
+
+function httpLines(socket: Socket, conditions: readonly string[], options: FrontendOptions): string[] {
+  const secure = socket.kind === 'TLS';
+  const port = socket.listeners.find((listener) => listener.protocol === 'HTTP')?.externalPort ?? socket.port;
+  const misdirected = [
+    'http-request set-var(txn.sni) ssl_fc_sni,lower',
+    ...hostLookup('http-request', socket, 'sni', 'sni_vhost'),
+    'http-request set-var(txn.listener) var(txn.vhost),field(2,|)',
+    `${respond(421)} if { var(txn.listener) -m found } !{ var(txn.sni_vhost),field(2,|),strcmp(txn.listener) eq 0 }`,
+  ];
+  const hostnames = new Set(socket.listeners.filter(isNamed).map(({ hostname }) => hostname));
+  return [
+    'mode http',
+    'timeout client 10m',
+    'timeout http-request 30s',
+    'timeout http-keep-alive 60s',
+    // After a reload, closing idle connections at once would race with requests already sent on them.
+    'option idle-close-on-response',
+    ...logLines(options, HTTP_LOG),
+    ...['percent-to-uppercase', 'percent-decode-unreserved'].map(
+      (step) => `http-request normalize-uri ${step} if { path_sub % }`,
+    ),
+    ...['path-strip-dot', 'path-strip-dotdot full'].map((step) => `http-request normalize-uri ${step} if { path_sub /. }`),
+    'http-request set-var(txn.host) req.fhdr(host),host_only,rtrim(.)',
+    'http-request set-var(txn.path) path',
+    `http-request set-var(txn.path) "path,regsub('(/|%2F)+',/,g)" if { path_sub // %2F }`,
+    `${respond(400)} if { path_sub %2F } { var(txn.path),concat(/) -m sub /../ /./ }`,
+    ...(port === (secure ? 443 : 80) ? [] : [`http-request set-var(txn.port) str(:${port})`]),
+    ...hostLookup('http-request', socket, 'host', 'vhost'),
+    ...(secure && hostnames.size > 1 ? misdirected : []),
+    'http-request del-header forwarded',
+    'http-request set-header x-forwarded-for %[src]',
+    'http-request set-header x-real-ip %[src]',
+    'http-request set-header x-forwarded-host %[req.fhdr(host)]',
+    `http-request set-header x-forwarded-port ${port}`,
+    `http-request set-header x-forwarded-proto ${secure ? 'https' : 'http'}`,
+    `http-request ${DICE}`,
+    'http-request set-var(txn.route) var(txn.vhost),concat(,txn.path,/?),map_beg(paths.map)',
+    ...(conditions.length > 0 ? ['http-request allow if { var(txn.route) -m beg 0| }', ...conditions] : []),
+    pickBackend('unmatched'),
+    'default_backend unmatched',
+  ];
+}
+
+function tcpLines(options: FrontendOptions, routing: readonly string[]): string[] {
+  const start = ['mode tcp', 'timeout client 1h', ...logLines(options, TCP_LOG)];
+  return [...start, `tcp-request content ${DICE}`, ...routing, pickBackend('closed'), 'default_backend closed'];
+}
+
+function byServerName(socket: Socket, fetch: string, key: string): string[] {
+  return [
+    `tcp-request content set-var(txn.host) ${fetch},lower`,
+    ...hostLookup('tcp-request content', socket, 'host', 'vhost'),
+    `tcp-request content set-var(txn.route) var(txn.vhost),concat(${key}),map_beg(paths.map)`,
+  ];
+}
+
+/** The frontends of a socket other than UDP. `caFile` holds the CAs of client certificates. */
+export function renderFrontends(
+  socket: Socket,
+  { conditions, caFile }: { readonly conditions: readonly string[]; readonly caFile?: string },
+  options: FrontendOptions,
+): string {
+  const name = socketName(socket);
+  const frontend = (id: string, binds: readonly string[], suffix: string, lines: readonly string[]) =>
+    section(`frontend ${id} from frontends`, [...binds.map((bind) => `bind ${bind}${suffix}`), ...lines]);
+  const binds = publicBinds(socket, options);
+  if (socket.kind === 'HTTP') return frontend(name, binds, '', httpLines(socket, conditions, options));
+  if (socket.kind === 'TCP') {
+    const route = `tcp-request content set-var(txn.route) str(${socket.key}@),map_beg(paths.map)`;
+    return frontend(name, binds, '', tcpLines(options, [route]));
+  }
+
+  const optional = socket.listeners.some((listener) => tlsOf(listener)?.clientValidation?.optional);
+  const verify = optional ? 'optional ca-ignore-err all crt-ignore-err all' : 'required';
+  const ssl = ` ssl crt-list ${crtListOf(socket)}${caFile ? ` ca-file ${caFile} verify ${verify}` : ''}`;
+  const https = (id: string, on: readonly string[], suffix: string) =>
+    frontend(id, on, `${suffix}${ssl} alpn h2,http/1.1`, httpLines(socket, conditions, options));
+  if (socket.listeners.every(({ protocol }) => protocol === 'HTTP')) return https(name, binds, '');
+
+  // Passthrough needs the server name before the handshake, so termination happens behind a second, internal socket.
+  const sections: string[] = [];
+  const routing = [
+    'tcp-request inspect-delay 10s',
+    'tcp-request content reject unless { req.ssl_hello_type 1 }',
+    ...byServerName(socket, 'req.ssl_sni', '@hello@'),
+  ];
+  for (const protocol of ['HTTP', 'TLS'] as const) {
+    if (!socket.listeners.some((listener) => listener.protocol === protocol && listener.tls)) continue;
+    const id = `${name}_${TERMINATE[protocol]}`;
+    const selected = `if { var(txn.route) -m str ${TERMINATE[protocol]} }`;
+    routing.push(`tcp-request content set-log-level silent ${selected}`, `use_backend to_${id} ${selected}`);
+    const inner = [internalBind(id)];
+    sections.push(
+      section(`backend to_${id} from internal`, ['mode tcp', `server inner unix@${options.jail}/${id}.sock send-proxy-v2`]),
+      protocol === 'HTTP'
+        ? https(id, inner, ' accept-proxy')
+        : frontend(id, inner, ` accept-proxy${ssl}`, tcpLines(options, byServerName(socket, 'ssl_fc_sni', '@stream@'))),
+    );
+  }
+  return frontend(name, binds, '', tcpLines(options, routing)) + sections.join('');
+}
+
+/** Receives the copies that the Lua action `mirror` sends. */
+export const MIRROR_FRONTEND = section('frontend mirror from frontends', [
+  `bind ${internalBind('mirror')}`,
+  'mode http',
+  'timeout client 30s',
+  `http-request ${DICE}`,
+  'http-request set-var-fmt(txn.route) 0|%[req.fhdr(x-skiff-target,-1)]',
+  'http-request del-header x-skiff-target',
+  pickBackend('unmatched'),
+]);

@@ -1,0 +1,177 @@
+import { getOrMake } from '../../../utils/get-or-create.ts';
+import { specificity } from '../model/hostnames.ts';
+import { type HttpRule, type KeyPair, type ObjectRef, type Problem, refKey, type StreamRoute } from '../model/model.ts';
+import { normalizePath, prefixOf } from '../model/paths.ts';
+import { type Host, hostsOf, type Socket, tlsOf } from '../model/sockets.ts';
+import { matchProblem } from '../model/validate.ts';
+import { type CertificatePlan, planCertificates } from './certificates.ts';
+import { digest } from './escape.ts';
+import { conditionLines, crtListOf, type FrontendOptions, renderFrontends, TERMINATE } from './frontends.ts';
+import { addPem } from './profile.ts';
+import { type BackendPlan, httpTarget, streamTarget, type Target } from './targets.ts';
+
+/**
+ * What HAProxy should do, without backend names and endpoints. A request goes through three lookups: its host gives a
+ * virtual host (`hosts`, else `wildcards`), virtual host and path give "RANK|TARGET" (`paths`), and target and a random
+ * number give a backend (`targets`). RANK counts the conditional rules that come first; those are lines of `frontends`.
+ */
+export interface Plan {
+  /** A change to this text needs a reload. */
+  readonly frontends: string;
+  readonly files: readonly (readonly [string, string])[];
+  readonly hosts: ReadonlyMap<string, string>;
+  /** The map's text. The first match wins, so it is only replaced as a whole. */
+  readonly wildcards: string;
+  readonly paths: ReadonlyMap<string, string>;
+  readonly targets: ReadonlyMap<string, BackendPlan>;
+  /** By file name. */
+  readonly certificates: ReadonlyMap<string, CertificatePlan>;
+  /** The ids of everything that is made from tenants' input and that HAProxy could refuse. */
+  readonly fragments: ReadonlySet<string>;
+  readonly problems: readonly Problem[];
+}
+
+export interface PlanOptions extends FrontendOptions {
+  /** Served where no certificate matches. */
+  readonly fallbackPem: string;
+  /** Fragments to leave out. */
+  readonly rejected: ReadonlySet<string>;
+}
+
+interface CompiledRule {
+  readonly target: Target;
+  readonly matchProblem?: string;
+  /** The end of its key in the paths map; absent for a conditional rule. */
+  readonly pathKey?: string;
+  /** Of a conditional rule. */
+  readonly matchId?: string;
+}
+
+const compiledRules = new WeakMap<HttpRule, CompiledRule>();
+const keyPairIds = new WeakMap<KeyPair, string>();
+
+function compileRule(rule: HttpRule): CompiledRule {
+  const { path, method, headers, query } = rule.match;
+  const compiled = { target: httpTarget(rule), matchProblem: matchProblem(rule.match) };
+  if (path.type === 'Regex' || method !== undefined || headers?.length || query?.length) {
+    return { ...compiled, matchId: `m${digest(JSON.stringify(rule.match))}` };
+  }
+  // The frontend looks up the path followed by "/?", so the longest prefix is an exact match or ends at a segment.
+  return { ...compiled, pathKey: path.type === 'Exact' ? `${normalizePath(path.value)}/?` : `${prefixOf(path.value)}/` };
+}
+
+export function planProxy(sockets: readonly Socket[], options: PlanOptions): Plan {
+  const planner = new Planner(options);
+  const frontends = sockets.map((socket) => planner.addSocket(socket)).join('');
+  const { files, hosts, paths, targets, certificates, fragments } = planner;
+  const wildcards = planner.wildcards
+    .sort((a, b) => b.specificity - a.specificity)
+    .map(({ line }) => line)
+    .join('');
+  return { frontends, files, hosts, wildcards, paths, targets, certificates, fragments, problems: [...planner.problems.values()] };
+}
+
+class Planner {
+  readonly files: [string, string][] = [];
+  readonly hosts = new Map<string, string>();
+  readonly wildcards: { readonly specificity: number; readonly line: string }[] = [];
+  readonly paths = new Map<string, string>();
+  readonly targets = new Map<string, BackendPlan>();
+  readonly certificates = new Map<string, CertificatePlan>();
+  readonly fragments = new Set<string>();
+  readonly problems = new Map<string, Problem>();
+  readonly #options: PlanOptions;
+
+  constructor(options: PlanOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the socket's frontends. */
+  addSocket(socket: Socket): string {
+    const conditions: string[] = [];
+    const [first] = socket.listeners;
+    if (first?.protocol === 'TCP' && first.route) this.paths.set(`${socket.key}@`, this.#streamRoute(first.route));
+    const splitsTls = socket.listeners.some(({ protocol }) => protocol === 'TLS');
+    for (const host of hostsOf(socket).values()) {
+      const vhost = this.#addHost(socket, host);
+      const { listener, route } = host;
+      if (listener.protocol === 'HTTP') this.#addRules(vhost, host.rules, conditions);
+      else if (route) this.paths.set(`${vhost}${listener.tls ? '@stream@' : '@hello@'}`, this.#streamRoute(route));
+      if (splitsTls && listener.tls && (route || listener.protocol === 'HTTP')) {
+        this.paths.set(`${vhost}@hello@`, TERMINATE[listener.protocol]);
+      }
+    }
+    const terminating = socket.listeners.find(tlsOf);
+    if (!terminating) return renderFrontends(socket, { conditions }, this.#options);
+
+    const isUsable = (keyPair: KeyPair) =>
+      this.#admit(getOrMake(keyPairIds, keyPair, () => digest(keyPair.pem)), keyPair.source, 'the certificate');
+    for (const plan of planCertificates(socket, crtListOf(socket), this.#options.fallbackPem, isUsable)) {
+      this.certificates.set(plan.file, plan);
+    }
+    const caPem = tlsOf(terminating)?.clientValidation?.caPem;
+    if (caPem !== undefined && !this.#admit(digest(caPem), terminating.owner, 'the CA certificates')) return '';
+    const caFile = caPem === undefined ? undefined : addPem(this.files, caPem);
+    return renderFrontends(socket, { conditions, caFile }, this.#options);
+  }
+
+  /** Returns the virtual host's name. Its second field names the listener, for the check of misdirected requests. */
+  #addHost({ key }: Socket, { hostname, listener }: Host): string {
+    const vhost = `${key}|${listener.hostname ?? '*'}|${hostname ?? '*'}|`;
+    if (hostname === undefined || hostname.startsWith('*.')) {
+      this.wildcards.push({ specificity: specificity(hostname), line: `${hostname?.slice(1) ?? ''}|${key} ${vhost}\n` });
+    } else this.hosts.set(hostname.startsWith('?.') ? `${hostname.slice(2)}|?${key}` : `${hostname}|${key}`, vhost);
+    return vhost;
+  }
+
+  #addRules(vhost: string, rules: readonly HttpRule[], conditions: string[]): void {
+    let rank = 0;
+    for (const rule of rules) {
+      const { target, matchProblem, pathKey, matchId } = getOrMake(compiledRules, rule, compileRule);
+      if (matchProblem) this.#report(rule.source, matchProblem);
+      else if (matchId && this.#admit(matchId, rule.source, 'a match')) {
+        conditions.push(...conditionLines(vhost, rank, rule.match, `c${conditions.length}`));
+        this.paths.set(`${vhost}@${rank++}@`, `0|${this.#httpRoute(rule, target)}`);
+      } else if (pathKey && !this.#isShadowed(vhost, pathKey)) {
+        this.paths.set(vhost + pathKey, `${rank}|${this.#httpRoute(rule, target)}`);
+      }
+    }
+    if (rank > 0 && !this.paths.has(`${vhost}/`)) this.paths.set(`${vhost}/`, `${rank}|`);
+  }
+
+  /** The map finds the longest prefix, so a rule that an earlier one covers must stay out of it. */
+  #isShadowed(vhost: string, pathKey: string): boolean {
+    for (let end = pathKey.indexOf('/'); end >= 0; end = pathKey.indexOf('/', end + 1)) {
+      if (this.paths.has(vhost + pathKey.slice(0, end + 1))) return true;
+    }
+    return this.paths.has(vhost + pathKey);
+  }
+
+  #httpRoute({ source, match }: HttpRule, target: Target): string {
+    return this.#addTarget(source, target, () => httpTarget({ source, match, backends: [] }));
+  }
+
+  #streamRoute(route: StreamRoute): string {
+    const { source } = route;
+    return `0|${this.#addTarget(source, streamTarget(route), () => streamTarget({ source, backends: [] }))}`;
+  }
+
+  #addTarget(source: ObjectRef, wanted: Target, failing: () => Target): string {
+    if (wanted.problem) this.#report(source, wanted.problem);
+    const refused = wanted.entries.filter(([, { profile }]) => !this.#admit(profile.id, source, 'the settings of a rule'));
+    const { name, entries } = refused.length > 0 ? failing() : wanted;
+    for (const [key, backend] of entries) this.targets.set(key, backend);
+    return name;
+  }
+
+  #admit(fragment: string, object: ObjectRef, what: string): boolean {
+    this.fragments.add(fragment);
+    if (!this.#options.rejected.has(fragment)) return true;
+    this.#report(object, `HAProxy refuses ${what}`);
+    return false;
+  }
+
+  #report(object: ObjectRef, message: string): void {
+    this.problems.set(`${refKey(object)} ${message}`, { object, reason: 'Invalid', message });
+  }
+}

@@ -1,0 +1,169 @@
+import { spawn } from 'node:child_process';
+import { chmodSync, closeSync, constants, mkdirSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { systemEnv } from '../../../dataplane/run.ts';
+import type { Clock } from '../../../utils/clock.ts';
+import { findProgram } from '../../../utils/find-program.ts';
+import { CONFIG_FILE, type ProcessSettings } from './config.ts';
+import { configDirOf, proxyProcesses, signalProxy } from './processes.ts';
+import { ask } from './runtime-api.ts';
+
+const START_TIMEOUT_MS = 60_000;
+const MAX_THREADS = 8;
+/** Old processes stay until their connections end. Beyond this many, the oldest is stopped. */
+const MAX_OLD_PROCESSES = 64;
+/** In blocks of 512 bytes. Bounds the access log while no agent rotates it. */
+const MAX_FILE_BLOCKS = 128 << 11;
+const LAUNCHER = `trap '' XFSZ; ulimit -f ${MAX_FILE_BLOCKS}; exec "$@"`;
+const NOBODY = { uid: 65534, gid: 65534 };
+const LOG_FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW;
+
+export interface ProcessOptions {
+  /** Holds sockets and the configuration; only its owner may enter it. Its path must be short. */
+  readonly dir: string;
+  readonly accessLogFile: string;
+  readonly clock: Clock;
+  /** The current process has ended unasked. */
+  onExit(): void;
+}
+
+function unprivilegedUser(): ProcessSettings['user'] {
+  if (process.getuid?.() !== 0) return undefined;
+  const [, uid, gid] = /^haproxy:[^:]*:([1-9]\d*):(\d+):/m.exec(readFileSync('/etc/passwd', 'utf8')) ?? [];
+  return uid && gid ? { uid: Number(uid), gid: Number(gid) } : NOBODY;
+}
+
+function writeFiles(dir: string, files: ReadonlyMap<string, string>): void {
+  rmSync(dir, { recursive: true, force: true });
+  mkdirSync(dir, { mode: 0o700 });
+  for (const [name, text] of files) writeFileSync(join(dir, name), text, { mode: 0o600 });
+}
+
+function program(): string {
+  const path = findProgram('haproxy');
+  if (!path) throw new Error('HAProxy is not installed on the node; install the package "haproxy"');
+  return path;
+}
+
+/**
+ * Starts and replaces HAProxy. There is no master process, which would stay root: each process takes the listening sockets
+ * from the previous one, drops its privileges, and outlives the agent.
+ */
+export class HaproxyProcess {
+  readonly settings: ProcessSettings;
+  readonly #options: ProcessOptions;
+  /** Oldest first; the last is the current one if `#current` is set. */
+  #pids: number[];
+  #current: { readonly pid: number | undefined; readonly socket: string } | undefined;
+
+  constructor(options: ProcessOptions) {
+    this.#options = options;
+    mkdirSync(options.dir, { recursive: true, mode: 0o700 });
+    mkdirSync(join(options.dir, 'jail'), { recursive: true });
+    chmodSync(join(options.dir, 'jail'), 0o711);
+    const user = unprivilegedUser();
+    this.settings = { user, threads: Math.min(availableParallelism(), MAX_THREADS), jail: user ? '' : '../jail' };
+    this.#pids = proxyProcesses(options.dir);
+  }
+
+  /** The admin socket of the process that this object started, while it runs. */
+  get socket(): string | undefined {
+    return this.#current?.socket;
+  }
+
+  /** Whether HAProxy accepts the files. */
+  check(files: ReadonlyMap<string, string>): Promise<boolean> {
+    const cwd = join(this.#options.dir, 'check');
+    writeFiles(cwd, files);
+    const env = { ...systemEnv(), ADMIN_SOCKET: 'unused.sock' };
+    const child = spawn(program(), ['-c', '-f', CONFIG_FILE], { cwd, env, stdio: 'ignore', timeout: START_TIMEOUT_MS });
+    return new Promise<boolean>((resolve, reject) => {
+      child.on('error', reject).on('exit', (code) => resolve(code === 0));
+    }).finally(() => rmSync(cwd, { recursive: true, force: true }));
+  }
+
+  /** The newest admin socket that answers. After a restart of the agent it belongs to a process of the previous one. */
+  async findRunning(): Promise<string | undefined> {
+    for (const generation of this.#generations()) {
+      const socket = this.#socketOf(generation);
+      if (await this.#answers(socket)) return socket;
+    }
+    return undefined;
+  }
+
+  /** Starts a process, and lets the others finish their connections once it serves. If it fails, they are not touched. */
+  async replace(files: ReadonlyMap<string, string>): Promise<void> {
+    const { dir, accessLogFile, clock } = this.#options;
+    const [path, cwd, previous, older] = [program(), configDirOf(dir), await this.findRunning(), this.#generations()];
+    const generation = (older[0] ?? 0) + 1;
+    const socket = this.#socketOf(generation);
+    writeFiles(cwd, files);
+    const errorLog = join(cwd, 'haproxy.log');
+    const output = [accessLogFile, errorLog].map((file) => openSync(file, LOG_FLAGS, 0o600));
+    // Not -sf: with it, a process that cannot bind one port pauses all listeners of the old one.
+    const args = [path, '-db', '-f', join(cwd, CONFIG_FILE), ...(previous ? ['-x', previous] : [])];
+    const env = { ...systemEnv(), ADMIN_SOCKET: `../admin-${generation}.sock` };
+    const child = spawn('sh', ['-c', LAUNCHER, 'sh', ...args], { cwd, env, detached: true, stdio: ['ignore', ...output] });
+    for (const fd of output) closeSync(fd);
+    child.unref();
+    let ended = false;
+    const onEnd = () => {
+      ended = true;
+      if (this.#current?.pid !== child.pid) return;
+      this.#current = undefined;
+      this.#options.onExit();
+    };
+    child.on('error', onEnd).on('exit', onEnd);
+    const deadline = clock.now() + START_TIMEOUT_MS;
+    while (!(await this.#answers(socket)) || ended) {
+      if (ended || clock.now() > deadline) {
+        child.kill('SIGKILL');
+        throw new Error(`HAProxy did not start: ${startFailure(errorLog)}`);
+      }
+      await clock.sleep(5);
+    }
+    this.#drain();
+    this.#current = { pid: child.pid, socket };
+    if (child.pid !== undefined) this.#pids.push(child.pid);
+    for (const old of older) rmSync(this.#socketOf(old), { force: true });
+  }
+
+  /** Closes the ports. Connections in progress continue. */
+  retire(): void {
+    this.#drain();
+    this.#current = undefined;
+    for (const old of this.#generations()) rmSync(this.#socketOf(old), { force: true });
+    rmSync(configDirOf(this.#options.dir), { recursive: true, force: true });
+  }
+
+  #drain(): void {
+    const { dir } = this.#options;
+    this.#pids = this.#pids.filter((pid) => signalProxy(dir, pid, 'SIGUSR1'));
+    for (const pid of this.#pids.splice(0, this.#pids.length - MAX_OLD_PROCESSES)) signalProxy(dir, pid, 'SIGTERM');
+  }
+
+  #answers(socket: string): Promise<boolean> {
+    return ask(socket, 'show info').then(
+      (info) => info.includes('Stopping: 0'),
+      () => false,
+    );
+  }
+
+  #socketOf(generation: number): string {
+    return join(this.#options.dir, `admin-${generation}.sock`);
+  }
+
+  /** Newest first. */
+  #generations(): number[] {
+    const numbers = readdirSync(this.#options.dir).flatMap((name) => /^admin-(\d+)\.sock$/.exec(name)?.[1] ?? []);
+    return numbers.map(Number).sort((a, b) => b - a);
+  }
+}
+
+/** Alerts about a line of the configuration are left out, because they may quote a password hash. */
+function startFailure(errorLog: string): string {
+  const alerts = readFileSync(errorLog, 'utf8').match(/(?<=^\[ALERT\][^:]*: ).*/gm) ?? [];
+  const general = alerts.find((alert) => !alert.startsWith('config'));
+  return general?.slice(0, 300) ?? `see ${errorLog}`;
+}

@@ -1,0 +1,110 @@
+import type { Backend, BackendTls, CookieAffinity, Filter, HttpRule } from '../model/model.ts';
+import { MAX_TIMEOUT_MS } from '../model/validate.ts';
+import { digest, word } from './escape.ts';
+import { type FilterContext, renderFilter, respond } from './filters.ts';
+
+/**
+ * Everything about an HAProxy backend except its name and servers. HAProxy cannot add backends at run time, so each profile
+ * gets spare ones, which a new route takes without a reload.
+ */
+export interface Profile {
+  readonly id: string;
+  /** The lines of a `defaults` section. */
+  readonly text: string;
+  readonly serverOptions: string;
+  readonly hasCookie: boolean;
+  readonly sections: readonly string[];
+  /** Contents by relative path. */
+  readonly files: readonly (readonly [string, string])[];
+}
+
+const DEFAULT_CONNECT_MS = 2000;
+const DEFAULT_BACKEND_MS = 60_000;
+/** Idle time after which a WebSocket or TCP connection is closed. */
+const TUNNEL_MS = 3_600_000;
+
+type Action = Pick<HttpRule, 'filters' | 'timeouts' | 'retry' | 'affinity'>;
+
+export function httpProfile(action: Action, backend: Backend, context: Omit<FilterContext, 'addSection'>): Profile {
+  const sections: string[] = [];
+  const filters: Filter[] = [...(action.filters ?? []), ...(backend.filters ?? [])];
+  const addSection = (text: string) => void sections.push(text);
+  const lines = [
+    'mode http',
+    ...connectionLines(action),
+    ...(action.affinity ? cookieLines(action.affinity) : []),
+    ...filters.flatMap((filter, index) => renderFilter(filter, `f${index}`, { ...context, addSection })),
+    ...(backend.service ? [] : [respond(500)]),
+  ];
+  const h2 = backend.tls ? ['alpn h2 proto h2'] : ['proto h2'];
+  return toProfile(lines, sections, backend.tls, backend.protocol === 'h2' ? h2 : []);
+}
+
+export function tcpProfile(backend: Backend): Profile {
+  const lines = ['mode tcp', `timeout connect ${DEFAULT_CONNECT_MS}`, `timeout server ${TUNNEL_MS}`, `timeout tunnel ${TUNNEL_MS}`];
+  return toProfile([...lines, 'retries 3'], [], backend.tls, []);
+}
+
+function toProfile(lines: string[], sections: string[], tls: BackendTls | undefined, options: string[]): Profile {
+  const files: [string, string][] = [];
+  const serverOptions = [...(tls ? tlsOptions(tls, files) : []), ...options].join(' ');
+  const text = [...lines, 'balance roundrobin', 'option redispatch 1'].map((line) => `  ${line}\n`).join('');
+  const hasCookie = lines.some((line) => line.startsWith('cookie '));
+  return { id: `p${digest(text + serverOptions)}`, text, serverOptions, hasCookie, sections, files };
+}
+
+function connectionLines({ timeouts = {}, retry }: Action): string[] {
+  const limit = (ms: number | undefined) => (ms === 0 ? MAX_TIMEOUT_MS : ms);
+  const [request, backend] = [limit(timeouts.request), limit(timeouts.backend)];
+  const server = Math.min(backend ?? request ?? DEFAULT_BACKEND_MS, request ?? MAX_TIMEOUT_MS);
+  const lines = [
+    `timeout connect ${limit(timeouts.connect) ?? DEFAULT_CONNECT_MS}`,
+    `timeout server ${server}`,
+    `timeout tunnel ${Math.max(server, TUNNEL_MS)}`,
+    `retries ${retry?.attempts ?? 3}`,
+  ];
+  if (!retry) {
+    // A pod that shuts down closes idle connections, and a request may already be on its way.
+    const idempotent = '{ method GET HEAD OPTIONS PUT DELETE }';
+    return [...lines, 'retry-on conn-failure empty-response', `http-request disable-l7-retry unless ${idempotent}`];
+  }
+  lines.push(['retry-on conn-failure empty-response response-timeout', ...new Set(retry.codes)].join(' '));
+  if (!timeouts.request) return lines;
+  const late = `{ date(0,ms),sub(txn.start) gt ${timeouts.request} }`;
+  return [...lines, 'http-request set-var(txn.start) date(0,ms)', `${respond(504, 'http-response')} if ${late}`];
+}
+
+function cookieLines({ name, path, maxAgeSeconds, sameSite, secure }: CookieAffinity): string[] {
+  const attributes = [
+    path && `Path=${path}`,
+    maxAgeSeconds !== undefined && `Max-Age=${maxAgeSeconds}`,
+    sameSite && `SameSite=${sameSite}`,
+    secure && 'Secure',
+  ].flatMap((attribute) => (attribute ? [` attr ${word(attribute)}`] : []));
+  // The value is a hash of the endpoint's address, so it holds on every node and across reloads.
+  return [`cookie ${word(name)} insert indirect nocache httponly dynamic${attributes.join('')}`, 'dynamic-cookie-key skiff'];
+}
+
+/** Adds a PEM file that is named after its contents, and returns its path. */
+export function addPem(files: { push(file: [string, string]): unknown }, pem: string): string {
+  const path = `${digest(pem)}.pem`;
+  files.push([path, pem]);
+  return path;
+}
+
+function tlsOptions({ trust, serverName, verifyName, clientKeyPair }: BackendTls, files: [string, string][]): string[] {
+  const caFile = trust === 'system' ? '@system-ca' : trust && addPem(files, trust.caPem);
+  return [
+    caFile ? `ssl verify required ca-file ${caFile}` : 'ssl verify none',
+    ...(serverName ? [`sni str(${serverName})`] : []),
+    ...(verifyName ? [`verifyhost ${verifyName}`] : []),
+    ...(clientKeyPair ? [`crt ${addPem(files, clientKeyPair.pem)}`] : []),
+  ];
+}
+
+/** What a plain route to a Service uses. It is always present, so that the first such route needs no reload. */
+export const PLAIN_PROFILE = httpProfile(
+  {},
+  { service: { namespace: '', name: '', port: 0 } },
+  { path: { type: 'Prefix', value: '/' }, mirrorTarget: () => '' },
+);

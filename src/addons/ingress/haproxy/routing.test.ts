@@ -1,0 +1,347 @@
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import * as http2 from 'node:http2';
+import { createServer } from 'node:net';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { freePort, keyPairOf, listen, send, startEchoBackend, startTestProxy } from '../../../../test/support/haproxy.ts';
+import { testAuthority } from '../../../../test/support/x509-testing.ts';
+import { proxyProcesses } from './processes.ts';
+
+const authority = testAuthority('ca');
+const issue = (name, dns = [name]) => authority.issue({ commonName: name, names: { dns } });
+const owner = { kind: 'Gateway', namespace: 'default', name: 'gateway' };
+const source = { kind: 'HTTPRoute', namespace: 'default', name: 'route' };
+const to = (name, more = {}) => ({ service: { namespace: 'default', name, port: 80 }, ...more });
+const rule = (value, backend, more = {}) => ({ source, match: { path: { type: 'Prefix', value } }, backends: [to(backend)], ...more });
+
+const proxy = startTestProxy();
+const backends = {};
+const endpoints = ({ name }) => name.split('+').flatMap((one) => backends[one]?.endpoint ?? []);
+let port: number;
+let failures = 0;
+
+const listener = (more) => ({ owner, name: 'http', protocol: 'HTTP', address: '127.0.0.1', port, virtualHosts: [], ...more });
+async function apply(...listeners) {
+  expect((await proxy.apply(listeners, endpoints)).problems).toEqual([]);
+}
+const serve = (...rules) => apply(listener({ virtualHosts: [{ rules }] }));
+const outcome = ({ status, headers }) => headers['x-backend'] ?? status;
+const reach = async (path, options = {}) => outcome(await send(port, path, options));
+const seen = async (path, options = {}) => JSON.parse((await send(port, path, options)).body);
+
+beforeAll(async () => {
+  port = await freePort();
+  for (const name of ['a', 'b', 'c']) backends[name] = await startEchoBackend(name);
+  backends.tls = await startEchoBackend('tls', issue('backend.example'));
+  backends.mutual = await startEchoBackend('mutual', { ...issue('backend.example'), ca: authority.cert, requestCert: true });
+  backends.slow = await startEchoBackend('slow', { handle: () => true });
+  backends.flaky = await startEchoBackend('flaky', {
+    handle: (_, response) => failures-- > 0 && Boolean(response.writeHead(503).end()),
+  });
+});
+
+afterAll(() => {
+  proxy.stop();
+  for (const backend of Object.values(backends)) backend.stop();
+});
+
+describe('matching', () => {
+  test('the most specific hostname wins', async () => {
+    const hosts = { 'x.example': 'a', '?.example': 'b', '*.example': 'c', '*.deep.example': 'a' };
+    const virtualHosts = Object.entries(hosts).map(([hostname, name]) => ({ hostname, rules: [rule('/', name)] }));
+    await apply(listener({ virtualHosts }));
+    const names = ['X.Example.:80', 'y.example', 'z.y.example', 'z.deep.example', 'example', 'xexample'];
+    const results = await Promise.all(names.map((host) => reach('/', { headers: { host } })));
+    expect(results).toEqual(['a', 'b', 'c', 'a', 404, 404]);
+  });
+
+  test('a listener with a more specific hostname isolates it', async () => {
+    await apply(
+      listener({ virtualHosts: [{ rules: [rule('/', 'a')] }, { hostname: 'x.example', rules: [rule('/', 'b')] }] }),
+      listener({ name: 'wildcard', hostname: '*.example' }),
+    );
+    expect(await reach('/', { headers: { host: 'x.example' } })).toBe(404);
+    expect(await reach('/', { headers: { host: 'other' } })).toBe('a');
+  });
+
+  test('other spellings of a path meet the same rule', async () => {
+    await serve(rule('/admin', 'a', { filters: [{ type: 'AllowSources', cidrs: ['192.0.2.0/24'] }] }), rule('/', 'b'));
+    for (const path of ['/admin', '//admin', '/%61dmin', '/x/../admin', '/./admin', '/x/%2e%2E/admin', '/admin%2fx']) {
+      expect(await reach(path), path).toBe(403);
+    }
+    expect(await reach('/x%2F..%2Fadmin')).toBe(400);
+    expect((await seen('/administrator//a%2Fb?q=%2e')).url).toBe('/administrator//a%2Fb?q=%2e');
+  });
+
+  test('weights divide requests; an invalid backend answers 500, and one without endpoints 503', async () => {
+    const weighted = [to('a', { weight: 70 }), { weight: 30 }, to('b', { weight: 0 })];
+    await serve(rule('/split', '', { backends: weighted }), rule('/empty', 'none'), rule('/', '', { backends: [] }));
+    const results = await Promise.all(Array.from({ length: 300 }, () => reach('/split')));
+    expect(new Set(results)).toEqual(new Set(['a', 500]));
+    expect(Math.abs(results.filter((name) => name === 'a').length - 210)).toBeLessThan(48);
+    expect([await reach('/empty'), await reach('/')]).toEqual([503, 500]);
+  });
+});
+
+describe('filters', () => {
+  const filtered = (path, ...filters) => rule(path, 'a', { filters });
+
+  test('headers, and the client address', async () => {
+    const changes = { set: [{ name: 'x-set', value: '100% "new"' }], add: [{ name: 'x-add', value: '2' }], remove: ['x-gone'] };
+    await serve(filtered('/', { type: 'RequestHeaders', ...changes }, { type: 'ResponseHeaders', ...changes }));
+    const headers = { host: 'web:81', 'x-set': 'old', 'x-add': '1', 'x-gone': '1', 'x-forwarded-for': '192.0.2.1' };
+    const reply = await send(port, '/', { headers });
+    expect(JSON.parse(reply.body).headers).toEqual({
+      host: 'web:81',
+      'x-set': '100% "new"',
+      'x-add': '1, 2',
+      'x-forwarded-for': '127.0.0.1',
+      'x-real-ip': '127.0.0.1',
+      'x-forwarded-host': 'web:81',
+      'x-forwarded-port': String(port),
+      'x-forwarded-proto': 'http',
+    });
+    expect(reply.headers).toMatchObject({ 'x-set': '100% "new"', 'x-add': '2' });
+  });
+
+  test('rewrites and redirects', async () => {
+    await serve(
+      filtered('/strip', { type: 'Rewrite', path: { type: 'Prefix', value: '/' } }),
+      filtered('/old/', { type: 'Rewrite', hostname: 'inner', path: { type: 'Prefix', value: '/new' } }),
+      filtered('/full', { type: 'Rewrite', path: { type: 'Full', value: '/a b' } }),
+      filtered('/re', { type: 'Rewrite', path: { type: 'Regex', pattern: '/re/(.*)/(.*)', value: '/$2?id=$1' } }),
+      filtered('/same', { type: 'Redirect', status: 302, hostname: 'example.org' }),
+      filtered('/https', { type: 'Redirect', status: 308, scheme: 'https', path: { type: 'Prefix', value: '/s' } }),
+      filtered('/port', { type: 'Redirect', status: 303, port: 80 }),
+      filtered('/url', { type: 'RedirectToUrl', status: 301, url: 'https://example.org/%20?a#b' }),
+    );
+    const paths = ['/strip', '/strip/x?q', '/old', '//old/x', '/full/x?q', '/re/1/2?q'];
+    const urls = await Promise.all(paths.map(async (path) => (await seen(path)).url));
+    expect(urls).toEqual(['/', '/x?q', '/new', '/new/x', '/a%20b?q', '/2?id=1&q']);
+    expect((await seen('/old')).headers.host).toBe('inner');
+    const redirects = await Promise.all(['/same?q', '/https/x', '/port', '/url'].map((path) => send(port, path)));
+    expect(redirects.map(({ status, headers }) => `${status} ${headers.location}`)).toEqual([
+      `302 http://example.org:${port}/same?q`,
+      '308 https://127.0.0.1/s/x',
+      '303 http://127.0.0.1/port',
+      '301 https://example.org/%20?a#b',
+    ]);
+  });
+
+  test('CORS', async () => {
+    const cors = { origins: ['https://*.example'], methods: ['GET', 'PUT'], headers: ['*'], credentials: true, maxAgeSeconds: 5 };
+    await serve(filtered('/', { type: 'Cors', ...cors }));
+    const asks = { 'access-control-request-method': 'PUT', 'access-control-request-headers': 'x-a, x-b' };
+    const preflight = (origin) => send(port, '/', { method: 'OPTIONS', headers: { origin, ...asks } });
+    expect(await preflight('https://a.b.example')).toMatchObject({
+      status: 204,
+      headers: {
+        'access-control-allow-origin': 'https://a.b.example',
+        'access-control-allow-methods': 'GET, PUT',
+        'access-control-allow-headers': 'x-a, x-b',
+        'access-control-allow-credentials': 'true',
+        'access-control-max-age': '5',
+      },
+    });
+    expect((await preflight('https://aexample')).headers).not.toHaveProperty('access-control-allow-origin');
+    const simple = await send(port, '/', { headers: { origin: 'https://a.example' } });
+    expect(simple.headers).toMatchObject({ 'x-backend': 'a', 'access-control-allow-origin': 'https://a.example' });
+  });
+
+  test("basic authentication accepts each of htpasswd's formats", async () => {
+    const hashes = {
+      apr1: '$apr1$mk9tMxNk$vpBiSnEd7i6VlVeQD9KxN0',
+      sha: '{SHA}s//tzpIKbfFmkqwCGpDVJM1er6o=',
+      crypt: '$6$4ROrmpw.1/X3vM0g$4wcR..kLi5YYzwEV9/0.C8V4bdRU8QioK7bRKyoVXTYcE6az84JoAddq8FLiehOhmLBmIsKxXTbVIqfdFt0Ns1',
+    };
+    const users = Object.entries(hashes).map(([name, hash]) => ({ name, hash }));
+    await serve(filtered('/', { type: 'BasicAuth', realm: 'The "site"', users }));
+    for (const name of Object.keys(hashes)) {
+      expect(await reach('/', { auth: `${name}:a secret of more than 16 bytes` }), name).toBe('a');
+      expect(await reach('/', { auth: `${name}:wrong` }), name).toBe(401);
+    }
+    expect((await send(port, '/')).headers['www-authenticate']).toBe('Basic realm="The \\"site\\""');
+  });
+
+  test('the body limit holds for declared and for chunked bodies', async () => {
+    await serve(filtered('/', { type: 'BodyLimit', bytes: 100_000 }));
+    const post = (size, headers = {}) => reach('/', { method: 'POST', body: 'x'.repeat(size), headers }).catch(() => 'reset');
+    const chunked = { 'transfer-encoding': 'chunked' };
+    expect([await post(100_000), await post(100_000, chunked)]).toEqual(['a', 'a']);
+    expect(await post(100_001)).toBe(413);
+  });
+
+  test('mirrors receive a copy', async () => {
+    const mirror = (name, fraction) => ({ type: 'Mirror', backend: to(name), fraction });
+    await serve(filtered('/mirror', mirror('b', 1), mirror('c', 0), mirror('none', 1)));
+    expect(await seen('/mirror?q', { method: 'POST', body: 'data' })).toMatchObject({ body: 'data' });
+    await vi.waitFor(() => expect(backends.b.requests.at(-1)).toMatchObject({ method: 'POST', url: '/mirror?q', body: 'data' }));
+    expect(backends.c.requests.map(({ url }) => url)).not.toContain('/mirror?q');
+  });
+});
+
+describe('backends', () => {
+  test('timeouts and retries', async () => {
+    await serve(rule('/slow', 'slow', { timeouts: { backend: 50 } }), rule('/', 'flaky', { retry: { attempts: 2, codes: [503] } }));
+    expect(await reach('/slow')).toBe(504);
+    failures = 2;
+    expect((await send(port, '/')).status).toBe(200);
+    failures = 3;
+    expect((await send(port, '/')).status).toBe(503);
+  });
+
+  test('a cookie keeps a client on an endpoint, also on one added at run time', async () => {
+    const listeners = [listener({ virtualHosts: [{ rules: [rule('/', 'x', { affinity: { name: 'route', maxAgeSeconds: 60 } })] }] })];
+    await proxy.apply(listeners, () => [backends.a.endpoint]);
+    await proxy.apply(listeners, () => [backends.b.endpoint, backends.c.endpoint]);
+    const { headers } = await send(port, '/');
+    expect(headers['set-cookie']).toEqual([expect.stringMatching(/^route=\w+; path=\/; HttpOnly; Max-Age=60$/)]);
+    const cookie = headers['set-cookie'][0].split(';')[0];
+    for (let i = 0; i < 4; i++) expect(await reach('/', { headers: { cookie } })).toBe(headers['x-backend']);
+  });
+
+  test('TLS to a backend verifies its CA and name, and presents a client certificate', async () => {
+    const trust = { caPem: authority.cert };
+    const secure = (path, name, tls) => rule(path, '', { backends: [to(name, { tls })], retry: { attempts: 0 } });
+    await serve(
+      secure('/good', 'tls', { trust, serverName: 'backend.example' }),
+      secure('/name', 'tls', { trust, serverName: 'other.example' }),
+      secure('/san', 'tls', { trust, verifyName: 'other.example' }),
+      secure('/ca', 'tls', { trust: { caPem: testAuthority('other').cert }, serverName: 'backend.example' }),
+      secure('/mutual', 'mutual', { clientKeyPair: keyPairOf('client', issue('client')) }),
+    );
+    const results = await Promise.all(['/good', '/name', '/san', '/ca', '/mutual'].map((path) => reach(path)));
+    expect(results).toEqual(['tls', 503, 503, 503, 'mutual']);
+  });
+
+  test('HTTP/2 streams in both directions and keeps trailers, as gRPC needs', async () => {
+    const server = http2.createServer((request, response) => {
+      response.addTrailers({ 'grpc-status': '0' });
+      request.pipe(response);
+    });
+    backends.h2 = { endpoint: { address: '127.0.0.1', port: await listen(server) }, stop: () => server.close() };
+    await serve(rule('/', '', { backends: [to('h2', { protocol: 'h2' })] }));
+    const session = http2.connect(`http://127.0.0.1:${port}`);
+    const stream = session.request({ ':method': 'POST', ':path': '/Service/Method' }).setEncoding('utf8');
+    stream.write('ping');
+    expect(await once(stream, 'data')).toEqual(['ping']);
+    expect((await once(stream.end(), 'trailers'))[0]['grpc-status']).toBe('0');
+    session.close();
+  });
+});
+
+describe('TLS and TCP', () => {
+  const certificate = (name, dns) => ({ keyPair: keyPairOf(name, issue(name, dns)) });
+  const https = (name, hostname, backend, tls = {}) =>
+    listener({ name, hostname, virtualHosts: [{ rules: [rule('/', backend)] }], tls: { certificates: [certificate(name, [hostname ?? name])], ...tls } });
+  const visit = async (servername, host = servername, options = {}) => {
+    const reply = await send(port, '/', { servername, headers: { host }, ...options });
+    return `${reply.certificate} ${outcome(reply)}`;
+  };
+
+  test('the server name selects the certificate, and a misdirected request gets 421', async () => {
+    await apply(https('exact', 'x.example', 'a'), https('wildcard', '*.example', 'b'), https('any', undefined, 'c'));
+    expect(await visit('x.example')).toBe('exact a');
+    expect(await visit('y.example', 'z.example')).toBe('wildcard b');
+    expect(await visit('y.example', 'x.example')).toBe('wildcard 421');
+    expect(await visit('', 'other')).toBe('any c');
+  });
+
+  test('client certificates are required or optional', async () => {
+    const stranger = testAuthority('other').issue({ commonName: 'stranger' });
+    await apply(https('any', undefined, 'a', { clientValidation: { caPem: authority.cert } }));
+    expect(await visit('x', 'x', issue('client'))).toBe('any a');
+    await expect(visit('x', 'x', stranger)).rejects.toThrow();
+    await expect(visit('x')).rejects.toThrow();
+    await apply(https('any', undefined, 'a', { clientValidation: { caPem: authority.cert, optional: true } }));
+    expect([await visit('x'), await visit('x', 'x', stranger)]).toEqual(['any a', 'any a']);
+  });
+
+  test('passthrough, termination and HTTPS share a port', async () => {
+    const stream = (name, backend, tls) =>
+      listener({ name, protocol: 'TLS', hostname: name, tls, routes: [{ source, backends: [to(backend)] }] });
+    await apply(stream('pass', 'tls'), stream('end', 'b', { certificates: [certificate('end')] }), https('web', 'web', 'a'));
+    expect([await visit('pass'), await visit('end'), await visit('web')]).toEqual(['backend.example tls', 'end b', 'web a']);
+    expect(backends.a.requests.at(-1).headers).toMatchObject({ 'x-forwarded-for': '127.0.0.1', 'x-forwarded-proto': 'https' });
+    await expect(visit('unknown')).rejects.toThrow();
+  });
+
+  test('TCP', async () => {
+    await apply(listener({ protocol: 'TCP', route: { source, backends: [to('c')] } }));
+    expect(await reach('/')).toBe('c');
+    await apply(listener({ protocol: 'TCP', route: { source, backends: [{}] } }));
+    await expect(reach('/')).rejects.toThrow();
+  });
+});
+
+describe('operation', () => {
+  test('routes, weights, endpoints and certificates change without a reload', async () => {
+    const site = (certificates, virtualHosts) => listener({ tls: { certificates }, virtualHosts });
+    const named = (name, commonName) => ({ keyPair: keyPairOf(name, issue(commonName)), hostnames: [name] });
+    const visit = (host, path = '/') => send(port, path, { servername: host, headers: { host } }).then((reply) => `${reply.certificate} ${outcome(reply)}`);
+    await apply(site([], []));
+    const { starts } = proxy.haproxy;
+    await apply(site([named('x', 'first')], [{ hostname: 'x', rules: [rule('/a;b', 'a')] }, { hostname: '*.y', rules: [rule('/', 'b')] }]));
+    expect([await visit('x', '/a;b'), await visit('a.y')]).toEqual(['first a', 'Skiff ingress default certificate b']);
+    await apply(site([named('x', 'second')], [{ hostname: 'x', rules: [rule('/a;b', '', { backends: [to('a', { weight: 0 }), to('c')] })] }]));
+    expect([await visit('x', '/a;b'), await visit('a.y')]).toEqual(['second c', 'Skiff ingress default certificate 404']);
+    await apply(site([certificate('default')], [{ hostname: 'x', rules: [] }]));
+    expect(await visit('x', '/a;b')).toBe('default 404');
+    expect(proxy.haproxy.starts).toBe(starts);
+    function certificate(name) {
+      return { keyPair: keyPairOf(name, issue(name)) };
+    }
+  });
+
+  test('a port that another program holds is reported and affects no other', async () => {
+    const other = createServer();
+    const taken = listener({ name: 'taken', port: await listen(other) });
+    const { problems } = await proxy.apply([taken, listener({ virtualHosts: [{ rules: [rule('/', 'a')] }] })], endpoints);
+    other.close();
+    const message = `port ${taken.port} is in use by another program`;
+    expect(problems).toEqual([{ object: owner, listener: 'taken', reason: 'PortUnavailable', message }]);
+    expect(await reach('/')).toBe('a');
+  });
+
+  test('what only HAProxy refuses is isolated', async () => {
+    const broken = { ...source, name: 'broken' };
+    const keyPair = { source: { ...broken, kind: 'Secret' }, pem: 'not a certificate', dnsNames: ['x'] };
+    const rules = [
+      // RE2 takes this for a group name; PCRE2 does not.
+      { ...rule('/', 'b'), source: broken, match: { path: { type: 'Regex', value: '/(?P<1st>x)' } } },
+      rule('/ca', '', { source: broken, backends: [to('tls', { tls: { trust: { caPem: 'not a certificate' } } })] }),
+      rule('/', 'a'),
+    ];
+    const { problems } = await proxy.apply([listener({ tls: { certificates: [{ keyPair }] }, virtualHosts: [{ rules }] })], endpoints);
+    expect(problems.map(({ object, message }) => `${object.kind} ${object.name}: ${message}`)).toEqual([
+      'HTTPRoute broken: HAProxy refuses a match',
+      'HTTPRoute broken: HAProxy refuses the settings of a rule',
+      'Secret broken: HAProxy refuses the certificate',
+    ]);
+    expect([await reach('/x', { servername: 'x' }), await reach('/ca', { servername: 'x' })]).toEqual(['a', 500]);
+  });
+
+  test('requests are logged without their query, and counted per route', async () => {
+    await serve(rule('/', 'a', { source: { ...source, name: 'counted' } }));
+    await reach('/"page"?token=secret', { headers: { host: 'web' } });
+    await vi.waitFor(() => {
+      const line = readFileSync(proxy.accessLogFile, 'utf8').split('\n').find((one) => one.includes('counted'));
+      const endpoint = `127.0.0.1:${backends.a.endpoint.port}`;
+      const entry = { client: '127.0.0.1', method: 'GET', host: 'web', path: '/"page"', status: 200, endpoint };
+      expect(JSON.parse(line)).toMatchObject({ ...entry, route: 'HTTPRoute/default/counted' });
+    });
+    const labels = 'kind="HTTPRoute",namespace="default",name="counted",service="default/a"';
+    const metrics = await proxy.haproxy.metrics();
+    expect(metrics).toContain(`skiff_ingress_responses_total{${labels},code="2xx"} 1\n`);
+    expect(metrics).toContain(`skiff_ingress_endpoints{${labels}} 1\n`);
+  });
+
+  test('no process is privileged, and none remains without listeners', async () => {
+    await serve(rule('/', 'a'));
+    const status = readFileSync(`/proc/${proxyProcesses(proxy.dir).at(-1)}/status`, 'utf8');
+    expect(status).toMatch(/^Uid:(\t[1-9]\d*){4}$/m);
+    expect(status).toMatch(/^CapPrm:\t0+$/m);
+    await apply();
+    await vi.waitFor(() => expect(proxyProcesses(proxy.dir)).toEqual([]), 5000);
+  });
+});

@@ -1,0 +1,261 @@
+/**
+ * The routing model: what every source of routes translates to, and all that the proxy knows. Values are immutable plain
+ * data. Strings hold tenants' text unescaped. Work on a rule or certificate is cached by object identity, so a source
+ * should return the same objects for input that has not changed.
+ */
+export type Listener = HttpListener | TlsListener | TcpListener | UdpListener;
+
+export interface ObjectRef {
+  readonly kind: string;
+  /** "" for cluster-scoped objects. */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export const refKey = ({ kind, namespace, name }: ObjectRef): string => `${kind}/${namespace}/${name}`;
+
+/** Listeners with the same address and port share a socket. If they cannot, the earlier one wins. */
+interface ListenerBase {
+  /** The Gateway or IngressClass. */
+  readonly owner: ObjectRef;
+  /** Unique within the owner. */
+  readonly name: string;
+  /** An IP address, which need not exist yet. Default: every address of the node. */
+  readonly address?: string;
+  readonly port: number;
+}
+
+export interface HttpListener extends ListenerBase {
+  /** Serves HTTP/1.1 and HTTP/2. */
+  readonly protocol: 'HTTP';
+  /** The port that clients connect to, if it is translated to `port`. Used in redirects and X-Forwarded-Port. */
+  readonly externalPort?: number;
+  /**
+   * Of one owner's listeners on a socket, only the most specific match serves a request. With TLS, a request whose host
+   * and server name select different listeners gets 421.
+   */
+  readonly hostname?: Hostname;
+  readonly tls?: ServerTls;
+  /** Only the most specific match is searched, so it must repeat the rules that it inherits from others. */
+  readonly virtualHosts: readonly VirtualHost[];
+}
+
+/** Routes connections by TLS server name. May share a socket with HTTPS listeners. */
+export interface TlsListener extends ListenerBase {
+  readonly protocol: 'TLS';
+  readonly hostname?: Hostname;
+  /** Terminates TLS. Default: passthrough. */
+  readonly tls?: ServerTls;
+  /** The most specific hostname wins, then the earlier route. */
+  readonly routes: readonly (StreamRoute & { readonly hostname?: Hostname })[];
+}
+
+export interface TcpListener extends ListenerBase {
+  readonly protocol: 'TCP';
+  /** Without a route, connections are closed. */
+  readonly route?: StreamRoute;
+}
+
+/** Served by nftables. */
+export interface UdpListener extends ListenerBase {
+  readonly protocol: 'UDP';
+  readonly route?: StreamRoute;
+}
+
+export interface StreamRoute {
+  readonly source: ObjectRef;
+  /** `protocol` and `filters` do not apply. */
+  readonly backends: readonly Backend[];
+}
+
+/**
+ * Lower case. "*.example.com" matches one or more labels, as in Gateway API; "?.example.com" matches exactly one, like an
+ * Ingress wildcard. An absent hostname matches every host.
+ */
+export type Hostname = string;
+
+export interface ServerTls {
+  /** Selected by server name; the earlier one wins. The first without `hostnames` on a socket is also its default. */
+  readonly certificates: readonly Certificate[];
+  /** Must be equal for all listeners of a socket. */
+  readonly clientValidation?: {
+    readonly caPem: string;
+    /** Also accepts clients with no certificate or an invalid one. */
+    readonly optional?: boolean;
+  };
+}
+
+export interface KeyPair {
+  /** The Secret. */
+  readonly source: ObjectRef;
+  /** Private key and chain, from `readKeyPair`. */
+  readonly pem: string;
+  /** The certificate's DNS names. */
+  readonly dnsNames: readonly string[];
+}
+
+export interface Certificate {
+  readonly keyPair: KeyPair;
+  /** Server names, with "*." for one label. Default: the listener's hostname and the certificate's names under it. */
+  readonly hostnames?: readonly string[];
+}
+
+export interface VirtualHost {
+  readonly hostname?: Hostname;
+  /** The first match wins. No match is a 404. */
+  readonly rules: readonly HttpRule[];
+}
+
+export interface HttpRule {
+  /** The Ingress or route, for logs, metrics and problems. */
+  readonly source: ObjectRef;
+  readonly match: HttpMatch;
+  /** Applied in order, before those of the backend. */
+  readonly filters?: readonly Filter[];
+  /** With no backend of positive weight, a request that no filter answers gets 500. */
+  readonly backends: readonly Backend[];
+  readonly timeouts?: Timeouts;
+  /** Default: failed connections, and idempotent requests that got no response, are tried again. */
+  readonly retry?: Retry;
+  readonly affinity?: CookieAffinity;
+}
+
+/** All conditions must hold. */
+export interface HttpMatch {
+  readonly path: PathMatch;
+  readonly method?: string;
+  readonly headers?: readonly ValueMatch[];
+  readonly query?: readonly ValueMatch[];
+}
+
+/** A prefix matches whole segments. Regular expressions are RE2 and must match the whole text. */
+export interface PathMatch {
+  readonly type: 'Exact' | 'Prefix' | 'Regex';
+  readonly value: string;
+}
+
+export interface ValueMatch {
+  readonly type: 'Exact' | 'Regex';
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface Backend {
+  /** Default 1. */
+  readonly weight?: number;
+  /** Absent for an invalid reference: its share gets 500, or is closed. A Service without endpoints gets 503. */
+  readonly service?: ServicePort;
+  /** Default "http1", which includes WebSocket. "h2" is h2c without `tls`. */
+  readonly protocol?: 'http1' | 'h2';
+  readonly tls?: BackendTls;
+  readonly filters?: readonly Filter[];
+}
+
+export interface ServicePort {
+  readonly namespace: string;
+  readonly name: string;
+  /** Number or name of a port of the Service. */
+  readonly port: number | string;
+}
+
+export interface BackendTls {
+  /** Default: the certificate is not verified. */
+  readonly trust?: { readonly caPem: string } | 'system';
+  /** Sent as SNI; the certificate must be valid for it. */
+  readonly serverName?: string;
+  /** The DNS name to verify when no `serverName` is sent. HAProxy can verify neither a second name nor a URI. */
+  readonly verifyName?: string;
+  readonly clientKeyPair?: KeyPair;
+}
+
+/** In milliseconds; 0 disables one. */
+export interface Timeouts {
+  readonly connect?: number;
+  /** How long the backend may be silent, per attempt. Default 60 s. */
+  readonly backend?: number;
+  /** Caps `backend`, and turns a response that arrives later after retries into 504. */
+  readonly request?: number;
+}
+
+export interface Retry {
+  /** Further attempts after connection errors, timeouts and `codes`. */
+  readonly attempts: number;
+  /** Of 401, 403, 404, 408, 425 and 500 to 504. */
+  readonly codes?: readonly number[];
+}
+
+export interface CookieAffinity {
+  readonly name: string;
+  readonly path?: string;
+  readonly maxAgeSeconds?: number;
+  readonly sameSite?: 'None' | 'Lax' | 'Strict';
+  readonly secure?: boolean;
+}
+
+export type Filter =
+  | ({ readonly type: 'RequestHeaders' | 'ResponseHeaders' } & HeaderChanges)
+  | ({ readonly type: 'Redirect' } & Redirect)
+  | { readonly type: 'RedirectToUrl'; readonly status: number; readonly url: string }
+  | { readonly type: 'Rewrite'; readonly hostname?: string; readonly path?: PathRewrite }
+  | ({ readonly type: 'Cors' } & Cors)
+  /** Copies a fraction (0 to 1) of the requests. Bodies above 15 KiB are not mirrored. */
+  | { readonly type: 'Mirror'; readonly backend: Backend; readonly fraction: number }
+  /** `reason` is for `skiff explain route`; clients do not see it. */
+  | { readonly type: 'Respond'; readonly status: number; readonly reason: string }
+  /** Others get 403. */
+  | { readonly type: 'AllowSources' | 'DenySources'; readonly cidrs: readonly string[] }
+  | { readonly type: 'BasicAuth'; readonly realm: string; readonly users: readonly PasswordEntry[] }
+  | { readonly type: 'BodyLimit'; readonly bytes: number };
+
+export interface Header {
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface HeaderChanges {
+  readonly set?: readonly Header[];
+  readonly add?: readonly Header[];
+  readonly remove?: readonly string[];
+}
+
+/** Absent parts are the request's. The port defaults to that of `scheme` if given, else to the listener's. */
+export interface Redirect {
+  readonly status: number;
+  readonly scheme?: 'http' | 'https';
+  readonly hostname?: string;
+  readonly port?: number;
+  readonly path?: PathRewrite;
+}
+
+export type PathRewrite =
+  | { readonly type: 'Full'; readonly value: string }
+  /** Replaces the prefix that the rule matched. */
+  | { readonly type: 'Prefix'; readonly value: string }
+  /** `value` may refer to the groups of `pattern` as $1 to $9. */
+  | { readonly type: 'Regex'; readonly pattern: string; readonly value: string };
+
+/** "*" in a list allows everything; in an origin's host it matches one or more labels. */
+export interface Cors {
+  readonly origins: readonly string[];
+  readonly methods?: readonly string[];
+  readonly headers?: readonly string[];
+  readonly exposeHeaders?: readonly string[];
+  readonly credentials?: boolean;
+  readonly maxAgeSeconds?: number;
+}
+
+/** A line of an htpasswd file. */
+export interface PasswordEntry {
+  readonly name: string;
+  readonly hash: string;
+}
+
+/** Something in the model that the proxy does not serve. */
+export interface Problem {
+  /** A listener's owner, a rule's source or a Secret. */
+  readonly object: ObjectRef;
+  /** The listener's name, if the problem is a listener's. */
+  readonly listener?: string;
+  readonly reason: 'PortUnavailable' | 'ProtocolConflict' | 'Invalid' | 'ProxyUnavailable';
+  readonly message: string;
+}

@@ -1,0 +1,112 @@
+import { isIP } from 'node:net';
+import { getOrMake } from '../../../utils/get-or-create.ts';
+import { bestMatch, hostnameCovers, isHostname } from './hostnames.ts';
+import {
+  type Hostname,
+  type HttpListener,
+  type HttpRule,
+  type Listener,
+  type Problem,
+  refKey,
+  type StreamRoute,
+  type TlsListener,
+} from './model.ts';
+
+/** The listeners of one address and port. They can be served together. */
+export interface Socket {
+  readonly key: string;
+  readonly address?: string;
+  readonly port: number;
+  readonly kind: 'HTTP' | 'TLS' | 'TCP' | 'UDP';
+  readonly listeners: readonly Listener[];
+}
+
+/** Such as "tcp/:80" or "udp/10.0.0.1:53". */
+export const socketKey = ({ protocol, address = '', port }: Pick<Listener, 'protocol' | 'address' | 'port'>): string =>
+  `${protocol === 'UDP' ? 'udp' : 'tcp'}/${address}:${port}`;
+
+export const isNamed = (listener: Listener): listener is HttpListener | TlsListener =>
+  listener.protocol === 'HTTP' || listener.protocol === 'TLS';
+
+export const tlsOf = (listener: Listener) => (isNamed(listener) ? listener.tls : undefined);
+
+export const listenerProblem = ({ owner, name }: Listener, reason: Problem['reason'], message: string): Problem => ({
+  object: owner,
+  listener: name,
+  reason,
+  message,
+});
+
+/** Groups listeners by socket, leaving out those that are invalid or conflict with an earlier one. */
+export function groupListeners(listeners: readonly Listener[]): { sockets: Socket[]; problems: Problem[] } {
+  const sockets = new Map<string, Socket & { listeners: Listener[] }>();
+  const problems: Problem[] = [];
+  for (const listener of listeners) {
+    const { address, port } = listener;
+    if (!isValid(listener)) {
+      problems.push(listenerProblem(listener, 'Invalid', 'the address, port or hostname is invalid'));
+      continue;
+    }
+    const key = socketKey(listener);
+    const socket = getOrMake(sockets, key, () => ({ key, address, port, kind: kindOf(listener), listeners: [] }));
+    const rival = socket.listeners.find((other) => !canShare(other, listener));
+    if (!rival) socket.listeners.push(listener);
+    else {
+      const message = `port ${port} is used with other settings by ${rival.owner.kind} ${rival.owner.name}; choose another port`;
+      problems.push(listenerProblem(listener, 'ProtocolConflict', message));
+    }
+  }
+  return { sockets: [...sockets.values()], problems };
+}
+
+function isValid(listener: Listener): boolean {
+  const { address, port } = listener;
+  if (address !== undefined && (!isIP(address) || address.includes('%'))) return false;
+  if (isNamed(listener) && listener.hostname !== undefined && !isHostname(listener.hostname)) return false;
+  return Number.isInteger(port) && port > 0 && port < 65536;
+}
+
+const kindOf = (listener: Listener): Socket['kind'] => (tlsOf(listener) ? 'TLS' : listener.protocol);
+
+function canShare(a: Listener, b: Listener): boolean {
+  if (kindOf(a) !== kindOf(b) || !isNamed(a) || !isNamed(b)) return false;
+  if (!a.tls || !b.tls) return true;
+  const [x, y] = [a.tls.clientValidation, b.tls.clientValidation];
+  return x?.caPem === y?.caPem && !x?.optional === !y?.optional;
+}
+
+/** What a socket does for one hostname. */
+export interface Host {
+  readonly hostname?: Hostname;
+  readonly listener: HttpListener | TlsListener;
+  readonly rules: readonly HttpRule[];
+  readonly route?: StreamRoute;
+}
+
+/** Merges the virtual hosts and TLS routes of a socket's listeners. The key is the hostname, or "" for none. */
+export function hostsOf(socket: Socket): Map<string, Host> {
+  const listeners = socket.listeners.filter(isNamed);
+  const byOwner = Map.groupBy(listeners, ({ owner }) => refKey(owner));
+  const hosts = new Map<string, Host>();
+  for (const listener of listeners) {
+    const siblings = byOwner.get(refKey(listener.owner)) ?? [];
+    const entries: readonly Host[] =
+      listener.protocol === 'HTTP'
+        ? listener.virtualHosts.map(({ hostname, rules }) => ({ hostname, listener, rules }))
+        : listener.routes.map((route) => ({ hostname: route.hostname, listener, rules: [], route }));
+    for (const entry of entries) {
+      const hostname = hostnameCovers(entry.hostname, listener.hostname) ? listener.hostname : entry.hostname;
+      if (hostname !== undefined && !isHostname(hostname)) continue;
+      const serving = bestMatch(siblings, hostname);
+      if (!serving || serving.hostname !== listener.hostname) continue;
+      const earlier = hosts.get(hostname ?? '');
+      const merged = earlier ? { ...earlier, rules: [...earlier.rules, ...entry.rules] } : { ...entry, hostname };
+      hosts.set(hostname ?? '', merged);
+    }
+  }
+  // A listener claims its hostname even without routes.
+  for (const listener of listeners) {
+    getOrMake(hosts, listener.hostname ?? '', () => ({ hostname: listener.hostname, listener, rules: [] }));
+  }
+  return hosts;
+}

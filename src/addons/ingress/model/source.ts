@@ -1,0 +1,54 @@
+import type { ConfigMap, Secret, Service } from '../../../api/core/v1.gen.ts';
+import type { PolicyRule } from '../../../api/rbac/v1.gen.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import type { Running } from '../../../component-base/component.ts';
+import type { Listener, Problem } from './model.ts';
+
+/** Describes an API that defines routes. Every process loads this, so `start` imports its implementation dynamically. */
+export interface SourceDefinition {
+  readonly name: string;
+  /** What `start` and `translate` read. Granted to the leader and the nodes. */
+  readonly readRules: readonly PolicyRule[];
+  /** What `watch` and `writeStatus` need besides. */
+  readonly leaderRules: readonly PolicyRule[];
+  /** Runs on the leader and must be cheap. Reports whether the source should be running. */
+  watch(context: AddonContext, setActive: (active: boolean) => void): Running;
+  /** Resolves once its informers have synced. Runs on the leader, and on the nodes while it has listeners. */
+  start(context: SourceContext): Promise<RouteSource>;
+}
+
+export interface SourceContext extends AddonContext {
+  /** Asks for a new translation. Changes to what `translate` read from `References` do so by themselves. */
+  changed(): void;
+}
+
+export interface RouteSource extends Running {
+  /** Must give the same listeners on the leader and on every node, and must not throw for a bad object. */
+  translate(references: References): Translation;
+}
+
+export interface Translation {
+  readonly listeners: readonly Listener[];
+  /** Called on the leader after each translation, never concurrently. A rejection is retried. */
+  writeStatus(nodes: readonly NodeReport[]): Promise<void>;
+}
+
+/**
+ * Objects that routes refer to. Nodes may read exactly the Secrets and ConfigMaps that the leader's translation asked for,
+ * so check that a reference is permitted before looking it up.
+ */
+export interface References {
+  service(namespace: string, name: string): Service | undefined;
+  secret(namespace: string, name: string): Secret | undefined;
+  configMap(namespace: string, name: string): ConfigMap | undefined;
+}
+
+/** What the proxy of a ready node does. */
+export interface NodeReport {
+  readonly node: string;
+  /** The node's external IP addresses, or else its internal ones. */
+  readonly addresses: readonly string[];
+  /** The sockets that it serves, as `socketKey` names them. */
+  readonly sockets: readonly string[];
+  readonly problems: readonly Problem[];
+}

@@ -1,0 +1,142 @@
+import { isIP } from 'node:net';
+import { isDnsName } from './hostnames.ts';
+import type { Backend, Filter, HeaderChanges, HttpMatch, HttpRule, PasswordEntry, PathRewrite } from './model.ts';
+import { regexProblem } from './regex.ts';
+
+type Checks = Iterable<string | undefined>;
+
+const MAX_TEXT = 4096;
+/** HAProxy's timers are 31-bit milliseconds. */
+export const MAX_TIMEOUT_MS = 2_000_000_000;
+const TOKEN = /^[\w!#$%&'*+\-.^`|~]{1,256}$/;
+/** Changing these would let a route corrupt the message boundaries of a connection. */
+const FRAMING_HEADERS = ['content-length', 'transfer-encoding'];
+const REDIRECT_CODES = [301, 302, 303, 307, 308];
+const RETRY_CODES = [401, 403, 404, 408, 425, 500, 501, 502, 503, 504];
+/** The proxy hashes on its event loop, so the costs are limited: bcrypt to 10, SHA-crypt to 99,999 rounds. */
+const PASSWORD_HASHES = [
+  /^\$(apr1|1)\$[./\w]{1,8}\$[./\w]{22}$/,
+  /^\$2[aby]\$(0[4-9]|10)\$[./\w]{53}$/,
+  /^\$[56]\$(rounds=\d{4,5}\$)?[./\w]{1,16}\$[./\w]{43,86}$/,
+  /^\{SHA\}[+/\w]{27}=$/,
+];
+
+const check = (valid: boolean, value: unknown, expected: string) =>
+  valid ? undefined : `${JSON.stringify(value).slice(0, 100)} is not ${expected}`;
+const token = (name: string) => check(TOKEN.test(name), name, 'a valid HTTP name');
+const text = (value: string) =>
+  check(
+    value.length <= MAX_TEXT && !/\p{Cc}/u.test(value.replaceAll('\t', '')),
+    value,
+    `text of up to ${MAX_TEXT} characters without control characters`,
+  );
+const path = (value: string) => text(value) ?? check(value.startsWith('/'), value, 'an absolute path');
+const dnsName = (name: string | undefined) => check(name === undefined || isDnsName(name), name, 'a DNS name');
+const integer = (value: number | undefined, min: number, max: number) =>
+  check(value === undefined || (Number.isInteger(value) && value >= min && value <= max), value, `from ${min} to ${max}`);
+const oneOf = (value: number, allowed: number[]) => check(allowed.includes(value), value, `one of ${allowed.join(', ')}`);
+
+function first(checks: Checks): string | undefined {
+  for (const problem of checks) if (problem) return problem;
+  return undefined;
+}
+
+/** Why the proxy leaves out a rule with this match. */
+export const matchProblem = (match: HttpMatch): string | undefined => first(checkMatch(match));
+
+/** Why the proxy answers a rule's requests with 500. */
+export const actionProblem = (rule: HttpRule): string | undefined => first(checkAction(rule));
+
+export const filterProblem = (filter: Filter): string | undefined => first(checkFilter(filter));
+
+export const backendProblem = (backend: Backend): string | undefined => first(checkBackend(backend));
+
+function* checkMatch({ path: { type, value }, method, headers = [], query = [] }: HttpMatch): Checks {
+  yield type === 'Regex' ? regexProblem(value) : path(value);
+  if (method !== undefined) yield token(method);
+  for (const match of [...headers, ...query]) {
+    yield token(match.name);
+    yield match.type === 'Regex' ? regexProblem(match.value) : text(match.value);
+  }
+}
+
+function* checkAction({ filters = [], backends, timeouts = {}, retry, affinity }: HttpRule): Checks {
+  yield* filters.map(filterProblem);
+  yield* backends.map(backendProblem);
+  for (const ms of [timeouts.connect, timeouts.backend, timeouts.request]) yield integer(ms, 0, MAX_TIMEOUT_MS);
+  yield integer(retry?.attempts, 0, 100);
+  for (const code of retry?.codes ?? []) yield oneOf(code, RETRY_CODES);
+  if (!affinity) return;
+  yield token(affinity.name);
+  yield check(/^\/[\w\-.~/%]{0,255}$/.test(affinity.path ?? '/'), affinity.path, 'a cookie path');
+  yield integer(affinity.maxAgeSeconds, 0, 2 ** 31);
+}
+
+function* checkBackend({ weight, tls, filters = [] }: Backend): Checks {
+  yield integer(weight, 0, 1_000_000);
+  yield dnsName(tls?.serverName);
+  yield dnsName(tls?.verifyName);
+  yield* filters.map(filterProblem);
+}
+
+function* checkFilter(filter: Filter): Checks {
+  switch (filter.type) {
+    case 'RequestHeaders':
+    case 'ResponseHeaders':
+      return yield* checkHeaders(filter);
+    case 'Redirect':
+      yield oneOf(filter.status, REDIRECT_CODES);
+      yield integer(filter.port, 1, 65535);
+      return yield* [dnsName(filter.hostname), rewriteProblem(filter.path)];
+    case 'RedirectToUrl':
+      yield oneOf(filter.status, REDIRECT_CODES);
+      return yield text(filter.url) ?? check(/^(https?:\/\/|\/)\S*$/.test(filter.url), filter.url, 'an HTTP URL');
+    case 'Rewrite':
+      return yield* [dnsName(filter.hostname?.replace(/:\d{1,5}$/, '')), rewriteProblem(filter.path)];
+    case 'Cors':
+      for (const origin of filter.origins) {
+        yield check(/^(\*|[a-z][a-z\d+.-]*:\/\/(\*\.?)?[\w.:[\]-]{0,260})$/i.test(origin), origin, 'an origin');
+      }
+      for (const list of [filter.methods, filter.headers, filter.exposeHeaders]) yield* (list ?? []).map(token);
+      return yield integer(filter.maxAgeSeconds, 0, 2 ** 31);
+    case 'Mirror':
+      yield check(filter.fraction >= 0 && filter.fraction <= 1, filter.fraction, 'a fraction');
+      return yield backendProblem(filter.backend);
+    case 'Respond':
+      return yield integer(filter.status, 200, 599);
+    case 'AllowSources':
+    case 'DenySources':
+      return yield* filter.cidrs.map((cidr) => check(isCidr(cidr), cidr, 'an IP address or CIDR'));
+    case 'BasicAuth':
+      yield text(filter.realm);
+      return yield* filter.users.map(passwordProblem);
+    case 'BodyLimit':
+      return yield integer(filter.bytes, 1, Number.MAX_SAFE_INTEGER);
+  }
+}
+
+function* checkHeaders({ set = [], add = [], remove = [] }: HeaderChanges): Checks {
+  for (const name of [...remove, ...[...set, ...add].map((header) => header.name)]) {
+    yield token(name) ?? check(!FRAMING_HEADERS.includes(name.toLowerCase()), name, 'a header that routes may change');
+  }
+  for (const { value } of [...set, ...add]) yield text(value);
+}
+
+function rewriteProblem(rewrite: PathRewrite | undefined): string | undefined {
+  if (!rewrite || (rewrite.type === 'Prefix' && rewrite.value === '')) return undefined;
+  if (rewrite.type !== 'Regex') return path(rewrite.value);
+  return regexProblem(rewrite.pattern) ?? text(rewrite.value);
+}
+
+function isCidr(cidr: string): boolean {
+  const [, address = '', length = '0'] = /^([\da-f.:]+)(?:\/(\d{1,3}))?$/i.exec(cidr) ?? [];
+  const family = isIP(address);
+  return family !== 0 && Number(length) <= (family === 4 ? 32 : 128);
+}
+
+/** Quotes nothing, because the entry comes from a Secret. */
+function passwordProblem({ name, hash }: PasswordEntry, index: number): string | undefined {
+  if (!/^[^\p{Cc}:]{1,255}$/u.test(name)) return `user ${index + 1} has an invalid name`;
+  if (PASSWORD_HASHES.some((format) => format.test(hash))) return undefined;
+  return `the password hash of user ${index + 1} is not apr1, SHA-1, SHA-crypt or bcrypt with a cost of up to 10`;
+}
