@@ -20,6 +20,7 @@ need ip iproute2
 need /usr/lib/cni/ptp containernetworking-plugins
 need iptables iptables
 need conntrack conntrack
+need haproxy haproxy
 need /bin/busybox busybox-static
 if [ "$purpose" = test ]; then
   need etcd etcd-server
@@ -41,8 +42,9 @@ if [ -n "$missing" ]; then
       apt-get update -qq && apt-get install -y -qq --no-install-recommends $missing >"$log" 2>&1
     } || { cat "$log" >&2; rm -f "$log"; exit 1; }
     rm -f "$log"
-    # Debian starts these as services, the registry on every address. Tests run their own instances.
+    # Debian starts these as services, the registry on every address. Skiff and its tests run their own instances.
     if [ -d /run/systemd/system ]; then
+      case $missing in *haproxy*) systemctl disable --now haproxy ;; esac
       case $missing in *etcd-server*) systemctl disable --now etcd ;; esac
       case $missing in *docker-registry*) systemctl disable --now docker-registry ;; esac
     fi

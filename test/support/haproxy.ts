@@ -67,7 +67,9 @@ export interface EchoBackend {
 /** Answers with its name in the header x-backend, and echoes WebSocket messages. `handle` may answer instead. */
 export async function startEchoBackend(
   name: string,
-  options: https.ServerOptions & { handle?: (request: http.IncomingMessage, response: http.ServerResponse) => boolean } = {},
+  options: https.ServerOptions & {
+    handle?: (request: http.IncomingMessage, response: http.ServerResponse) => boolean;
+  } = {},
 ): Promise<EchoBackend> {
   const requests: EchoBackend['requests'] = [];
   const server = options.cert ? https.createServer(options) : http.createServer();
@@ -93,7 +95,11 @@ export interface Reply {
 }
 
 /** Sends one request to loopback, with TLS if `servername` is given. */
-export function send(port: number, path: string, options: https.RequestOptions & { body?: string } = {}): Promise<Reply> {
+export function send(
+  port: number,
+  path: string,
+  options: https.RequestOptions & { body?: string } = {},
+): Promise<Reply> {
   const transport = options.servername === undefined ? http : https;
   return new Promise((resolve, reject) => {
     const all = { host: '127.0.0.1', port, path, agent: false, rejectUnauthorized: false, ...options };
@@ -108,7 +114,13 @@ export function send(port: number, path: string, options: https.RequestOptions &
 
 export function tlsSecret(name: string, { cert, key }: { cert: string; key: string }): Secret {
   const base64 = (pem: string) => Buffer.from(pem).toString('base64');
-  const metadata = { namespace: 'default', name, uid: name, resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' };
+  const metadata = {
+    namespace: 'default',
+    name,
+    uid: name,
+    resourceVersion: '1',
+    creationTimestamp: '2026-01-01T00:00:00Z',
+  };
   const data = { 'tls.crt': base64(cert), 'tls.key': base64(key) };
   return { apiVersion: 'v1', kind: 'Secret', metadata, type: 'kubernetes.io/tls', data };
 }

@@ -34,7 +34,8 @@ export function planCertificates(
     for (const name of certificate.hostnames ?? []) claim(name, certificate);
     for (const name of certificate.hostnames ? [] : certificate.keyPair.dnsNames) {
       if (hostname && hostnameCovers(name, hostname)) claim(hostname, certificate);
-      else if (hostnameCovers(hostname, name) && bestMatch(listeners, name)?.hostname === hostname) claim(name, certificate);
+      else if (hostnameCovers(hostname, name) && bestMatch(listeners, name)?.hostname === hostname)
+        claim(name, certificate);
     }
   }
   const general = offers.filter(({ certificate }) => !certificate.hostnames);

@@ -30,7 +30,7 @@ export function renderFiles(
   targets: ReadonlyMap<string, string>,
   settings: ProcessSettings,
 ): Map<string, string> {
-  const uses = (text: string) => groups.some(({ profile }) => profile.text.includes(text));
+  const uses = (text: string) => groups.some(({ profile }) => (profile.text + profile.backendText).includes(text));
   const config = [
     globalSection(settings, uses(' lua.')),
     ...new Set(groups.flatMap(({ profile }) => profile.sections)),
@@ -91,9 +91,15 @@ backend closed from internal
 function renderGroup({ profile, backends }: BackendGroup): string {
   const lines = [`defaults ${profile.id}\n${profile.text}`];
   // A server added at run time can only use the files that were loaded at start.
-  let preload = profile.serverOptions.startsWith('ssl') ? `  server files 127.0.0.1:1 disabled ${profile.serverOptions}\n` : '';
+  let preload = profile.serverOptions.startsWith('ssl')
+    ? `  server files 127.0.0.1:1 disabled ${profile.serverOptions}\n`
+    : '';
   for (const [name, servers] of backends) {
-    lines.push(`backend ${name} from ${profile.id}\n`, preload, ...servers.map((server) => `  server ${server}\n`));
+    lines.push(
+      `backend ${name} from ${profile.id}\n${profile.backendText}`,
+      preload,
+      ...servers.map((server) => `  server ${server}\n`),
+    );
     preload = '';
   }
   return lines.join('');

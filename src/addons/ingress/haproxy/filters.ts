@@ -47,7 +47,12 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
     case 'BasicAuth':
       return basicAuthLines(filter.realm, filter.users, id, context);
     case 'BodyLimit':
-      return [`${respond(413)} if { req.hdr_val(content-length) gt ${filter.bytes} }`];
+      return [
+        `${respond(413)} if { req.hdr_val(content-length) gt ${filter.bytes} }`,
+        `filter lua.body_limit ${filter.bytes}`,
+        'http-error status 400 content-type text/plain string "The request body is invalid or too large\\n"',
+        'http-after-response set-status 413 if { var(txn.too_large) -m found }',
+      ];
   }
 }
 

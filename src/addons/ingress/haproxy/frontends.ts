@@ -21,7 +21,8 @@ export const crtListOf = (socket: Socket): string => `${socketName(socket)}.list
 /** Values of the paths map that hand a TLS connection to the frontend that terminates it. */
 export const TERMINATE = { HTTP: 'https', TLS: 'tls' } as const;
 
-const section = (header: string, lines: readonly string[]) => `${header}\n${lines.map((line) => `  ${line}\n`).join('')}`;
+const section = (header: string, lines: readonly string[]) =>
+  `${header}\n${lines.map((line) => `  ${line}\n`).join('')}`;
 
 const DICE = 'set-var(txn.dice) rand(10000),add(10000)';
 const pickBackend = (otherwise: string) =>
@@ -37,7 +38,12 @@ const TCP_LOG = logFormat('"port":%fp,"ms":%Tt');
 
 function logLines({ accessLog }: FrontendOptions, format: string): string[] {
   if (!accessLog) return [];
-  return ['log stdout len 4096 format raw local0', 'option dontlognull', format, `error-log-format '{"time":%Ts.%ms,"client":"%ci","error":"%[fc_err_str]"}'`];
+  return [
+    'log stdout len 4096 format raw local0',
+    'option dontlognull',
+    format,
+    `error-log-format '{"time":%Ts.%ms,"client":"%ci","error":"%[fc_err_str]"}'`,
+  ];
 }
 
 function publicBinds({ address, port }: Socket, { ipv6 }: FrontendOptions): string[] {
@@ -101,10 +107,15 @@ function httpLines(socket: Socket, conditions: readonly string[], options: Front
     // After a reload, closing idle connections at once would race with requests already sent on them.
     'option idle-close-on-response',
     ...logLines(options, HTTP_LOG),
+    'http-request set-var(txn.query) query if { path_sub % }',
     ...['percent-to-uppercase', 'percent-decode-unreserved'].map(
-      (step) => `http-request normalize-uri ${step} if { path_sub % }`,
+      (step) => `http-request normalize-uri ${step} strict if { path_sub % }`,
     ),
-    ...['path-strip-dot', 'path-strip-dotdot full'].map((step) => `http-request normalize-uri ${step} if { path_sub /. }`),
+    // Those steps change the query too, which may be signed.
+    'http-request set-query %[var(txn.query)] if { var(txn.query) -m found }',
+    ...['path-strip-dot', 'path-strip-dotdot full'].map(
+      (step) => `http-request normalize-uri ${step} if { path_sub /. }`,
+    ),
     'http-request set-var(txn.host) req.fhdr(host),host_only,rtrim(.)',
     'http-request set-var(txn.path) path',
     `http-request set-var(txn.path) "path,regsub('(/|%2F)+',/,g)" if { path_sub // %2F }`,
@@ -176,7 +187,10 @@ export function renderFrontends(
     routing.push(`tcp-request content set-log-level silent ${selected}`, `use_backend to_${id} ${selected}`);
     const inner = [internalBind(id)];
     sections.push(
-      section(`backend to_${id} from internal`, ['mode tcp', `server inner unix@${options.jail}/${id}.sock send-proxy-v2`]),
+      section(`backend to_${id} from internal`, [
+        'mode tcp',
+        `server inner unix@${options.jail}/${id}.sock send-proxy-v2`,
+      ]),
       protocol === 'HTTP'
         ? https(id, inner, ' accept-proxy')
         : frontend(id, inner, ` accept-proxy${ssl}`, tcpLines(options, byServerName(socket, 'ssl_fc_sni', '@stream@'))),

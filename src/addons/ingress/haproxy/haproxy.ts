@@ -26,6 +26,8 @@ export interface ProxyResult {
 
 const YEAR_MS = 365 * 86_400_000;
 
+const without = (all: ReadonlySet<string>, some: ReadonlySet<string>) => [...all].filter((one) => !some.has(one));
+
 function selfSignedPem(now: number): string {
   const { publicKey, privateKey } = generateKey();
   const subject = { commonName: 'Skiff ingress default certificate', organizations: [] };
@@ -43,7 +45,7 @@ export class Haproxy {
   readonly #fallbackPem: string;
   readonly #ipv6 = hasIPv6();
   /** Fragments of the plan that HAProxy has refused. */
-  #rejected = new Set<string>();
+  readonly #rejected = new Set<string>();
   /** Absent if the process may differ from any known state. */
   #live: LiveState | undefined;
   #ports: ReadonlySet<number> = new Set();
@@ -66,7 +68,7 @@ export class Haproxy {
     const options = { ipv6, accessLog, jail: this.#process.settings.jail, fallbackPem: this.#fallbackPem };
     const planWithout = (rejected: ReadonlySet<string>) => planProxy(sockets, { ...options, rejected });
     let plan = planWithout(this.#rejected);
-    this.#rejected = this.#rejected.intersection(plan.fragments);
+    for (const fragment of this.#rejected) if (!plan.fragments.has(fragment)) this.#rejected.delete(fragment);
     if (!(await this.#update(plan, endpoints))) {
       await this.#reload(plan, endpoints).catch(async (error: unknown) => {
         if (!(await this.#rejectFaulty(plan, planWithout))) throw error;
@@ -125,7 +127,7 @@ export class Haproxy {
   /** Finds by bisection what HAProxy refuses, so that it cannot hold up other routes. Returns whether it found any. */
   async #rejectFaulty(plan: Plan, planWithout: (rejected: ReadonlySet<string>) => Plan): Promise<boolean> {
     const accepts = (fragments: readonly string[]) => {
-      const partial = planWithout(plan.fragments.difference(new Set(fragments)));
+      const partial = planWithout(new Set(without(plan.fragments, new Set(fragments))));
       return this.#process.check(LiveState.create(partial, () => [], this.#process.settings).files);
     };
     const search = async (fragments: readonly string[]): Promise<string[]> => {
@@ -135,7 +137,7 @@ export class Haproxy {
       return [...(await search(fragments.slice(0, half))), ...(await search(fragments.slice(half)))];
     };
     if (!(await accepts([]))) return false;
-    const faulty = await search([...plan.fragments.difference(this.#rejected)]);
+    const faulty = await search(without(plan.fragments, this.#rejected));
     for (const fragment of faulty) this.#rejected.add(fragment);
     return faulty.length > 0;
   }

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { getOrMake } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
 import type { Endpoint, EndpointLookup } from '../model/endpoints.ts';
 import type { CertificatePlan } from './certificates.ts';
 import { type BackendGroup, type ProcessSettings, renderFiles } from './config.ts';
@@ -22,7 +22,8 @@ const NO_ENDPOINTS: readonly Endpoint[] = [];
 const MAX_COMMANDS = 1000;
 const MIN_GARBAGE = 1000;
 
-const endpointsFor = ({ service }: BackendPlan, lookup: EndpointLookup) => (service ? lookup(service, 'TCP') : NO_ENDPOINTS);
+const endpointsFor = ({ service }: BackendPlan, lookup: EndpointLookup) =>
+  service ? lookup(service, 'TCP') : NO_ENDPOINTS;
 
 const addressesOf = (endpoints: readonly Endpoint[]): string[] =>
   endpoints.flatMap(({ address, port }) => {
@@ -31,7 +32,8 @@ const addressesOf = (endpoints: readonly Endpoint[]): string[] =>
   });
 
 const serverName = (address: string): string => address.replace(/[[\]]/g, '');
-const serverLine = (address: string, { serverOptions }: Profile) => `${serverName(address)} ${address} ${serverOptions}`;
+const serverLine = (address: string, { serverOptions }: Profile) =>
+  `${serverName(address)} ${address} ${serverOptions}`;
 
 function spareCount(profile: Profile, used: number): number {
   if (profile === PLAIN_PROFILE) return 64 + Math.ceil(used / 8);
@@ -55,18 +57,25 @@ export class LiveState {
   }
 
   /** Returns the state of a new process, and the files to start it with. */
-  static create(plan: Plan, lookup: EndpointLookup, settings: ProcessSettings): { state: LiveState; files: Map<string, string> } {
+  static create(
+    plan: Plan,
+    lookup: EndpointLookup,
+    settings: ProcessSettings,
+  ): { state: LiveState; files: Map<string, string> } {
     const state = new LiveState(plan);
     const groups = new Map<string, BackendGroup & { backends: Map<string, string[]> }>();
-    const groupOf = (profile: Profile) => getOrMake(groups, profile.id, () => ({ profile, backends: new Map() }));
+    const groupOf = (profile: Profile) => getOrCreate(groups, profile.id, () => ({ profile, backends: new Map() }));
     groupOf(PLAIN_PROFILE);
     let count = 0;
     for (const [key, backend] of plan.targets) {
-      const { name } = getOrMake(state.#backends, backend.key, () => {
+      const { name } = getOrCreate(state.#backends, backend.key, () => {
         const endpoints = endpointsFor(backend, lookup);
         const addresses = addressesOf(endpoints);
         const name = `b${count++}`;
-        groupOf(backend.profile).backends.set(name, addresses.map((address) => serverLine(address, backend.profile)));
+        groupOf(backend.profile).backends.set(
+          name,
+          addresses.map((address) => serverLine(address, backend.profile)),
+        );
         return { name, plan: backend, endpoints, servers: new Map(addresses.map((address) => [address, true])) };
       });
       state.#targets.set(key, name);
@@ -138,7 +147,10 @@ export class LiveState {
       if (servers.get(address)) continue;
       if (servers.has(address)) this.#disabledServers--;
       else {
-        commands.push({ line: `add server ${name}/${serverLine(address, plan.profile)}`, expect: /New server registered/ });
+        commands.push({
+          line: `add server ${name}/${serverLine(address, plan.profile)}`,
+          expect: /New server registered/,
+        });
         // Only this computes the cookie of a server that was added at run time.
         if (plan.profile.hasCookie) commands.push({ line: `enable dynamic-cookie backend ${name}` });
       }
@@ -173,7 +185,10 @@ function diffMap(file: string, before: ReadonlyMap<string, string>, after: Reado
   return { set: [...payloadCommands(`add map ${file}`, added), ...changed], remove };
 }
 
-function diffCertificates(before: ReadonlyMap<string, CertificatePlan>, after: ReadonlyMap<string, CertificatePlan>): Diff {
+function diffCertificates(
+  before: ReadonlyMap<string, CertificatePlan>,
+  after: ReadonlyMap<string, CertificatePlan>,
+): Diff {
   const diff: Diff = { set: [], remove: [] };
   for (const { list, file, names, pem } of after.values()) {
     const old = before.get(file);

@@ -1,4 +1,4 @@
-import { getOrMake } from '../../../utils/get-or-make.ts';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { header, labelText, sample } from '../../../utils/metrics.ts';
 import type { BackendPlan } from './targets.ts';
 
@@ -13,10 +13,17 @@ interface Metric {
   readonly scale?: number;
 }
 
-const codes = Object.fromEntries(['1xx', '2xx', '3xx', '4xx', '5xx'].map((code) => [`hrsp_${code}`, `,code="${code}"`]));
+const codes = Object.fromEntries(
+  ['1xx', '2xx', '3xx', '4xx', '5xx'].map((code) => [`hrsp_${code}`, `,code="${code}"`]),
+);
 
 const METRICS: readonly Metric[] = [
-  { name: 'requests_total', type: 'counter', help: 'Requests, or connections of TCP and TLS routes', columns: { stot: '' } },
+  {
+    name: 'requests_total',
+    type: 'counter',
+    help: 'Requests, or connections of TCP and TLS routes',
+    columns: { stot: '' },
+  },
   { name: 'responses_total', type: 'counter', help: 'HTTP responses by status class', columns: codes },
   { name: 'received_bytes_total', type: 'counter', help: 'Bytes from clients', columns: { bin: '' } },
   { name: 'sent_bytes_total', type: 'counter', help: 'Bytes to clients', columns: { bout: '' } },
@@ -42,7 +49,7 @@ export function renderRouteMetrics(csv: string, backends: ReadonlyMap<string, Ba
     if (!backend) continue;
     const { source, service } = backend;
     const labels = labelText({ ...source, service: service ? `${service.namespace}/${service.name}` : '' });
-    getOrMake(series, labels, () => []).push(row);
+    getOrCreate(series, labels, () => []).push(row);
   }
   const lines: string[] = [];
   for (const metric of METRICS) {

@@ -1,4 +1,4 @@
-import { getOrMake } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { specificity } from '../model/hostnames.ts';
 import { type HttpRule, type KeyPair, type ObjectRef, type Problem, refKey, type StreamRoute } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
@@ -57,7 +57,10 @@ function compileRule(rule: HttpRule): CompiledRule {
     return { ...compiled, matchId: `m${digest(JSON.stringify(rule.match))}` };
   }
   // The frontend looks up the path followed by "/?", so the longest prefix is an exact match or ends at a segment.
-  return { ...compiled, pathKey: path.type === 'Exact' ? `${normalizePath(path.value)}/?` : `${prefixOf(path.value)}/` };
+  return {
+    ...compiled,
+    pathKey: path.type === 'Exact' ? `${normalizePath(path.value)}/?` : `${prefixOf(path.value)}/`,
+  };
 }
 
 export function planProxy(sockets: readonly Socket[], options: PlanOptions): Plan {
@@ -68,7 +71,17 @@ export function planProxy(sockets: readonly Socket[], options: PlanOptions): Pla
     .sort((a, b) => b.specificity - a.specificity)
     .map(({ line }) => line)
     .join('');
-  return { frontends, files, hosts, wildcards, paths, targets, certificates, fragments, problems: [...planner.problems.values()] };
+  return {
+    frontends,
+    files,
+    hosts,
+    wildcards,
+    paths,
+    targets,
+    certificates,
+    fragments,
+    problems: [...planner.problems.values()],
+  };
 }
 
 class Planner {
@@ -105,7 +118,11 @@ class Planner {
     if (!terminating) return renderFrontends(socket, { conditions }, this.#options);
 
     const isUsable = (keyPair: KeyPair) =>
-      this.#admit(getOrMake(keyPairIds, keyPair, () => digest(keyPair.pem)), keyPair.source, 'the certificate');
+      this.#admit(
+        getOrCreate(keyPairIds, keyPair, () => digest(keyPair.pem)),
+        keyPair.source,
+        'the certificate',
+      );
     for (const plan of planCertificates(socket, crtListOf(socket), this.#options.fallbackPem, isUsable)) {
       this.certificates.set(plan.file, plan);
     }
@@ -119,7 +136,10 @@ class Planner {
   #addHost({ key }: Socket, { hostname, listener }: Host): string {
     const vhost = `${key}|${listener.hostname ?? '*'}|${hostname ?? '*'}|`;
     if (hostname === undefined || hostname.startsWith('*.')) {
-      this.wildcards.push({ specificity: specificity(hostname), line: `${hostname?.slice(1) ?? ''}|${key} ${vhost}\n` });
+      this.wildcards.push({
+        specificity: specificity(hostname),
+        line: `${hostname?.slice(1) ?? ''}|${key} ${vhost}\n`,
+      });
     } else this.hosts.set(hostname.startsWith('?.') ? `${hostname.slice(2)}|?${key}` : `${hostname}|${key}`, vhost);
     return vhost;
   }
@@ -127,7 +147,7 @@ class Planner {
   #addRules(vhost: string, rules: readonly HttpRule[], conditions: string[]): void {
     let rank = 0;
     for (const rule of rules) {
-      const { target, matchProblem, pathKey, matchId } = getOrMake(compiledRules, rule, compileRule);
+      const { target, matchProblem, pathKey, matchId } = getOrCreate(compiledRules, rule, compileRule);
       if (matchProblem) this.#report(rule.source, matchProblem);
       else if (matchId && this.#admit(matchId, rule.source, 'a match')) {
         conditions.push(...conditionLines(vhost, rank, rule.match, `c${conditions.length}`));
@@ -158,7 +178,9 @@ class Planner {
 
   #addTarget(source: ObjectRef, wanted: Target, failing: () => Target): string {
     if (wanted.problem) this.#report(source, wanted.problem);
-    const refused = wanted.entries.filter(([, { profile }]) => !this.#admit(profile.id, source, 'the settings of a rule'));
+    const refused = wanted.entries.filter(
+      ([, { profile }]) => !this.#admit(profile.id, source, 'the settings of a rule'),
+    );
     const { name, entries } = refused.length > 0 ? failing() : wanted;
     for (const [key, backend] of entries) this.targets.set(key, backend);
     return name;

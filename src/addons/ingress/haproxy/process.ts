@@ -1,5 +1,15 @@
 import { spawn } from 'node:child_process';
-import { chmodSync, closeSync, constants, mkdirSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { systemEnv } from '../../../dataplane/run.ts';
@@ -104,7 +114,12 @@ export class HaproxyProcess {
     // Not -sf: with it, a process that cannot bind one port pauses all listeners of the old one.
     const args = [path, '-db', '-f', join(cwd, CONFIG_FILE), ...(previous ? ['-x', previous] : [])];
     const env = { ...systemEnv(), ADMIN_SOCKET: `../admin-${generation}.sock` };
-    const child = spawn('sh', ['-c', LAUNCHER, 'sh', ...args], { cwd, env, detached: true, stdio: ['ignore', ...output] });
+    const child = spawn('sh', ['-c', LAUNCHER, 'sh', ...args], {
+      cwd,
+      env,
+      detached: true,
+      stdio: ['ignore', ...output],
+    });
     for (const fd of output) closeSync(fd);
     child.unref();
     let ended = false;
@@ -126,6 +141,7 @@ export class HaproxyProcess {
     this.#drain();
     this.#current = { pid: child.pid, socket };
     if (child.pid !== undefined) this.#pids.push(child.pid);
+    while (previous && clock.now() < deadline && (await this.#answers(previous))) await clock.sleep(5);
     for (const old of older) rmSync(this.#socketOf(old), { force: true });
   }
 

@@ -11,6 +11,8 @@ export interface Profile {
   readonly id: string;
   /** The lines of a `defaults` section. */
   readonly text: string;
+  /** The lines that HAProxy allows only in the backend itself. */
+  readonly backendText: string;
   readonly serverOptions: string;
   readonly hasCookie: boolean;
   readonly sections: readonly string[];
@@ -41,16 +43,32 @@ export function httpProfile(action: Action, backend: Backend, context: Omit<Filt
 }
 
 export function tcpProfile(backend: Backend): Profile {
-  const lines = ['mode tcp', `timeout connect ${DEFAULT_CONNECT_MS}`, `timeout server ${TUNNEL_MS}`, `timeout tunnel ${TUNNEL_MS}`];
+  const lines = [
+    'mode tcp',
+    `timeout connect ${DEFAULT_CONNECT_MS}`,
+    `timeout server ${TUNNEL_MS}`,
+    `timeout tunnel ${TUNNEL_MS}`,
+  ];
   return toProfile([...lines, 'retries 3'], [], backend.tls, []);
 }
 
 function toProfile(lines: string[], sections: string[], tls: BackendTls | undefined, options: string[]): Profile {
   const files: [string, string][] = [];
   const serverOptions = [...(tls ? tlsOptions(tls, files) : []), ...options].join(' ');
-  const text = [...lines, 'balance roundrobin', 'option redispatch 1'].map((line) => `  ${line}\n`).join('');
+  const indent = (some: string[]) => some.map((line) => `  ${line}\n`).join('');
+  const isStreamFilter = (line: string) => line.startsWith('filter ');
+  const text = indent([...lines.filter((line) => !isStreamFilter(line)), 'balance roundrobin', 'option redispatch 1']);
+  const backendText = indent(lines.filter(isStreamFilter));
   const hasCookie = lines.some((line) => line.startsWith('cookie '));
-  return { id: `p${digest(text + serverOptions)}`, text, serverOptions, hasCookie, sections, files };
+  return {
+    id: `p${digest(text + backendText + serverOptions)}`,
+    text,
+    backendText,
+    serverOptions,
+    hasCookie,
+    sections,
+    files,
+  };
 }
 
 function connectionLines({ timeouts = {}, retry }: Action): string[] {
@@ -82,7 +100,10 @@ function cookieLines({ name, path, maxAgeSeconds, sameSite, secure }: CookieAffi
     secure && 'Secure',
   ].flatMap((attribute) => (attribute ? [` attr ${word(attribute)}`] : []));
   // The value is a hash of the endpoint's address, so it holds on every node and across reloads.
-  return [`cookie ${word(name)} insert indirect nocache httponly dynamic${attributes.join('')}`, 'dynamic-cookie-key skiff'];
+  return [
+    `cookie ${word(name)} insert indirect nocache httponly dynamic${attributes.join('')}`,
+    'dynamic-cookie-key skiff',
+  ];
 }
 
 /** Adds a PEM file that is named after its contents, and returns its path. */

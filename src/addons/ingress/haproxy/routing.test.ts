@@ -3,37 +3,65 @@ import { readFileSync } from 'node:fs';
 import * as http2 from 'node:http2';
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { freePort, keyPairOf, listen, send, startEchoBackend, startTestProxy } from '../../../../test/support/haproxy.ts';
+import {
+  type EchoBackend,
+  freePort,
+  keyPairOf,
+  listen,
+  type Reply,
+  send,
+  startEchoBackend,
+  startTestProxy,
+} from '../../../../test/support/haproxy.ts';
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
+import type { EndpointLookup } from '../model/endpoints.ts';
+import type { Certificate, Filter, HttpRule, Listener, VirtualHost } from '../model/model.ts';
 import { proxyProcesses } from './processes.ts';
 
 const authority = testAuthority('ca');
-const issue = (name, dns = [name]) => authority.issue({ commonName: name, names: { dns } });
+const issue = (name: string, dns = [name]) => authority.issue({ commonName: name, names: { dns } });
 const owner = { kind: 'Gateway', namespace: 'default', name: 'gateway' };
 const source = { kind: 'HTTPRoute', namespace: 'default', name: 'route' };
-const to = (name, more = {}) => ({ service: { namespace: 'default', name, port: 80 }, ...more });
-const rule = (value, backend, more = {}) => ({ source, match: { path: { type: 'Prefix', value } }, backends: [to(backend)], ...more });
+const to = (name: string, more = {}) => ({ service: { namespace: 'default', name, port: 80 }, ...more });
+const rule = (value: string, backend: string, more = {}): HttpRule => ({
+  source,
+  match: { path: { type: 'Prefix', value } },
+  backends: [to(backend)],
+  ...more,
+});
 
 const proxy = startTestProxy();
-const backends = {};
-const endpoints = ({ name }) => name.split('+').flatMap((one) => backends[one]?.endpoint ?? []);
+const [a, b, c] = await Promise.all([startEchoBackend('a'), startEchoBackend('b'), startEchoBackend('c')]);
+const backends: Record<string, EchoBackend> = { a, b, c };
+const endpoints: EndpointLookup = ({ name }) => (backends[name] ? [backends[name].endpoint] : []);
 let port: number;
 let failures = 0;
 
-const listener = (more) => ({ owner, name: 'http', protocol: 'HTTP', address: '127.0.0.1', port, virtualHosts: [], ...more });
-async function apply(...listeners) {
+const listener = (more: object): Listener => ({
+  owner,
+  name: 'http',
+  protocol: 'HTTP',
+  address: '127.0.0.1',
+  port,
+  virtualHosts: [],
+  ...more,
+});
+async function apply(...listeners: Listener[]) {
   expect((await proxy.apply(listeners, endpoints)).problems).toEqual([]);
 }
-const serve = (...rules) => apply(listener({ virtualHosts: [{ rules }] }));
-const outcome = ({ status, headers }) => headers['x-backend'] ?? status;
-const reach = async (path, options = {}) => outcome(await send(port, path, options));
-const seen = async (path, options = {}) => JSON.parse((await send(port, path, options)).body);
+const serve = (...rules: HttpRule[]) => apply(listener({ virtualHosts: [{ rules }] }));
+const outcome = ({ status, headers }: Reply) => headers['x-backend'] ?? status;
+const reach = async (path: string, options = {}) => outcome(await send(port, path, options));
+const seen = async (path: string, options = {}) => JSON.parse((await send(port, path, options)).body);
 
 beforeAll(async () => {
   port = await freePort();
-  for (const name of ['a', 'b', 'c']) backends[name] = await startEchoBackend(name);
   backends.tls = await startEchoBackend('tls', issue('backend.example'));
-  backends.mutual = await startEchoBackend('mutual', { ...issue('backend.example'), ca: authority.cert, requestCert: true });
+  backends.mutual = await startEchoBackend('mutual', {
+    ...issue('backend.example'),
+    ca: authority.cert,
+    requestCert: true,
+  });
   backends.slow = await startEchoBackend('slow', { handle: () => true });
   backends.flaky = await startEchoBackend('flaky', {
     handle: (_, response) => failures-- > 0 && Boolean(response.writeHead(503).end()),
@@ -69,7 +97,7 @@ describe('matching', () => {
     for (const path of ['/admin', '//admin', '/%61dmin', '/x/../admin', '/./admin', '/x/%2e%2E/admin', '/admin%2fx']) {
       expect(await reach(path), path).toBe(403);
     }
-    expect(await reach('/x%2F..%2Fadmin')).toBe(400);
+    expect([await reach('/x%2F..%2Fadmin'), await reach('/%%361dmin')]).toEqual([400, 400]);
     expect((await seen('/administrator//a%2Fb?q=%2e')).url).toBe('/administrator//a%2Fb?q=%2e');
   });
 
@@ -84,10 +112,14 @@ describe('matching', () => {
 });
 
 describe('filters', () => {
-  const filtered = (path, ...filters) => rule(path, 'a', { filters });
+  const filtered = (path: string, ...filters: Filter[]) => rule(path, 'a', { filters });
 
   test('headers, and the client address', async () => {
-    const changes = { set: [{ name: 'x-set', value: '100% "new"' }], add: [{ name: 'x-add', value: '2' }], remove: ['x-gone'] };
+    const changes = {
+      set: [{ name: 'x-set', value: '100% "new"' }],
+      add: [{ name: 'x-add', value: '2' }],
+      remove: ['x-gone'],
+    };
     await serve(filtered('/', { type: 'RequestHeaders', ...changes }, { type: 'ResponseHeaders', ...changes }));
     const headers = { host: 'web:81', 'x-set': 'old', 'x-add': '1', 'x-gone': '1', 'x-forwarded-for': '192.0.2.1' };
     const reply = await send(port, '/', { headers });
@@ -129,10 +161,16 @@ describe('filters', () => {
   });
 
   test('CORS', async () => {
-    const cors = { origins: ['https://*.example'], methods: ['GET', 'PUT'], headers: ['*'], credentials: true, maxAgeSeconds: 5 };
+    const cors = {
+      origins: ['https://*.example'],
+      methods: ['GET', 'PUT'],
+      headers: ['*'],
+      credentials: true,
+      maxAgeSeconds: 5,
+    };
     await serve(filtered('/', { type: 'Cors', ...cors }));
     const asks = { 'access-control-request-method': 'PUT', 'access-control-request-headers': 'x-a, x-b' };
-    const preflight = (origin) => send(port, '/', { method: 'OPTIONS', headers: { origin, ...asks } });
+    const preflight = (origin: string) => send(port, '/', { method: 'OPTIONS', headers: { origin, ...asks } });
     expect(await preflight('https://a.b.example')).toMatchObject({
       status: 204,
       headers: {
@@ -152,7 +190,8 @@ describe('filters', () => {
     const hashes = {
       apr1: '$apr1$mk9tMxNk$vpBiSnEd7i6VlVeQD9KxN0',
       sha: '{SHA}s//tzpIKbfFmkqwCGpDVJM1er6o=',
-      crypt: '$6$4ROrmpw.1/X3vM0g$4wcR..kLi5YYzwEV9/0.C8V4bdRU8QioK7bRKyoVXTYcE6az84JoAddq8FLiehOhmLBmIsKxXTbVIqfdFt0Ns1',
+      crypt:
+        '$6$4ROrmpw.1/X3vM0g$4wcR..kLi5YYzwEV9/0.C8V4bdRU8QioK7bRKyoVXTYcE6az84JoAddq8FLiehOhmLBmIsKxXTbVIqfdFt0Ns1',
     };
     const users = Object.entries(hashes).map(([name, hash]) => ({ name, hash }));
     await serve(filtered('/', { type: 'BasicAuth', realm: 'The "site"', users }));
@@ -165,24 +204,33 @@ describe('filters', () => {
 
   test('the body limit holds for declared and for chunked bodies', async () => {
     await serve(filtered('/', { type: 'BodyLimit', bytes: 100_000 }));
-    const post = (size, headers = {}) => reach('/', { method: 'POST', body: 'x'.repeat(size), headers }).catch(() => 'reset');
+    const post = (size: number, headers = {}) =>
+      reach('/', { method: 'POST', body: 'x'.repeat(size), headers }).catch(() => 'reset');
     const chunked = { 'transfer-encoding': 'chunked' };
     expect([await post(100_000), await post(100_000, chunked)]).toEqual(['a', 'a']);
-    expect(await post(100_001)).toBe(413);
+    expect([await post(100_001), await post(100_001, chunked)]).toEqual([413, 413]);
+    expect(a.requests.map(({ body }) => body.length)).not.toContain(100_001);
+    const pids = proxyProcesses(proxy.dir);
+    const many = await Promise.all(Array.from({ length: 50 }, (_, i) => post(i * 20_000, chunked)));
+    expect(many.map((result) => result === 'a')).toEqual(many.map((_, i) => i <= 5));
+    expect(pids).toEqual(expect.arrayContaining([proxyProcesses(proxy.dir).at(-1)]));
   });
 
   test('mirrors receive a copy', async () => {
-    const mirror = (name, fraction) => ({ type: 'Mirror', backend: to(name), fraction });
+    const mirror = (name: string, fraction: number): Filter => ({ type: 'Mirror', backend: to(name), fraction });
     await serve(filtered('/mirror', mirror('b', 1), mirror('c', 0), mirror('none', 1)));
     expect(await seen('/mirror?q', { method: 'POST', body: 'data' })).toMatchObject({ body: 'data' });
-    await vi.waitFor(() => expect(backends.b.requests.at(-1)).toMatchObject({ method: 'POST', url: '/mirror?q', body: 'data' }));
-    expect(backends.c.requests.map(({ url }) => url)).not.toContain('/mirror?q');
+    await vi.waitFor(() => expect(b.requests.at(-1)).toMatchObject({ method: 'POST', url: '/mirror?q', body: 'data' }));
+    expect(c.requests.map(({ url }) => url)).not.toContain('/mirror?q');
   });
 });
 
 describe('backends', () => {
   test('timeouts and retries', async () => {
-    await serve(rule('/slow', 'slow', { timeouts: { backend: 50 } }), rule('/', 'flaky', { retry: { attempts: 2, codes: [503] } }));
+    await serve(
+      rule('/slow', 'slow', { timeouts: { backend: 50 } }),
+      rule('/', 'flaky', { retry: { attempts: 2, codes: [503] } }),
+    );
     expect(await reach('/slow')).toBe(504);
     failures = 2;
     expect((await send(port, '/')).status).toBe(200);
@@ -191,18 +239,21 @@ describe('backends', () => {
   });
 
   test('a cookie keeps a client on an endpoint, also on one added at run time', async () => {
-    const listeners = [listener({ virtualHosts: [{ rules: [rule('/', 'x', { affinity: { name: 'route', maxAgeSeconds: 60 } })] }] })];
-    await proxy.apply(listeners, () => [backends.a.endpoint]);
-    await proxy.apply(listeners, () => [backends.b.endpoint, backends.c.endpoint]);
+    const listeners = [
+      listener({ virtualHosts: [{ rules: [rule('/', 'x', { affinity: { name: 'route', maxAgeSeconds: 60 } })] }] }),
+    ];
+    await proxy.apply(listeners, () => [a.endpoint]);
+    await proxy.apply(listeners, () => [b.endpoint, c.endpoint]);
     const { headers } = await send(port, '/');
     expect(headers['set-cookie']).toEqual([expect.stringMatching(/^route=\w+; path=\/; HttpOnly; Max-Age=60$/)]);
-    const cookie = headers['set-cookie'][0].split(';')[0];
+    const cookie = headers['set-cookie']?.[0]?.split(';')[0];
     for (let i = 0; i < 4; i++) expect(await reach('/', { headers: { cookie } })).toBe(headers['x-backend']);
   });
 
   test('TLS to a backend verifies its CA and name, and presents a client certificate', async () => {
     const trust = { caPem: authority.cert };
-    const secure = (path, name, tls) => rule(path, '', { backends: [to(name, { tls })], retry: { attempts: 0 } });
+    const secure = (path: string, name: string, tls: object) =>
+      rule(path, '', { backends: [to(name, { tls })], retry: { attempts: 0 } });
     await serve(
       secure('/good', 'tls', { trust, serverName: 'backend.example' }),
       secure('/name', 'tls', { trust, serverName: 'other.example' }),
@@ -219,7 +270,11 @@ describe('backends', () => {
       response.addTrailers({ 'grpc-status': '0' });
       request.pipe(response);
     });
-    backends.h2 = { endpoint: { address: '127.0.0.1', port: await listen(server) }, stop: () => server.close() };
+    backends.h2 = {
+      endpoint: { address: '127.0.0.1', port: await listen(server) },
+      requests: [],
+      stop: () => server.close(),
+    };
     await serve(rule('/', '', { backends: [to('h2', { protocol: 'h2' })] }));
     const session = http2.connect(`http://127.0.0.1:${port}`);
     const stream = session.request({ ':method': 'POST', ':path': '/Service/Method' }).setEncoding('utf8');
@@ -231,10 +286,15 @@ describe('backends', () => {
 });
 
 describe('TLS and TCP', () => {
-  const certificate = (name, dns) => ({ keyPair: keyPairOf(name, issue(name, dns)) });
-  const https = (name, hostname, backend, tls = {}) =>
-    listener({ name, hostname, virtualHosts: [{ rules: [rule('/', backend)] }], tls: { certificates: [certificate(name, [hostname ?? name])], ...tls } });
-  const visit = async (servername, host = servername, options = {}) => {
+  const certificate = (name: string, dns?: string[]) => ({ keyPair: keyPairOf(name, issue(name, dns)) });
+  const https = (name: string, hostname: string | undefined, backend: string, tls = {}) =>
+    listener({
+      name,
+      hostname,
+      virtualHosts: [{ rules: [rule('/', backend)] }],
+      tls: { certificates: [certificate(name, [hostname ?? name])], ...tls },
+    });
+  const visit = async (servername: string, host = servername, options = {}) => {
     const reply = await send(port, '/', { servername, headers: { host }, ...options });
     return `${reply.certificate} ${outcome(reply)}`;
   };
@@ -258,11 +318,22 @@ describe('TLS and TCP', () => {
   });
 
   test('passthrough, termination and HTTPS share a port', async () => {
-    const stream = (name, backend, tls) =>
+    const stream = (name: string, backend: string, tls?: object) =>
       listener({ name, protocol: 'TLS', hostname: name, tls, routes: [{ source, backends: [to(backend)] }] });
-    await apply(stream('pass', 'tls'), stream('end', 'b', { certificates: [certificate('end')] }), https('web', 'web', 'a'));
-    expect([await visit('pass'), await visit('end'), await visit('web')]).toEqual(['backend.example tls', 'end b', 'web a']);
-    expect(backends.a.requests.at(-1).headers).toMatchObject({ 'x-forwarded-for': '127.0.0.1', 'x-forwarded-proto': 'https' });
+    await apply(
+      stream('pass', 'tls'),
+      stream('end', 'b', { certificates: [certificate('end')] }),
+      https('web', 'web', 'a'),
+    );
+    expect([await visit('pass'), await visit('end'), await visit('web')]).toEqual([
+      'backend.example tls',
+      'end b',
+      'web a',
+    ]);
+    expect(a.requests.at(-1)?.headers).toMatchObject({
+      'x-forwarded-for': '127.0.0.1',
+      'x-forwarded-proto': 'https',
+    });
     await expect(visit('unknown')).rejects.toThrow();
   });
 
@@ -276,19 +347,42 @@ describe('TLS and TCP', () => {
 
 describe('operation', () => {
   test('routes, weights, endpoints and certificates change without a reload', async () => {
-    const site = (certificates, virtualHosts) => listener({ tls: { certificates }, virtualHosts });
-    const named = (name, commonName) => ({ keyPair: keyPairOf(name, issue(commonName)), hostnames: [name] });
-    const visit = (host, path = '/') => send(port, path, { servername: host, headers: { host } }).then((reply) => `${reply.certificate} ${outcome(reply)}`);
+    const site = (certificates: Certificate[], virtualHosts: VirtualHost[]) =>
+      listener({ tls: { certificates }, virtualHosts });
+    const named = (name: string, commonName: string) => ({
+      keyPair: keyPairOf(name, issue(commonName)),
+      hostnames: [name],
+    });
+    const visit = (host: string, path = '/') =>
+      send(port, path, { servername: host, headers: { host } }).then(
+        (reply) => `${reply.certificate} ${outcome(reply)}`,
+      );
     await apply(site([], []));
     const { starts } = proxy.haproxy;
-    await apply(site([named('x', 'first')], [{ hostname: 'x', rules: [rule('/a;b', 'a')] }, { hostname: '*.y', rules: [rule('/', 'b')] }]));
+    await apply(
+      site(
+        [named('x', 'first')],
+        [
+          { hostname: 'x', rules: [rule('/a;b', 'a')] },
+          { hostname: '*.y', rules: [rule('/', 'b')] },
+        ],
+      ),
+    );
     expect([await visit('x', '/a;b'), await visit('a.y')]).toEqual(['first a', 'Skiff ingress default certificate b']);
-    await apply(site([named('x', 'second')], [{ hostname: 'x', rules: [rule('/a;b', '', { backends: [to('a', { weight: 0 }), to('c')] })] }]));
-    expect([await visit('x', '/a;b'), await visit('a.y')]).toEqual(['second c', 'Skiff ingress default certificate 404']);
+    await apply(
+      site(
+        [named('x', 'second')],
+        [{ hostname: 'x', rules: [rule('/a;b', '', { backends: [to('a', { weight: 0 }), to('c')] })] }],
+      ),
+    );
+    expect([await visit('x', '/a;b'), await visit('a.y')]).toEqual([
+      'second c',
+      'Skiff ingress default certificate 404',
+    ]);
     await apply(site([certificate('default')], [{ hostname: 'x', rules: [] }]));
     expect(await visit('x', '/a;b')).toBe('default 404');
     expect(proxy.haproxy.starts).toBe(starts);
-    function certificate(name) {
+    function certificate(name: string) {
       return { keyPair: keyPairOf(name, issue(name)) };
     }
   });
@@ -296,7 +390,10 @@ describe('operation', () => {
   test('a port that another program holds is reported and affects no other', async () => {
     const other = createServer();
     const taken = listener({ name: 'taken', port: await listen(other) });
-    const { problems } = await proxy.apply([taken, listener({ virtualHosts: [{ rules: [rule('/', 'a')] }] })], endpoints);
+    const { problems } = await proxy.apply(
+      [taken, listener({ virtualHosts: [{ rules: [rule('/', 'a')] }] })],
+      endpoints,
+    );
     other.close();
     const message = `port ${taken.port} is in use by another program`;
     expect(problems).toEqual([{ object: owner, listener: 'taken', reason: 'PortUnavailable', message }]);
@@ -306,13 +403,16 @@ describe('operation', () => {
   test('what only HAProxy refuses is isolated', async () => {
     const broken = { ...source, name: 'broken' };
     const keyPair = { source: { ...broken, kind: 'Secret' }, pem: 'not a certificate', dnsNames: ['x'] };
-    const rules = [
+    const rules: HttpRule[] = [
       // RE2 takes this for a group name; PCRE2 does not.
       { ...rule('/', 'b'), source: broken, match: { path: { type: 'Regex', value: '/(?P<1st>x)' } } },
       rule('/ca', '', { source: broken, backends: [to('tls', { tls: { trust: { caPem: 'not a certificate' } } })] }),
       rule('/', 'a'),
     ];
-    const { problems } = await proxy.apply([listener({ tls: { certificates: [{ keyPair }] }, virtualHosts: [{ rules }] })], endpoints);
+    const { problems } = await proxy.apply(
+      [listener({ tls: { certificates: [{ keyPair }] }, virtualHosts: [{ rules }] })],
+      endpoints,
+    );
     expect(problems.map(({ object, message }) => `${object.kind} ${object.name}: ${message}`)).toEqual([
       'HTTPRoute broken: HAProxy refuses a match',
       'HTTPRoute broken: HAProxy refuses the settings of a rule',
@@ -325,10 +425,12 @@ describe('operation', () => {
     await serve(rule('/', 'a', { source: { ...source, name: 'counted' } }));
     await reach('/"page"?token=secret', { headers: { host: 'web' } });
     await vi.waitFor(() => {
-      const line = readFileSync(proxy.accessLogFile, 'utf8').split('\n').find((one) => one.includes('counted'));
-      const endpoint = `127.0.0.1:${backends.a.endpoint.port}`;
+      const line = readFileSync(proxy.accessLogFile, 'utf8')
+        .split('\n')
+        .find((one) => one.includes('counted'));
+      const endpoint = `127.0.0.1:${a.endpoint.port}`;
       const entry = { client: '127.0.0.1', method: 'GET', host: 'web', path: '/"page"', status: 200, endpoint };
-      expect(JSON.parse(line)).toMatchObject({ ...entry, route: 'HTTPRoute/default/counted' });
+      expect(JSON.parse(line ?? '')).toMatchObject({ ...entry, route: 'HTTPRoute/default/counted' });
     });
     const labels = 'kind="HTTPRoute",namespace="default",name="counted",service="default/a"';
     const metrics = await proxy.haproxy.metrics();

@@ -17,7 +17,8 @@ export function payloadCommands(line: string, lines: readonly string[]): Command
   const payloads: string[] = [];
   for (const entry of lines) {
     const last = payloads.at(-1);
-    if (last !== undefined && last.length + entry.length < PAYLOAD_BYTES) payloads[payloads.length - 1] = `${last}\n${entry}`;
+    if (last !== undefined && last.length + entry.length < PAYLOAD_BYTES)
+      payloads[payloads.length - 1] = `${last}\n${entry}`;
     else payloads.push(entry);
   }
   return payloads.map((payload) => ({ line, payload }));

@@ -1,4 +1,11 @@
-import { type Backend, type HttpRule, type ObjectRef, refKey, type ServicePort, type StreamRoute } from '../model/model.ts';
+import {
+  type Backend,
+  type HttpRule,
+  type ObjectRef,
+  refKey,
+  type ServicePort,
+  type StreamRoute,
+} from '../model/model.ts';
 import { actionProblem, backendProblem } from '../model/validate.ts';
 import { digest } from './escape.ts';
 import { httpProfile, PLAIN_PROFILE, type Profile, tcpProfile } from './profile.ts';

@@ -5,7 +5,9 @@ import { messageOf } from '../../../utils/message-of.ts';
 import { isHostname } from './hostnames.ts';
 import type { KeyPair } from './model.ts';
 
-export type Parsed<T> = { readonly value: T; readonly error?: undefined } | { readonly value?: undefined; readonly error: string };
+export type Parsed<T> =
+  | { readonly value: T; readonly error?: undefined }
+  | { readonly value?: undefined; readonly error: string };
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 
@@ -55,6 +57,8 @@ function parseKeyPair(secret: Secret): Parsed<KeyPair> {
 }
 
 function dnsNamesOf({ subjectAltName, subject }: X509Certificate): string[] {
-  const names = subjectAltName ? subjectAltName.matchAll(/(?:^|, )DNS:([^,]+)/g) : (subject ?? '').matchAll(/^CN=(.+)$/gm);
+  const names = subjectAltName
+    ? subjectAltName.matchAll(/(?:^|, )DNS:([^,]+)/g)
+    : (subject ?? '').matchAll(/^CN=(.+)$/gm);
   return [...names].map(([, name = '']) => name.toLowerCase()).filter(isHostname);
 }

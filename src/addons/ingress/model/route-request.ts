@@ -19,11 +19,16 @@ export function routeRequest(socket: Socket, request: RouteRequest): { host?: Ho
 
 function matches({ path, method, headers = [], query = [] }: HttpMatch, request: RouteRequest): boolean {
   const actual = normalizePath(request.url.pathname);
-  const equals = ({ type, value }: ValueMatch, text: string) => (type === 'Regex' ? matchesRegex(value, text) : value === text);
+  const equals = ({ type, value }: ValueMatch, text: string) =>
+    type === 'Regex' ? matchesRegex(value, text) : value === text;
   const hasHeader = (match: ValueMatch) =>
     request.headers.some(([name, value]) => name.toLowerCase() === match.name.toLowerCase() && equals(match, value));
-  const hasParameter = (match: ValueMatch) => request.url.searchParams.getAll(match.name).some((value) => equals(match, value));
-  if ((method ?? request.method) !== request.method || !headers.every(hasHeader) || !query.every(hasParameter)) return false;
+  const hasParameter = (match: ValueMatch) =>
+    request.url.searchParams.getAll(match.name).some((value) => equals(match, value));
+  if ((method ?? request.method) !== request.method || !headers.every(hasHeader) || !query.every(hasParameter))
+    return false;
   if (path.type === 'Regex') return matchesRegex(path.value, actual);
-  return path.type === 'Exact' ? actual === normalizePath(path.value) : `${actual}/`.startsWith(`${prefixOf(path.value)}/`);
+  return path.type === 'Exact'
+    ? actual === normalizePath(path.value)
+    : `${actual}/`.startsWith(`${prefixOf(path.value)}/`);
 }

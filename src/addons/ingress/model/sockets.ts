@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { getOrMake } from '../../../utils/get-or-create.ts';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { bestMatch, hostnameCovers, isHostname } from './hostnames.ts';
 import {
   type Hostname,
@@ -48,7 +48,7 @@ export function groupListeners(listeners: readonly Listener[]): { sockets: Socke
       continue;
     }
     const key = socketKey(listener);
-    const socket = getOrMake(sockets, key, () => ({ key, address, port, kind: kindOf(listener), listeners: [] }));
+    const socket = getOrCreate(sockets, key, () => ({ key, address, port, kind: kindOf(listener), listeners: [] }));
     const rival = socket.listeners.find((other) => !canShare(other, listener));
     if (!rival) socket.listeners.push(listener);
     else {
@@ -106,7 +106,7 @@ export function hostsOf(socket: Socket): Map<string, Host> {
   }
   // A listener claims its hostname even without routes.
   for (const listener of listeners) {
-    getOrMake(hosts, listener.hostname ?? '', () => ({ hostname: listener.hostname, listener, rules: [] }));
+    getOrCreate(hosts, listener.hostname ?? '', () => ({ hostname: listener.hostname, listener, rules: [] }));
   }
   return hosts;
 }

@@ -33,8 +33,13 @@ const text = (value: string) =>
 const path = (value: string) => text(value) ?? check(value.startsWith('/'), value, 'an absolute path');
 const dnsName = (name: string | undefined) => check(name === undefined || isDnsName(name), name, 'a DNS name');
 const integer = (value: number | undefined, min: number, max: number) =>
-  check(value === undefined || (Number.isInteger(value) && value >= min && value <= max), value, `from ${min} to ${max}`);
-const oneOf = (value: number, allowed: number[]) => check(allowed.includes(value), value, `one of ${allowed.join(', ')}`);
+  check(
+    value === undefined || (Number.isInteger(value) && value >= min && value <= max),
+    value,
+    `from ${min} to ${max}`,
+  );
+const oneOf = (value: number, allowed: number[]) =>
+  check(allowed.includes(value), value, `one of ${allowed.join(', ')}`);
 
 function first(checks: Checks): string | undefined {
   for (const problem of checks) if (problem) return problem;
