@@ -10,6 +10,7 @@ import { explainCommand } from './commands/explain.ts';
 import { imageCommand } from './commands/image.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { downCommand, resetCommand, statusCommand, upCommand } from './commands/lifecycle.ts';
+import { listCommand } from './commands/list.ts';
 import { logsCommand } from './commands/logs.ts';
 import { nodeCommand } from './commands/node.ts';
 import { schedulerCommand } from './commands/scheduler.ts';
@@ -18,6 +19,7 @@ import { serviceCommand } from './commands/service.ts';
 import { simulateCommand } from './commands/simulate.ts';
 import { tokenCommand } from './commands/token.ts';
 import { versionCommand, versionLine } from './commands/version.ts';
+import { addClusterNameFlags } from './flags/cluster-name.ts';
 import { UsageError } from './flags/usage-error.ts';
 
 export function createProgram(): Command {
@@ -34,6 +36,7 @@ First steps:
   kubectl get nodes                         use it through the kubectl context "skiff"
   kubectl create deployment web --image=IMAGE
   skiff image load FILE                     load an image archive, without a registry
+  skiff up --name b --nodes 3               start a second cluster, with three nodes
   skiff down                                stop it; data is kept for the next "skiff up"`,
     );
   for (const command of [
@@ -41,6 +44,7 @@ First steps:
     downCommand(),
     resetCommand(),
     statusCommand(),
+    listCommand(),
     logsCommand(),
     nodeCommand(),
     serviceCommand(),
@@ -61,6 +65,7 @@ First steps:
   ]) {
     program.addCommand(command);
   }
+  addClusterNameFlags(program);
   addCompletionCommands(program);
   configure(program);
   return program;

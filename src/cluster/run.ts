@@ -6,7 +6,7 @@ import { createLogger, type Logger, logPlain } from '../utils/log.ts';
 import { startMemoryReclaimer } from '../utils/memory-reclaimer.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { processMemory } from '../utils/process-memory.ts';
-import type { AgentOptions } from './agent/options.ts';
+import type { AgentFlags } from './agent/options.ts';
 import { startInDataDir } from './host/component-setup.ts';
 import type { StandaloneSchedulerOptions } from './scheduler/scheduler.ts';
 import type { ServerOptions } from './server/config.ts';
@@ -31,7 +31,7 @@ export async function runServer(options: ServerOptions & { readonly logLevel: st
   );
 }
 
-export async function runAgent(options: AgentOptions & { readonly logLevel: string }): Promise<void> {
+export async function runAgent(options: AgentFlags & { readonly logLevel: string }): Promise<void> {
   const { startAgent } = await import('./agent/agent.ts');
   await runComponent('agent', options.logLevel, (log) =>
     startInDataDir('agent', options.dataDir, log, () => startAgent({ ...options, log })),

@@ -120,8 +120,8 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
       expect(code).not.toBe(0);
       return stdout + stderr;
     };
-    expect(await refused(wrong(/^sha256:..../, 'sha256:0000'))).toContain('is not the one with the authority');
-    expect(await refused(wrong(/^[a-z0-9]{6}\./, 'aaaaaa.'))).toContain('the token is not one of the cluster');
+    expect(await refused(wrong(/^sha256:..../, 'sha256:0000'))).toContain('has no CA with the hash');
+    expect(await refused(wrong(/^[a-z0-9]{6}\./, 'aaaaaa.'))).toContain('the token is invalid or expired');
     start('agent', ...command, ...agentFlags());
     await eventually(async () => expect(await kubectl('get node node-b')).toMatch(/node-b +Ready/));
     await eventually(async () =>

@@ -12,8 +12,8 @@ export async function requireAdminKubeconfig(dataDir: string): Promise<string> {
   } catch (error) {
     if (isErrno(error, 'EACCES')) throw new Error(`Permission denied reading ${file}: try again with sudo.`);
     if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw error;
-    const { refuseToOverlookSystemCluster } = await import('../../cluster/supervisor/installation.ts');
-    refuseToOverlookSystemCluster(paths);
+    const { requireNoSystemCluster } = await import('../../cluster/supervisor/installation.ts');
+    requireNoSystemCluster(paths);
     throw new Error(`There is no cluster in ${dataDir} yet: start one with "skiff up".`);
   }
 }

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import type { AgentOptions } from '../../cluster/agent/options.ts';
+import type { AgentFlags } from '../../cluster/agent/options.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { registryOptions } from '../flags/registries.ts';
 import { listOption, logLevelOption } from '../flags/values.ts';
@@ -23,10 +23,10 @@ export function agentCommand(): Command {
         'Unsafe sysctls that pods may set, such as "kernel.msg*,net.core.somaxconn"',
       ),
     )
-    .option('--cluster-cidr <cidr>', 'Pod CIDR', '10.244.0.0/16')
-    .option('--service-cluster-ip-range <cidr>', 'Service CIDR', '10.96.0.0/16')
+    .option('--cluster-cidr <cidr>', "Pod CIDR; must match the cluster's (default: from the server)")
+    .option('--service-cluster-ip-range <cidr>', "Service CIDR; must match the cluster's (default: from the server)")
     .addOption(logLevelOption())
-    .action(async (options: AgentOptions & { readonly logLevel: string }) => {
+    .action(async (options: AgentFlags & { readonly logLevel: string }) => {
       const { runAgent } = await import('../../cluster/run.ts');
       await runAgent(options);
     });

@@ -1,8 +1,11 @@
 import { Command, Option } from 'commander';
+import { namedDataDirs } from '../../cluster/data-dir/cluster-name.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import type { ClusterImage, ClusterImages } from '../../cluster/host/images.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { selectCluster } from '../flags/cluster-name.ts';
 import { UsageError } from '../flags/usage-error.ts';
+import { repeatedOption } from '../flags/values.ts';
 import { table } from '../output/table.ts';
 
 const dataDirOption = ['--data-dir <dir>', 'Data directory of the node', defaultDataDir] as const;
@@ -13,9 +16,14 @@ export function imageCommand(): Command {
     .command('load')
     .description('Load docker or OCI archives (plain, gzip or zstd); loaded images are never garbage collected')
     .argument('[file...]', 'Archives from "docker save", "podman save" or skopeo; "-" or none reads standard input')
-    .option('--name <name:tag>', "Load the archive's only image under this name")
+    .addOption(
+      repeatedOption(
+        '--name <name>',
+        "An existing cluster, or else NAME:TAG for the archive's only image (repeatable)",
+      ),
+    )
     .option(...dataDirOption)
-    .addHelpText('after', '\nExample:\n  docker save myapp:dev | sudo skiff image load -')
+    .addHelpText('after', '\nExample:\n  docker save myapp:dev | sudo skiff image load - --name staging')
     .action(load);
   image
     .command('ls')
@@ -44,7 +52,22 @@ export function imageCommand(): Command {
   return image;
 }
 
-async function load(given: string[], options: { dataDir: string; name?: string }): Promise<void> {
+/** --name selects a cluster, as on every command, if one has that name. Any other value names the image. */
+function readLoadFlags(command: Command): { dataDir: string; name?: string } {
+  const clusters = namedDataDirs().map(({ name }) => name);
+  const { name: values = [] } = command.opts<{ name?: string[] }>();
+  const cluster = values.find((value) => clusters.includes(value));
+  if (cluster !== undefined) selectCluster(command, cluster);
+  const [name, ...more] = values.filter((value) => value !== cluster);
+  if (more.length > 0)
+    throw new UsageError(
+      `--name takes one cluster and one image name. The clusters are: ${clusters.join(', ') || 'none'}.`,
+    );
+  return { dataDir: command.opts<{ dataDir: string }>().dataDir, name };
+}
+
+async function load(given: string[], _: unknown, command: Command): Promise<void> {
+  const options = readLoadFlags(command);
   const files = new Set(given.length > 0 ? given : ['-']);
   if (files.has('-') && process.stdin.isTTY) throw new UsageError('Name an archive, or pipe one to standard input.');
   if (options.name !== undefined && files.size > 1) throw new UsageError('--name takes a single archive.');

@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
+import { selectDataDir } from '../../cluster/data-dir/cluster-name.ts';
 import { type Component, components } from '../../cluster/data-dir/layout.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { overrideFlags, type RequestedSettings } from '../../cluster/data-dir/settings.ts';
@@ -28,8 +29,9 @@ export function addUpFlags(command: Command): Command {
   command
     .option('--config <file>', 'YAML or JSON file whose keys are these flags; the command line overrides it')
     .option('--data-dir <dir>', `Data directory (default: ${defaultDataDir})`)
+    .option('--name <cluster>', 'Name of a further cluster on this machine, with its own ports, ranges and context')
     .option('--nodes <count>', 'Number of nodes; each further one gets its own network namespace (default: 1)')
-    .option('--secure-port <port>', 'Port of the API server (default: 6443)')
+    .option('--secure-port <port>', 'Port of the API server (default: 6443, or a free port)')
     .option('--node-ip <address>', 'Fixed address of this node (default: "auto", which follows the default route)')
     .option('--node-name <name>', 'Name of this node (default: the host name)')
     .option('--service-cluster-ip-range <cidr>', 'Service CIDR (default: 10.96.0.0/16, or a free range)')
@@ -54,23 +56,24 @@ export function addUpFlags(command: Command): Command {
 
 interface UpFlags extends RequestedSettings {
   readonly dataDir?: string;
+  readonly name?: string;
 }
 
 /** What the command line and its --config file ask for. `settings` has no key for what they leave open. */
-export function readUpFlags(command: Command): { dataDir: string; settings: RequestedSettings } {
+export function readUpFlags(command: Command): { dataDir: string; name?: string; settings: RequestedSettings } {
   const given: FlagValues = new Map(
     command.options.map((option) => [option.name(), [command.getOptionValue(option.attributeName()) ?? []].flat()]),
   );
   const [config] = given.get('config') ?? [];
   const fromFile = config === undefined ? {} : readConfig(config, command);
   const fromArgs = decode(given, process.cwd());
-  const { dataDir = defaultDataDir, ...settings } = withoutUnset({
+  const { dataDir, name, ...settings } = withoutUnset({
     ...fromFile,
     ...fromArgs,
     serverFlags: overrideFlags(fromFile.serverFlags, fromArgs.serverFlags),
     agentFlags: overrideFlags(fromFile.agentFlags, fromArgs.agentFlags),
   });
-  return { dataDir, settings };
+  return { dataDir: selectDataDir(name, dataDir), name, settings };
 }
 
 function readConfig(file: string, command: Command): UpFlags {
@@ -95,6 +98,7 @@ function decode(values: FlagValues, baseDir: string): UpFlags {
   const [dataDir] = all('data-dir');
   return withoutUnset({
     dataDir: dataDir && resolve(baseDir, dataDir),
+    name: all('name')[0],
     securePort: all('secure-port').map(parsePort)[0],
     nodes: all('nodes').map(parseCount)[0],
     nodeCidr: all('node-cidr')[0],

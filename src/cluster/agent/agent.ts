@@ -10,14 +10,15 @@ import { connectAgent } from './context.ts';
 import { startNodeKubelet } from './node-kubelet.ts';
 import { startNodeNetwork } from './node-network.ts';
 import { startNodePolicy } from './node-policy.ts';
-import type { AgentOptions } from './options.ts';
+import type { AgentFlags } from './options.ts';
 import { startNodeTunnels } from './tunnel.ts';
 
 /** Starts a node: pod network, Service proxy, NetworkPolicy, add-ons and kubelet. `stop` leaves containers and rules in place. */
-export async function startAgent(options: AgentOptions & { readonly log: Logger }): Promise<Running> {
+export async function startAgent(options: AgentFlags & { readonly log: Logger }): Promise<Running> {
   checkNode();
-  checkRange(options.serviceClusterIpRange, 'service-cluster-ip-range');
-  checkRange(options.clusterCidr, 'cluster-cidr');
+  if (options.serviceClusterIpRange !== undefined)
+    checkRange(options.serviceClusterIpRange, 'service-cluster-ip-range');
+  if (options.clusterCidr !== undefined) checkRange(options.clusterCidr, 'cluster-cidr');
   return ComponentManager.run(async (manager) => {
     const context = await connectAgent(options, options.log, manager);
     const addonsReady = Promise.withResolvers<void>();

@@ -9,9 +9,10 @@ import { followHostAddress, type HostAddress, offlineAddress } from '../addressi
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { hasJoined } from '../join/join.ts';
 import { KnownServers } from '../join/known-servers.ts';
+import { loadNetworkConfig } from '../join/network-config.ts';
 import { startNodeNetworkController } from '../nodes/controller.ts';
 import { loadCredentials, type NodeCredentials } from './credentials.ts';
-import type { AgentOptions } from './options.ts';
+import type { AgentFlags, AgentOptions } from './options.ts';
 
 /** What all components of an agent share. */
 export interface AgentContext extends AgentOptions {
@@ -35,11 +36,7 @@ export interface AgentContext extends AgentOptions {
 }
 
 /** Joins the cluster if need be, and opens the agent's clients. The caller starts the informers. */
-export async function connectAgent(
-  options: AgentOptions,
-  log: Logger,
-  manager: ComponentManager,
-): Promise<AgentContext> {
+export async function connectAgent(options: AgentFlags, log: Logger, manager: ComponentManager): Promise<AgentContext> {
   const clock = realClock;
   const paths = clusterPaths(options.dataDir);
   const nodeName = options.nodeName ?? hostname().toLowerCase();
@@ -47,21 +44,31 @@ export async function connectAgent(
   const nodeNetwork = await startNodeNetworkController({ paths, flags: options, clock, log });
   if (nodeNetwork) manager.add('node-network', nodeNetwork);
   const serverIsLocal = !options.server && !options.kubeconfig && !hasJoined(paths);
-  const offline = serverIsLocal ? offlineAddress(options.clusterCidr) : undefined;
-  const address = followHostAddress({ fixed: options.nodeIp, offline, clock });
-  const credentials = await loadCredentials(options, { paths, nodeName, nodeIPs: [address.current], clock, log });
+  // The node's address depends on the cluster's ranges, and reading those takes credentials.
+  const likelyIP = followHostAddress({ fixed: options.nodeIp?.split(',')[0], clock }).current;
+  const credentials = await loadCredentials(options, { paths, nodeName, nodeIPs: [likelyIP], clock, log });
   const servers = new KnownServers(paths.agentDir, log);
   const connection = { clock, fallbackServers: servers.urls };
   const client = createHttpClient({ config: credentials.node, userAgent: 'kubelet', ...connection });
   const proxyClient = createHttpClient({ config: credentials.proxy, userAgent: 'kube-proxy', ...connection });
   manager.defer('clients', async () => void (await Promise.all([client.close(), proxyClient.close()])));
-  manager.add('credentials', credentials).start(client);
+  manager.add('credentials', credentials);
+  const { 'cluster-cidr': clusterCidr, 'service-cluster-ip-range': serviceClusterIpRange } = await loadNetworkConfig(
+    { 'cluster-cidr': options.clusterCidr, 'service-cluster-ip-range': options.serviceClusterIpRange },
+    { client, paths, clock, log },
+  );
+  const offline = serverIsLocal ? offlineAddress(clusterCidr) : undefined;
+  const address = followHostAddress({ fixed: options.nodeIp, offline, clock });
+  if (address.current !== likelyIP) credentials.setNodeIPs?.([address.current]);
+  credentials.start(client);
   const informers = manager.add('informers', new InformerFactory(proxyClient, { clock, log }));
   servers.follow(informers);
   const clientFor = (impersonate: string, userAgent: string) =>
     createHttpClient({ config: credentials.node, impersonate, userAgent, ...connection });
   return {
     ...options,
+    clusterCidr,
+    serviceClusterIpRange,
     serverIsLocal,
     knownServers: servers.urls,
     paths,

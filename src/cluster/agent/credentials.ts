@@ -3,9 +3,9 @@ import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { readTextFile } from '../../utils/text-file.ts';
-import { bootstrapTokenForm, hasJoined, type JoinOptions, join, type ServingIdentity } from '../join/join.ts';
+import { bootstrapTokenPattern, hasJoined, type JoinOptions, join, type ServingIdentity } from '../join/join.ts';
 import { watchKubeconfig, watchServing } from '../join/local-credentials.ts';
-import type { AgentOptions } from './options.ts';
+import type { AgentFlags } from './options.ts';
 
 export interface NodeCredentials {
   readonly node: ClientConfig;
@@ -20,7 +20,7 @@ export interface NodeCredentials {
 
 /** The identities of the kubelet and of the proxy. A joined node uses its own for both. */
 export async function loadCredentials(
-  options: AgentOptions,
+  options: AgentFlags,
   about: Pick<JoinOptions, 'paths' | 'nodeName' | 'nodeIPs' | 'clock' | 'log'>,
 ): Promise<NodeCredentials> {
   const { paths, nodeName } = about;
@@ -32,7 +32,7 @@ export async function loadCredentials(
       ? undefined
       : readTextFile(options.certificateAuthority, '--certificate-authority');
   const joins =
-    token === undefined ? options.kubeconfig === undefined && hasJoined(paths) : bootstrapTokenForm.test(token);
+    token === undefined ? options.kubeconfig === undefined && hasJoined(paths) : bootstrapTokenPattern.test(token);
   if (joins) {
     const joined = await join({ ...about, server, token, certificateAuthority, caCertHash });
     return { ...joined, node: joined.config, proxy: joined.config };

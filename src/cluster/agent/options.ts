@@ -18,3 +18,8 @@ export interface AgentOptions extends RegistryFlags {
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
 }
+
+type Ranges = 'clusterCidr' | 'serviceClusterIpRange';
+
+/** As given on the command line. The server supplies the ranges that are left out. */
+export type AgentFlags = Omit<AgentOptions, Ranges> & Partial<Pick<AgentOptions, Ranges>>;

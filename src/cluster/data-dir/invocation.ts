@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
+import { namedDataDirs } from './cluster-name.ts';
 import { resolveSymlinks } from './files.ts';
 import { type ClusterPaths, defaultDataDir } from './paths.ts';
 
@@ -38,6 +39,7 @@ export function skiffCommand({ node, script, cwd, env }: Invocation = currentInv
 
 /** A command for this cluster that can be pasted into a shell: `commandFor(paths, 'logs agent')`. */
 export function commandFor({ dataDir }: Pick<ClusterPaths, 'dataDir'>, subcommand: string): string {
-  const flag = dataDir === resolveSymlinks(defaultDataDir) ? '' : ` --data-dir ${shellQuote(dataDir)}`;
-  return `${skiffCommand()} ${subcommand}${flag}`;
+  if (dataDir === resolveSymlinks(defaultDataDir)) return `${skiffCommand()} ${subcommand}`;
+  const { name } = namedDataDirs().find((cluster) => resolveSymlinks(cluster.dataDir) === dataDir) ?? {};
+  return `${skiffCommand()} ${subcommand} ${name ? `--name ${name}` : `--data-dir ${shellQuote(dataDir)}`}`;
 }

@@ -56,7 +56,7 @@ const layout: readonly LayoutEntry[] = [
   directory(
     'agent',
     'agent',
-    file(/kubelet\.kubeconfig|api-servers\.json/, 'agent'),
+    file(/kubelet\.kubeconfig|(api-servers|network-config)\.json/, 'agent'),
     directory('pki', 'agent', file(/kubelet-(client|server)-current\.pem/, 'agent')),
     directory('kubelet', 'agent', file('image-pulls.json', 'agent'), tree(/pods|plugins|plugins_registry/, 'agent')),
     tree('pod-logs', 'agent'),

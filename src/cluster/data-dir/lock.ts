@@ -1,14 +1,14 @@
 import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
+import { isErrno } from '../../utils/errno.ts';
 import type { Progress } from '../../utils/progress.ts';
 
 /** The longest that `skiff up` takes. */
 const waitSeconds = 200;
 
 /**
- * Runs `work` while no other `up`, `down` or `reset` works on the cluster in `dataDir`, waiting for one that does. The
- * lock is the kernel's (flock on the directory): it goes with its holder, however that ends. `undefined` where the
- * directory is not there, or was removed while this waited.
+ * Runs `work` under an exclusive flock on `dataDir`, which the kernel releases even if this process is killed. Returns
+ * undefined if the directory does not exist, or was removed while this waited.
  */
 export async function withLock<T>(
   dataDir: string,
@@ -19,7 +19,7 @@ export async function withLock<T>(
   try {
     directory = openSync(dataDir, 'r');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (isErrno(error, 'ENOENT')) return undefined;
     throw error;
   }
   try {

@@ -21,6 +21,10 @@ export interface OwnershipRecord {
   /** Where the record was written. A copy of the directory must not inherit the original's identity. */
   readonly dataDir: string;
   readonly clusterId: string;
+  /** From `skiff up --name`. */
+  readonly name?: string;
+  /** The symlink that Skiff created so that the name leads to this directory. */
+  readonly nameLink?: string;
   /** Names of the layout that existed before. `reset` keeps them. */
   readonly preexisting: readonly string[];
   /** Directories above the data directory that Skiff created, innermost first. */
@@ -38,6 +42,8 @@ function decode(fields: Fields): OwnershipRecord {
   return {
     dataDir: fields.string('dataDir'),
     clusterId,
+    ...(fields.has('name') && { name: fields.string('name') }),
+    ...(fields.has('nameLink') && { nameLink: fields.string('nameLink') }),
     preexisting: fields.strings('preexisting'),
     createdParents: fields.strings('createdParents'),
     links: fields.objects('links').map((link) => ({ name: link.string('name'), target: link.string('target') })),

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
@@ -14,16 +14,17 @@ const CGROUP_MOUNT = '/sys/fs/cgroup';
 /** containerd creates these whatever its configuration says. */
 const runtimeDirs = [CNI_CACHE_DIR, '/run/containerd/s'];
 
-const ownerFile = (paths: RunPaths) => join(paths.runDir, 'owner.json');
+const ownerFile = (paths: Pick<RunPaths, 'runDir'>) => join(paths.runDir, 'owner.json');
 
 /** Lives in /run because it describes kernel state, which a reboot clears too. */
-const readOwner = (paths: RunPaths) =>
+const readOwner = (paths: Pick<RunPaths, 'runDir'>) =>
   readStateFile(
     ownerFile(paths),
     (fields) => ({
       dataDir: fields.string('dataDir'),
       preexistingCgroups: fields.strings('preexistingCgroups'),
       createdDirs: fields.strings('createdDirs'),
+      netns: fields.has('netns') ? fields.number('netns') : undefined,
     }),
     'delete it',
   );
@@ -55,7 +56,21 @@ export function claimRunDir(paths: RunPaths, cgroupMount = CGROUP_MOUNT): void {
     readOwner(paths)?.preexistingCgroups ??
     instanceCgroups(paths, cgroupMount).filter((dir) => !existsSync(join(dir, 'kubepods')));
   const createdDirs = readOwner(paths)?.createdDirs ?? runtimeDirs.flatMap(missingPaths);
-  replaceFile(ownerFile(paths), stateFileText({ dataDir: paths.dataDir, preexistingCgroups, createdDirs }));
+  const netns = statSync('/proc/self/ns/net').ino;
+  replaceFile(ownerFile(paths), stateFileText({ dataDir: paths.dataDir, preexistingCgroups, createdDirs, netns }));
+}
+
+/** The data directories that have claimed a run directory, with the inode of their network namespace. */
+export function startedDataDirs(): { readonly dataDir: string; readonly netns: number | undefined }[] {
+  return subdirectories('/run')
+    .filter((dir) => /^\/run\/skiff(-[0-9a-f]{6})?$/.test(dir))
+    .flatMap((runDir) => {
+      try {
+        return readOwner({ runDir }) ?? [];
+      } catch {
+        return []; // damaged; its own commands report that
+      }
+    });
 }
 
 /** Removes containerd's host-wide directories, if they are empty and were missing when the cluster started. */

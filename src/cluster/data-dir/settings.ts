@@ -24,6 +24,8 @@ export interface ClusterSettings {
   readonly agentFlags?: readonly string[];
   /** Addresses of the node network, which joins the nodes on this host. Once set, the cluster keeps it. */
   readonly nodeCidr?: string;
+  /** Position among the clusters of the host, which determines its ports. Absent: 0, the standard ports. */
+  readonly ordinal?: number;
   /** The nodes after the first. */
   readonly workers?: readonly WorkerSettings[];
 }
@@ -49,6 +51,9 @@ export const defaultSettings = {
   serviceClusterIpRange: '10.96.0.0/16',
   clusterCidr: '10.244.0.0/16',
 };
+
+/** A host can have this many clusters besides the one with the standard ports. */
+export const MAX_ORDINAL = 40;
 
 export const rangeSettings = [
   { key: 'serviceClusterIpRange', label: 'service range', flag: 'service-cluster-ip-range' },
@@ -94,6 +99,7 @@ function decodeSettings(fields: Fields): ClusterSettings {
     ...(fields.has('serverFlags') && { serverFlags: flags('serverFlags') }),
     ...(fields.has('agentFlags') && { agentFlags: flags('agentFlags') }),
     ...(fields.has('nodeCidr') && { nodeCidr: fields.string('nodeCidr') }),
+    ...(fields.has('ordinal') && { ordinal: fields.number('ordinal') }),
     ...(fields.has('workers') && { workers: fields.objects('workers').map(worker) }),
   };
 }
@@ -124,6 +130,7 @@ export function settleSettings(
   const agentFlags = overrideFlags(base.agentFlags, asked.agentFlags).filter(hasValue);
   const nodeName = asked.nodeName ?? base.nodeName;
   const nodeCidr = asked.nodeCidr ?? base.nodeCidr;
+  const ordinal = asked.ordinal ?? base.ordinal ?? 0;
   const named = asked.workers ?? base.workers ?? [];
   const workers = asked.nodes === undefined ? named : withNodeCount(named, nodeName, asked.nodes);
   const settings: ClusterSettings = {
@@ -135,6 +142,7 @@ export function settleSettings(
     ...(serverFlags.length > 0 && { serverFlags }),
     ...(agentFlags.length > 0 && { agentFlags }),
     ...(nodeCidr !== undefined && { nodeCidr }),
+    ...(ordinal > 0 && { ordinal }),
     ...(workers.length > 0 && { workers }),
   };
   validate(settings);

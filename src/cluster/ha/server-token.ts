@@ -5,8 +5,8 @@ import { rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { readTextFile } from '../../utils/text-file.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
-import { authorityHash } from '../join/ca-pinning.ts';
-import { ensureJoining } from '../join/cluster-info.ts';
+import { publicKeyPin } from '../join/ca-pinning.ts';
+import { ensureTokenBootstrapping } from '../join/cluster-info.ts';
 import { type Flag, readFlagsFile, sharedFlagsFile } from '../join/shared-flags.ts';
 import { createBootstrapToken, serverJoinGroup, type TokenOptions, withAdmin } from '../join/tokens.ts';
 import { read } from '../pki/key-pairs.ts';
@@ -35,7 +35,7 @@ export async function createServerToken(dataDir: string, options: TokenOptions):
   }
   const bundle = collectBundle(paths.certificates, shared.flags ?? []);
   return withAdmin(dataDir, async (client, ca) => {
-    await ensureJoining(client, shared.server, ca);
+    await ensureTokenBootstrapping(client, shared.server, ca);
     const { id, token: bootstrapToken, owner } = await createBootstrapToken(client, serverJoinGroup, options);
     const token = { id, bootstrapToken, key: randomBytes(32) };
     const name = bundleName(token);
@@ -51,7 +51,7 @@ export async function createServerToken(dataDir: string, options: TokenOptions):
       roleRef: { apiGroup, kind: 'Role', name },
       subjects: [{ apiGroup, kind: 'User', name: `system:bootstrap:${id}` }],
     });
-    return `skiff server --join ${shared.server} --token ${formatServerToken(token)} --ca-cert-hash ${authorityHash(ca)}`;
+    return `skiff server --join ${shared.server} --token ${formatServerToken(token)} --ca-cert-hash ${publicKeyPin(ca)}`;
   });
 }
 

@@ -10,8 +10,9 @@ import { withLock } from '../data-dir/lock.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { readOwnership, writeOwnership } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
-import { requireOwnInstance } from '../data-dir/run-dir.ts';
+import { removeRuntimeDirs, requireOwnInstance } from '../data-dir/run-dir.ts';
 import { removeNodeNetwork } from '../nodes/network.ts';
+import { refuseWorkerDataDir } from '../nodes/topology.ts';
 import { findInstallation, type Installation, nodeIdentity, startCommand } from '../supervisor/installation.ts';
 import { stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, removeUnits } from '../supervisor/systemd.ts';
@@ -43,6 +44,7 @@ export async function down(options: StopOptions): Promise<void> {
 export async function reset(options: StopOptions & { readonly confirmed: boolean }): Promise<void> {
   const { progress } = options;
   const paths = clusterPaths(options.dataDir);
+  refuseWorkerDataDir(paths);
   if (findInstallation(paths) && !options.confirmed && !(await confirm(paths.dataDir))) {
     progress.say('Nothing was changed.');
     return;
@@ -68,7 +70,7 @@ export async function reset(options: StopOptions & { readonly confirmed: boolean
     const foreign = kept.filter((name) => name !== 'backups');
     if (foreign.length > 0) progress.say(`Kept what Skiff did not create in ${paths.dataDir}: ${abbreviate(foreign)}.`);
     if (kubeconfigProblem)
-      throw new Error(`Cannot remove the context "${paths.instance}" from the kubeconfig: ${kubeconfigProblem}.`);
+      throw new Error(`Cannot remove the cluster's context from the kubeconfig: ${kubeconfigProblem}.`);
   });
 }
 
@@ -87,6 +89,7 @@ async function withInstallation(
   work: (installation: Installation) => Promise<void>,
 ): Promise<void> {
   const paths = clusterPaths(options.dataDir);
+  refuseWorkerDataDir(paths);
   const lockedWork = async () => {
     const installation = findInstallation(paths);
     if (!installation) return false;
@@ -135,6 +138,7 @@ export async function stopInstallation(installation: Installation, progress: Pro
         await runAll([() => tearDownNode(paths, ownership), ...workers.map((node) => () => stopWorker(node))]).finally(
           () => removeNodeNetwork(paths),
         );
+        removeRuntimeDirs(paths);
       });
     }
   } finally {

@@ -67,6 +67,8 @@ function tryListen(port: number, host: string): Promise<Error | undefined> {
   });
 }
 
+export const isPortFree = async (port: number): Promise<boolean> => !(await tryListen(port, '0.0.0.0'));
+
 export async function checkPort(port: number, address: string): Promise<void> {
   const error = await tryListen(port, address);
   if (!error) return;

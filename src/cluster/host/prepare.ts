@@ -1,24 +1,30 @@
-import { findConflict, pickRanges, type UsedRange } from '../../network/range-conflicts.ts';
+import { existsSync } from 'node:fs';
+import { nodes } from '../../api/core/v1.gen.ts';
+import { findConflict, type UsedRange } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import type { Progress } from '../../utils/progress.ts';
+import { type Progress, silentProgress } from '../../utils/progress.ts';
 import { finishInterruptedRestore } from '../backup/staging.ts';
+import { claimName, DEFAULT_CLUSTER } from '../data-dir/cluster-name.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { components } from '../data-dir/layout.ts';
 import { withLock } from '../data-dir/lock.ts';
 import { claimDataDir, findOwnership } from '../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
-import { requireOwnInstance } from '../data-dir/run-dir.ts';
+import { claimRunDir, requireOwnInstance } from '../data-dir/run-dir.ts';
 import {
   type ClusterSettings,
   componentArgs,
+  defaultSettings,
+  firstNodeIp,
   flagName,
   type RequestedSettings,
   rangeSettings,
   settleSettings,
   storeSettings,
 } from '../data-dir/settings.ts';
-import { readForeignRanges, withNodeCidr } from '../nodes/node-cidr.ts';
-import { workersDir } from '../nodes/topology.ts';
+import { checkNodeCidr, pickNodeCidr, readForeignRanges } from '../nodes/node-cidr.ts';
+import { refuseWorkerDataDir, workersDir } from '../nodes/topology.ts';
+import { withClient } from '../pki/connect.ts';
 import { isInitialized } from '../storage/store-record.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import {
@@ -31,11 +37,15 @@ import {
 } from '../supervisor/installation.ts';
 import { componentState } from '../supervisor/supervision.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
-import { checkNode, checkNodeIp, checkPort, checkPrograms } from './preflight.ts';
+import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
+import { findOtherClusters } from './other-clusters.ts';
+import { checkNode, checkNodeIp, checkPort, checkPrograms, isPortFree } from './preflight.ts';
 import { removeDataDir } from './remove-data-dir.ts';
 
 export interface UpOptions {
   readonly dataDir: string;
+  /** From --name; `dataDir` agrees with it. */
+  readonly name?: string;
   /** Only what the user asked for. */
   readonly settings: RequestedSettings;
   readonly progress: Progress;
@@ -50,6 +60,8 @@ interface PrepareRequest extends Omit<UpOptions, 'settings'> {
 export interface Prepared extends Installation {
   /** The stored settings before this command changed them. */
   readonly previous: ClusterSettings | undefined;
+  /** Nothing of it was running or configured in the kernel before this command. */
+  readonly wasDown: boolean;
 }
 
 /**
@@ -63,6 +75,7 @@ export async function withPrepared(
   if (process.platform !== 'linux' || process.getuid?.() !== 0) checkNode();
   process.umask(0o022);
   const paths = clusterPaths(request.dataDir);
+  refuseWorkerDataDir(paths);
   requireOwnInstance(paths);
   // Repeats if a concurrent reset removed the directory while this waited for the lock.
   for (let done = false; !done; ) {
@@ -72,6 +85,7 @@ export async function withPrepared(
       finishInterruptedRestore(paths);
       const ownership = claimDataDir(paths, 'up');
       const found = findInstallation(paths);
+      const wasDown = !existsSync(paths.runDir);
       const { settings } = request;
       const options = { ...request, settings: typeof settings === 'function' ? settings(found?.settings) : settings };
       const standalone = found && isStandalone(found, options.keepStandalone ?? false);
@@ -80,7 +94,7 @@ export async function withPrepared(
         if (isNew && found?.components.length === 0) await removeDataDir(ownership);
         throw error;
       });
-      await work({ ...prepared, previous: found?.settings });
+      await work({ ...prepared, previous: found?.settings, wasDown });
     });
     done = locked !== undefined;
   }
@@ -124,21 +138,63 @@ async function prepareCluster(
   }
   const stored = found?.settings;
   const running = states.some(({ mode }) => mode !== 'stopped');
-  const used = await readForeignRanges(paths);
-  let settings = settleSettings(stored, { ...inheritedRanges(found), ...options.settings }, { running });
+  if (running && stored) await refuseToStrandJoinedNodes(paths, stored, options.settings);
+  // Other `up`s wait until this one has stored its choice and claimed its run directory.
+  const locked = await withLock('/run', silentProgress, async () => {
+    const settings = await chooseSettings(paths, found, options, running);
+    if (settings.nodeIp) await checkNodeIp(settings.nodeIp);
+    if (states[0]?.mode === 'stopped')
+      await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');
+    const claimed = claimDataDir(paths, ...components);
+    if (settings.workers && claimed.preexisting.includes('nodes'))
+      throw new ConfigurationError(`${workersDir(paths)} was not created by Skiff. Move it away to add nodes.`);
+    if (options.name !== undefined) claimName(claimed, options.name);
+    if (!stored) reportDroppedFlags(found?.launches.server?.args ?? [], settings, options.progress);
+    storeSettings(paths.dataDir, settings);
+    claimRunDir(paths);
+    return withSettings({ paths, ownership: findOwnership(paths) ?? claimed }, settings);
+  });
+  if (!locked) throw new ConfigurationError('/run does not exist: create it.');
+  return locked.result;
+}
+
+/** The first worker node moves the API server to an address that only this host can reach. */
+async function refuseToStrandJoinedNodes(paths: ClusterPaths, stored: ClusterSettings, asked: RequestedSettings) {
+  if (firstNodeIp(stored) || !(asked.workers || asked.nodeCidr || (asked.nodes ?? 1) > 1)) return;
+  const { items } = await withClient(paths.adminKubeconfig, (client) => client.resource(nodes).list(''));
+  const joined = items.find(
+    ({ metadata, status }) => metadata.name !== stored.nodeName && status.daemonEndpoints?.kubeletEndpoint?.Port,
+  );
+  if (!joined) return;
+  throw new ConfigurationError(
+    `Node ${joined.metadata.name} joined at this host's address. To keep it, first run "${commandFor(paths, 'down')}" and "${commandFor(paths, 'up --node-ip ADDRESS')}".`,
+  );
+}
+
+/** The stored and requested settings, with free ports and ranges for what they leave open. */
+async function chooseSettings(
+  paths: ClusterPaths,
+  found: Installation | undefined,
+  options: UpOptions,
+  running: boolean,
+): Promise<ClusterSettings> {
+  const stored = found?.settings;
+  const asked = options.settings;
+  const named = (options.name ?? found?.ownership.name ?? DEFAULT_CLUSTER) !== DEFAULT_CLUSTER;
+  const host = { ranges: await readForeignRanges(paths), clusters: findOtherClusters(paths) };
+  let settings = settleSettings(stored, { ...inheritedRanges(found), ...asked }, { running });
   // Objects in an existing store have addresses already.
-  if (stored || isInitialized(paths)) reportRangeConflicts(settings, used, options.progress);
-  else settings = settleSettings(undefined, { ...settings, ...pickRanges(options.settings, used) }, { running });
-  settings = withNodeCidr(settings, used);
-  if (settings.workers && found?.ownership.preexisting.includes('nodes'))
-    throw new ConfigurationError(`${workersDir(paths)} was not created by Skiff. Move it away to add nodes.`);
-  if (settings.nodeIp) await checkNodeIp(settings.nodeIp);
-  if (states[0]?.mode === 'stopped')
-    await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');
-  const ownership = claimDataDir(paths, ...components);
-  if (!stored) reportDroppedFlags(found?.launches.server?.args ?? [], settings, options.progress);
-  storeSettings(paths.dataDir, settings);
-  return withSettings({ paths, ownership }, settings);
+  const isNew = !stored && !isInitialized(paths);
+  if (isNew) {
+    const ordinal = await allocateOrdinal(host, named, (offset) => isPortFree(defaultSettings.securePort + offset));
+    const securePort = asked.securePort ?? defaultSettings.securePort + ordinal;
+    const ranges = allocateRanges(asked, host, named);
+    settings = settleSettings(undefined, { ...settings, ...ranges, ordinal, securePort }, { running });
+  } else reportRangeConflicts(settings, takenRanges(host), options.progress);
+  checkNodeCidr(settings, takenRanges(host));
+  // With a node address of its own, a named cluster's NodePorts, host ports and load balancers collide with nobody's.
+  if (settings.nodeCidr || !(settings.workers || (named && isNew && !settings.nodeIp))) return settings;
+  return { ...settings, nodeCidr: pickNodeCidr(settings, reservedRanges(host, named)) };
 }
 
 /** The ranges that a server last ran with in this directory. */

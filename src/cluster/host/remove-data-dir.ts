@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, readdirSync, rmSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { removeTree, StillMountedError } from '../../utils/remove-tree.ts';
+import { releaseName } from '../data-dir/cluster-name.ts';
 import { removeIfEmpty, unlessErrno } from '../data-dir/files.ts';
 import { type FoundEntry, matchesLayout } from '../data-dir/layout.ts';
 import { isOwned, scanByRecord } from '../data-dir/ownership.ts';
@@ -18,6 +19,7 @@ export async function removeDataDir(record: OwnershipRecord): Promise<string[]> 
     if (isOwned(record, entry)) await removeEntry(entry);
     else if (matchesLayout(entry)) restoreMode(entry.name, entry.path);
   }
+  releaseName(record);
   // Last, so that an interrupted reset can be repeated.
   rmSync(join(dataDir, ownershipFileName), { force: true });
   restoreMode('.', dataDir);

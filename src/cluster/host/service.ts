@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { findProgram } from '../../utils/find-program.ts';
+import { removeTree } from '../../utils/remove-tree.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { components } from '../data-dir/layout.ts';
 import { withLock } from '../data-dir/lock.ts';
@@ -48,6 +49,7 @@ export async function installService(options: UpOptions): Promise<void> {
       progress.say(`Installed and enabled ${unitFile(node.paths, 'agent')} (node ${node.name})`);
     }
     if (!isSystemdRunning()) {
+      if (installation.wasDown) await removeTree(paths.runDir);
       const uninitialized = installation.settings && !existsSync(paths.adminKubeconfig);
       progress.say('systemd is not running on this host: the units start at the next boot with systemd.');
       if (uninitialized) progress.say(`Before that, create the cluster: ${commandFor(paths, 'up')}`);
@@ -84,7 +86,7 @@ export async function uninstallService({ dataDir, progress }: StopOptions): Prom
     }
     for (const file of await removeUnits(paths)) progress.say(`Removed ${file}`);
     if (!installation || !wasRunning) return;
-    await startComponents({ ...installation, previous: installation.settings }, progress);
+    await startComponents({ ...installation, previous: installation.settings, wasDown: false }, progress);
     progress.say(`The cluster keeps running until the next reboot. To stop it: ${commandFor(paths, 'down')}`);
   };
   if (!(await withLock(paths.dataDir, progress, uninstall))) await uninstall();

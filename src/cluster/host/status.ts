@@ -12,6 +12,7 @@ import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { workersOf } from '../nodes/topology.ts';
 import { withClient } from '../pki/connect.ts';
 import { checkState } from '../storage/state-health.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
@@ -21,6 +22,7 @@ import { type ComponentState, componentState } from '../supervisor/supervision.t
 import { checkDisk, checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from './checks.ts';
 import { failureMessage, recentLines } from './log-reader.ts';
 import { checkNetwork } from './network-checks.ts';
+import { checkWorkers } from './worker-checks.ts';
 
 const RUNTIME_TIMEOUT_MS = 5000;
 const LIST_TIMEOUT_MS = 30_000;
@@ -62,6 +64,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     components.map((component) => checkComponent(installation, component, states[component])),
     checkApi(installation),
     ...nodeChecks,
+    checkWorkers(paths, workersOf(paths, installation.settings)),
     states.server.pid === undefined ? [] : checkState(paths, states.server.pid),
     checkDisks(paths),
   ]);
@@ -100,7 +103,10 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
   const objects = async (client: Client) => {
     const own = node ? [await checkOwnNode(client, node.name, paths)] : [];
     const others = isServer ? (await client.resource(nodes).list('')).items : [];
-    const checks = others.filter(({ metadata }) => metadata.name !== node?.name).map((other) => checkNodeStatus(other));
+    const local = [node?.name, ...(installation.settings?.workers ?? []).map((worker) => worker.name)];
+    const checks = others
+      .filter(({ metadata }) => !local.includes(metadata.name))
+      .map((other) => checkNodeStatus(other));
     return [...summarizeNodes([...own, ...checks]), await countPods(client, isServer ? undefined : node?.name)];
   };
   try {

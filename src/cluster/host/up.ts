@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ensureDefaultStorageClass } from '../../controllers/localpath/default-class.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -58,7 +57,6 @@ export async function startComponents(
 ): Promise<boolean> {
   const { paths, components, settings, previous } = installation;
   const gainsNodeNetwork = settings?.nodeCidr !== undefined && previous?.nodeCidr === undefined;
-  const wasDown = !existsSync(paths.runDir);
   claimRunDir(paths);
   // The agent first: it needs the server to shut down cleanly.
   for (const component of components.toReversed()) {
@@ -85,7 +83,7 @@ export async function startComponents(
       });
     } catch (error) {
       if (error instanceof StartError && stopped) {
-        await rollBack(installation, component, wasDown, progress).catch((failure: unknown) =>
+        await rollBack(installation, component, progress).catch((failure: unknown) =>
           progress.say(`Cleanup failed (${messageOf(failure)}). Run: ${commandFor(paths, 'down')}`),
         );
       }
@@ -100,8 +98,8 @@ export async function startComponents(
 }
 
 /** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */
-async function rollBack(installation: Prepared, failed: Component, wasDown: boolean, progress: Progress) {
-  const { paths, settings, previous } = installation;
+async function rollBack(installation: Prepared, failed: Component, progress: Progress) {
+  const { paths, settings, previous, wasDown } = installation;
   const key = `${failed}Flags` as const;
   if (settings && settings[key]?.join() !== previous?.[key]?.join()) {
     const restored = { ...settings, [key]: previous?.[key] };

@@ -82,7 +82,9 @@ export function addUserContext(
   const files = userKubeconfigFiles(options.env);
   const { server, ca = '', cert = '', key = '', serverName } = loadKubeconfig(paths.adminKubeconfig);
   const texts = [...files, ...listedFiles(options.env)].map(textOf);
-  const preferred = ownership.kubeconfigs.find(({ file }) => files.includes(file))?.context ?? paths.instance;
+  const preferred =
+    ownership.kubeconfigs.find(({ file }) => files.includes(file))?.context ??
+    (ownership.name ? `skiff-${ownership.name}` : paths.instance);
   const context = chooseContextName(texts, preferred, identityOf(paths, ownership));
   const entry = {
     name: context,

@@ -6,8 +6,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { listenOnLoopback } from '../../../test/support/test-relay.ts';
 import { realClock } from '../../utils/clock.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
-import { authorityHash, fetchPinnedClusterInfo } from './ca-pinning.ts';
-import { describeCluster } from './cluster-info.ts';
+import { fetchPinnedClusterInfo, publicKeyPin } from './ca-pinning.ts';
+import { clusterInfoKubeconfig } from './cluster-info.ts';
 
 function pki() {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-pinning-'));
@@ -21,11 +21,11 @@ test('a CA bundle is trusted only from a server that the pinned CA signed', asyn
   const serverNames: unknown[] = [];
   const server = createSecureServer(own.serving, (_, response) => {
     response.setHeader('content-type', 'application/json');
-    response.end(JSON.stringify({ data: { kubeconfig: describeCluster('', bundle) } }));
+    response.end(JSON.stringify({ data: { kubeconfig: clusterInfoKubeconfig('', bundle) } }));
   }).on('secureConnection', (socket) => serverNames.push(socket.servername));
   onTestFinished(() => void server.close());
   const url = `https://127.0.0.1:${await listenOnLoopback(server)}`;
-  const fetch = (ca: string) => fetchPinnedClusterInfo(url, authorityHash(ca), realClock);
+  const fetch = (ca: string) => fetchPinnedClusterInfo(url, publicKeyPin(ca), realClock);
 
   expect((await fetch(own.ca.cert)).ca).toBe(bundle);
   // Never the IP address.

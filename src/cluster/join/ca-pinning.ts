@@ -10,13 +10,13 @@ import { messageOf } from '../../utils/message-of.ts';
 import { clusterInfo } from './cluster-info.ts';
 
 /** The value of --ca-cert-hash, in kubeadm's form: the SHA-256 of the CA's public key. */
-export function authorityHash(certificateAuthority: string): string {
+export function publicKeyPin(certificateAuthority: string): string {
   const key = new X509Certificate(certificateAuthority).publicKey.export({ type: 'spki', format: 'der' });
   return `sha256:${createHash('sha256').update(key).digest('hex')}`;
 }
 
 /** The CA bundle in the kubeconfig of cluster-info. */
-export function authorityIn(kubeconfig: string): string | undefined {
+export function caBundleIn(kubeconfig: string): string | undefined {
   const text = /certificate-authority-data:\s*(\S+)/.exec(kubeconfig)?.[1];
   if (text === undefined) return undefined;
   const pem = Buffer.from(text, 'base64').toString();
@@ -36,10 +36,10 @@ export async function fetchPinnedClusterInfo(server: string, caCertHash: string,
   }
   const unverified = await fetchClusterInfo({ server, insecureSkipTlsVerify: true }, clock);
   const authorities = pemBlocks(unverified.ca);
-  const ca = authorities.find((one) => authorityHash(one) === caCertHash.toLowerCase());
+  const ca = authorities.find((one) => publicKeyPin(one) === caCertHash.toLowerCase());
   if (!ca) {
     throw new ConfigurationError(
-      `the cluster at ${server} is not the one with the authority ${caCertHash}: check the server and --ca-cert-hash`,
+      `the cluster at ${server} has no CA with the hash ${caCertHash}: check the server and --ca-cert-hash`,
     );
   }
   // Anyone on the path could have added the other CAs.
@@ -52,7 +52,7 @@ async function fetchClusterInfo(config: ClientConfig, clock: Clock): Promise<Clu
   const client = createHttpClient({ config, userAgent: 'skiff-discovery', clock });
   try {
     const { data = {} } = await client.resource(configmaps).get(clusterInfo.namespace, clusterInfo.name);
-    return { data, ca: authorityIn(data.kubeconfig ?? '') ?? '' };
+    return { data, ca: caBundleIn(data.kubeconfig ?? '') ?? '' };
   } catch (error) {
     const remedy =
       error instanceof ApiError

@@ -5,14 +5,14 @@ import { clusterrolebindings, rolebindings, roles } from '../../api/rbac/v1.gen.
 import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 
-/** Where machines that join read what the cluster says of itself. */
+/** The ConfigMap from which joining nodes discover the API server and its CA. */
 export const clusterInfo = { namespace: 'kube-public', name: 'cluster-info' };
 
-/** In which bootstrap tokens of `skiff token create` are. */
+/** The group of bootstrap tokens from `skiff token create`. */
 export const joinGroup = 'system:bootstrappers:kubeadm:default-node-token';
 
-/** The kubeconfig in kube-public/cluster-info: where the server is and by what to know it, and nobody's credentials. */
-export function describeCluster(server: string, certificateAuthority: string): string {
+/** The kubeconfig in kube-public/cluster-info: the server's URL and CA, without credentials. */
+export function clusterInfoKubeconfig(server: string, certificateAuthority: string): string {
   const cluster = { server, 'certificate-authority-data': Buffer.from(certificateAuthority).toString('base64') };
   return stringify(
     {
@@ -28,12 +28,12 @@ export function describeCluster(server: string, certificateAuthority: string): s
   );
 }
 
-/** Where nodes reach the API server: "https://192.0.2.1:6443". */
+/** The API server's advertised URL: "https://192.0.2.1:6443". */
 export async function advertisedServer(client: Client): Promise<string> {
   const { subsets = [] } = await client.resource(endpoints).get('default', 'kubernetes');
   const address = subsets[0]?.addresses?.[0]?.ip;
   const port = subsets[0]?.ports?.[0]?.port;
-  if (!address || !port) throw new Error('the API server has not said yet where it is');
+  if (!address || !port) throw new Error('the kubernetes Service has no endpoints yet');
   return `https://${address.includes(':') ? `[${address}]` : address}:${port}`;
 }
 
@@ -53,11 +53,15 @@ const binding = (client: Client, name: string, roleName: string, groupName: stri
   });
 
 /**
- * Makes what machines need to join with a token, where it is not there yet: the cluster's description, which all may read,
- * and who may have certificates approved. Named as kubeadm names them where it has them.
+ * Creates what joining with a bootstrap token needs: a public cluster-info ConfigMap, and the RBAC bindings for approving
+ * node CSRs. The names are kubeadm's.
  * https://kubernetes.io/docs/reference/setup-tools/kubeadm/implementation-details/#configure-tls-bootstrapping-for-node-joining
  */
-export async function ensureJoining(client: Client, server: string, certificateAuthority: string): Promise<void> {
+export async function ensureTokenBootstrapping(
+  client: Client,
+  server: string,
+  certificateAuthority: string,
+): Promise<void> {
   const { namespace } = clusterInfo;
   await ensure(client, roles, namespace, {
     metadata: { name: anonymousMayRead },
@@ -86,16 +90,17 @@ export async function ensureNodeAccess(client: Client, server: string, certifica
     subjects: group('system:nodes'),
   });
   await binding(client, 'kubeadm:node-autoapprove-certificate-rotation', `${csr}:selfnodeclient`, 'system:nodes');
-  // Service proxy, routes and name server of a node that joined speak as the node.
+  // The proxy and pod network of a joined node use the node's identity.
   await binding(client, 'skiff:node-proxier', 'system:node-proxier', 'system:nodes');
   await ensure(client, configmaps, namespace, {
     metadata: { name },
-    data: { kubeconfig: describeCluster(server, certificateAuthority) },
+    data: { kubeconfig: clusterInfoKubeconfig(server, certificateAuthority) },
   });
   await refreshClusterInfo(client, server, certificateAuthority);
 }
 
-async function ensure<T extends KubeObject>(
+/** Creates the object unless it exists. */
+export async function ensure<T extends KubeObject>(
   client: Client,
   type: ResourceType<T>,
   namespace: string,
@@ -108,11 +113,11 @@ async function ensure<T extends KubeObject>(
   }
 }
 
-/** Brings the cluster's description up to date, where machines have been let join. */
+/** Updates the cluster-info ConfigMap if it exists. */
 export async function refreshClusterInfo(client: Client, server: string, certificateAuthority: string): Promise<void> {
   const { namespace, name } = clusterInfo;
   const resource = client.resource(configmaps);
-  const kubeconfig = describeCluster(server, certificateAuthority);
+  const kubeconfig = clusterInfoKubeconfig(server, certificateAuthority);
   for (let attempt = 0; ; attempt++) {
     try {
       const live: ConfigMap = await resource.get(namespace, name);
@@ -120,7 +125,7 @@ export async function refreshClusterInfo(client: Client, server: string, certifi
       return;
     } catch (error) {
       if (isNotFound(error)) return;
-      // The signer writes it, too.
+      // The bootstrap signer updates it too.
       if (!isConflict(error) || attempt >= 5) throw error;
     }
   }

@@ -9,7 +9,7 @@ const agentDefaults = {
   'service-cluster-ip-range': defaultSettings.serviceClusterIpRange,
 };
 
-/** The range flags that an agent needs to join this server. Users may not know them: `up` can pick ranges itself. */
+/** The range flags for the join command. Agents of Skiff 0.1.0 do not read the ranges from the server. */
 export function joinRangeFlags(paths: ClusterPaths): string[] {
   const args = findInstallation(paths)?.launches.server?.args ?? [];
   const inherited = readFlagsFile(sharedFlagsFile(paths))?.flags ?? [];

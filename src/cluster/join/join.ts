@@ -16,31 +16,31 @@ import { replaceFile } from '../../utils/replace-file.ts';
 import type { KeyPair } from '../../utils/x509.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { buildKubeconfig } from '../pki/kubeconfig.ts';
-import { authorityIn, fetchPinnedClusterInfo } from './ca-pinning.ts';
+import { caBundleIn, fetchPinnedClusterInfo } from './ca-pinning.ts';
 import { clusterInfo } from './cluster-info.ts';
 
-export const bootstrapTokenForm = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
+export const bootstrapTokenPattern = /^[a-z0-9]{6}\.[a-z0-9]{16}$/;
 
 export interface JoinOptions {
   readonly paths: ClusterPaths;
   readonly nodeName: string;
   readonly nodeIPs: readonly string[];
-  /** Absent: this machine joined before. */
+  /** Not needed once the node has joined. */
   readonly server?: string;
   readonly token?: string;
-  /** PEM of the authority, where it was brought along. */
+  /** PEM, from --certificate-authority. */
   readonly certificateAuthority?: string;
-  /** "sha256:HEX" of the authority's public key. */
+  /** "sha256:HEX" of the CA's public key. */
   readonly caCertHash?: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** A node that joined: its credentials, as they are now. */
+/** The credentials of a joined node. */
 export interface JoinedNode {
-  /** Its parts change as certificates are renewed. */
+  /** Reflects certificate and CA rotation. */
   readonly config: ClientConfig;
-  /** Asks for the serving certificate, and follows the cluster's authority; call it when the node is about to register. */
+  /** Requests the serving certificate and watches the cluster's CA. Call it before the node registers. */
   start(client: Client): void;
   readonly serving: ServingIdentity;
   /** Requests a serving certificate for the node's new addresses. */
@@ -49,11 +49,11 @@ export interface JoinedNode {
 }
 
 export interface KubeletTls extends KeyPair {
-  /** PEM: who signs the certificates of the kubelet's clients. */
+  /** PEM bundle that verifies the kubelet's clients. */
   readonly clientCa: string;
 }
 
-/** With what a kubelet serves; undefined: with nothing yet. */
+/** The kubelet's serving certificate; undefined until it is issued. */
 export interface ServingIdentity {
   current(): KubeletTls | undefined;
   onChange(listener: (tls: KubeletTls) => void): void;
@@ -62,8 +62,8 @@ export interface ServingIdentity {
 export const hasJoined = ({ kubeletKubeconfig }: ClusterPaths): boolean => existsSync(kubeletKubeconfig);
 
 /**
- * Makes this machine a node of a cluster (TLS bootstrapping): a bootstrap token asks for the first client certificate,
- * which asks for everything after it. A machine that joined before needs no token any more.
+ * Kubelet TLS bootstrapping. The bootstrap token requests the first client certificate, and that certificate
+ * authenticates all later CSRs, so a node needs the token only once.
  * https://kubernetes.io/docs/reference/access-authn-authz/kubelet-tls-bootstrapping/
  */
 export async function join(options: JoinOptions): Promise<JoinedNode> {
@@ -81,13 +81,13 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     template: { subject, names: { dns: [], ips: [] } },
     client: () => {
       const who = asNode ?? bootstrap;
-      if (!who) throw new Error('nobody to ask as');
+      if (!who) throw new Error('no credentials with which to request a certificate');
       return who;
     },
   });
   if (!client.current && (token === undefined || options.server === undefined)) {
     throw new ConfigurationError(
-      'This node has no certificate, or one that has ended: join (again) with a new token, from "skiff token create" on the server.',
+      'This node\'s client certificate is missing or expired. Join with a new token from "skiff token create" on the server.',
     );
   }
   const cluster =
@@ -97,12 +97,12 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   let ca = cluster.ca;
   if (!client.current) {
     bootstrap = createHttpClient({ config: { ...cluster, token }, userAgent: 'kubelet-bootstrap', clock });
-    log.info('asking for a certificate with the bootstrap token');
+    log.info('requesting a client certificate with the bootstrap token');
   }
   client.start();
   await client.first();
   await bootstrap?.close();
-  const remember = () =>
+  const saveKubeconfig = () =>
     replaceFile(
       paths.kubeletKubeconfig,
       buildKubeconfig({
@@ -112,7 +112,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
         credentials: { certificateFile: client.path },
       }),
     );
-  remember();
+  saveKubeconfig();
   const config: ClientConfig = {
     server: cluster.server,
     get ca() {
@@ -133,44 +133,44 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     usages: ['digital signature', 'server auth'],
     template: { subject, names: { dns: [nodeName], ips: nodeIPs } },
     client: () => {
-      if (!asNode) throw new Error('the node does not speak to the API server yet');
+      if (!asNode) throw new Error('the API client has not started yet');
       return asNode;
     },
   });
   const listeners: ((tls: KubeletTls) => void)[] = [];
   const current = () => serving.current && { ...serving.current, clientCa: ca };
-  const tell = () => {
+  const notify = () => {
     const tls = current();
     if (tls) for (const listener of listeners) listener(tls);
   };
-  serving.onChange(tell);
+  serving.onChange(notify);
   let informer: Informer<ConfigMap> | undefined;
   return {
     config,
     serving: { current, onChange: (listener) => listeners.push(listener) },
     setNodeIPs: (ips) => serving.setNames({ dns: [nodeName], ips }),
-    start(speaker) {
-      asNode = speaker;
+    start(nodeClient) {
+      asNode = nodeClient;
       serving.start();
       informer = new Informer(
-        speaker.resource(configmaps),
+        nodeClient.resource(configmaps),
         { namespace: clusterInfo.namespace, fieldSelector: `metadata.name=${clusterInfo.name}` },
         { clock, log, random: Math.random },
       );
-      const look = ({ data }: ConfigMap) => {
-        const found = data?.kubeconfig === undefined ? undefined : authorityIn(data.kubeconfig);
+      const onClusterInfo = ({ data }: ConfigMap) => {
+        const found = data?.kubeconfig === undefined ? undefined : caBundleIn(data.kubeconfig);
         if (found === undefined || found === ca) return;
-        log.info('the cluster has other certificate authorities than before');
-        // What signed this node's certificates may soon be trusted no more.
+        log.info('the cluster CA bundle changed');
+        // The CA that signed this node's certificates may be retired soon.
         const isNew = new X509Certificate(found).fingerprint256 !== new X509Certificate(ca).fingerprint256;
         ca = found;
-        remember();
-        tell();
+        saveKubeconfig();
+        notify();
         if (!isNew) return;
         client.renew();
         serving.renew();
       };
-      informer.addHandler({ onAdd: look, onUpdate: (_, map) => look(map) });
+      informer.addHandler({ onAdd: onClusterInfo, onUpdate: (_, map) => onClusterInfo(map) });
       informer.start();
     },
     async stop() {
@@ -191,15 +191,15 @@ function clusterOf(file: string): Cluster {
 }
 
 /**
- * Learns the cluster's authority from the cluster itself, over a connection that proves nothing yet: the description must
- * be signed with the token, and an authority in it must have the hash that the server's owner gave.
+ * Token-based discovery of the CA over an unverified connection: cluster-info must be signed with the token, and one of
+ * its CAs must match --ca-cert-hash.
  */
 async function discover(options: JoinOptions, token: string): Promise<Cluster> {
   const { server = '', certificateAuthority, caCertHash, clock } = options;
   if (certificateAuthority !== undefined) return { server, ca: certificateAuthority };
   if (caCertHash === undefined) {
     throw new ConfigurationError(
-      'How is the server to be known? Give --ca-cert-hash, as "skiff token create" prints it, or --certificate-authority.',
+      'Cannot verify the server: pass --ca-cert-hash from "skiff token create", or --certificate-authority.',
     );
   }
   const { ca, data } = await fetchPinnedClusterInfo(server, caCertHash, clock);
@@ -207,7 +207,7 @@ async function discover(options: JoinOptions, token: string): Promise<Cluster> {
   const { kubeconfig = '', [`jws-kubeconfig-${id}`]: signature = '' } = data;
   if (!isSame(signature, detachedSignature(kubeconfig, { id, secret })))
     throw new Error(
-      `the token is not one of the cluster at ${server}, or its time is over: make a new one with "skiff token create"`,
+      `the token is invalid or expired for the cluster at ${server}: create a new one with "skiff token create"`,
     );
   return { server, ca };
 }

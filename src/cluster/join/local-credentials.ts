@@ -1,4 +1,4 @@
-/** The credentials that `skiff server` makes for the node on its own machine, as their files have them now. */
+/** The credentials that `skiff server` writes for the node on its own host, reloaded when their files change. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClientConfig } from '../../client/http/config.ts';
@@ -16,21 +16,21 @@ interface WatchOptions {
 }
 
 export interface WatchedConfig {
-  /** Its certificates change with the file; where the server is does not. */
+  /** Credentials follow the file; the server URL does not. */
   readonly config: ClientConfig;
   stop(): void;
 }
 
-/** Reads a kubeconfig, and reads it again when it changes. What cannot be read is logged, and what was stays in force. */
+/** Loads a kubeconfig and reloads it on change. After a failed reload the previous credentials stay in use. */
 export function watchKubeconfig(file: string, { clock, log }: WatchOptions): WatchedConfig {
   let current = loadKubeconfig(file);
-  const onError = (error: unknown) => log.error({ err: error, file }, 'a kubeconfig cannot be read');
+  const onError = (error: unknown) => log.error({ err: error, file }, 'failed to reload the kubeconfig');
   const watched = watchFile(file, {
     clock,
     onError,
     onChange: () => {
       current = loadKubeconfig(file);
-      log.info({ file }, 'the credentials were renewed');
+      log.info({ file }, 'reloaded the kubeconfig');
     },
   });
   const config: ClientConfig = {
@@ -49,7 +49,7 @@ export function watchKubeconfig(file: string, { clock, log }: WatchOptions): Wat
   return { config, stop: () => watched.stop() };
 }
 
-/** With what the node serves logs and streams; undefined where nobody has made it for a node of this name. */
+/** The kubelet's serving certificate; undefined if the server has issued none for this node name. */
 export function watchServing(
   paths: ClusterPaths,
   nodeName: string,
@@ -69,15 +69,15 @@ export function watchServing(
   };
   let current = read();
   const listeners: ((tls: KubeletTls) => void)[] = [];
-  const onError = (error: unknown) => log.error({ err: error }, "the node's serving certificate cannot be read");
-  const look = () => {
+  const onError = (error: unknown) => log.error({ err: error }, 'failed to reload the serving certificate');
+  const reload = () => {
     const found = read();
     // A key is written before its certificate.
     if (!matches(found)) return;
     current = found;
     for (const listener of listeners) listener(current);
   };
-  const watched: WatchedFile[] = [cert, ca].map((path) => watchFile(path, { clock, onError, onChange: look }));
+  const watched: WatchedFile[] = [cert, ca].map((path) => watchFile(path, { clock, onError, onChange: reload }));
   return {
     current: () => current,
     onChange: (listener) => listeners.push(listener),

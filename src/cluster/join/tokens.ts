@@ -6,8 +6,8 @@ import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { formatTime } from '../../schema/time.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { connect } from '../pki/connect.ts';
-import { authorityHash } from './ca-pinning.ts';
-import { advertisedServer, ensureJoining, joinGroup } from './cluster-info.ts';
+import { publicKeyPin } from './ca-pinning.ts';
+import { advertisedServer, ensureTokenBootstrapping, joinGroup } from './cluster-info.ts';
 import { joinRangeFlags } from './join-ranges.ts';
 
 const namespace = 'kube-system';
@@ -20,7 +20,7 @@ export const serverJoinGroup = 'system:bootstrappers:skiff:servers';
 
 export interface JoinToken {
   readonly id: string;
-  /** Milliseconds since the epoch; absent: it does not end. */
+  /** Milliseconds since the epoch; absent if it never expires. */
   readonly expires?: number;
   readonly description: string;
 }
@@ -38,9 +38,9 @@ export async function createToken(
 ): Promise<{ readonly token: string; readonly command: string }> {
   return withAdmin(dataDir, async (client, certificateAuthority) => {
     const server = await advertisedServer(client);
-    await ensureJoining(client, server, certificateAuthority);
+    await ensureTokenBootstrapping(client, server, certificateAuthority);
     const { token } = await createBootstrapToken(client, joinGroup, options);
-    const hash = authorityHash(certificateAuthority);
+    const hash = publicKeyPin(certificateAuthority);
     const command = `skiff agent --server ${server} --token ${token} --ca-cert-hash ${hash}`;
     return { token, command: [command, ...joinRangeFlags(clusterPaths(dataDir))].join(' ') };
   });
@@ -87,7 +87,7 @@ export async function listTokens(dataDir: string): Promise<JoinToken[]> {
 
 const field = ({ data = {} }: Secret, key: string): string => data[key] ?? '';
 
-/** Takes an id, or a whole token. Throws where there is none. */
+/** Takes a token or its ID. Throws if it does not exist. */
 export async function deleteToken(dataDir: string, token: string): Promise<void> {
   const [id = ''] = token.split('.');
   await withAdmin(dataDir, (client) => client.resource(secrets).delete(namespace, `bootstrap-token-${id}`));

@@ -15,8 +15,8 @@ export async function readForeignRanges(paths: ClusterPaths): Promise<UsedRange[
   return (await readUsedRanges(paths.clusterId)).filter(({ usedBy }) => !ownBridge.test(usedBy));
 }
 
-/** Picks a free node range for a cluster that needs one. Throws if the range that it has is in use. */
-export function withNodeCidr(settings: ClusterSettings, used: readonly UsedRange[]): ClusterSettings {
+/** Throws if the cluster's node range is in use. */
+export function checkNodeCidr(settings: ClusterSettings, used: readonly UsedRange[]): void {
   for (const cidr of nodeCidrs(settings)) {
     // A wider route, such as a VPN's 10.0.0.0/8, loses to the bridge's.
     const prefix = (range: string) => Number(range.split('/')[1]);
@@ -29,12 +29,14 @@ export function withNodeCidr(settings: ClusterSettings, used: readonly UsedRange
         `The node range ${cidr} overlaps ${conflict.usedBy}: choose another with --node-cidr.`,
       );
   }
-  if (settings.nodeCidr || !settings.workers) return settings;
+}
+
+export function pickNodeCidr(settings: ClusterSettings, used: readonly UsedRange[]): string {
   const own = rangeSettings.flatMap(({ key, label }) =>
     settings[key].split(',').map((cidr) => ({ cidr, usedBy: label })),
   );
   const nodeCidr = candidates.find((cidr) => !findConflict(cidr, [...used, ...own]));
-  if (nodeCidr) return { ...settings, nodeCidr };
+  if (nodeCidr) return nodeCidr;
   throw new ConfigurationError(
     'No free range for the nodes: set --node-cidr to a /24 that "ip route show table all" does not list.',
   );

@@ -1,5 +1,9 @@
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { addressInRange } from '../../utils/ip.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import { readOwnership } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, firstNodeIp, nodeCidrs } from '../data-dir/settings.ts';
 
@@ -39,6 +43,21 @@ export const bridgeName = ({ clusterId }: ClusterPaths): string => `skiffbr${clu
 export const nodeTableName = ({ instance }: ClusterPaths): string => `${instance}-nodes`;
 
 export const workersDir = ({ dataDir }: ClusterPaths): string => join(dataDir, 'nodes');
+
+/** If `dataDir` is a worker node's, the data directory of its cluster. */
+export function parentCluster(dataDir: string): string | undefined {
+  const parent = dirname(dirname(dataDir));
+  if (basename(dirname(dataDir)) !== 'nodes' || !existsSync(join(parent, 'cluster.json'))) return undefined;
+  return readOwnership(parent)?.preexisting.includes('nodes') === false ? parent : undefined;
+}
+
+/** Its agent must not be started in the host's network namespace, nor the host's network torn down in its name. */
+export function refuseWorkerDataDir({ dataDir }: ClusterPaths): void {
+  const parent = parentCluster(dataDir);
+  if (parent === undefined) return;
+  const command = commandFor({ dataDir: parent }, `node start|stop|remove ${basename(dataDir)}`);
+  throw new ConfigurationError(`${dataDir} belongs to a node of the cluster in ${parent}. Use: ${command}`);
+}
 
 export function workerNode(cluster: ClusterPaths, name: string, index: number, cidrs: readonly string[]): WorkerNode {
   const paths = clusterPaths(join(workersDir(cluster), name));

@@ -7,6 +7,7 @@ import { Registry } from '../../utils/metrics.ts';
 import { addons } from '../addons/catalog.ts';
 import { Membership } from '../ha/membership.ts';
 import { type ReloadableServer, reloadWhenInvalidated } from '../ha/reload.ts';
+import { publishNetworkConfig } from '../join/network-config.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
 import { type ComponentConfig, startComponents } from './components.ts';
 import { readServerConfig, type ServerConfig, type ServerOptions } from './config.ts';
@@ -58,6 +59,10 @@ async function startOnce(config: ServerConfig, runtime: Runtime): Promise<Reload
     },
   };
   await ensureKubernetesService(api.plane.client('kube-apiserver'), kubernetesService);
+  await publishNetworkConfig(api.plane.client('kube-apiserver'), {
+    'cluster-cidr': flags.clusterCidr,
+    'service-cluster-ip-range': flags.serviceClusterIpRange,
+  });
   health.serviceCreated = true;
   const components = componentConfig(config, storage, identity, api, membership);
   await startComponents(manager, { ...runtime, ...components, kubernetesService });

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { basename, isAbsolute } from 'node:path';
+import { DEFAULT_CLUSTER, isClusterName, namedDataDir } from '../data-dir/cluster-name.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import { type Component, components } from '../data-dir/layout.ts';
 import { systemDataDir } from '../data-dir/paths.ts';
@@ -42,7 +43,8 @@ function inspect(pid: number, dataDir: string): ComponentProcess | undefined {
   const command = parseComponentCommand(readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0'));
   const record = command && recordOf(pid);
   if (!record) return undefined;
-  const given = flagValue(command.args, '--data-dir') ?? defaultDataDirOf(pid, dataDir);
+  const given =
+    flagValue(command.args, '--data-dir') ?? defaultDataDirOf(pid, dataDir, flagValue(command.args, '--name'));
   if (given === undefined) return undefined;
   // In a container the same path names another directory.
   const theirs = statSync(`/proc/${pid}/${isAbsolute(given) ? 'root' : 'cwd'}/${given}`, { bigint: true });
@@ -51,8 +53,8 @@ function inspect(pid: number, dataDir: string): ComponentProcess | undefined {
 }
 
 /** A non-root default depends on the process's environment, so its open files decide whether it is `candidate`. */
-function defaultDataDirOf(pid: number, candidate: string): string | undefined {
-  if (statSync(`/proc/${pid}`).uid === 0) return systemDataDir;
+function defaultDataDirOf(pid: number, candidate: string, name = DEFAULT_CLUSTER): string | undefined {
+  if (statSync(`/proc/${pid}`).uid === 0) return isClusterName(name) ? namedDataDir(name, systemDataDir) : undefined;
   const isRefusalLog = (fd: string) =>
     unlessErrno(inaccessible, () => readlinkSync(`/proc/${pid}/fd/${fd}`)) === `${candidate}/audit/refused.log`;
   return readdirSync(`/proc/${pid}/fd`).some(isRefusalLog) ? candidate : undefined;

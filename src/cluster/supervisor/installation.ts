@@ -32,7 +32,7 @@ export function findInstallation(paths: ClusterPaths): Installation | undefined 
   requireReadable(paths.dataDir);
   const ownership = findOwnership(paths);
   if (!ownership) {
-    refuseToOverlookSystemCluster(paths);
+    requireNoSystemCluster(paths);
     return undefined;
   }
   const created = (name: string) => existsSync(resolve(paths.dataDir, name)) && !ownership.preexisting.includes(name);
@@ -89,7 +89,7 @@ function requireReadable(dataDir: string): void {
 }
 
 /** After `sudo skiff up`, a plain `skiff down` must not report that there is nothing to stop. */
-export function refuseToOverlookSystemCluster({ dataDir }: ClusterPaths): void {
+export function requireNoSystemCluster({ dataDir }: ClusterPaths): void {
   if (defaultDataDir !== systemDataDir && dataDir === resolveSymlinks(defaultDataDir) && existsSync(systemDataDir))
     throw new ConfigurationError(`No cluster in ${dataDir}. For the one in ${systemDataDir}, try again with sudo.`);
 }

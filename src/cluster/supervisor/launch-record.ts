@@ -30,7 +30,11 @@ function withoutFlags(args: readonly string[], flags: readonly string[]): string
 
 /** The flags that start a component again after it ran in the foreground with `args`. */
 export function restartArgs(component: Component, args: readonly string[], host = hostname()): string[] {
-  const kept = withoutFlags(args, ['--data-dir', ...(flagValue(args, '--token') === undefined ? [] : joinFlags)]);
+  const kept = withoutFlags(args, [
+    '--data-dir',
+    '--name',
+    ...(flagValue(args, '--token') === undefined ? [] : joinFlags),
+  ]);
   // The node's certificate is for this name, whatever the host is called later.
   const needsName = component === 'agent' && flagValue(args, '--node-name') === undefined;
   return needsName ? [...kept, '--node-name', host.toLowerCase()] : kept;

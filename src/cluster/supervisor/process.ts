@@ -28,9 +28,8 @@ done
 `;
 
 /**
- * For Node processes that run for long: V8 lets the space for young objects grow to 96 MB when there is much to do and
- * never takes it back. Half of that is as quick. With a quarter, what a hundred requests under way hold is copied twice
- * as often, which costs a busy API server a tenth of its time and saves no memory: what is copied twice is kept.
+ * Under load V8 grows the young generation to 96 MB and never shrinks it. Half of that is as fast. A quarter costs a busy
+ * API server 10 % and saves nothing, because objects of requests in flight are promoted to the old generation.
  */
 export const nodeFlags: readonly string[] = ['--max-semi-space-size=16'];
 
@@ -67,7 +66,7 @@ export function isRunning(record: ProcessRecord): boolean {
   return startTimeOf(record.pid) === record.startTime;
 }
 
-/** The process a file names, when it still runs. */
+/** The process in a pid file, if it still runs. */
 export function readRecord(file: string): ProcessRecord | undefined {
   try {
     const [pid, startTime] = readFileSync(file, 'utf8').trim().split(' ');
@@ -83,7 +82,7 @@ const commandRecord = (pidFile: string) => `${pidFile}.command`;
 /** The process that a supervisor started last, if it still runs. */
 export const supervisedCommand = (pidFile: string): ProcessRecord | undefined => readRecord(commandRecord(pidFile));
 
-/** Starts a command in the background, kept running, its output appended to `logFile`, its supervisor named in `pidFile`. */
+/** Starts a command under a background supervisor, whose pid goes to `pidFile`. Output is appended to `logFile`. */
 export function startSupervised(options: {
   readonly command: readonly string[];
   readonly cwd: string;

@@ -1,0 +1,21 @@
+import { Command, Option } from 'commander';
+import { table } from '../output/table.ts';
+
+export function listCommand(): Command {
+  return new Command('list')
+    .alias('ls')
+    .description('List the clusters on this machine')
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['table', 'json']).default('table'))
+    .addHelpText('after', '\nA cluster with only a --data-dir is listed while it runs.')
+    .action(async ({ output }: { output: string }) => {
+      const { listClusters } = await import('../../cluster/host/list.ts');
+      const clusters = await listClusters();
+      if (output === 'json') return console.log(JSON.stringify(clusters, null, 2));
+      if (clusters.length === 0) return console.error('No clusters. Create one: skiff up');
+      const rows = clusters.map(({ name, state, nodes, server, context, dataDir }) =>
+        [name, state, nodes, server, context, dataDir].map((cell) => String(cell ?? '-')),
+      );
+      console.log(table([['NAME', 'STATE', 'NODES', 'SERVER', 'CONTEXT', 'DATA-DIR'], ...rows]));
+      for (const { problem } of clusters) if (problem) console.error(`Warning: ${problem}`);
+    });
+}

@@ -1,0 +1,79 @@
+import { describe, expect, it } from 'vitest';
+import { planHostLinks, planNodeLinks, renderNodeTable } from './network-plan.ts';
+
+const network = {
+  bridge: 'skiffbr',
+  table: 'skiff-nodes',
+  cidrs: ['10.200.0.0/24'],
+  podCidrs: ['10.244.0.0/16'],
+  firstNodeIps: ['10.200.0.1'],
+};
+const node = { veth: 'skiffn2', namespaces: { net: '/run/skiff-abcdef/netns', uts: '/run/skiff-abcdef/utsns' } };
+const link = (name: string, fields = {}) => ({
+  name,
+  up: true,
+  mtu: 1500,
+  master: undefined,
+  addresses: [],
+  ...fields,
+});
+const bridge = link('skiffbr', { addresses: ['10.200.0.1/24'] });
+const port = link('skiffn2', { master: 'skiffbr' });
+
+describe('planHostLinks', () => {
+  const plan = (links: ReturnType<typeof link>[], partitioned = false, mtu = 1500) =>
+    planHostLinks(links, network, [{ node, partitioned }], mtu);
+
+  it('creates the bridge and a veth pair into the namespace', () => {
+    expect(plan([])).toEqual([
+      expect.stringMatching(/^link add skiffbr address 02(:[0-9a-f]{2}){5} type bridge/),
+      'link set skiffbr up',
+      'address replace 10.200.0.1/24 dev skiffbr',
+      expect.stringMatching(/^link add skiffn2 type veth peer name eth0 address \S+ netns \/run\/skiff-abcdef\/netns$/),
+      'link set skiffn2 mtu 1500',
+      'link set skiffn2 master skiffbr',
+      'link set skiffn2 up',
+    ]);
+  });
+
+  it('changes only what differs', () => {
+    expect(plan([bridge, port])).toEqual([]);
+    expect(plan([bridge, { ...port, up: false }])).toEqual(['link set skiffn2 up']);
+    expect(plan([bridge, port], false, 1420)).toEqual(['link set skiffn2 mtu 1420']);
+  });
+
+  it('keeps a partitioned node off the bridge until it is healed', () => {
+    expect(plan([bridge, port], true)).toEqual(['link set skiffn2 nomaster']);
+    expect(plan([bridge, link('skiffn2')], true)).toEqual([]);
+    expect(plan([bridge, link('skiffn2')])).toEqual(['link set skiffn2 master skiffbr']);
+  });
+});
+
+describe('planNodeLinks', () => {
+  const links = [link('lo'), link('eth0', { addresses: ['10.200.0.3/24'] })];
+  const routes = [{ destination: 'default', gateway: '10.200.0.1' }];
+
+  it('restores the default route that a link flap deletes', () => {
+    expect(planNodeLinks({ links, routes }, network, 3, 1500)).toEqual([]);
+    expect(planNodeLinks({ links, routes: [] }, network, 3, 1500)).toEqual(['route replace default via 10.200.0.1']);
+  });
+
+  it('adds an address and a default route for each family', () => {
+    const cidrs = [...network.cidrs, 'fd00:10:200::/64'];
+    expect(planNodeLinks({ links, routes }, { ...network, cidrs }, 3, 1500)).toEqual([
+      'address replace fd00:10:200::3/64 dev eth0 nodad',
+      'route replace ::/0 via fd00:10:200::1',
+    ]);
+  });
+
+  it("puts a first node with a fixed address on the nodes' link", () => {
+    const commands = planNodeLinks({ links, routes }, { ...network, firstNodeIps: ['192.168.1.7'] }, 3, 1500);
+    expect(commands).toEqual(['route replace 192.168.1.7 dev eth0']);
+  });
+});
+
+it('masquerades only what leaves the cluster', () => {
+  expect(renderNodeTable(network)).toContain(
+    'ip saddr 10.200.0.0/24 ip daddr != { 10.200.0.0/24, 10.244.0.0/16 } oifname != "skiffbr" masquerade',
+  );
+});

@@ -1,0 +1,156 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import {
+  answers,
+  applyAndWait,
+  copyBusybox,
+  openConnection,
+  outsideServer,
+  podOn,
+  stubResolver,
+  underLoad,
+  webOnEveryNode,
+} from './multi-node.ts';
+import { PrivateHost } from './private-host.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';
+import { eventually } from './skiff-cluster.ts';
+
+const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('curl');
+if (reason) console.log(`multi-node tests are skipped: ${reason}`);
+
+const firewall = `table inet firewall {
+  chain input { type filter hook input priority 0; policy drop; ct state established,related accept; iif lo accept; }
+  chain forward { type filter hook forward priority 0; policy drop; }
+}`;
+const nodes = ['host', 'host-2', 'host-3'];
+const on = (node: string) => `skiff node exec --name a ${node} --`;
+const from = (greeting: string) => nodes.map((node) => `${greeting} ${node}`);
+const withinRepairTime = { withinMs: 10_000 };
+
+describe.skipIf(reason !== undefined)('three nodes on a host that drops by default', () => {
+  let host: PrivateHost;
+  let before: string;
+  let service: string;
+  const podIP = (node: string) => host.sh(`kubectl get ${podOn(node)} -o jsonpath={.status.podIP}`);
+  const killAgent = (dataDir: string) =>
+    host.sh(`kill -KILL $(ps -eo pid,args | awk '$2 ~ /node$/ && $0 ~ " agent --data-dir ${dataDir} " { print $1 }')`);
+
+  beforeAll(async () => {
+    host = await PrivateHost.create();
+    await host.sh('nft -f -', firewall);
+    before = await host.kernelState();
+    host.spawn(stubResolver);
+    host.spawn(outsideServer);
+    await Promise.all([copyBusybox(host), host.sh('skiff up --name a --nodes 3')]);
+    await host.sh(`skiff image load --name a busybox.tar; ${applyAndWait}`, webOnEveryNode('one'));
+    service = await host.sh('kubectl get service web -o jsonpath={.spec.clusterIP}');
+  });
+
+  afterAll(() => host.remove());
+
+  it('gives each node its own address, containerd and host name', async () => {
+    expect(await host.sh('skiff node list --name a')).toMatchInlineSnapshot(`
+      "NAME     STATE     STATUS   ADDRESS
+      host     running   Ready    10.200.1.1
+      host-2   running   Ready    10.200.1.2
+      host-3   running   Ready    10.200.1.3"
+    `);
+    expect(await host.sh('ps -eo comm | grep -cx containerd')).toBe('3');
+    expect(await host.sh(`${on('host-3')} uname -n`)).toBe('host-3');
+    expect(await host.sh('skiff image ls --name a')).toMatch(/busybox\S* .* yes +host,host-2,host-3/);
+  });
+
+  it('lets the host reach Services, NodePorts and LoadBalancers, also on localhost', async () => {
+    for (const address of [service, '10.200.1.3:30080', '10.200.1.2', 'localhost:30080', 'localhost'])
+      await eventually(
+        async () => expect(await answers(host, `http://${address}/`), address).toEqual(from('one')),
+        withinRepairTime,
+      );
+  });
+
+  it("lets every pod reach the outside by a name that only the host's stub resolver knows", async () => {
+    const fetches = nodes.map((node) => host.sh(`kubectl exec ${podOn(node)} -- wget -qO- http://outside.test.:8000/`));
+    expect(await Promise.all(fetches)).toEqual(['outside', 'outside', 'outside']);
+  });
+
+  it('fails no request during a rolling update', async () => {
+    const clients = [
+      { urls: [`http://${service}/`, 'http://localhost/'] },
+      { via: on('host-2'), urls: [`http://${service}/`] },
+    ];
+    const { served, failures } = await underLoad(host, clients, async () => {
+      await host.sh(applyAndWait, webOnEveryNode('two'));
+      await eventually(async () => expect(await host.sh('kubectl get pod -o name | wc -l')).toBe('3'));
+    });
+    expect(failures).toEqual([]);
+    expect(served).toBeGreaterThan(20);
+    expect(await answers(host, `http://${service}/`, on('host-3'))).toEqual(from('two'));
+  });
+
+  it('repairs a node within 10 s of each fault, while traffic between the others flows', async () => {
+    const [first, second, third] = await Promise.all(nodes.map(podIP));
+    const clients = [{ urls: [`http://${second}:8080/`] }, { via: on('host-2'), urls: [`http://${first}:8080/`] }];
+    const repaired = () =>
+      eventually(
+        async () => expect(await answers(host, `http://${service}/`, on('host-3'))).toEqual(from('two')),
+        withinRepairTime,
+      );
+    const { failures } = await underLoad(host, clients, async () => {
+      await host.sh('skiff node partition --name a host-3');
+      expect((await host.attempt(`curl -m 1 http://${third}:8080/`)).code).toBe(28);
+      await host.sh('skiff node heal --name a');
+      await repaired();
+      await host.sh(`${on('host-3')} sh -c 'ip link set eth0 down; ip link set eth0 up'`);
+      await repaired();
+      await killAgent('/var/lib/skiff-a/nodes/host-3');
+      await host.sh(`${on('host-3')} nft flush ruleset`);
+      await repaired();
+    });
+    expect(failures).toEqual([]);
+  });
+
+  it('keeps established connections while Skiff restarts, and repairs the node network', async () => {
+    const connections = ['', on('host-2')].flatMap((via) =>
+      [service, '10.200.1.3'].map((to) => openConnection(host, via, to)),
+    );
+    const echo = (line: string) => Promise.all(connections.map((connection) => connection.echo(line)));
+    expect(await echo('before')).toEqual(Array(4).fill('before'));
+    await host.sh(`kill -KILL $(ps -eo pid,args | awk '$2 ~ /node$/ && / (server|agent) --data-dir / { print $1 }')`);
+    expect(await echo('down')).toEqual(Array(4).fill('down'));
+    await host.sh('nft delete table inet $(nft list tables | grep -o "skiff.*-nodes")');
+    await eventually(async () =>
+      expect(await host.sh(`${on('host-2')} busybox wget -qO- http://outside.test.:8000/`)).toBe('outside'),
+    );
+    await host.sh('skiff up --name a');
+    expect(await echo('after')).toEqual(Array(4).fill('after'));
+    await Promise.all(connections.map((connection) => connection.close()));
+  });
+
+  it('runs a second named cluster with the same NodePort and LoadBalancer port', async () => {
+    expect(await host.sh('skiff up --name b')).toContain(
+      'Pods use 10.246.0.0/16, Services 10.98.0.0/16, nodes 10.200.2.0/24',
+    );
+    await host.sh(`skiff image load --name b busybox.tar; ${applyAndWait}`, webOnEveryNode('b'));
+    expect(await host.sh('skiff list')).toMatchInlineSnapshot(`
+      "NAME   STATE     NODES   SERVER                   CONTEXT   DATA-DIR
+      a      running   3       https://127.0.0.1:6444   skiff-a   /var/lib/skiff-a
+      b      running   1       https://127.0.0.1:6445   skiff-b   /var/lib/skiff-b"
+    `);
+    for (const port of [80, 30080]) {
+      await eventually(
+        async () => expect(await answers(host, `http://10.200.2.1:${port}/`)).toEqual(['b host']),
+        withinRepairTime,
+      );
+      expect(await answers(host, `http://10.200.1.1:${port}/`)).toEqual(from('two'));
+    }
+    expect(await host.sh('skiff logs agent --name b')).not.toMatch(/EADDRINUSE/);
+    await host.sh('skiff reset --yes --name b');
+    expect(await host.sh('skiff status --name a')).toMatch(
+      /✓ node host-3 +ready; its runtime, pod network and DNS work/,
+    );
+  });
+
+  it('leaves nothing after down', async () => {
+    await host.sh('skiff down --name a');
+    expect(await host.kernelState()).toBe(before);
+  });
+});
