@@ -49,7 +49,8 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
     case 'BodyLimit':
       return [
         `${respond(413)} if { req.hdr_val(content-length) gt ${filter.bytes} }`,
-        `filter lua.body_limit ${filter.bytes}`,
+        `http-request set-var(txn.body_limit) int(${filter.bytes})`,
+        'filter lua.body_limit',
         'http-error status 400 content-type text/plain string "The request body is invalid or too large\\n"',
         'http-after-response set-status 413 if { var(txn.too_large) -m found }',
       ];

@@ -25,25 +25,28 @@ core.register_action("mirror", { "http-req" }, function(txn, target)
 end, 1)
 
 -- Counts the bytes of a request body that does not declare its length.
-local function watch_body(self, txn, message)
-  if not message:is_resp() and not txn.f:req_fhdr("content-length") then
-    filter.register_data_filter(self, message.channel)
-  end
+local BodyLimit = { id = "body limit", flags = filter.FLT_CFG_FL_HTX }
+BodyLimit.__index = BodyLimit
+
+function BodyLimit.new()
+  return setmetatable({}, BodyLimit)
 end
 
-local function count_body(self, txn, message)
-  self.left = self.left - message:input()
-  if self.left < 0 then
-    txn:set_var("txn.too_large", true)
-    -- The only way for a filter to end the request; HAProxy answers 400.
-    error("request body too large")
-  end
+function BodyLimit:http_headers(txn, message)
+  if message:is_resp() or txn.f:req_fhdr("content-length") then return end
+  self.left = txn:get_var("txn.body_limit")
+  filter.register_data_filter(self, message.channel)
 end
 
-core.register_filter("body_limit", { http_headers = watch_body, http_payload = count_body }, function(class, args)
-  local function new() return setmetatable({ left = tonumber(args[1]) }, { __index = class }) end
-  return { id = "body limit", flags = filter.FLT_CFG_FL_HTX, new = new }
-end)
+function BodyLimit:http_payload(txn, message)
+  self.left = self.left - #(message:body() or "")
+  if self.left >= 0 then return end
+  txn:set_var("txn.too_large", true)
+  -- The only way for a filter to end the request; HAProxy answers 400.
+  error("request body too large")
+end
+
+core.register_filter("body_limit", BodyLimit, function(class) return class end)
 
 -- Apache's variant of MD5-crypt, the default of htpasswd. It takes 1,000 digests, so recent results are kept.
 local hashes, hash_count = {}, 0
