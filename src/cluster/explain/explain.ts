@@ -28,7 +28,7 @@ export async function explainDenied(options: ExplainOptions): Promise<readonly s
   const file = options.file ?? paths.refusals;
   if (!existsSync(file))
     throw new Error(
-      `${file} is not there: no server has run with --data-dir ${paths.dataDir}, or it has refused nothing.`,
+      `${file} does not exist: no server has run with --data-dir ${paths.dataDir}, or it has refused nothing.`,
     );
   const all = readRefused(file).filter(
     ({ auditID, user, as }) =>

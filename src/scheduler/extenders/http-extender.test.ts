@@ -65,7 +65,7 @@ describe('a call fails', () => {
     ['out of order', { Error: 'out of order' }],
     ['claims a filtered node "z" which is not found in the input node list', { NodeNames: ['z'] }],
     ['NodeNames is not a list', { NodeNames: 'a' }],
-    ['the answer is not JSON', '<html>'],
+    ['the response is not JSON', '<html>'],
     ['the response exceeds', ' '.repeat(11 * 2 ** 20)],
   ])('with: %s', async (message, answer) => {
     using server = await startExtender({ filter: () => answer });
