@@ -27,19 +27,28 @@ export interface NewCondition {
 
 /** Adds or replaces a condition; one with the same status and reason is left as it is. */
 export function withCondition(status: Status, condition: NewCondition, now: number): Status {
-  const before = conditionOf(status, condition.type);
-  if (before?.status === condition.status && before.reason === condition.reason) return status;
-  const time = formatTime(now);
-  const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : time;
-  const others = (status.conditions ?? []).filter((other) => other.type !== condition.type);
-  return { ...status, conditions: [...others, { ...condition, lastUpdateTime: time, lastTransitionTime }] };
+  return replaceCondition(status, condition.type, keepIfSame(status, stamped(status, condition, now)));
 }
 
-function withoutCondition(status: Status, type: string): Status {
-  if (!conditionOf(status, type)) return status;
-  const { conditions = [], ...rest } = status;
-  const others = conditions.filter((condition) => condition.type !== type);
-  return others.length > 0 ? { ...rest, conditions: others } : rest;
+function stamped(status: Status, condition: NewCondition, now: number): DeploymentCondition {
+  const before = conditionOf(status, condition.type);
+  const lastUpdateTime = formatTime(now);
+  const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : lastUpdateTime;
+  return { ...condition, lastUpdateTime, lastTransitionTime };
+}
+
+/** The existing condition if it has the same status and reason, otherwise the new one. */
+function keepIfSame(status: Status, condition: DeploymentCondition): DeploymentCondition {
+  const before = conditionOf(status, condition.type);
+  return before?.status === condition.status && before.reason === condition.reason ? before : condition;
+}
+
+/** Undefined removes the condition. Returns `status` itself if nothing changes. */
+function replaceCondition(status: Status, type: string, condition: DeploymentCondition | undefined): Status {
+  if (conditionOf(status, type) === condition) return status;
+  const { conditions: before = [], ...counts } = status;
+  const conditions = before.filter((other) => other.type !== type).concat(condition ?? []);
+  return conditions.length > 0 ? { ...counts, conditions } : counts;
 }
 
 /** Nothing where a ReplicaSet that was looked at does not say how many of its pods are being deleted. */
@@ -86,56 +95,62 @@ export function calculateStatus(deployment: Deployment, generations: ReplicaSets
   return withCondition(status, condition, now);
 }
 
-/** The status during a rollout: `calculateStatus`, the Progressing condition, and failures of the ReplicaSets. */
+/** The status during a rollout: `calculateStatus`, plus the Progressing and ReplicaFailure conditions. */
 export function rolloutStatus(deployment: Deployment, generations: ReplicaSets, now: number): Status {
-  let status = calculateStatus(deployment, generations, now);
-  const before = conditionOf(deployment.status, 'Progressing');
-  const settled = status.replicas === status.updatedReplicas && before?.reason === 'NewReplicaSetAvailable';
-  if (!hasDeadline(deployment)) status = withoutCondition(status, 'Progressing');
-  else if (!settled) status = withProgress(status, deployment, generations, now);
+  const status = calculateStatus(deployment, generations, now);
   const failure = replicaFailure(generations);
-  if (!failure) return withoutCondition(status, 'ReplicaFailure');
-  const { type, lastTransitionTime } = failure;
-  const known = conditionOf(status, type);
-  if (known?.status === failure.status && known.reason === failure.reason) return status;
-  const others = (status.conditions ?? []).filter((condition) => condition.type !== type);
-  return { ...status, conditions: [...others, { ...failure, lastUpdateTime: lastTransitionTime }] };
+  const desired = {
+    Progressing: hasDeadline(deployment) ? progressing(deployment, status, generations, now) : undefined,
+    ReplicaFailure: failure && keepIfSame(status, { ...failure, lastUpdateTime: failure.lastTransitionTime }),
+  };
+  return Object.entries(desired).reduce(
+    (result, [type, condition]) => replaceCondition(result, type, condition),
+    status,
+  );
 }
 
-function withProgress(status: Status, deployment: Deployment, { current }: ReplicaSets, now: number): Status {
-  const who = current ? `ReplicaSet ${quote(current.metadata.name)}` : `Deployment ${quote(deployment.metadata.name)}`;
-  if (isComplete(deployment, status)) {
-    const message = `${who} has successfully progressed.`;
-    return withCondition(
-      status,
-      { type: 'Progressing', status: 'True', reason: 'NewReplicaSetAvailable', message },
-      now,
-    );
-  }
-  if (isProgressing(deployment.status, status)) {
-    // Told anew each time, since its lastUpdateTime is what the deadline counts from.
-    const before = conditionOf(status, 'Progressing');
-    const time = formatTime(now);
-    const condition: DeploymentCondition = {
-      type: 'Progressing',
-      status: 'True',
-      lastUpdateTime: time,
-      lastTransitionTime: before?.status === 'True' ? before.lastTransitionTime : time,
-      reason: 'ReplicaSetUpdated',
-      message: `${who} is progressing.`,
-    };
-    const others = (status.conditions ?? []).filter((other) => other.type !== 'Progressing');
-    return { ...status, conditions: [...others, condition] };
-  }
-  if (isTimedOut(deployment, status, now)) {
-    const message = `${who} has timed out progressing.`;
-    return withCondition(
-      status,
-      { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded', message },
-      now,
-    );
-  }
-  return status;
+/** The status and message of the Progressing condition, by reason. */
+const ROLLOUT_STATES = {
+  NewReplicaSetAvailable: ['True', 'has successfully progressed'],
+  ReplicaSetUpdated: ['True', 'is progressing'],
+  ProgressDeadlineExceeded: ['False', 'has timed out progressing'],
+} as const;
+
+/** The state that the new counts show. Undefined if they show nothing new. */
+function rolloutState(deployment: Deployment, status: Status, now: number): keyof typeof ROLLOUT_STATES | undefined {
+  const before = conditionOf(status, 'Progressing');
+  const wasFinished = before?.reason === 'NewReplicaSetAvailable';
+  if (wasFinished && status.replicas === status.updatedReplicas) return undefined;
+  if (isComplete(deployment, status)) return 'NewReplicaSetAvailable';
+  const earlier = progressMeasures(deployment.status);
+  if (progressMeasures(status).some((value, i) => value > (earlier[i] ?? 0))) return 'ReplicaSetUpdated';
+  const isLate = before && (before.reason === 'ProgressDeadlineExceeded' || deadline(deployment, before) < now);
+  return isLate && !wasFinished ? 'ProgressDeadlineExceeded' : undefined;
+}
+
+/** A rollout makes progress when any of these grows. */
+function progressMeasures({
+  replicas = 0,
+  updatedReplicas = 0,
+  readyReplicas = 0,
+  availableReplicas = 0,
+}: Status): number[] {
+  return [updatedReplicas, updatedReplicas - replicas, readyReplicas, availableReplicas];
+}
+
+function progressing(
+  deployment: Deployment,
+  counts: Status,
+  { current }: ReplicaSets,
+  now: number,
+): DeploymentCondition | undefined {
+  const reason = rolloutState(deployment, counts, now);
+  if (!reason) return conditionOf(counts, 'Progressing');
+  const [status, text] = ROLLOUT_STATES[reason];
+  const subject = `${current ? 'ReplicaSet' : 'Deployment'} ${quote((current ?? deployment).metadata.name)}`;
+  const condition = stamped(counts, { type: 'Progressing', status, reason, message: `${subject} ${text}.` }, now);
+  // The deadline counts from lastUpdateTime, so each step of progress renews it.
+  return reason === 'ReplicaSetUpdated' ? condition : keepIfSame(counts, condition);
 }
 
 /** Every replica is of the current template and available, and nothing of the old is left. */
@@ -147,23 +162,6 @@ export function isComplete(deployment: Deployment, status: Status): boolean {
     (status.availableReplicas ?? 0) === wanted &&
     (status.observedGeneration ?? 0) >= (deployment.metadata.generation ?? 0)
   );
-}
-
-function isProgressing(before: Status, now: Status): boolean {
-  const old = (status: Status) => (status.replicas ?? 0) - (status.updatedReplicas ?? 0);
-  return (
-    (now.updatedReplicas ?? 0) > (before.updatedReplicas ?? 0) ||
-    old(now) < old(before) ||
-    (now.readyReplicas ?? 0) > (before.readyReplicas ?? 0) ||
-    (now.availableReplicas ?? 0) > (before.availableReplicas ?? 0)
-  );
-}
-
-function isTimedOut(deployment: Deployment, status: Status, now: number): boolean {
-  const condition = conditionOf(status, 'Progressing');
-  if (!condition || condition.reason === 'NewReplicaSetAvailable') return false;
-  if (condition.reason === 'ProgressDeadlineExceeded') return true;
-  return deadline(deployment, condition) < now;
 }
 
 function deadline(deployment: Deployment, condition: DeploymentCondition): number {

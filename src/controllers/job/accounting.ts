@@ -6,7 +6,7 @@ import { completionIndex, isIndexed, isPodFailed, isTracked } from './job-pods.t
 import { matchFailurePolicy } from './policies.ts';
 import type { Progress } from './progress.ts';
 
-/** At most so many uids are kept in the status, which must not grow too long. */
+/** Bounds the number of UIDs in the status. */
 const UNCOUNTED_LIMIT = 500;
 
 export interface PodAccounting {
@@ -25,7 +25,16 @@ export const uidsOf = (pods: readonly Pod[]): Set<string> => new Set(pods.map(({
 export const podsWithFinalizer = (pods: readonly Pod[], released: ReadonlySet<string>): Pod[] =>
   pods.filter((pod) => isTracked(pod) && !released.has(pod.metadata.uid));
 
-/** Notes pods that have ended in the status, as uids or indexes. `outcome`: how the Job ends, where it does. */
+/** How a pod is recorded in the status before its finalizer is removed. */
+interface Entry {
+  readonly pod: Pod;
+  /** Absent if the pod does not count, or is recorded already. */
+  readonly as?: 'succeeded' | 'failed' | 'index' | undefined;
+  /** The action of the matching failure policy rule. */
+  readonly action?: string | undefined;
+}
+
+/** Records finished pods in the status, by UID or index. A Job with an `outcome` releases its running pods too. */
 export function accountFinishedPods(
   job: Job,
   pods: readonly Pod[],
@@ -33,51 +42,63 @@ export function accountFinishedPods(
   progress: Progress,
   outcome: JobOutcome | undefined,
 ): PodAccounting {
-  const { spec, metadata } = job;
-  const completions = spec.completions ?? 0;
   const tracked = podsWithFinalizer(pods, released);
-  let status = countReleasedPods(job.status, uidsOf(tracked));
-  const succeeded = new Set(status.uncountedTerminatedPods?.succeeded);
-  const failed = new Set(status.uncountedTerminatedPods?.failed);
-  const indexes: number[] = [];
-  const release: Pod[] = [];
-  const handled: string[] = [];
-  let more = false;
-  if (isIndexed(spec)) tracked.sort((a, b) => (completionIndex(a) ?? -1) - (completionIndex(b) ?? -1));
-  for (const pod of tracked) {
-    const { uid } = pod.metadata;
-    const hasFailed = isPodFailed(pod, spec);
-    const hasSucceeded = pod.status.phase === 'Succeeded';
-    const free = metadata.deletionTimestamp !== undefined || outcome !== undefined || hasSucceeded;
-    if (!free && (!hasFailed || keepsCount(pod, progress))) continue;
-    release.push(pod);
-    const index = completionIndex(pod);
-    const valid = !isIndexed(spec) || (index !== undefined && index < completions);
-    if (hasSucceeded && !failed.has(uid)) {
-      if (!isIndexed(spec)) succeeded.add(uid);
-      else if (valid && index !== undefined && !progress.countedIndexes.has(index)) indexes.push(index);
-    } else if (valid && !failed.has(uid) && (hasFailed || (outcome && outcome.type !== 'SuccessCriteriaMet'))) {
-      const { counts, action } = matchFailurePolicy(spec, pod);
-      if (action) handled.push(action);
-      if (counts) failed.add(uid);
-    }
-    if (indexes.length + succeeded.size + failed.size >= UNCOUNTED_LIMIT) {
-      more = true;
-      break;
-    }
-  }
-  status = { ...status, uncountedTerminatedPods: uncounted([...succeeded], [...failed]) };
-  if (isIndexed(spec)) {
-    const done = progress.countedIndexes.union(IndexSet.of(indexes));
-    const { failedIndexes } = progress;
-    status = {
-      ...status,
+  const before = countReleasedPods(job.status, uidsOf(tracked));
+  const { succeeded = [], failed = [] } = before.uncountedTerminatedPods ?? {};
+  const recorded = { succeeded: new Set(succeeded), failed: new Set(failed) };
+  const releasesAll = job.metadata.deletionTimestamp !== undefined || outcome !== undefined;
+  const entries = tracked
+    .filter(
+      (pod) =>
+        releasesAll || pod.status.phase === 'Succeeded' || (isPodFailed(pod, job.spec) && !keepsCount(pod, progress)),
+    )
+    .sort((a, b) => (isIndexed(job.spec) ? (completionIndex(a) ?? -1) - (completionIndex(b) ?? -1) : 0))
+    .map((pod) => entryOf(job, pod, recorded, progress, outcome));
+
+  let room = UNCOUNTED_LIMIT - succeeded.length - failed.length;
+  const filledAt = entries.findIndex(({ as }) => (as ? --room : room) <= 0);
+  const batch = filledAt < 0 ? entries : entries.slice(0, filledAt + 1);
+  const podsAs = (as: Entry['as']) => batch.flatMap((entry) => (entry.as === as ? entry.pod : []));
+  const done = progress.countedIndexes.union(IndexSet.of(podsAs('index').flatMap((pod) => completionIndex(pod) ?? [])));
+  const status: JobStatus = {
+    ...before,
+    uncountedTerminatedPods: uncounted(
+      [...succeeded, ...uidsOf(podsAs('succeeded'))],
+      [...failed, ...uidsOf(podsAs('failed'))],
+    ),
+    ...(isIndexed(job.spec) && {
       succeeded: done.size,
       completedIndexes: done.size > 0 ? done.toString() : undefined,
-      ...(failedIndexes && { failedIndexes: failedIndexes.toString() }),
-    };
+      ...(progress.failedIndexes && { failedIndexes: progress.failedIndexes.toString() }),
+    }),
+  };
+  return {
+    release: batch.map(({ pod }) => pod),
+    status,
+    more: filledAt >= 0,
+    handled: batch.flatMap(({ action }) => action ?? []),
+  };
+}
+
+function entryOf(
+  { spec }: Job,
+  pod: Pod,
+  recorded: Readonly<Record<'succeeded' | 'failed', ReadonlySet<string>>>,
+  { countedIndexes }: Progress,
+  outcome: JobOutcome | undefined,
+): Entry {
+  const { uid } = pod.metadata;
+  const index = completionIndex(pod) ?? Number.POSITIVE_INFINITY;
+  if (recorded.failed.has(uid) || (isIndexed(spec) && index >= (spec.completions ?? 0))) return { pod };
+  if (pod.status.phase === 'Succeeded') {
+    if (isIndexed(spec)) return { pod, as: countedIndexes.has(index) ? undefined : 'index' };
+    return { pod, as: recorded.succeeded.has(uid) ? undefined : 'succeeded' };
   }
-  return { release, status, more, handled };
+  // Pods that still run when the Job fails count as failed.
+  const isJobFailing = outcome !== undefined && outcome.type !== 'SuccessCriteriaMet';
+  if (!isJobFailing && !isPodFailed(pod, spec)) return { pod };
+  const { counts, action } = matchFailurePolicy(spec, pod);
+  return { pod, as: counts ? 'failed' : undefined, action };
 }
 
 /** The last failed pod of an index carries the count of failures until its successor does. */
@@ -86,7 +107,7 @@ function keepsCount(pod: Pod, { retry }: Progress): boolean {
   return index !== undefined && retry.get(index)?.metadata.uid === pod.metadata.uid;
 }
 
-/** Turns uncounted uids whose pods are no longer held into numbers. */
+/** Converts uncounted UIDs to counts once their pods have lost the finalizer. */
 export function countReleasedPods(status: JobStatus, held: ReadonlySet<string>): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
   const keptSucceeded = succeeded.filter((uid) => held.has(uid));
