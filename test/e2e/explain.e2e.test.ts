@@ -65,7 +65,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
   ])('of rights: kubectl %s', async (line) => {
     await refused(line);
     const text = await explained();
-    expect(text).toContain('The authorizer said no');
+    expect(text).toContain('Authorization failed');
     await follow(text);
     await eventually(() => kubectl(line), { withinMs: 10_000 });
   });
@@ -76,7 +76,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     const line = `--kubeconfig=/dev/null --server=${url} --insecure-skip-tls-verify --token=jane-token auth whoami --as=carl`;
     await refused(line);
     const text = await explained('--user', 'jane');
-    expect(text).toContain('Asked was for leave to act as carl.');
+    expect(text).toContain('The request tried to impersonate carl.');
     await follow(text);
     await eventually(() => kubectl(line), { withinMs: 10_000 });
   });
@@ -86,7 +86,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
       '--kubeconfig=/dev/null --server=https://127.0.0.1:6443 --insecure-skip-tls-verify --token=x get pods',
     );
     expect(await explained()).toContain(
-      'No authenticator took the credentials: the bearer token was not recognized by any authenticator.',
+      'Authentication failed: the bearer token was not recognized by any authenticator.',
     );
   });
 
@@ -94,7 +94,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     await kubectl('create quota few --namespace=team --hard=count/secrets=0');
     await eventually(async () => {
       await refused('create secret generic one --namespace=team');
-      expect(await explained()).toContain('count/secrets: 0 left of 0 (0 in use), 1 asked for');
+      expect(await explained()).toContain('count/secrets: 0 left of 0 (0 in use), 1 requested');
     });
     await follow(await explained());
     await eventually(() => kubectl('create secret generic one --namespace=team'), { withinMs: 10_000 });
@@ -126,7 +126,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     const line = 'create deployment web --image=web --replicas=6 --namespace=team --dry-run=server';
     await eventually(() => refused(line), { withinMs: 10_000 });
     const text = await explained();
-    expect(text).toContain('ValidatingAdmissionPolicy few-replicas (bound by few-replicas) said no: five are enough');
+    expect(text).toContain('Denied by ValidatingAdmissionPolicy few-replicas (binding few-replicas): five are enough');
     expect(text).toContain(expression);
   });
 });

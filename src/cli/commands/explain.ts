@@ -104,7 +104,7 @@ export function explainCommand(): Command {
     .option('--user <name>', 'Show only requests of this user')
     .option('--audit-log <file>', 'Read this JSON audit log instead, such as one from kube-apiserver')
     .action(async (auditID: string | undefined, { auditLog, ...options }: DeniedFlags) => {
-      const { explainDenied } = await import('../../cluster/explain/explain.ts');
+      const { explainDenied } = await import('../../cluster/explain/denied.ts');
       for (const line of await explainDenied({ ...options, auditID, file: auditLog })) console.log(line);
     });
   const pod = new Command('pod')

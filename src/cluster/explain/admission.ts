@@ -1,68 +1,68 @@
 import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../../schema/quantity.ts';
-import { shell } from './grant.ts';
-import type { Refused } from './refused.ts';
+import { shellQuote } from './grant.ts';
+import type { DeniedRequest } from './audit-log.ts';
 
-/** What is said of a refusal: why, then what would have allowed it. */
+/** Why a request was denied, and what would allow it. */
 export interface Explanation {
   readonly why: readonly string[];
-  readonly cure: readonly string[];
+  readonly remedy: readonly string[];
 }
 
-/** What a plugin's message says, where it is more than its words. */
-export function explainPlugin(plugin: string, refused: Refused): Explanation {
-  const { message, object } = refused;
+/** Interprets the message of an admission plugin. */
+export function explainPlugin(plugin: string, request: DeniedRequest): Explanation {
+  const { message, object } = request;
   switch (plugin) {
     case 'PodSecurity':
       return podSecurity(message, object.namespace);
     case 'ResourceQuota':
       return quota(message, object.namespace);
     case 'PrivilegeEscalation':
-      return escalation(refused);
+      return escalation(request);
     case 'NamespaceLifecycle':
-      return told(message, [
-        'Choose a namespace that is not being deleted, or wait until it is gone and make it anew.',
+      return withMessage(message, [
+        'Use another namespace, or wait until this one is deleted and recreate it.',
       ]);
     case 'LimitRanger':
-      return told(message, [
-        `Keep to the limit ranges of the namespace, or change them: kubectl describe limitrange --namespace=${shell(object.namespace)}`,
+      return withMessage(message, [
+        `Stay within the namespace's LimitRanges, or change them: kubectl describe limitrange --namespace=${shellQuote(object.namespace)}`,
       ]);
     case 'ServiceAccount':
-      return told(message, ['Make the service account, or name one that is there in spec.serviceAccountName.']);
+      return withMessage(message, ['Create the ServiceAccount, or set spec.serviceAccountName to an existing one.']);
     case 'NodeRestriction':
-      return told(message, [
-        'A node may change only itself, its lease and its pods; use other credentials for the rest.',
+      return withMessage(message, [
+        'A node may modify only its own Node, Lease and pods. Use other credentials.',
       ]);
     default:
-      return told(message, [
-        `Change the request so that the plugin ${plugin} accepts it: its message says what is wrong.`,
+      return withMessage(message, [
+        `Correct the request as the message of ${plugin} describes.`,
       ]);
   }
 }
 
-const told = (message: string, cure: readonly string[]): Explanation => ({ why: [message], cure });
+const withMessage = (message: string, remedy: readonly string[]): Explanation => ({ why: [message], remedy });
 
 /** `violates PodSecurity "restricted:latest": CHECK (WHERE must set FIELD), ...` */
 export function podSecurity(message: string, namespace: string): Explanation {
   const match = /violates PodSecurity "([a-z]+):([^"]+)": (.*)$/s.exec(message);
-  if (!match) return told(message, []);
+  if (!match) return withMessage(message, []);
   const [, level = '', version = '', rest = ''] = match;
   const fields = [...rest.matchAll(/\(([^()]*(?:\([^()]*\)[^()]*)*)\)/g)].map(([, inside = '']) => inside);
   const lower = level === 'restricted' ? 'baseline' : 'privileged';
   return {
     why: [
-      `The namespace ${namespace} enforces the Pod Security Standard "${level}" (version ${version}); the pod breaks it:`,
+      `Namespace ${namespace} enforces the Pod Security Standard "${level}" (version ${version}); the pod violates it:`,
       ...splitChecks(rest).map((check) => `  ${check}`),
     ],
-    cure: [
+    remedy: [
       'Change the pod:',
       ...fields.map((field) => `  ${field}`),
-      `Or, if pods of this namespace may do so, enforce less (is "${lower}" enough? the server tells, with --dry-run=server):`,
-      `  kubectl label --overwrite namespace ${shell(namespace)} pod-security.kubernetes.io/enforce=${lower}`,
+      `Or lower the namespace's level (check with --dry-run=server whether "${lower}" is enough):`,
+      `  kubectl label --overwrite namespace ${shellQuote(namespace)} pod-security.kubernetes.io/enforce=${lower}`,
     ],
   };
 }
 
-/** Checks stand between commas, which may also be within their brackets. */
+/** Splits at commas outside parentheses. */
 function splitChecks(text: string): string[] {
   const found: string[] = [];
   let depth = 0;
@@ -93,10 +93,10 @@ export function quota(message: string, namespace: string): Explanation {
   const match = /exceeded quota: (\S+), requested: (\S+), used: (\S+), limited: (\S+)/.exec(message);
   if (!match) {
     const unset = /failed quota: (\S+): must specify (.*)$/.exec(message);
-    if (!unset) return told(message, []);
+    if (!unset) return withMessage(message, []);
     return {
-      why: [`The quota ${unset[1]} of the namespace ${namespace} counts what the pod does not state.`],
-      cure: [`State it in the pod's containers: ${unset[2]}; or let a LimitRange of the namespace fill it in.`],
+      why: [`ResourceQuota ${unset[1]} in namespace ${namespace} requires requests or limits that the pod does not set.`],
+      remedy: [`Set them in the pod's containers (${unset[2]}), or create a LimitRange with defaults.`],
     };
   }
   const [, name = '', requested = '', used = '', limited = ''] = match;
@@ -106,28 +106,28 @@ export function quota(message: string, namespace: string): Explanation {
     const [use, limit] = [uses.get(resource) ?? '0', limits.get(resource) ?? '0'];
     hard[resource] = formatQuantity(addQuantities(use, wanted));
     const left = compareQuantities(limit, use) < 0 ? '0' : formatQuantity(subtractQuantities(limit, use));
-    return `  ${resource}: ${left} left of ${limit} (${use} in use), ${wanted} asked for`;
+    return `  ${resource}: ${left} left of ${limit} (${use} in use), ${wanted} requested`;
   });
   const patch = JSON.stringify({ spec: { hard } });
   return {
-    why: [`The quota ${name} of the namespace ${namespace} has no room:`, ...why],
-    cure: [
-      'Ask for less, delete something, or raise the quota:',
-      `  kubectl patch resourcequota ${shell(name)} --namespace=${shell(namespace)} --type=merge --patch=${shell(patch)}`,
+    why: [`ResourceQuota ${name} in namespace ${namespace} would be exceeded:`, ...why],
+    remedy: [
+      'Request less, delete other objects, or raise the quota:',
+      `  kubectl patch resourcequota ${shellQuote(name)} --namespace=${shellQuote(namespace)} --type=merge --patch=${shellQuote(patch)}`,
     ],
   };
 }
 
-/** Nobody may give away what they do not have. */
-function escalation({ message, user, as, object }: Refused): Explanation {
+/** RBAC forbids granting permissions that the user does not hold. */
+function escalation({ message, user, as, object }: DeniedRequest): Explanation {
   const who = as?.name ?? user;
   const verb = object.resource.endsWith('bindings') ? 'bind' : 'escalate';
   const role = object.namespace === '' ? 'clusterroles' : 'roles';
   return {
     why: [message],
-    cure: [
-      `Let somebody do it who has these permissions, or give them to ${who} first.`,
-      `The verb "${verb}" on ${role} (rbac.authorization.k8s.io) would allow it too, and lets ${who} give themselves anything.`,
+    remedy: [
+      `Act as a user who holds these permissions, or grant them to ${who} first.`,
+      `The verb "${verb}" on ${role} (rbac.authorization.k8s.io) also allows it, but lets ${who} obtain any permission.`,
     ],
   };
 }
@@ -143,5 +143,5 @@ export function deniedByPolicy(
 /** `admission webhook "W" denied the request: MESSAGE` */
 export function deniedByWebhook(message: string): { webhook: string; why: string } | undefined {
   const match = /admission webhook "([^"]+)" denied the request(?: without explanation|: (.*))$/s.exec(message);
-  return match ? { webhook: match[1] ?? '', why: match[2] ?? 'it gave no reason' } : undefined;
+  return match ? { webhook: match[1] ?? '', why: match[2] ?? 'no reason given' } : undefined;
 }

@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 
-/** What an authorizer was asked and refused. */
-export interface Asked {
+/** The attributes of a request that an authorizer denied. */
+export interface AccessRequest {
   readonly user: string;
   readonly verb: string;
   readonly group: string;
@@ -9,24 +9,24 @@ export interface Asked {
   readonly subresource: string;
   readonly namespace: string;
   readonly name: string;
-  /** Of what is no resource. */
+  /** Set for non-resource URLs. */
   readonly path: string;
 }
 
-/** The least that would have allowed a request: RBAC objects, and the commands that make the same. */
+/** The minimal RBAC objects that allow a request, as kubectl commands and as YAML. */
 export interface Grant {
   readonly commands: readonly string[];
   readonly yaml: string;
 }
 
-/** These are asked for without a name, so that a rule with names never fits. */
+/** These verbs are authorized without a name, so a rule with resourceNames would not match. */
 const nameless: ReadonlySet<string> = new Set(['create', 'list', 'watch', 'deletecollection']);
 
 const accountPrefix = 'system:serviceaccount:';
 
-/** One role with one rule, bound to the user who asked. https://kubernetes.io/docs/reference/access-authn-authz/rbac/ */
-export function leastGrant(asked: Asked): Grant {
-  const { verb, group, resource, subresource, namespace, name, path, user } = asked;
+/** One role with one rule, bound to the requesting user. https://kubernetes.io/docs/reference/access-authn-authz/rbac/ */
+export function minimalGrant(request: AccessRequest): Grant {
+  const { verb, group, resource, subresource, namespace, name, path, user } = request;
   const combined = subresource === '' ? resource : `${resource}/${subresource}`;
   const named = name !== '' && !nameless.has(verb);
   const cluster = resource === '' || namespace === '';
@@ -35,40 +35,40 @@ export function leastGrant(asked: Asked): Grant {
       ? { nonResourceURLs: [path], verbs: [verb] }
       : { apiGroups: [group], resources: [combined], ...(named && { resourceNames: [name] }), verbs: [verb] };
   const kind = cluster ? 'ClusterRole' : 'Role';
-  const called = objectName(`${user.split(':').at(-1)}-${verb}-${resource || path}-${subresource}`);
+  const roleName = objectName(`${user.split(':').at(-1)}-${verb}-${resource || path}-${subresource}`);
   const subject = subjectOf(user);
   const apiVersion = 'rbac.authorization.k8s.io/v1';
-  const metadata = cluster ? { name: called } : { name: called, namespace };
+  const metadata = cluster ? { name: roleName } : { name: roleName, namespace };
   const objects = [
     { apiVersion, kind, metadata, rules: [rule] },
     {
       apiVersion,
       kind: `${kind}Binding`,
       metadata,
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: called },
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name: roleName },
       subjects: [subject],
     },
   ];
-  const where = cluster ? '' : ` --namespace=${shell(namespace)}`;
+  const where = cluster ? '' : ` --namespace=${shellQuote(namespace)}`;
   const what =
     resource === ''
-      ? `--non-resource-url=${shell(path)}`
-      : `--resource=${shell(kubectlResource(group, resource, subresource))}${named ? ` --resource-name=${shell(name)}` : ''}`;
+      ? `--non-resource-url=${shellQuote(path)}`
+      : `--resource=${shellQuote(kubectlResource(group, resource, subresource))}${named ? ` --resource-name=${shellQuote(name)}` : ''}`;
   const to =
     subject.kind === 'ServiceAccount'
-      ? `--serviceaccount=${shell(`${subject.namespace}:${subject.name}`)}`
-      : `--user=${shell(user)}`;
-  const word = kind.toLowerCase();
+      ? `--serviceaccount=${shellQuote(`${subject.namespace}:${subject.name}`)}`
+      : `--user=${shellQuote(user)}`;
+  const term = kind.toLowerCase();
   return {
     commands: [
-      `kubectl create ${word} ${called}${where} --verb=${verb} ${what}`,
-      `kubectl create ${word}binding ${called}${where} --${word}=${called} ${to}`,
+      `kubectl create ${term} ${roleName}${where} --verb=${verb} ${what}`,
+      `kubectl create ${term}binding ${roleName}${where} --${term}=${roleName} ${to}`,
     ],
     yaml: objects.map((object) => stringify(object)).join('---\n'),
   };
 }
 
-/** As kubectl's --resource has it: "deployments.apps/scale". */
+/** In the form of kubectl's --resource: "deployments.apps/scale". */
 function kubectlResource(group: string, resource: string, subresource: string): string {
   const full = group === '' ? resource : `${resource}.${group}`;
   return subresource === '' ? full : `${full}/${subresource}`;
@@ -82,7 +82,7 @@ function subjectOf(user: string) {
   return { apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: user } as const;
 }
 
-/** A name that objects may have, made of words that come from anybody. */
+/** Turns untrusted text into a valid object name. */
 function objectName(words: string): string {
   const name = words
     .toLowerCase()
@@ -93,6 +93,6 @@ function objectName(words: string): string {
   return name === '' ? 'allowed' : name;
 }
 
-/** One word of a shell's command line, whatever is in it. */
-export const shell = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+/** Quotes any text as one shellQuote argument. */
+export const shellQuote = (term: string): string =>
+  /^[\w@%+=:,./-]+$/.test(term) ? term : `'${term.replaceAll("'", `'\\''`)}'`;

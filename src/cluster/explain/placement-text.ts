@@ -2,12 +2,12 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import type { NodeResult } from '../../scheduler/explain.ts';
 import type { Status } from '../../scheduler/framework/types.ts';
 
-/** Nodes that are told of one by one. */
-const MOST = 20;
+/** Nodes listed without --all. */
+const MAX_NODES = 20;
 
 type Scored = Extract<NodeResult, { readonly total: number }>;
 
-/** A line for the pod, one for each node with a star at the pod's own, and why the best node is the best. */
+/** A headline, a line for each node (the pod's own is starred), and the plugins that decide the winner. */
 export function describePlacement(
   { metadata, spec, status }: Pod,
   verdicts: readonly NodeResult[],
@@ -15,33 +15,33 @@ export function describePlacement(
 ): string[] {
   const { nodeName, schedulingGroup } = spec;
   const feasible = verdicts.filter((verdict) => 'scores' in verdict);
-  const shown = verdicts.filter(({ node }, i) => all || i < MOST || node === nodeName);
-  const where = nodeName ? `is on ${nodeName}. Were it placed anew,` : 'has no node.';
+  const shown = verdicts.filter(({ node }, i) => all || i < MAX_NODES || node === nodeName);
+  const where = nodeName ? `runs on ${nodeName}. If it were scheduled again,` : 'is not scheduled.';
   const best = feasible.filter(({ total }) => total === feasible[0]?.total);
   const lines = [
-    `${metadata.namespace}/${metadata.name} ${where} ${feasible.length} of ${verdicts.length} nodes would take it now:`,
+    `${metadata.namespace}/${metadata.name} ${where} ${feasible.length} of ${verdicts.length} nodes would be feasible:`,
     ...shown.map((verdict) => `  ${verdict.node === nodeName ? '*' : ' '} ${verdict.node}: ${verdictText(verdict)}`),
     shown.length < verdicts.length && `    and ${verdicts.length - shown.length} more (--all lists them)`,
     winnerText(best, feasible[best.length]),
     nodeName &&
       !best.some(({ node }) => node === nodeName) &&
-      `${nodeName} would not win now: the cluster has changed since, not all nodes were scored, or the pod named it.`,
-    status.nominatedNodeName && `It is nominated for ${status.nominatedNodeName}.`,
+      `${nodeName} would not be chosen now: the cluster has changed, not all nodes were scored, or the pod set nodeName.`,
+    status.nominatedNodeName && `Nominated node: ${status.nominatedNodeName}.`,
     !nodeName &&
       schedulingGroup &&
-      `It is placed with its pod group ${schedulingGroup.podGroupName}, whose condition says more.`,
+      `It is scheduled with PodGroup ${schedulingGroup.podGroupName}; see that group's conditions.`,
   ];
   return lines.flatMap((line) => line || []);
 }
 
-export const refusalText = ({ plugin, reasons }: Status): string =>
+export const rejectionText = ({ plugin, reasons }: Status): string =>
   `${reasons.join(', ') || 'no reason given'} (${plugin})`;
 
 function verdictText(verdict: NodeResult): string {
   if ('refusals' in verdict) {
-    // Extenders have no reasons for nodes that they were not asked about, since plugins had refused them.
+    // Extenders are not called for nodes that a plugin has rejected, so they give no reasons.
     const reasoned = verdict.refusals.filter(({ reasons }, i) => i === 0 || reasons.length > 0);
-    return `no: ${reasoned.map(refusalText).join('; ')}`;
+    return `rejected: ${reasoned.map(rejectionText).join('; ')}`;
   }
   const scores = verdict.scores.filter(({ score }) => score !== 0).map(({ plugin, score }) => `${plugin} ${score}`);
   return `${verdict.total} points${scores.length > 0 ? `: ${scores.join(', ')}` : ''}`;
@@ -50,8 +50,8 @@ function verdictText(verdict: NodeResult): string {
 function winnerText(best: readonly Scored[], next: Scored | undefined): string | undefined {
   const [winner] = best;
   if (!winner) return undefined;
-  if (best.length > 1) return `${best.length} nodes have the most points: chance decides among them.`;
-  if (!next) return `${winner.node} wins as the only node that would take it.`;
+  if (best.length > 1) return `${best.length} nodes tie for the highest score; one is chosen at random.`;
+  if (!next) return `${winner.node} is the only feasible node.`;
   const leads = winner.scores
     .map(({ plugin, score }, i) => ({ plugin, lead: score - (next.scores[i]?.score ?? 0) }))
     .filter(({ lead }) => lead !== 0)

@@ -27,29 +27,29 @@ const pod = (name: string, cpu: string) =>
   });
 const explained = (name: string) => explainPod(cluster.client, cluster.clock, NAMESPACE, name);
 
-test('tells why a pod has the node that it has', async () => {
+test('explains why a pod is on its node', async () => {
   await pod('web', '2');
   const [headline, best, ...others] = await explained('web');
-  expect(headline).toBe('test/web is on big. Were it placed anew, 1 of 3 nodes would take it now:');
+  expect(headline).toBe('test/web runs on big. If it were scheduled again, 1 of 3 nodes would be feasible:');
   expect(best).toMatch(/^ {2}\* big: \d+ points: NodeResourcesFit \d+, NodeResourcesBalancedAllocation \d+$/);
   expect(others).toEqual([
-    '    small: no: Insufficient cpu (NodeResourcesFit)',
-    '    tainted: no: node(s) had untolerated taint(s) (TaintToleration)',
-    'big wins as the only node that would take it.',
+    '    small: rejected: Insufficient cpu (NodeResourcesFit)',
+    '    tainted: rejected: node(s) had untolerated taint(s) (TaintToleration)',
+    'big is the only feasible node.',
   ]);
 });
 
-test('tells all that keeps a pod from each node', async () => {
+test('lists every filter that rejects each node', async () => {
   await pod('huge', '8');
   expect(await explained('huge')).toEqual([
-    'test/huge has no node. 0 of 3 nodes would take it now:',
-    '    big: no: Insufficient cpu (NodeResourcesFit)',
-    '    small: no: Insufficient cpu (NodeResourcesFit)',
-    '    tainted: no: node(s) had untolerated taint(s) (TaintToleration); Insufficient cpu (NodeResourcesFit)',
+    'test/huge is not scheduled. 0 of 3 nodes would be feasible:',
+    '    big: rejected: Insufficient cpu (NodeResourcesFit)',
+    '    small: rejected: Insufficient cpu (NodeResourcesFit)',
+    '    tainted: rejected: node(s) had untolerated taint(s) (TaintToleration); Insufficient cpu (NodeResourcesFit)',
   ]);
 });
 
-test("follows the pod's profile and the extenders, and says by what the winner wins", async () => {
+test("uses the pod's profile and the extenders, and names the deciding plugins", async () => {
   using extender = await startExtender({
     filter: () => ({ NodeNames: ['a', 'b'], FailedNodes: { c: 'too hot' } }),
     prioritize: () => [{ Host: 'b', Score: 1 }],
@@ -69,20 +69,20 @@ test("follows the pod's profile and the extenders, and says by what the winner w
   await expect.poll(() => own.outcome('p')).toBe('a');
   const { client, clock, configuration } = own;
   expect(await explainPod(client, clock, NAMESPACE, 'p', { configuration })).toEqual([
-    'test/p is on a. Were it placed anew, 2 of 4 nodes would take it now:',
+    'test/p runs on a. If it were scheduled again, 2 of 4 nodes would be feasible:',
     '  * a: 50 points: NodeResourcesFit 50',
     '    b: 35 points: NodeResourcesFit 25, Extender 10',
-    '    c: no: too hot (Extender)',
-    '    d: no: Insufficient cpu (NodeResourcesFit)',
+    '    c: rejected: too hot (Extender)',
+    '    d: rejected: Insufficient cpu (NodeResourcesFit)',
     'a wins by 15 over b: NodeResourcesFit +25, Extender -10.',
   ]);
   expect(await explainPod(client, clock, NAMESPACE, 'p', { configuration, extenders: false })).toContain(
     'c wins by 50 over a: NodeResourcesFit +50.',
   );
-  expect((await explainPod(client, clock, NAMESPACE, 'p')).at(-1)).toMatch('No profile "packing" is known');
+  expect((await explainPod(client, clock, NAMESPACE, 'p')).at(-1)).toMatch('Profile "packing" not found');
 });
 
-test('tells where the devices are, and what keeps a pod out of the queue', async () => {
+test('reports device allocation and scheduling gates', async () => {
   await cluster.create(deviceclasses, { metadata: { name: 'gpu' } });
   const pool = { name: 'small', generation: 1, resourceSliceCount: 1 };
   await cluster.create(resourceslices, {
@@ -102,9 +102,9 @@ test('tells where the devices are, and what keeps a pod out of the queue', async
     },
   });
   const lines = await explained('p');
-  expect(lines).toContain('    big: no: cannot allocate all claims (DynamicResources)');
+  expect(lines).toContain('    big: rejected: cannot allocate all claims (DynamicResources)');
   expect(lines.slice(-2)).toEqual([
-    'small wins as the only node that would take it.',
-    'It is kept out of the queue: waiting for scheduling gates: [quota] (SchedulingGates).',
+    'small is the only feasible node.',
+    'The pod is gated: waiting for scheduling gates: [quota] (SchedulingGates).',
   ]);
 });

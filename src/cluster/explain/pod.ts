@@ -24,7 +24,7 @@ import type { Clock } from '../../utils/clock.ts';
 import { silent as log } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { readSettings } from '../data-dir/settings.ts';
-import { describePlacement, refusalText } from './placement-text.ts';
+import { describePlacement, rejectionText } from './placement-text.ts';
 
 export interface ExplainPodOptions {
   readonly configuration?: SchedulerConfiguration;
@@ -34,7 +34,7 @@ export interface ExplainPodOptions {
   readonly all?: boolean;
 }
 
-/** The configuration that the flags name; else, for the cluster of the data directory, the one that `skiff up` was given. */
+/** The configuration from --config, or else the one that `skiff up` stored in the data directory. */
 export function schedulerConfigurationOf(flags: {
   readonly config?: string;
   readonly kubeconfig?: string;
@@ -49,9 +49,8 @@ export function schedulerConfigurationOf(flags: {
 }
 
 /**
- * Why a pod is where it is, or nowhere: what each of the scheduler's plugins says of each node, as things are now and as if
- * the pod had yet to be placed. Lines for people. Rejects with NotFound, or with Forbidden where not all may be listed
- * that a scheduler reads.
+ * Output lines with every plugin's result for every node, computed now as if the pod were unscheduled. Rejects with
+ * NotFound, or with Forbidden if the client may not list everything that a scheduler reads.
  */
 export async function explainPod(
   client: Client,
@@ -62,7 +61,7 @@ export async function explainPod(
 ): Promise<string[]> {
   const { configuration = defaultConfiguration } = options;
   const pod = await client.resource(pods).get(namespace, name);
-  // Where it is must not count as where it has to be.
+  // With nodeName set, the NodeName filter would reject every other node.
   const { nodeName, ...spec } = pod.spec;
   const info = podInfo({ ...pod, spec });
   const own = configuration.profiles.find(({ schedulerName }) => schedulerName === spec.schedulerName);
@@ -70,11 +69,11 @@ export async function explainPod(
   const notes: string[] = [];
   if (!own)
     notes.push(
-      `No profile "${spec.schedulerName}" is known, so this is the default one; --config names a scheduler's configuration.`,
+      `Profile "${spec.schedulerName}" not found; the default profile was used. Pass the scheduler's configuration with --config.`,
     );
   for (const plugin of nodeName ? [] : profile.plugins.preEnqueue) {
     const gate = plugin.preEnqueue?.(pod);
-    if (gate) notes.push(`It is kept out of the queue: ${refusalText(gate)}.`);
+    if (gate) notes.push(`The pod is gated: ${rejectionText(gate)}.`);
   }
   const compiled = compileProfile(profile);
   let verdicts: readonly NodeResult[] = explainPlacement(compiled, info, cache.nodes);
@@ -89,17 +88,17 @@ export async function explainPod(
       );
     }
   } catch (error) {
-    notes.push(`This is without extenders, since one failed: ${messageOf(error)}`);
+    notes.push(`Extenders were skipped because one failed: ${messageOf(error)}`);
   } finally {
     extenders.close();
   }
   return [...describePlacement(pod, verdicts, options.all), ...notes];
 }
 
-/** Whoever explains tells nobody else. */
+/** An explanation must not record events. */
 const recorder: EventRecorder = { event() {}, as: () => recorder };
 
-/** The plugins of a profile, over what a scheduler would know of the cluster now if `without` were not there. */
+/** Builds the profile's plugins and a scheduler cache of the current cluster, less the pod `without`. */
 async function readCluster(
   client: Client,
   clock: Clock,

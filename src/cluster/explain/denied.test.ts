@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { podSecurity, quota } from './admission.ts';
-import { explainDenied } from './explain.ts';
-import { leastGrant, shell } from './grant.ts';
+import { explainDenied } from './denied.ts';
+import { minimalGrant, shellQuote } from './grant.ts';
 
-const asked = {
+const request = {
   user: 'jane',
   verb: 'get',
   group: '',
@@ -17,7 +17,7 @@ const asked = {
   path: '',
 };
 
-describe('the least that allows a request', () => {
+describe('minimal RBAC grant', () => {
   it.each([
     [
       'an object',
@@ -32,7 +32,7 @@ describe('the least that allows a request', () => {
       'kubectl create rolebinding jane-list-deployments --namespace=team --role=jane-list-deployments --user=jane',
     ],
     [
-      'a subresource, asked by a service account',
+      'a subresource, for a ServiceAccount',
       {
         user: 'system:serviceaccount:ci:deployer',
         verb: 'update',
@@ -44,56 +44,56 @@ describe('the least that allows a request', () => {
       'kubectl create rolebinding deployer-update-deployments-scale --namespace=team --role=deployer-update-deployments-scale --serviceaccount=ci:deployer',
     ],
     [
-      'what is no resource',
+      'a non-resource URL',
       { resource: '', namespace: '', name: '', path: '/metrics' },
       'kubectl create clusterrole jane-get-metrics --verb=get --non-resource-url=/metrics',
       'kubectl create clusterrolebinding jane-get-metrics --clusterrole=jane-get-metrics --user=jane',
     ],
   ])('%s', (_what, more, role, binding) => {
-    expect(leastGrant({ ...asked, ...more }).commands).toEqual([role, binding]);
+    expect(minimalGrant({ ...request, ...more }).commands).toEqual([role, binding]);
   });
 
-  it('is no command of somebody else', () => {
-    const { commands } = leastGrant({ ...asked, user: "x'; rm -rf / #", name: '$(id)' });
+  it('quotes untrusted names for the shellQuote', () => {
+    const { commands } = minimalGrant({ ...request, user: "x'; rm -rf / #", name: '$(id)' });
     expect(commands[0]).toContain(`--resource-name='$(id)'`);
     expect(commands[1]).toContain(`--user='x'\\''; rm -rf / #'`);
-    expect(shell('a b')).toBe("'a b'");
+    expect(shellQuote('a b')).toBe("'a b'");
   });
 });
 
-it('a quota tells what is left, and how much would do', () => {
+it('shows the remaining quota and a sufficient limit', () => {
   const message =
     'pods "x" is forbidden: exceeded quota: small, requested: cpu=500m,memory=1Gi, used: cpu=1750m,memory=1Gi, limited: cpu=2,memory=4Gi';
   expect(quota(message, 'team')).toEqual({
     why: [
-      'The quota small of the namespace team has no room:',
-      '  cpu: 250m left of 2 (1750m in use), 500m asked for',
-      '  memory: 3Gi left of 4Gi (1Gi in use), 1Gi asked for',
+      'ResourceQuota small in namespace team would be exceeded:',
+      '  cpu: 250m left of 2 (1750m in use), 500m requested',
+      '  memory: 3Gi left of 4Gi (1Gi in use), 1Gi requested',
     ],
-    cure: [
-      'Ask for less, delete something, or raise the quota:',
+    remedy: [
+      'Request less, delete other objects, or raise the quota:',
       `  kubectl patch resourcequota small --namespace=team --type=merge --patch='{"spec":{"hard":{"cpu":"2250m","memory":"2Gi"}}}'`,
     ],
   });
 });
 
-it('a pod security standard tells the fields', () => {
+it('lists the fields that violate a Pod Security Standard', () => {
   const message =
     'pods "p" is forbidden: violates PodSecurity "restricted:v1.36": unrestricted capabilities (container "c" must set ' +
     'securityContext.capabilities.drop=["ALL"]), host namespaces (hostNetwork=true)';
-  const { why, cure } = podSecurity(message, 'team');
+  const { why, remedy } = podSecurity(message, 'team');
   expect(why.slice(1)).toEqual([
     '  unrestricted capabilities (container "c" must set securityContext.capabilities.drop=["ALL"])',
     '  host namespaces (hostNetwork=true)',
   ]);
-  expect(cure.slice(1, 3)).toEqual([
+  expect(remedy.slice(1, 3)).toEqual([
     '  container "c" must set securityContext.capabilities.drop=["ALL"]',
     '  hostNetwork=true',
   ]);
-  expect(cure.at(-1)).toBe('  kubectl label --overwrite namespace team pod-security.kubernetes.io/enforce=baseline');
+  expect(remedy.at(-1)).toBe('  kubectl label --overwrite namespace team pod-security.kubernetes.io/enforce=baseline');
 });
 
-describe('a log', () => {
+describe('audit log', () => {
   let dir: string;
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'skiff-explain-'));
@@ -113,7 +113,7 @@ describe('a log', () => {
       requestReceivedTimestamp: '2026-01-01T00:00:00.000000Z',
       annotations,
     });
-  const told = async (options: { auditID?: string; user?: string; last?: number }, ...lines: string[]) => {
+  const explained = async (options: { auditID?: string; user?: string; last?: number }, ...lines: string[]) => {
     const file = join(dir, 'audit.log');
     writeFileSync(file, `${lines.join('\n')}\n`);
     return (await explainDenied({ dataDir: dir, file, last: 1, ...options })).join('\n');
@@ -132,29 +132,29 @@ describe('a log', () => {
     `pods "x" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'b' denied request: no`,
   );
 
-  it("is kube-apiserver's, too; mistakes in requests are no refusals", async () => {
-    expect(await told({}, forbidden, invalid, event('five', 'jane', 200, ''))).toContain(
+  it("may be kube-apiserver's; invalid requests do not count as denied", async () => {
+    expect(await explained({}, forbidden, invalid, event('five', 'jane', 200, ''))).toContain(
       'kubectl create role jane-list-pods --namespace=team --verb=list --resource=pods',
     );
   });
 
   it('is searched by id and user', async () => {
-    expect(await told({ auditID: 'two' }, forbidden, stranger, policy)).toMatch(
-      /401.*\n {2}No authenticator took the credentials: the token has expired\.\n.*\n {4}Fresh credentials/,
+    expect(await explained({ auditID: 'two' }, forbidden, stranger, policy)).toMatch(
+      /401.*\n {2}Authentication failed: the token has expired\.\n.*\n {4}Renew the credentials/,
     );
-    expect(await told({ user: 'bob' }, policy, forbidden)).toContain(
-      'The ValidatingAdmissionPolicy p (bound by b) said no: no',
+    expect(await explained({ user: 'bob' }, policy, forbidden)).toContain(
+      'Denied by ValidatingAdmissionPolicy p (binding b): no',
     );
-    await expect(told({ user: 'carl' }, forbidden)).rejects.toThrow('tells of no such refused request');
-    await expect(told({ auditID: 'three' }, invalid)).rejects.toThrow('tells of no such refused request');
+    await expect(explained({ user: 'carl' }, forbidden)).rejects.toThrow('contains no matching denied request');
+    await expect(explained({ auditID: 'three' }, invalid)).rejects.toThrow('contains no matching denied request');
   });
 
-  it('has the last first counted, and may end in half a line', async () => {
-    const text = await told({ last: 2 }, stranger, forbidden, policy, '{"kind":"Ev');
+  it('yields the most recent requests, and may end in a partial line', async () => {
+    const text = await explained({ last: 2 }, stranger, forbidden, policy, '{"kind":"Ev');
     expect([text.includes('ID one'), text.includes('ID two'), text.includes('ID four')]).toEqual([true, false, true]);
   });
 
-  it('that is not there is told', async () => {
+  it('is reported when missing', async () => {
     await expect(explainDenied({ dataDir: dir, last: 1 })).rejects.toThrow('refused.log does not exist');
   });
 });

@@ -2,17 +2,17 @@ import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 
-/** A refused request, as an audit log tells of it. */
-export interface Refused {
+/** A denied request, as recorded in an audit log. */
+export interface DeniedRequest {
   readonly auditID: string;
   /** RFC 3339. */
   readonly time: string;
   readonly verb: string;
   readonly uri: string;
-  /** "" where nobody found out who asks. */
+  /** "" if authentication failed. */
   readonly user: string;
   readonly groups: readonly string[];
-  /** Whom the user acts as; undefined: nobody else. */
+  /** The impersonated user, if any. */
   readonly as: { readonly name: string; readonly groups: readonly string[] } | undefined;
   readonly object: {
     readonly group: string;
@@ -27,22 +27,22 @@ export interface Refused {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-/** The most of a log that is read, from its end. Bytes. */
-const MOST_BYTES = 32 * 1024 * 1024;
+/** Only this much of a log's end is read. */
+const MAX_BYTES = 32 * 1024 * 1024;
 
-/** The refused requests of an audit log and the file before it, the oldest first. Lines that are none are passed over. */
-export function readRefused(file: string): Refused[] {
-  const files = [...olderFiles(file).slice(-1), file];
-  const seen = new Map<string, Refused>();
-  for (const line of files.flatMap((one) => textOf(one).split('\n'))) {
-    const refused = line === '' ? undefined : refusedOf(line);
-    // A log may tell of several stages: the last knows most.
-    if (refused) seen.set(refused.auditID, refused);
+/** The denied requests in an audit log and its last rotated file, oldest first. Other lines are skipped. */
+export function readDeniedRequests(file: string): DeniedRequest[] {
+  const files = [...rotatedFiles(file).slice(-1), file];
+  const seen = new Map<string, DeniedRequest>();
+  for (const line of files.flatMap((one) => readTail(one).split('\n'))) {
+    const request = line === '' ? undefined : parseEvent(line);
+    // A request may have an event for each stage; the last is the most complete.
+    if (request) seen.set(request.auditID, request);
   }
   return [...seen.values()];
 }
 
-function olderFiles(file: string): string[] {
+function rotatedFiles(file: string): string[] {
   const extension = extname(file);
   const prefix = `${basename(file, extension)}-`;
   try {
@@ -53,15 +53,15 @@ function olderFiles(file: string): string[] {
   }
 }
 
-function textOf(file: string): string {
+function readTail(file: string): string {
   const { size } = statSync(file);
-  const start = Math.max(0, size - MOST_BYTES);
+  const start = Math.max(0, size - MAX_BYTES);
   const buffer = Buffer.alloc(size - start);
-  const open = openSync(file, 'r');
+  const fd = openSync(file, 'r');
   try {
-    return buffer.toString('utf8', 0, readSync(open, buffer, 0, buffer.length, start));
+    return buffer.toString('utf8', 0, readSync(fd, buffer, 0, buffer.length, start));
   } finally {
-    closeSync(open);
+    closeSync(fd);
   }
 }
 
@@ -69,28 +69,28 @@ const text = (from: JsonObject, key: string): string => {
   const value = from[key];
   return typeof value === 'string' ? value : '';
 };
-const within = (from: JsonObject, key: string): JsonObject => {
+const objectAt = (from: JsonObject, key: string): JsonObject => {
   const value = from[key];
   return isJsonObject(value) ? value : {};
 };
 const texts = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
 
-function refusedOf(line: string): Refused | undefined {
+function parseEvent(line: string): DeniedRequest | undefined {
   let event: unknown;
   try {
     event = JSON.parse(line);
   } catch {
-    // A line that was being written.
+    // A partly written line.
     return undefined;
   }
   if (!isJsonObject(event) || event.kind !== 'Event') return undefined;
-  const status = within(event, 'responseStatus');
+  const status = objectAt(event, 'responseStatus');
   const { code } = status;
   if (typeof code !== 'number' || code < 400) return undefined;
-  const annotations = within(event, 'annotations');
-  if (!tellsNo(code, text(status, 'message'), annotations)) return undefined;
-  const [user, as, object] = [within(event, 'user'), within(event, 'impersonatedUser'), within(event, 'objectRef')];
+  const annotations = objectAt(event, 'annotations');
+  if (!isDenial(code, text(status, 'message'), annotations)) return undefined;
+  const [user, as, object] = [objectAt(event, 'user'), objectAt(event, 'impersonatedUser'), objectAt(event, 'objectRef')];
   return {
     auditID: text(event, 'auditID'),
     time: text(event, 'requestReceivedTimestamp'),
@@ -113,8 +113,8 @@ function refusedOf(line: string): Refused | undefined {
   };
 }
 
-/** Of other servers' logs only the code and the message say that a request was refused. */
-const tellsNo = (code: number, message: string, annotations: JsonObject): boolean =>
+/** In other servers' logs, only the status code and message identify a denial. */
+const isDenial = (code: number, message: string, annotations: JsonObject): boolean =>
   [401, 403, 429].includes(code) ||
   annotations['refusal.skiff.dev/by'] !== undefined ||
   /^admission webhook |ValidatingAdmissionPolicy '/.test(message);
