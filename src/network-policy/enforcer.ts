@@ -1,4 +1,5 @@
 import type { Node, Pod } from '../api/core/v1.gen.ts';
+import { isReason } from '../api/errors.ts';
 import type { Client } from '../client/client.ts';
 import type { Informer } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
@@ -110,7 +111,7 @@ export class Enforcer {
     if (this.#failure && this.#policies.list().some((policy) => selects(policy, identity)))
       throw new Error(this.#failure);
     // Connections of the address's previous owner would count as established.
-    if (this.#table) await Promise.all(addresses.map(this.#options.deleteFlows));
+    if (this.#tableMayExist) await Promise.all(addresses.map(this.#options.deleteFlows));
   }
 
   /** The rules stay in force. */
@@ -125,7 +126,8 @@ export class Enforcer {
   readonly #enqueue = (): void => void this.#loop.sync();
 
   readonly #onSyncError = (error: unknown, resource: string): void => {
-    this.#setFailure(`cannot list ${resource}: ${firstLine(error)}`);
+    // An unreachable API server is no fault of this node, and has its own symptoms.
+    if (isReason(error, 'Forbidden')) this.#setFailure(`cannot list ${resource}: ${firstLine(error)}`);
   };
 
   #rewrite(): void {

@@ -108,6 +108,24 @@ describe.skipIf(reason !== undefined)('NetworkPolicy in a cluster', () => {
     ).toMatch(/^denied$/m);
   });
 
+  it('explains a verdict', async () => {
+    const text = await cluster.skiff('explain', 'traffic', 'client', 'svc/web', '80');
+    expect(text.stdout).toContain('Ingress: allowed by NetworkPolicy default/web, spec.ingress[0]');
+    const json = await cluster.skiff(
+      'explain',
+      'traffic',
+      'client',
+      'svc/kube-system/kube-dns',
+      '53/udp',
+      '-o',
+      'json',
+    );
+    expect(JSON.parse(json.stdout)).toMatchObject({
+      verdict: 'denied',
+      paths: [{ destination: { kind: 'ClusterDNS' } }],
+    });
+  });
+
   it('removes its rules with the cluster', async () => {
     expect((await cluster.namespace.run('nft', ['list', 'tables'])).stdout).toContain('network-policy');
     expect((await cluster.skiff('status')).code).toBe(0);

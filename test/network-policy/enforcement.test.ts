@@ -162,22 +162,16 @@ describe.skipIf(reason !== undefined)('NetworkPolicy enforcement on three nodes'
     }
   });
 
-  it('tells SCTP from TCP and UDP', async () => {
-    // The kernel may lack SCTP sockets. UDP has its ports in the same place, so its packets are relabelled.
-    await bed.sh(
-      'ya',
-      `nft 'table ip t { chain c { type filter hook postrouting priority 0; ip protocol udp ip protocol set 132; }\n}'`,
-    );
-    await bed.sh(
-      'xa',
-      `nft 'table ip t { set s { type inet_service; flags dynamic; }; chain c { type filter hook prerouting priority 0; ip protocol 132 add @s { sctp dport }; }\n}'`,
-    );
+  it('tells SCTP from TCP', async () => {
+    const record = 'chain c { type filter hook prerouting priority 0; add @ports { sctp dport }; }';
+    await bed.sh('xa', `nft 'table ip t { set ports { type inet_service; flags dynamic; }\n${record}\n}'`);
     await create('x', 'sctp', { ingress: [{ ports: [{ protocol: 'SCTP', port: 81 }] }] });
-    await becomes({ 'ya xa 80': false, 'ya xa 81': false });
-    const probes = PORTS.map((port) => ({ id: String(port), from: 'ya', host: ipOf('xa'), protocol: 'UDP', port }));
-    await bed.probe(probes, []);
-    await expect.poll(() => bed.sh('xa', 'nft list set ip t s')).toContain('elements = { 81 }');
-    for (const pod of ['xa', 'ya']) await bed.sh(pod, 'nft delete table ip t');
+    await becomes({ 'ya xa 80': false, 'ya xa 81': false, 'xa ya': true });
+    // The kernel may lack SCTP sockets, so a raw socket sends the common header.
+    const send = `send(S, pack("nnNN", 5000, $_, 0, 0), 0, sockaddr_in(0, inet_aton("${ipOf('xa')}"))) or die $! for 80, 81`;
+    await bed.sh('ya', `perl -MSocket -e 'socket(S, AF_INET, SOCK_RAW, 132) or die $!; ${send}'`);
+    await expect.poll(() => bed.sh('xa', 'nft list set ip t ports')).toContain('elements = { 81 }');
+    await bed.sh('xa', 'nft delete table ip t');
   });
 
   it('stays in force while the agent is down, and catches up when it returns', async () => {

@@ -1,6 +1,6 @@
 import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../../schema/quantity.ts';
-import { shellQuote } from './grant.ts';
 import type { DeniedRequest } from './audit-log.ts';
+import { shellQuote } from './grant.ts';
 
 /** Why a request was denied, and what would allow it. */
 export interface Explanation {
@@ -19,9 +19,7 @@ export function explainPlugin(plugin: string, request: DeniedRequest): Explanati
     case 'PrivilegeEscalation':
       return escalation(request);
     case 'NamespaceLifecycle':
-      return withMessage(message, [
-        'Use another namespace, or wait until this one is deleted and recreate it.',
-      ]);
+      return withMessage(message, ['Use another namespace, or wait until this one is deleted and recreate it.']);
     case 'LimitRanger':
       return withMessage(message, [
         `Stay within the namespace's LimitRanges, or change them: kubectl describe limitrange --namespace=${shellQuote(object.namespace)}`,
@@ -29,13 +27,9 @@ export function explainPlugin(plugin: string, request: DeniedRequest): Explanati
     case 'ServiceAccount':
       return withMessage(message, ['Create the ServiceAccount, or set spec.serviceAccountName to an existing one.']);
     case 'NodeRestriction':
-      return withMessage(message, [
-        'A node may modify only its own Node, Lease and pods. Use other credentials.',
-      ]);
+      return withMessage(message, ['A node may modify only its own Node, Lease and pods. Use other credentials.']);
     default:
-      return withMessage(message, [
-        `Correct the request as the message of ${plugin} describes.`,
-      ]);
+      return withMessage(message, [`Correct the request as the message of ${plugin} describes.`]);
   }
 }
 
@@ -95,7 +89,9 @@ export function quota(message: string, namespace: string): Explanation {
     const unset = /failed quota: (\S+): must specify (.*)$/.exec(message);
     if (!unset) return withMessage(message, []);
     return {
-      why: [`ResourceQuota ${unset[1]} in namespace ${namespace} requires requests or limits that the pod does not set.`],
+      why: [
+        `ResourceQuota ${unset[1]} in namespace ${namespace} requires requests or limits that the pod does not set.`,
+      ],
       remedy: [`Set them in the pod's containers (${unset[2]}), or create a LimitRange with defaults.`],
     };
   }

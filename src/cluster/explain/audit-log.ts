@@ -90,7 +90,11 @@ function parseEvent(line: string): DeniedRequest | undefined {
   if (typeof code !== 'number' || code < 400) return undefined;
   const annotations = objectAt(event, 'annotations');
   if (!isDenial(code, text(status, 'message'), annotations)) return undefined;
-  const [user, as, object] = [objectAt(event, 'user'), objectAt(event, 'impersonatedUser'), objectAt(event, 'objectRef')];
+  const [user, as, object] = [
+    objectAt(event, 'user'),
+    objectAt(event, 'impersonatedUser'),
+    objectAt(event, 'objectRef'),
+  ];
   return {
     auditID: text(event, 'auditID'),
     time: text(event, 'requestReceivedTimestamp'),

@@ -6,8 +6,8 @@ import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { connect } from '../pki/connect.ts';
 import { deniedByPolicy, deniedByWebhook, type Explanation, explainPlugin } from './admission.ts';
-import { type AccessRequest, minimalGrant } from './grant.ts';
 import { type DeniedRequest, readDeniedRequests } from './audit-log.ts';
+import { type AccessRequest, minimalGrant } from './grant.ts';
 
 export interface ExplainOptions {
   readonly dataDir: string;
@@ -78,7 +78,7 @@ async function explanationOf(request: DeniedRequest, client: Client | undefined)
     return {
       why: [`Denied by admission webhook ${webhook.webhook}: ${webhook.why}`],
       remedy: [
-        'Correct the request, or review the webhook's configuration:',
+        "Correct the request, or review the webhook's configuration:",
         '  kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations',
       ],
     };
