@@ -391,8 +391,8 @@ if (table === 'scheduler' || table === 'scale') {
   (table === 'scale' ? printScale : printWorkloads)(ofTable);
   process.exit();
 }
-if (table === 'overload') {
-  const program = join(import.meta.dirname, 'overload.ts');
+if (table === 'overload' || table === 'network-policy') {
+  const program = join(import.meta.dirname, `${table}.ts`);
   process.exit(spawnSync(process.execPath, [program, ...ofTable], { stdio: 'inherit' }).status ?? 1);
 }
 const unknown = positionals.filter((id) => !rows.some((row) => row.id === id));

@@ -104,9 +104,7 @@ function explainAuthentication({ annotations }: DeniedRequest): Explanation {
 
 function explainLimit({ annotations }: DeniedRequest): Explanation {
   const [schema, level] = [annotations[annotation.flowSchema], annotations[annotation.priorityLevel]];
-  const detail = level
-    ? ` FlowSchema ${schema} assigns the request to priority level ${level}, which is full.`
-    : '';
+  const detail = level ? ` FlowSchema ${schema} assigns the request to priority level ${level}, which is full.` : '';
   return {
     why: [`Too many requests were in flight.${detail}`],
     remedy: [
