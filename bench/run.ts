@@ -382,6 +382,10 @@ function printTable(measured: ReadonlyMap<string, string>): void {
   console.log([format(head), format(widths.map((w) => '-'.repeat(w))), ...body.map(format)].join('\n'));
 }
 
+if (process.argv[2] === 'proxy') {
+  const program = join(import.meta.dirname, 'proxy.ts');
+  process.exit(spawnSync(process.execPath, [program, ...process.argv.slice(3)], { stdio: 'inherit' }).status ?? 1);
+}
 const { positionals, values } = parseArgs({
   allowPositionals: true,
   options: { server: { type: 'string' }, 'token-file': { type: 'string' } },

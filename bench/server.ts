@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { nodeFlags } from '../src/cluster/supervisor/process.ts';
+import { isErrno } from '../src/utils/errno.ts';
 
 export const TOKEN = 'bench-token';
 export const PROGRAM = resolve(import.meta.dirname, '../dist/skiff.mjs');
@@ -119,6 +120,19 @@ function childrenOf(pid: number): number[] {
       .filter(Boolean)
       .map(Number),
   );
+}
+
+/** CPU time of a process and of all its descendants, running or ended. */
+export function cpuSeconds(pid: number): number {
+  try {
+    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
+    // utime, stime, cutime and cstime, in hundredths of a second.
+    const own = fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) / 100, 0);
+    return childrenOf(pid).reduce((sum, child) => sum + cpuSeconds(child), own);
+  } catch (error) {
+    if (isErrno(error, 'ENOENT') || isErrno(error, 'ESRCH')) return 0;
+    throw error;
+  }
 }
 
 const statusBytes = (pid: number, field: string): number =>

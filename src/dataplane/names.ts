@@ -1,9 +1,11 @@
-/** What Skiff calls its things in the kernel of a node, so that several clusters can live side by side on one. */
+/** Names of a cluster's kernel objects. They differ between the clusters of one host. */
 export interface KernelNames {
   /** nftables table, in families ip and ip6. */
   readonly table: string;
   /** Network interface that holds the routes of the service and pod ranges; at most 15 characters. */
   readonly device: string;
+  /** VXLAN interface, present while some node is reached through it. */
+  readonly tunnel: string;
 }
 
 /**
@@ -15,8 +17,16 @@ export function kernelNames(clusterId = ''): KernelNames {
     throw new Error(`cluster id ${JSON.stringify(clusterId)} must be up to 6 lower-case letters and digits`);
   }
   return clusterId === ''
-    ? { table: 'skiff', device: 'skiff0' }
-    : { table: `skiff-${clusterId}`, device: `skiff-${clusterId}` };
+    ? { table: 'skiff', device: 'skiff0', tunnel: 'skiffvx0' }
+    : { table: `skiff-${clusterId}`, device: `skiff-${clusterId}`, tunnel: `skiffvx-${clusterId}` };
+}
+
+/** What tells a cluster's VXLAN packets from those of other overlays on the host. */
+export interface VxlanIdentity {
+  /** UDP port. */
+  readonly port: number;
+  /** VXLAN network identifier, 24 bits. */
+  readonly vni: number;
 }
 
 /** Conntrack mark bits of the cluster's own connections. Two bits, so that a VPN's mark is unlikely to contain them. */

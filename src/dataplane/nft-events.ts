@@ -16,12 +16,12 @@ export function nftEventReader(table: string, handlers: NftEventHandlers): (line
   let touched = false;
   let marked = false;
   return (line) => {
-    const [, kind, family, name, object] = /^\w+ (\w+) (ip6?|inet) (\S+) ?(\S*)/.exec(line) ?? [];
+    const [, kind, name, object] = /^\w+ (\w+) (?:ip6?|inet) (\S+) ?(\S*)/.exec(line) ?? [];
     if (name === table) {
       touched = true;
       marked ||= object === TRANSACTION_MARKER;
     } else if (name !== undefined) {
-      if (kind !== 'element' && family !== 'ip6') handlers.onFirewallChange();
+      if (kind !== 'element') handlers.onFirewallChange();
     } else if (line.startsWith('# ERROR')) {
       handlers.onEventsLost();
     } else if (line.startsWith('# new generation')) {

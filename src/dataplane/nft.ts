@@ -13,29 +13,45 @@ export interface Nft {
 
 /** nftables through the `nft` program (1.0.1 or newer). */
 export function createNft(execute: Run = run): Nft {
-  const absent = (error: unknown) =>
-    error instanceof CommandError && error.message.includes('No such file or directory');
   return {
     apply: async (script) => {
       await execute('nft', ['-f', '-'], script);
     },
+    // Not `list table` or `list chain`: nft 1.0.6 then fetches every set element, even with --terse.
     list: async (table) => {
-      try {
-        return parseListing(await execute('nft', ['--terse', 'list', 'table', ...table.split(' ')]));
-      } catch (error) {
-        if (absent(error)) return undefined;
-        throw error;
-      }
+      const listings = ['chains', 'sets', 'maps'].map((kind) => listTable(execute, kind, table));
+      const [chains, ...sets] = await Promise.all(listings);
+      return chains === undefined ? undefined : parseListing(chains + sets.join(''));
     },
     hasRules: async (table, chain) => {
-      try {
-        return (await execute('nft', ['list', 'chain', ...table.split(' '), chain])).split('\n').length > 4;
-      } catch (error) {
-        if (absent(error)) return false;
-        throw error;
-      }
+      const listing = await listTable(execute, 'ruleset', table);
+      return listing?.includes(`\n\tchain ${chain} {\n\t\t`) ?? false;
     },
   };
+}
+
+/** The part of `nft list KIND FAMILY` that describes `table`. */
+async function listTable(execute: Run, kind: string, table: string): Promise<string | undefined> {
+  const listing = await execute('nft', ['--terse', 'list', kind, table.split(' ')[0] ?? '']);
+  return listing.split(/^table /m).find((block) => block.startsWith(`${table} {`));
+}
+
+/** Runs a script without committing it. Returns the first line of the error if nft or the kernel refuses it. */
+export async function checkScript(execute: Run, script: string): Promise<string | undefined> {
+  try {
+    await execute('nft', ['--check', '-f', '-'], script);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof CommandError) || error.code === undefined) throw error;
+    return /Error: (.*)/.exec(error.message)?.[1] ?? error.message;
+  }
+}
+
+/** Whether nft handles maps whose key includes `numgen`. 1.0.6 is the oldest version that Skiff is tested with. */
+export async function supportsNumgenKeys(execute: Run): Promise<boolean> {
+  const version = /v(\d[\d.]*)/.exec(await execute('nft', ['--version']))?.[1] ?? '0';
+  const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
+  return major * 10_000 + minor * 100 + patch >= 10_006;
 }
 
 /** Whether rules may change packet headers. Recent kernels refuse that inside a user namespace. */

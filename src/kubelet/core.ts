@@ -6,6 +6,7 @@ import { Informer } from '../client/informer.ts';
 import { createEventRecorder, type EventRecorder } from '../client/recorder.ts';
 import type { ComponentManager } from '../component-base/component.ts';
 import type { Clock } from '../utils/clock.ts';
+import { familyOf } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { PodCgroups } from './cgroups/pod-cgroups.ts';
@@ -79,7 +80,14 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     imageDir: 'dataDir' in options.runtime ? options.runtime.dataDir : rootDir,
     runtime,
     cri: runtime.cri,
-    cache: new RuntimeCache({ cri: runtime.cri, clock, log, onChange: (uid) => workers.wake(uid), isOwn }),
+    cache: new RuntimeCache({
+      primaryFamily: familyOf(options.nodeIPs[0] ?? ''),
+      cri: runtime.cri,
+      clock,
+      log,
+      onChange: (uid) => workers.wake(uid),
+      isOwn,
+    }),
     cgroups: new PodCgroups(options.cgroupRoot, log),
     podInformer: new Informer(client.resource(pods), { fieldSelector: `spec.nodeName=${nodeName}` }, dependencies),
     nodeInformer: new Informer(client.resource(nodes), { fieldSelector: `metadata.name=${nodeName}` }, dependencies),

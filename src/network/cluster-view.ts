@@ -3,14 +3,15 @@ import { servicecidrs } from '../api/networking/v1.gen.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import { familyOfRange } from '../utils/ip.ts';
 import { canonicalRange } from './host-state.ts';
-import { routeTo, wantedRoutes } from './node-routes.ts';
+import { listPeers, type Peer, peerOf, podCIDRsOf } from './peers.ts';
 
 /** What a node's network takes from Nodes and ServiceCIDRs. */
 export interface ClusterView {
-  readonly podCIDR: string | undefined;
+  /** Undefined while the Node is missing or has none. */
+  readonly podCIDRs: readonly string[] | undefined;
   readonly zone: string | undefined;
   readonly serviceCIDRs: readonly string[];
-  readonly nodeRoutes: ReadonlyMap<string, string>;
+  readonly peers: readonly Peer[];
 }
 
 const zoneOf = (node: Node | undefined) => node?.metadata.labels?.['topology.kubernetes.io/zone'];
@@ -20,7 +21,7 @@ export function watchClusterView(informers: InformerFactory, nodeName: string, o
   const allNodes = informers.informer(nodes);
   const ranges = informers.informer(servicecidrs);
   const relevant = (node: Node | undefined) =>
-    node?.metadata.name === nodeName ? `${node.spec.podCIDR} ${zoneOf(node)}` : node && routeTo(node)?.join();
+    node?.metadata.name === nodeName ? `${podCIDRsOf(node)} ${zoneOf(node)}` : node && JSON.stringify(peerOf(node));
   const nodeChanged = (before: Node | undefined, after?: Node) => {
     if (relevant(before) !== relevant(after)) onChange();
   };
@@ -40,14 +41,17 @@ export function watchClusterView(informers: InformerFactory, nodeName: string, o
       const own = allNodes.store.get('', nodeName);
       const cidrs = ranges.store.list().flatMap(({ spec }) => spec.cidrs ?? []);
       return {
-        podCIDR: own?.spec.podCIDR || undefined,
+        podCIDRs: own?.spec.podCIDR ? podCIDRsOf(own) : undefined,
         zone: zoneOf(own),
-        serviceCIDRs: cidrs
-          .filter((cidr) => familyOfRange(cidr) === 'IPv4')
-          .map(canonicalRange)
-          .sort(),
-        nodeRoutes: wantedRoutes(allNodes.store.list(), nodeName),
+        serviceCIDRs: cidrs.filter(familyOfRange).map(canonicalRange).sort(),
+        peers: listPeers(allNodes.store.list(), nodeName),
       };
+    },
+    /** Whether the Node is being deleted, by a user or by the cluster autoscaler. */
+    isNodeLeaving(): boolean {
+      const own = allNodes.store.get('', nodeName);
+      const tainted = own?.spec.taints?.some(({ key }) => key === 'ToBeDeletedByClusterAutoscaler') ?? false;
+      return tainted || own?.metadata.deletionTimestamp !== undefined;
     },
     stop() {
       for (const remove of removers) remove();

@@ -1,16 +1,17 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { familyOfRange } from '../utils/ip.ts';
+import { lastAddress } from './host-state.ts';
 import { writeStateFile } from './state-file.ts';
 
 export interface CniOptions {
-  /** Name of the network; also of host-local's folder of leases. */
+  /** Name of the network, and of host-local's lease directory. */
   readonly name: string;
-  /** The node's own ranges of pod addresses, at most one a family (node.spec.podCIDRs). */
+  /** The node's pod CIDRs, at most one per family (node.spec.podCIDRs). */
   readonly podCIDRs: readonly string[];
   /** Bytes; 0: the kernel's default. */
   readonly mtu: number;
-  /** Folder for host-local's leases, the cluster's own. */
+  /** The cluster's own data directory for host-local. */
   readonly leasesDir: string;
 }
 
@@ -35,7 +36,10 @@ export function cniConfigList(options: CniOptions): object {
         ipam: {
           type: 'host-local',
           dataDir: options.leasesDir,
-          ranges: options.podCIDRs.map((subnet) => [{ subnet }]),
+          // The last address is for probe-pods.ts. host-local leaves it out by itself only in IPv4.
+          ranges: options.podCIDRs.map((subnet) => [
+            { subnet, ...(familyOfRange(subnet) === 'IPv6' && { rangeEnd: lastAddress(subnet, 1) }) },
+          ]),
           routes: options.podCIDRs.map((range) => ({ dst: everywhere[familyOfRange(range) ?? 'IPv4'] })),
         },
       },

@@ -1,10 +1,13 @@
 import type { KernelNames } from '../dataplane/names.ts';
+import { familyOfRange } from '../utils/ip.ts';
 import { planAcceptRules } from './firewall/chains.ts';
 import type { FirewallTable } from './firewall/host-firewall.ts';
+import { FORWARDING } from './forwarding.ts';
 import { type HostState, isDefaultRoute } from './host-state.ts';
 
 export interface NetworkFacts {
   readonly names: KernelNames;
+  /** Of the family that was probed. */
   readonly clusterCIDR: string;
   readonly host: HostState;
   readonly firewall: readonly Pick<FirewallTable, 'name' | 'chains'>[];
@@ -22,11 +25,14 @@ const AGENT_REPAIRS = 'The agent normally repairs this within seconds; "skiff lo
 /** The likeliest reason why a probe from a pod failed: to another pod (`forward`) or to a Service on the node. */
 export function diagnose(path: 'forward' | 'service', facts: NetworkFacts): Diagnosis {
   const { names, clusterCIDR, host, firewall } = facts;
+  const family = familyOfRange(clusterCIDR) ?? 'IPv4';
+  const [nftFamily, ipCommand] = family === 'IPv4' ? ['ip', 'ip'] : ['ip6', 'ip -6'];
   if (path === 'forward' && !facts.forwarding) {
-    return { cause: 'net.ipv4.ip_forward is 0', remedy: `Run "sysctl -w net.ipv4.ip_forward=1". ${AGENT_REPAIRS}` };
+    const sysctl = FORWARDING[family].replaceAll('/', '.');
+    return { cause: `${sysctl} is 0`, remedy: `Run "sysctl -w ${sysctl}=1". ${AGENT_REPAIRS}` };
   }
   if (!facts.hasServiceRules) {
-    return { cause: `the nftables table "ip ${names.table}" is missing or empty`, remedy: AGENT_REPAIRS };
+    return { cause: `the nftables table "${nftFamily} ${names.table}" is missing or empty`, remedy: AGENT_REPAIRS };
   }
   if (firewall.some(({ name }) => name.endsWith(' firewalld'))) {
     return {
@@ -48,12 +54,14 @@ export function diagnose(path: 'forward' | 'service', facts: NetworkFacts): Diag
   const denying = firewall.filter(({ chains }) =>
     chains.some(({ rules }) => rules.some(({ verdict }) => verdict === 'deny')),
   );
-  const vpn = host.routes.find((route) => route.table !== 'main' && isDefaultRoute(route));
+  const vpn = host.routes.find(
+    (route) => route.table !== 'main' && isDefaultRoute(route) && familyOfRange(route.cidr) === family,
+  );
   const hints = [
     denying.length > 0 &&
       `Look for a firewall rule that drops ${clusterCIDR} in ${denying.map(({ name }) => name).join(', ')}; Skiff does not override specific rules.`,
     vpn &&
-      `If route table ${vpn.table} (a VPN?) captures pod traffic, run "ip rule add to ${clusterCIDR} lookup main priority 100".`,
+      `If route table ${vpn.table} (a VPN?) captures pod traffic, run "${ipCommand} rule add to ${clusterCIDR} lookup main priority 100".`,
     path === 'service'
       ? 'Check that agent and server respond ("skiff logs") and that "kubectl get endpointslices -A" lists kubernetes and kube-dns.'
       : 'Check "nft list ruleset" and "ip rule".',

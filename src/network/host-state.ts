@@ -1,5 +1,5 @@
 import type { Run } from '../dataplane/run.ts';
-import { addressInRange } from '../utils/ip.ts';
+import { addressInRange, familyOf, familyOfRange, type IPFamily, widthOf } from '../utils/ip.ts';
 
 /** Marks routes as Skiff's (`ip route ... proto 153`). */
 export const ROUTE_PROTOCOL = '153';
@@ -9,8 +9,23 @@ export interface Link {
   readonly up: boolean;
   readonly mtu: number;
   readonly alias?: string;
-  /** IPv4 only. */
-  readonly addresses: readonly { readonly address: string; readonly prefix: number }[];
+  /** "bridge", "veth"; absent for a physical interface. */
+  readonly kind?: string;
+  /** Absent for links without Ethernet headers, such as a VPN's. */
+  readonly mac?: string;
+  readonly vxlan?: { readonly vni?: number; readonly port?: number; readonly local?: string };
+  /** Without IPv6 link-local ones. */
+  readonly addresses: readonly LinkAddress[];
+}
+
+export interface LinkAddress {
+  readonly address: string;
+  readonly prefix: number;
+  readonly metric?: number;
+  /** From DHCP or a router advertisement. */
+  readonly dynamic?: boolean;
+  /** IPv6 duplicate address detection has found it on another machine. */
+  readonly duplicate?: boolean;
 }
 
 export interface Route {
@@ -27,7 +42,7 @@ export interface Route {
   readonly mtu?: number;
 }
 
-/** The links and the IPv4 routes (all tables) of the host's network namespace. */
+/** The links and the routes (both families, all tables) of the host's network namespace. */
 export interface HostState {
   readonly links: readonly Link[];
   readonly routes: readonly Route[];
@@ -38,7 +53,24 @@ interface LinkJson {
   readonly flags: readonly string[];
   readonly mtu: number;
   readonly ifalias?: string;
-  readonly addr_info?: readonly { readonly family: string; readonly local: string; readonly prefixlen: number }[];
+  readonly link_type: string;
+  readonly address?: string;
+  readonly linkinfo?: {
+    readonly info_kind?: string;
+    readonly info_data?: {
+      readonly id?: number;
+      readonly port?: number;
+      readonly local?: string;
+      readonly local6?: string;
+    };
+  };
+  readonly addr_info?: readonly {
+    readonly local: string;
+    readonly prefixlen: number;
+    readonly metric?: number;
+    readonly dynamic?: boolean;
+    readonly dadfailed?: boolean;
+  }[];
 }
 
 interface RouteJson {
@@ -48,6 +80,9 @@ interface RouteJson {
   readonly protocol?: string;
   readonly dev?: string;
   readonly gateway?: string;
+  /** A gateway of the other family. */
+  readonly via?: { readonly host: string };
+  readonly nexthops?: readonly { readonly gateway?: string; readonly dev?: string }[];
   readonly prefsrc?: string;
   readonly metrics?: readonly { readonly mtu?: number }[];
 }
@@ -57,23 +92,45 @@ const ROUTE_TYPES: Readonly<Record<string, Route['type']>> = { 1: 'unicast', 7: 
 const TABLES: Readonly<Record<string, string>> = { 254: 'main', 255: 'local' };
 
 export async function readHostState(run: Run): Promise<HostState> {
+  const links = await readLinks(run);
+  const routes = await Promise.all([readRoutes(run, 'IPv4'), readRoutes(run, 'IPv6')]);
+  return { links, routes: routes.flat() };
+}
+
+export async function readLinks(run: Run): Promise<Link[]> {
   const links: LinkJson[] = JSON.parse(await run('ip', ['-json', '-details', 'address', 'show']));
+  return links.map(toLink);
+}
+
+async function readRoutes(run: Run, family: IPFamily): Promise<Route[]> {
   // Numeric, because /etc/iproute2 may rename protocols and tables.
-  const routes: RouteJson[] = JSON.parse(await run('ip', ['-json', '-Numeric', '-4', 'route', 'show', 'table', 'all']));
-  return { links: links.map(toLink), routes: routes.map(toRoute) };
+  const args = ['-json', '-Numeric', family === 'IPv4' ? '-4' : '-6', 'route', 'show', 'table', 'all'];
+  const routes: RouteJson[] = JSON.parse((await run('ip', args)) || '[]');
+  return routes.map((route) => toRoute(route, family));
 }
 
-function toLink({ ifname, flags, mtu, ifalias, addr_info = [] }: LinkJson): Link {
+function toLink({ ifname, flags, mtu, ifalias, link_type, address, linkinfo, addr_info = [] }: LinkJson): Link {
   const addresses = addr_info
-    .filter(({ family }) => family === 'inet')
-    .map(({ local, prefixlen }) => ({ address: local, prefix: prefixlen }));
-  return { name: ifname, up: flags.includes('UP'), mtu, alias: ifalias, addresses };
+    .filter(({ local }) => familyOf(local) && !local.startsWith('fe80:'))
+    .map(({ local, prefixlen, metric, dynamic, dadfailed }) => ({
+      address: local,
+      prefix: prefixlen,
+      metric,
+      dynamic,
+      duplicate: dadfailed,
+    }));
+  const { info_kind: kind, info_data: data } = linkinfo ?? {};
+  const vxlan = kind === 'vxlan' ? { vni: data?.id, port: data?.port, local: data?.local ?? data?.local6 } : undefined;
+  const mac = link_type === 'ether' ? address : undefined;
+  return { name: ifname, up: flags.includes('UP'), mtu, alias: ifalias, kind, mac, vxlan, addresses };
 }
 
-function toRoute({ dst, type = '1', table = '254', protocol, dev, gateway, prefsrc, metrics }: RouteJson): Route {
-  const destination = dst === 'default' ? '0.0.0.0/0' : dst;
+function toRoute(route: RouteJson, family: IPFamily): Route {
+  const { dst, type = '1', table = '254', protocol, prefsrc, metrics } = route;
+  const { dev, gateway = route.via?.host } = route.nexthops?.[0] ?? route;
+  const destination = dst === 'default' ? `${family === 'IPv4' ? '0.0.0.0' : '::'}/0` : dst;
   return {
-    cidr: destination.includes('/') ? destination : `${destination}/32`,
+    cidr: destination.includes('/') ? destination : hostRange(destination),
     type: ROUTE_TYPES[type] ?? 'other',
     table: TABLES[table] ?? table,
     skiff: protocol === ROUTE_PROTOCOL,
@@ -89,6 +146,25 @@ export const prefixLength = (cidr: string): number => Number(cidr.split('/')[1])
 /** Without host bits, as the kernel lists a route. */
 export const canonicalRange = (cidr: string): string => `${addressInRange(cidr, 0)}/${prefixLength(cidr)}`;
 
+/** The range of just this address. */
+export const hostRange = (address: string): string => `${address}/${widthOf(familyOf(address) ?? 'IPv4')}`;
+export const lastAddress = (cidr: string, before = 0): string =>
+  addressInRange(
+    cidr,
+    (1n << BigInt(widthOf(familyOfRange(cidr) ?? 'IPv4') - prefixLength(cidr))) - BigInt(1 + before),
+  );
+/** A node's address in its pod CIDR. */
+export const gatewayOf = (podCIDR: string): string => addressInRange(podCIDR, 1);
+
+export const hasAddress = (link: Link | undefined, wanted: string): boolean =>
+  link?.addresses.some(({ address }) => address === wanted) ?? false;
+
+/** The `ip` command for a single address, which is usable at once. */
+export function addressCommand(verb: 'replace' | 'del', address: string, device: string): string {
+  const flags = verb === 'replace' && familyOf(address) === 'IPv6' ? ' nodad noprefixroute' : '';
+  return `address ${verb} ${hostRange(address)} dev ${device}${flags}`;
+}
+
 /** VPNs split the default route into 0.0.0.0/1 and 128.0.0.0/1, or more parts. No real network is larger than /8. */
 export const isDefaultRoute = ({ cidr }: Route): boolean => prefixLength(cidr) < 8;
 
@@ -99,7 +175,7 @@ export const isPodLinkName = (name = ''): boolean => /^veth[0-9a-f]{8}$/.test(na
 export function podLinks({ routes }: HostState): Map<string, string> {
   return new Map(
     routes.flatMap(({ cidr, table, device }) =>
-      device && table === 'main' && prefixLength(cidr) === 32 && isPodLinkName(device)
+      device && table === 'main' && isPodLinkName(device) && cidr === hostRange(baseAddress(cidr))
         ? [[baseAddress(cidr), device] as const]
         : [],
     ),

@@ -7,7 +7,6 @@ import { type Node, nodes } from '../api/core/v1.gen.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { watchClusterView } from './cluster-view.ts';
 import { cniConfigList } from './cni.ts';
-import { wantedRoutes } from './node-routes.ts';
 import { Sysctls } from './sysctl.ts';
 
 let folder: string;
@@ -93,17 +92,6 @@ describe('Sysctls', () => {
 });
 
 describe('routes to other nodes', () => {
-  test('one for each range of each other node that has an address of the family', () => {
-    const all = [
-      makeNode('here', '10.244.0.0/24', '192.0.2.1'),
-      makeNode('b', '10.244.1.0/24', '192.0.2.2'),
-      makeNode('c', 'fd00:244:2::/64', '192.0.2.3'),
-      makeNode('d', undefined, '192.0.2.4'),
-      makeNode('e', '10.244.1.0/24', '192.0.2.5'),
-    ];
-    expect([...wantedRoutes(all, 'here')]).toEqual([['10.244.1.0/24', '192.0.2.2']]);
-  });
-
   test('follow addresses, deletions and the own zone, but not heartbeats or simulated nodes', async () => {
     const clock = new FakeClock();
     const cluster = new FakeCluster(clock);
@@ -131,8 +119,8 @@ describe('routes to other nodes', () => {
     cluster.remove(nodes, '', 'c');
     await settle();
     expect(changes).toBe(3);
-    const nodeRoutes = new Map([['10.244.1.0/24', '192.0.2.22']]);
-    expect(view.current()).toEqual({ podCIDR: '10.244.0.0/24', zone: 'z', serviceCIDRs: [], nodeRoutes });
+    const peers = [{ podCIDRs: ['10.244.1.0/24'], addresses: ['192.0.2.22'] }];
+    expect(view.current()).toEqual({ podCIDRs: ['10.244.0.0/24'], zone: 'z', serviceCIDRs: [], peers });
     view.stop();
     cluster.informers.stop();
     expect(clock.pending).toBe(0);

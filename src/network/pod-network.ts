@@ -1,19 +1,36 @@
-import { kernelNames } from '../dataplane/names.ts';
+import { type KernelNames, kernelNames, type VxlanIdentity } from '../dataplane/names.ts';
 import type { Run } from '../dataplane/run.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
 import { ignoreErrno } from '../utils/errno.ts';
-import { addressInRange, rangeContains } from '../utils/ip.ts';
-import { writeCniConfig } from './cni.ts';
-import { type HostState, isDefaultRoute, isPodLinkName, podLinks, readHostState } from './host-state.ts';
+import { familiesOf, familyOf, familyOfRange, type IPFamily, rangesContain } from '../utils/ip.ts';
+import { runBatch } from './batch.ts';
+import { removeCniConfig, writeCniConfig } from './cni.ts';
+import { enableForwarding, requireIPv6 } from './forwarding.ts';
+import {
+  gatewayOf,
+  type HostState,
+  hasAddress,
+  isDefaultRoute,
+  isPodLinkName,
+  podLinks,
+  readHostState,
+} from './host-state.ts';
+import { choosePaths, type Peer, type PeerPath } from './peers.ts';
 import { leasesDir, type NetworkPaths, readNetworkRecord, writeNetworkRecord } from './record.ts';
-import { applyRouting, planRouting, type Routing, routingConflict } from './routing.ts';
-import { IP_FORWARD, Sysctls } from './sysctl.ts';
+import { planRouting, type Routing, routingConflict } from './routing.ts';
+import { Sysctls } from './sysctl.ts';
+import { planTunnel, readTunnelState, tunnelMtu } from './vxlan.ts';
 
 export interface PodNetworkOptions {
   readonly paths: NetworkPaths;
-  readonly clusterCIDR: string;
-  /** The primary Service range. */
-  readonly serviceCIDR: string;
+  /** One per IP family, the primary family first. */
+  readonly clusterCIDRs: readonly string[];
+  /** The default ServiceCIDR's, in the same order. */
+  readonly serviceCIDRs: readonly string[];
+  readonly vxlan: VxlanIdentity;
+  readonly alwaysEncapsulate?: boolean;
+  /** Another CNI plugin connects pods. Only the Service routes are kept then. */
+  readonly externalPodNetwork?: boolean;
   readonly run: Run;
   /** A pod's veth is gone: its sandbox was stopped, or another program deleted the link. */
   readonly onPodLinkLost?: (address: string) => void;
@@ -21,87 +38,152 @@ export interface PodNetworkOptions {
   readonly sysctlRoot?: string;
 }
 
+export interface PodNetworkState {
+  /** The primary family's first. */
+  readonly nodeIPs: readonly string[];
+  readonly serviceCIDRs: readonly string[];
+  /** Absent: routes to other nodes stay as they are. */
+  readonly peers?: readonly Peer[];
+  /** For the record. */
+  readonly disabled?: readonly string[];
+}
+
 /** The node's links, routes, sysctls and CNI configuration. Each sync compares with what the host has now. */
 export class PodNetwork {
+  readonly sysctls: Sysctls;
   readonly #options: PodNetworkOptions;
-  readonly #sysctls: Sysctls;
-  readonly #device: string;
+  readonly #names: KernelNames;
+  readonly #families: readonly IPFamily[];
   /** Pod address to veth, remembered so that a deleted route can be restored. */
   readonly #pods = new Map<string, string>();
   /** Pod routes from kernel events since the last sync: one may be deleted before any sync has seen it. */
   readonly #announced = new Map<string, string>();
-  #podCIDR: string | undefined;
+  #podCIDRs: readonly string[] = [];
   #mtu = 0;
 
   constructor(options: PodNetworkOptions) {
     this.#options = options;
-    this.#sysctls = new Sysctls(options.paths.cniStateDir, options.sysctlRoot);
-    this.#device = kernelNames(options.paths.clusterId).device;
+    this.sysctls = new Sysctls(options.paths.cniStateDir, options.sysctlRoot);
+    this.#names = kernelNames(options.paths.clusterId);
+    this.#families = familiesOf(options.clusterCIDRs);
   }
 
-  /** The node's address in its pod range: the pods' gateway. */
-  get gateway(): string | undefined {
-    return this.#podCIDR && addressInRange(this.#podCIDR, 1);
+  /** The node's addresses in its pod CIDRs: the pods' gateways. */
+  get gateways(): readonly string[] {
+    return this.#podCIDRs.map(gatewayOf);
+  }
+
+  /** For the next sync. They are never taken away, so that pods keep running while their Node is deleted. */
+  setPodCIDRs(podCIDRs: readonly string[]): void {
+    if (this.#options.externalPodNetwork) return;
+    this.#podCIDRs = this.#families.flatMap((family) => podCIDRs.find((cidr) => familyOfRange(cidr) === family) ?? []);
   }
 
   /** Takes a line of `ip monitor`. */
   observe(line: string): void {
-    const [, address, link] = /^(?:\[ROUTE\])?([\d.]+) dev (\S+)/.exec(line) ?? [];
-    if (address && link && isPodLinkName(link) && this.#podCIDR && rangeContains(this.#podCIDR, address))
-      this.#announced.set(address, link);
+    const [, address, link] = /^(?:\[ROUTE\])?([\da-f.:]+) dev (\S+)/.exec(line) ?? [];
+    if (address && link && isPodLinkName(link) && this.#isPod(address)) this.#announced.set(address, link);
   }
 
-  /** The first sync. Throws, having changed nothing, if a range is taken. */
-  async claim(nodeIP: string): Promise<void> {
-    const { paths, clusterCIDR, serviceCIDR, run } = this.#options;
+  /**
+   * The first sync. Throws, having changed nothing, if a range is taken or IPv6 is needed and disabled. Returns the
+   * node's addresses, which may depend on the gateways of an earlier agent.
+   */
+  async claim(nodeIPsFor: (gateways: readonly string[]) => readonly string[]): Promise<readonly string[]> {
+    const { paths, serviceCIDRs, run } = this.#options;
+    if (this.#families.includes('IPv6')) await requireIPv6(this.sysctls);
     const host = await readHostState(run);
-    const wanted = { nodeIP, serviceCIDRs: [serviceCIDR] };
-    const conflict = routingConflict(host, { ...wanted, device: this.#device, clusterCIDR });
+    const record = await readNetworkRecord(paths.cniStateDir);
+    this.setPodCIDRs(record?.podCIDRs ?? []);
+    const nodeIPs = nodeIPsFor(this.gateways);
+    const conflict = routingConflict(host, this.#routing({ nodeIPs, serviceCIDRs }));
     if (conflict) {
       throw new ConfigurationError(
         `${conflict}: stop what uses it, or create the cluster with another --cluster-cidr and --service-cluster-ip-range`,
       );
     }
-    const record = await readNetworkRecord(paths.cniStateDir);
     // Values saved before a reboot say nothing about this boot.
-    if (!record && !host.links.some(({ name }) => name === this.#device)) await this.#sysctls.forget();
-    await this.sync({ ...wanted, podCIDR: record?.podCIDR });
+    if (!record && !host.links.some(({ name }) => name === this.#names.device)) await this.sysctls.forget();
+    if (this.#options.externalPodNetwork) await removeCniConfig(paths.cniConfDir);
+    await this.sync({ nodeIPs, serviceCIDRs });
+    return nodeIPs;
   }
 
-  /** Without a `podCIDR` the last one stays: pods keep running while their Node is deleted. */
-  async sync(wanted: Pick<Routing, 'nodeIP' | 'serviceCIDRs' | 'nodeRoutes'> & { readonly podCIDR?: string }) {
-    const { paths, clusterCIDR, serviceCIDR, run } = this.#options;
-    this.#podCIDR = wanted.podCIDR ?? this.#podCIDR;
-    await writeNetworkRecord(paths.cniStateDir, { clusterCIDR, serviceCIDR, podCIDR: this.#podCIDR });
+  async sync(wanted: PodNetworkState): Promise<void> {
+    const { paths, clusterCIDRs, serviceCIDRs, externalPodNetwork, run } = this.#options;
+    const record = { clusterCIDRs, serviceCIDRs, podCIDRs: this.#podCIDRs, disabled: wanted.disabled ?? [] };
+    await writeNetworkRecord(paths.cniStateDir, record);
     // Before the read, or a link that is newer than `host` would count as lost.
     for (const [address, link] of this.#announced) this.#pods.set(address, link);
     this.#announced.clear();
     const host = await readHostState(run);
-    this.#mtu = uplinkMtu(host);
     this.#trackPods(host);
-    await this.#sysctls.set({ [IP_FORWARD]: '1' });
+    await enableForwarding(this.sysctls, host, this.#families);
     await this.setPodLinkSysctl('forwarding', '1');
-    const routing = { ...wanted, device: this.#device, clusterCIDR, gateway: this.gateway, pods: this.#pods };
-    await applyRouting(run, planRouting(host, routing));
+    const peers = externalPodNetwork ? [] : wanted.peers;
+    const peerPaths = peers && choosePaths(host, { ...this.#options, nodeIPs: wanted.nodeIPs }, peers);
+    let tunnelChanged = true;
+    try {
+      tunnelChanged = await this.#syncTunnel(host, wanted.nodeIPs, peerPaths);
+    } finally {
+      // A tunnel that cannot be set up must not hold up the other routes. A recreated one has lost its own.
+      const current = tunnelChanged ? await readHostState(run) : host;
+      await runBatch(run, 'ip', planRouting(current, { ...this.#routing(wanted), paths: peerPaths }));
+    }
+  }
+
+  #routing({ nodeIPs, serviceCIDRs }: PodNetworkState): Routing {
+    const { clusterCIDRs, externalPodNetwork } = this.#options;
+    const gateways = externalPodNetwork || this.#podCIDRs.length > 0 ? this.gateways : undefined;
+    return { ...this.#names, clusterCIDRs, serviceCIDRs, nodeIPs, gateways, pods: this.#pods, externalPodNetwork };
+  }
+
+  /** Also sets the MTU of new pods. Returns whether it changed the interface. */
+  async #syncTunnel(
+    host: HostState,
+    nodeIPs: readonly string[],
+    paths: ReadonlyMap<string, PeerPath> | undefined,
+  ): Promise<boolean> {
+    const { clusterCIDRs, vxlan, alwaysEncapsulate, run } = this.#options;
+    const { tunnel: name } = this.#names;
+    const [localIP = ''] = nodeIPs;
+    const link = host.links.find((one) => one.name === name);
+    const remotes = new Map(
+      [...(paths ?? [])].flatMap(([cidr, path]) => (path.type === 'vxlan' ? [[cidr, path.remote]] : [])),
+    );
+    const underlayMtu = uplinkMtu(host, nodeIPs);
+    const mtu = tunnelMtu(underlayMtu, localIP, clusterCIDRs);
+    // While a link is down it is unknown whether the tunnel will be needed.
+    const unknown = !paths || (remotes.size === 0 && [...paths.values()].some(({ type }) => type === 'unreachable'));
+    this.#mtu = alwaysEncapsulate || remotes.size > 0 || (unknown && link) ? mtu : underlayMtu;
+    if (unknown) return false;
+    const tunnel = { ...vxlan, name, localIP, mtu, gateways: this.gateways, remotes };
+    const plan = planTunnel(await readTunnelState(run, link), tunnel);
+    await runBatch(run, 'ip', plan.ip);
+    await runBatch(run, 'bridge', plan.bridge);
+    return plan.ip.length > 0;
   }
 
   /** containerd reports the network as ready once this has written the file. */
   async syncCniConfig(): Promise<void> {
     const { paths } = this.#options;
-    if (!this.#podCIDR) return;
+    if (this.#podCIDRs.length === 0) return;
     await writeCniConfig(paths.cniConfDir, {
-      name: kernelNames(paths.clusterId).table,
-      podCIDRs: [this.#podCIDR],
+      name: this.#names.table,
+      podCIDRs: this.#podCIDRs,
       mtu: this.#mtu,
       leasesDir: leasesDir(paths.cniStateDir),
     });
   }
 
+  /** The kernel also routes an IPv6 gateway address to the veth that has it. */
+  #isPod(address: string): boolean {
+    return rangesContain(this.#podCIDRs, address) && !this.gateways.includes(address);
+  }
+
   #trackPods(host: HostState): void {
     const links = new Set(host.links.map(({ name }) => name));
-    for (const [address, link] of podLinks(host)) {
-      if (this.#podCIDR && rangeContains(this.#podCIDR, address)) this.#pods.set(address, link);
-    }
+    for (const [address, link] of podLinks(host)) if (this.#isPod(address)) this.#pods.set(address, link);
     for (const [address, link] of this.#pods) {
       if (links.has(link)) continue;
       this.#pods.delete(address);
@@ -109,20 +191,28 @@ export class PodNetwork {
     }
   }
 
-  /** Not saved for teardown: the links go with their pods. */
+  /** An IPv4 setting. Not saved for teardown: the links go with their pods. */
   async setPodLinkSysctl(setting: 'forwarding' | 'route_localnet', value: '0' | '1'): Promise<void> {
-    for (const link of this.#pods.values()) {
+    for (const [address, link] of this.#pods) {
+      if (familyOf(address) !== 'IPv4') continue;
       const name = `net/ipv4/conf/${link}/${setting}`;
-      const current = await this.#sysctls.get(name).catch(ignoreErrno('ENOENT'));
-      if (current !== undefined && current !== value) await this.#sysctls.write(name, value);
+      const current = await this.sysctls.get(name).catch(ignoreErrno('ENOENT'));
+      if (current !== undefined && current !== value) await this.sysctls.write(name, value);
     }
   }
 }
 
-/** The smallest MTU among the default routes, a VPN's included; 0 without any. */
-export function uplinkMtu({ links, routes }: HostState): number {
-  const mtus = routes
+/** The smallest MTU among the default routes, a VPN's included, and the interfaces with `nodeIPs`; 0 without any. */
+export function uplinkMtu({ links, routes }: HostState, nodeIPs: readonly string[]): number {
+  const families = nodeIPs.map(familyOf);
+  const ofRoutes = routes
     .filter((route) => isDefaultRoute(route) && route.type === 'unicast' && route.device !== 'lo')
+    .filter(({ cidr }) => families.includes(familyOfRange(cidr)))
     .flatMap(({ mtu, device }) => mtu ?? links.find(({ name }) => name === device)?.mtu ?? []);
+  const ofAddresses = links
+    .filter(({ name }) => !/^(lo$|skiff0$|skiff-|skiffvx)/.test(name) && !isPodLinkName(name))
+    .filter((link) => nodeIPs.some((ip) => hasAddress(link, ip)))
+    .map(({ mtu }) => mtu);
+  const mtus = [...ofRoutes, ...ofAddresses];
   return mtus.length > 0 ? Math.min(...mtus) : 0;
 }

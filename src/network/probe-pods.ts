@@ -5,12 +5,13 @@ import { createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
 import { run, systemEnv } from '../dataplane/run.ts';
 import { realClock } from '../utils/clock.ts';
-import { addressInRange } from '../utils/ip.ts';
-import { prefixLength } from './host-state.ts';
+import { addressInRange, familyOf } from '../utils/ip.ts';
+import { addressCommand, gatewayOf, hostRange, lastAddress } from './host-state.ts';
 
 export interface ProbeTargets {
-  readonly service: { readonly host: string; readonly port: number };
-  readonly dns: { readonly server: string; readonly name: string; readonly expected: string };
+  /** Absent: not probed. */
+  readonly service?: { readonly host: string; readonly port: number };
+  readonly dns?: { readonly server: string; readonly name: string; readonly expected: string };
 }
 
 /** For each probe: "" if it succeeded, else the error. */
@@ -26,15 +27,15 @@ const PROGRAM = `
   const lookUp = async ({ server, name, expected }) => {
     const resolver = new (require('node:dns').promises.Resolver)({ timeout: 1000, tries: 1 });
     resolver.setServers([server]);
-    const [address] = await resolver.resolve4(name);
+    const [address] = await resolver.resolve(name, net.isIPv6(expected) ? 'AAAA' : 'A');
     if (address !== expected) throw new Error('wrong answer ' + address);
   };
-  const attempt = (probe, target, left = 2) => probe(target).then(() => '', async (error) => {
+  const attempt = (probe, target, left = 2) => !target ? '' : probe(target).then(() => '', async (error) => {
     if (left === 0) return error.code ?? error.message;
     await new Promise((resolve) => setTimeout(resolve, 300));
     return attempt(probe, target, left - 1);
   });
-  net.createServer((socket) => socket.destroy()).listen(8080, '0.0.0.0', () => console.log('listening'));
+  net.createServer((socket) => socket.destroy()).listen(8080, () => console.log('listening'));
   require('node:readline').createInterface({ input: process.stdin }).on('close', () => process.exit()).on('line', async (line) => {
     const to = JSON.parse(line);
     const [pod, service, dns] = await Promise.all([
@@ -51,9 +52,9 @@ const TIME_LIMIT_MS = 30_000;
 export async function probeFromPod(podCIDR: string, targets: ProbeTargets): Promise<ProbeErrors> {
   const lock = await acquireLock(podCIDR);
   const client = startProbePod(addressInRange(podCIDR, 0));
-  const server = startProbePod(addressInRange(podCIDR, 2 ** (32 - prefixLength(podCIDR)) - 1));
+  const server = startProbePod(lastAddress(podCIDR));
   try {
-    for (const pod of [client, server]) await pod.attach(addressInRange(podCIDR, 1));
+    for (const pod of [client, server]) await pod.attach(gatewayOf(podCIDR));
     return JSON.parse(await client.ask(JSON.stringify({ ...targets, pod: server.address })));
   } finally {
     await Promise.all([client.close(), server.close()]);
@@ -88,12 +89,14 @@ function startProbePod(address: string) {
       await readLine();
       const outside = [
         `link add ${link} up type veth peer name eth0 netns ${child.pid}`,
-        `address add ${gateway}/32 dev ${link}`,
-        `route replace ${address}/32 dev ${link} scope host`,
+        addressCommand('replace', gateway, link),
+        `route replace ${hostRange(address)} dev ${link} scope host`,
+        // Neighbour solicitations for forwarded packets need a link-local address, and the usual one takes a second.
+        ...(familyOf(address) === 'IPv6' ? [`address add fe80::1/64 dev ${link} nodad`] : []),
       ];
       const inside = [
         'link set eth0 up',
-        `address add ${address}/32 dev eth0`,
+        addressCommand('replace', address, 'eth0'),
         `route add ${gateway} dev eth0`,
         `route add default via ${gateway}`,
       ];

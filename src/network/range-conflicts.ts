@@ -1,8 +1,8 @@
 import { kernelNames } from '../dataplane/names.ts';
 import { type Run, run } from '../dataplane/run.ts';
 import { ConfigurationError } from '../utils/configuration-error.ts';
-import { rangeContains } from '../utils/ip.ts';
-import { baseAddress, type HostState, isDefaultRoute, isPodLinkName, readHostState } from './host-state.ts';
+import { familiesOf, type IPFamily, rangesContain } from '../utils/ip.ts';
+import { baseAddress, type HostState, hostRange, isDefaultRoute, isPodLinkName, readHostState } from './host-state.ts';
 
 export interface UsedRange {
   readonly cidr: string;
@@ -10,21 +10,25 @@ export interface UsedRange {
   readonly usedBy: string;
 }
 
+/** As the flags have them: a CIDR, or one per IP family with a comma between. */
 export interface ClusterRanges {
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
 }
 
-/** Whether two ranges share an address: then one holds the other's first. */
+/** Whether two ranges, or comma-separated lists of ranges, share an address. */
 export function overlap(a: string, b: string): boolean {
-  return rangeContains(a, baseAddress(b)) || rangeContains(b, baseAddress(a));
+  const holdsFirstOf = (outer: string, inner: string) =>
+    inner.split(',').some((cidr) => rangesContain(outer.split(','), baseAddress(cidr)));
+  return holdsFirstOf(a, b) || holdsFirstOf(b, a);
 }
 
 /** What the host's addresses, gateways and routes occupy, except for the cluster whose interface is `device`. */
 export function usedRanges({ links, routes }: HostState, device: string): UsedRange[] {
   // A running cluster owns pod links and marked routes. Other clusters still show through their own interface.
   const running = links.some(({ name }) => name === device);
-  const isOwnLink = (name?: string) => name === device || (running && isPodLinkName(name));
+  const tunnel = device.replace('skiff', 'skiffvx');
+  const isOwnLink = (name?: string) => name === device || name === tunnel || (running && isPodLinkName(name));
   const used: UsedRange[] = [];
   for (const route of routes) {
     if (route.table === 'local' || route.type === 'throw' || isOwnLink(route.device)) continue;
@@ -32,7 +36,7 @@ export function usedRanges({ links, routes }: HostState, device: string): UsedRa
     const where = `${route.device ? ` on ${route.device}` : ''}${route.table === 'main' ? '' : ` in table ${route.table}`}`;
     const owner = route.skiff ? "another Skiff cluster's" : 'the';
     if (!isDefaultRoute(route)) used.push({ cidr: route.cidr, usedBy: `${owner} route to ${route.cidr}${where}` });
-    if (route.gateway) used.push({ cidr: `${route.gateway}/32`, usedBy: `the gateway ${route.gateway}${where}` });
+    if (route.gateway) used.push({ cidr: hostRange(route.gateway), usedBy: `the gateway ${route.gateway}${where}` });
   }
   for (const { name, addresses } of links.filter((link) => !isOwnLink(link.name))) {
     for (const { address, prefix } of addresses) {
@@ -46,8 +50,9 @@ export async function readUsedRanges(clusterId: string, execute: Run = run): Pro
   return usedRanges(await readHostState(execute), kernelNames(clusterId).device);
 }
 
-export function findConflict(cidr: string, used: readonly UsedRange[]): UsedRange | undefined {
-  return used.find((range) => overlap(cidr, range.cidr));
+/** `cidrs` may be a comma-separated list. */
+export function findConflict(cidrs: string, used: readonly UsedRange[]): UsedRange | undefined {
+  return used.find((range) => overlap(cidrs, range.cidr));
 }
 
 const blocks = (first: number, second: number, count: number): string[] =>
@@ -59,28 +64,37 @@ const blocks = (first: number, second: number, count: number): string[] =>
  */
 const FALLBACKS = [...blocks(172, 20, 12).reverse(), ...blocks(198, 18, 2), ...blocks(100, 64, 32)];
 
-/** Keeps the ranges the user chose and picks the others: the defaults where they are free. */
+const ipv6Blocks = (first: number, count: number, prefix: number): string[] =>
+  Array.from({ length: count }, (_, i) => `fd00:10:${first + i}::/${prefix}`);
+
+const CANDIDATES = {
+  'cluster-cidr': { IPv4: [...blocks(10, 244, 10), ...FALLBACKS], IPv6: ipv6Blocks(244, 64, 56) },
+  'service-cluster-ip-range': { IPv4: [...blocks(10, 96, 16), ...FALLBACKS], IPv6: ipv6Blocks(96, 64, 112) },
+} as const;
+
+/** Keeps the ranges the user chose, and picks the others in the same IP families: the defaults where they are free. */
 export function pickRanges(chosen: Partial<ClusterRanges>, used: readonly UsedRange[]): ClusterRanges {
-  const pick = (flag: string, given: string | undefined, preferred: readonly string[], other?: string): string => {
-    if (given !== undefined) {
-      const conflict = findConflict(given, used);
-      if (!conflict) return given;
+  const given = familiesOf((chosen.clusterCidr ?? chosen.serviceClusterIpRange ?? '').split(','));
+  const families: readonly IPFamily[] = given.length > 0 ? given : ['IPv4'];
+  const pick = (flag: keyof typeof CANDIDATES, ranges: string | undefined, other = ''): string => {
+    if (ranges !== undefined) {
+      const conflict = findConflict(ranges, used);
+      if (!conflict) return ranges;
       throw new ConfigurationError(
-        `--${flag} ${given} overlaps ${conflict.usedBy}: choose another range, or omit the flag to get a free one`,
+        `--${flag} ${ranges} overlaps ${conflict.usedBy}: choose another range, or omit the flag to get a free one`,
       );
     }
-    const free = [...preferred, ...FALLBACKS].find(
-      (cidr) => !findConflict(cidr, used) && !(other && overlap(cidr, other)),
-    );
-    if (free) return free;
-    throw new ConfigurationError(
-      `${preferred[0]} and every alternative overlap this host's routes: set --${flag} to a range that "ip route show table all" does not list`,
-    );
+    const free = families.map((family) => {
+      const candidates = CANDIDATES[flag][family];
+      const cidr = candidates.find((one) => !findConflict(one, used) && !overlap(one, other));
+      if (cidr) return cidr;
+      throw new ConfigurationError(
+        `${candidates[0]} and every alternative overlap this host's routes: set --${flag} to a range that "ip route show table all" does not list`,
+      );
+    });
+    return free.join();
   };
   const services = chosen.serviceClusterIpRange;
-  const clusterCidr = pick('cluster-cidr', chosen.clusterCidr, blocks(10, 244, 10), services);
-  return {
-    clusterCidr,
-    serviceClusterIpRange: pick('service-cluster-ip-range', services, blocks(10, 96, 16), clusterCidr),
-  };
+  const clusterCidr = pick('cluster-cidr', chosen.clusterCidr, services);
+  return { clusterCidr, serviceClusterIpRange: pick('service-cluster-ip-range', services, clusterCidr) };
 }

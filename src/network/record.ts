@@ -13,27 +13,41 @@ export interface NetworkPaths {
 
 /** The ranges an agent has claimed on this host. Written before the kernel is changed; teardown and status read it. */
 export interface NetworkRecord {
-  readonly clusterCIDR: string;
-  readonly serviceCIDR: string;
-  /** Absent until the Node has one. */
-  readonly podCIDR?: string;
+  readonly clusterCIDRs: readonly string[];
+  readonly serviceCIDRs: readonly string[];
+  /** Empty until the Node has some, and with a third-party pod network. */
+  readonly podCIDRs: readonly string[];
+  /** What the node does not run: "pod-network", "proxy", "dns". `skiff status` skips their probes. */
+  readonly disabled: readonly string[];
 }
 
 const FILE = 'network.json';
 
 const bootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-const isRange = (value: unknown): value is string => typeof value === 'string' && familyOfRange(value) !== undefined;
+const rangesOf = (value: unknown): string[] =>
+  typeof value === 'string' ? value.split(',').filter(familyOfRange) : [];
 
 export function writeNetworkRecord(stateDir: string, record: NetworkRecord): Promise<void> {
-  return writeStateFile(join(stateDir, FILE), { ...record, bootId: bootId() });
+  return writeStateFile(join(stateDir, FILE), {
+    clusterCIDR: record.clusterCIDRs.join(),
+    serviceCIDR: record.serviceCIDRs.join(),
+    podCIDR: record.podCIDRs.join(),
+    disabled: record.disabled,
+    bootId: bootId(),
+  });
 }
 
 /** Undefined also for a record from before a reboot: nothing it describes exists any more. */
 export async function readNetworkRecord(stateDir: string): Promise<NetworkRecord | undefined> {
   const stored = await readStateFile(join(stateDir, FILE));
-  const { clusterCIDR, serviceCIDR, podCIDR } = stored;
-  if (stored.bootId !== bootId() || !isRange(clusterCIDR) || !isRange(serviceCIDR)) return undefined;
-  return { clusterCIDR, serviceCIDR, ...(isRange(podCIDR) && { podCIDR }) };
+  const record = {
+    clusterCIDRs: rangesOf(stored.clusterCIDR),
+    serviceCIDRs: rangesOf(stored.serviceCIDR),
+    podCIDRs: rangesOf(stored.podCIDR),
+    disabled: Array.isArray(stored.disabled) ? stored.disabled.map(String) : [],
+  };
+  const isValid = stored.bootId === bootId() && record.clusterCIDRs.length > 0 && record.serviceCIDRs.length > 0;
+  return isValid ? record : undefined;
 }
 
 export const removeNetworkRecord = (stateDir: string): Promise<void> => rm(join(stateDir, FILE), { force: true });

@@ -1,21 +1,34 @@
-import type { Run } from '../dataplane/run.ts';
-import { rangeContains } from '../utils/ip.ts';
-import { messageOf } from '../utils/message-of.ts';
-import { baseAddress, type HostState, otherClusterLinks, ROUTE_PROTOCOL, type Route } from './host-state.ts';
+import { familyOf, familyOfRange, rangeContains, rangesContain } from '../utils/ip.ts';
+import {
+  addressCommand,
+  baseAddress,
+  gatewayOf,
+  type HostState,
+  hasAddress,
+  hostRange,
+  otherClusterLinks,
+  ROUTE_PROTOCOL,
+  type Route,
+} from './host-state.ts';
+import type { PeerPath } from './peers.ts';
 
-/** The links, addresses and routes that a node should have. */
+/** The links, addresses and routes that a node should have. Lists have at most one entry per family, except `serviceCIDRs`. */
 export interface Routing {
   /** Skiff's interface, e.g. "skiff0". */
   readonly device: string;
-  readonly clusterCIDR: string;
+  /** The VXLAN interface. */
+  readonly tunnel: string;
+  readonly clusterCIDRs: readonly string[];
   readonly serviceCIDRs: readonly string[];
-  readonly nodeIP: string;
-  /** First address of the node's pod range, once it has one. */
-  readonly gateway?: string;
-  /** Other nodes' pod ranges to their addresses. Absent while Nodes are not listed: then no route is deleted. */
-  readonly nodeRoutes?: ReadonlyMap<string, string>;
+  readonly nodeIPs: readonly string[];
+  /** First addresses of the node's pod CIDRs, once it has some. */
+  readonly gateways?: readonly string[];
+  /** By the other nodes' pod CIDRs. Absent while Nodes are not listed: then no route is deleted. */
+  readonly paths?: ReadonlyMap<string, PeerPath>;
   /** Local pod address to host veth. */
   readonly pods?: ReadonlyMap<string, string>;
+  /** Another CNI plugin routes the pod CIDRs. */
+  readonly externalPodNetwork?: boolean;
 }
 
 const MARKED = `proto ${ROUTE_PROTOCOL}`;
@@ -34,82 +47,98 @@ export function planRouting(host: HostState, wanted: Routing): string[] {
     ({ cidr }) => cidr,
   );
   const has = (cidr: string, matches: (route: Route) => boolean) => routes.get(cidr)?.some(matches) ?? false;
-  const { device, clusterCIDR, nodeIP, nodeRoutes } = wanted;
+  const { device, clusterCIDRs, paths } = wanted;
   const commands = planDevice(host, wanted);
 
-  const isLocal = rangeContains(clusterCIDR, nodeIP) || host.links.some((link) => hasAddress(link, nodeIP));
-  const source = isLocal ? nodeIP : undefined;
+  const sources = wanted.nodeIPs.filter(
+    (ip) => rangesContain(clusterCIDRs, ip) || host.links.some((link) => hasAddress(link, ip)),
+  );
   for (const cidr of wanted.serviceCIDRs) {
+    const source = sources.find((ip) => familyOf(ip) === familyOfRange(cidr));
     if (has(cidr, (route) => route.device !== device || route.source === source)) continue;
     commands.push(`route replace ${cidr} dev ${device}${source ? ` src ${source}` : ''} ${MARKED}`);
   }
-  if (!routes.has(clusterCIDR)) commands.push(`route add unreachable ${clusterCIDR} metric 4096 ${MARKED}`);
-
-  for (const [address, name] of wanted.pods ?? []) {
-    const link = host.links.find((one) => one.name === name);
-    if (!link) continue;
-    if (!link.up) commands.push(`link set ${name} up`);
-    if (wanted.gateway && link.addresses.length === 0)
-      commands.push(`address replace ${wanted.gateway}/32 dev ${name}`);
-    if (!routes.has(`${address}/32`)) commands.push(`route add ${address}/32 dev ${name} scope host`);
+  for (const cidr of clusterCIDRs) {
+    if (!wanted.externalPodNetwork) {
+      if (!routes.has(cidr)) commands.push(`route add unreachable ${cidr} metric 4096 ${MARKED}`);
+    } else if (has(cidr, ({ skiff, type }) => skiff && type === 'unreachable')) {
+      commands.push(`route del unreachable ${cidr} ${MARKED}`);
+    }
   }
+  commands.push(...planPodLinks(host, wanted, (cidr) => routes.has(cidr)));
 
-  if (!nodeRoutes) return commands;
+  if (!paths) return commands;
   for (const route of host.routes.filter(({ skiff }) => skiff)) {
     const stale = route.gateway
-      ? rangeContains(clusterCIDR, baseAddress(route.cidr)) && !nodeRoutes.has(route.cidr)
+      ? rangesContain(clusterCIDRs, baseAddress(route.cidr)) && !paths.has(route.cidr)
       : route.device === device && !wanted.serviceCIDRs.includes(route.cidr);
     if (stale) commands.push(`route del ${route.cidr} ${MARKED}`);
   }
-  for (const [cidr, via] of nodeRoutes) {
-    if (!has(cidr, (route) => !route.skiff || route.gateway === via))
-      commands.push(`route replace ${cidr} via ${via} ${MARKED}`);
+  for (const [cidr, path] of paths) {
+    if (path.type === 'unreachable') continue;
+    const via = path.type === 'direct' ? path.via : gatewayOf(cidr);
+    if (has(cidr, (route) => !route.skiff || route.gateway === via)) continue;
+    commands.push(
+      `route replace ${cidr} via ${via}${path.type === 'vxlan' ? ` dev ${wanted.tunnel} onlink` : ''} ${MARKED}`,
+    );
   }
   return commands;
 }
 
-const hasAddress = (link: HostState['links'][number] | undefined, wanted: string): boolean =>
-  link?.addresses.some(({ address }) => address === wanted) ?? false;
+/** Restores what the ptp plugin set up on the host's side. */
+function planPodLinks(host: HostState, { pods, gateways }: Routing, isRouted: (cidr: string) => boolean): string[] {
+  const links = new Map(host.links.map((link) => [link.name, link]));
+  const commands = new Set<string>();
+  for (const [address, name] of pods ?? []) {
+    const link = links.get(name);
+    if (!link) continue;
+    const family = familyOf(address);
+    const gateway = gateways?.find((ip) => familyOf(ip) === family);
+    if (!link.up) commands.add(`link set ${name} up`);
+    if (gateway && !link.addresses.some((one) => familyOf(one.address) === family)) {
+      commands.add(addressCommand('replace', gateway, name));
+    }
+    const cidr = hostRange(address);
+    if (!isRouted(cidr)) commands.add(`route add ${cidr} dev ${name}${family === 'IPv4' ? ' scope host' : ''}`);
+  }
+  return [...commands];
+}
 
-function planDevice(host: HostState, { device, clusterCIDR, nodeIP, gateway }: Routing): string[] {
+function planDevice(host: HostState, { device, clusterCIDRs, nodeIPs, gateways }: Routing): string[] {
   const link = host.links.find(({ name }) => name === device);
   const commands: string[] = [];
   if (!link) commands.push(`link add ${device} type bridge`);
   if (!link?.up) commands.push(`link set ${device} arp off up`);
-  const addresses = new Set(gateway ? [gateway] : []);
+  const addresses = new Set(gateways);
   // On a host without a network the node's address is from the pod range, and no other interface has it.
-  const elsewhere = host.links.some((other) => other !== link && hasAddress(other, nodeIP));
-  if (rangeContains(clusterCIDR, nodeIP) && !elsewhere) addresses.add(nodeIP);
-  for (const address of addresses) {
-    if (!hasAddress(link, address)) commands.push(`address replace ${address}/32 dev ${device}`);
+  for (const nodeIP of nodeIPs.filter((ip) => rangesContain(clusterCIDRs, ip))) {
+    if (!host.links.some((other) => other !== link && hasAddress(other, nodeIP))) addresses.add(nodeIP);
   }
-  for (const { address, prefix } of link?.addresses ?? []) {
+  for (const address of addresses) {
+    if (!hasAddress(link, address)) commands.push(addressCommand('replace', address, device));
+  }
+  for (const { address } of link?.addresses ?? []) {
     // Addresses outside the pod range are load balancers'.
-    const stale = gateway && rangeContains(clusterCIDR, address) && !addresses.has(address);
-    if (stale) commands.push(`address del ${address}/${prefix} dev ${device}`);
+    const stale = gateways && rangesContain(clusterCIDRs, address) && !addresses.has(address);
+    if (stale) commands.push(addressCommand('del', address, device));
   }
   return commands;
 }
 
-/** Runs every command, also after one has failed. */
-export async function applyRouting(run: Run, commands: readonly string[]): Promise<void> {
-  if (commands.length === 0) return;
-  await run('ip', ['-force', '-batch', '-'], `${commands.join('\n')}\n`).catch((error: unknown) => {
-    const message = messageOf(error).replace(/\nCommand failed -:(\d+)/g, (_, line) => ` (${commands[line - 1]})`);
-    throw new Error(message.includes('Nexthop') ? `${message}; nodes must be on the same link` : message);
-  });
-}
-
 /** Why the cluster cannot have its routes at all: another cluster or program has routed exactly its range. */
-export function routingConflict(host: HostState, { device, clusterCIDR, serviceCIDRs }: Routing): string | undefined {
-  const other = otherClusterLinks(host, device).find(({ addresses }) =>
-    addresses.some(({ address }) => rangeContains(clusterCIDR, address)),
-  );
-  if (other) return `the range ${clusterCIDR} is in use on this machine by another Skiff cluster (${other.name})`;
+export function routingConflict(host: HostState, wanted: Routing): string | undefined {
+  const { device, serviceCIDRs } = wanted;
+  for (const cidr of wanted.clusterCIDRs) {
+    const other = otherClusterLinks(host, device).find(({ addresses }) =>
+      addresses.some(({ address }) => rangeContains(cidr, address)),
+    );
+    if (other) return `the range ${cidr} is in use on this machine by another Skiff cluster (${other.name})`;
+  }
+  const podRanges = wanted.externalPodNetwork ? [] : wanted.clusterCIDRs;
   const taken = host.routes.find(
     (route) =>
       route.table === 'main' &&
-      (route.cidr === clusterCIDR ? !route.skiff : serviceCIDRs.includes(route.cidr) && route.device !== device),
+      (podRanges.includes(route.cidr) ? !route.skiff : serviceCIDRs.includes(route.cidr) && route.device !== device),
   );
   return (
     taken && `the range ${taken.cidr} is in use on this machine${taken.device ? ` (routed to ${taken.device})` : ''}`

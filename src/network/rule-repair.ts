@@ -4,6 +4,7 @@ import { nftEventReader } from '../dataplane/nft-events.ts';
 import { run } from '../dataplane/run.ts';
 import { SyncLoop } from '../dataplane/sync-loop.ts';
 import type { Clock } from '../utils/clock.ts';
+import type { IPFamily } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { poll } from '../utils/poll.ts';
 import { readFirewall, readLegacyFirewall, syncAcceptRules } from './firewall/host-firewall.ts';
@@ -11,23 +12,24 @@ import { LEGACY_TABLES } from './firewall/iptables.ts';
 
 /** iptables-legacy has no change events. It is polled only on hosts that have loaded its filter table. */
 const LEGACY_POLL_MS = 5000;
-/** Rewriting a very large table can itself overflow the monitor; within this time that does not cause another rewrite. */
+/** Minimum interval between rewrites after lost events. In between, the table is only checked for a flush. */
 const REWRITE_PAUSE_MS = 60_000;
 
 /** Keeps the cluster's nftables table, and its accept rules in the host's firewall, intact. */
 export function startRuleRepair(options: {
   readonly table: string;
-  readonly proxy: { resync(): void; verify(): Promise<void> };
+  readonly families: readonly IPFamily[];
+  readonly proxy: { readonly rewroteRecently: boolean; resync(): void; verify(): Promise<void> };
   readonly clock: Clock;
   readonly log: Logger;
 }): { readonly synced: Promise<void>; stop(): Promise<void> } {
-  const { table, proxy, clock, log } = options;
+  const { table, families, proxy, clock, log } = options;
   let nftablesChanged = true;
   const firewall = new SyncLoop('the host firewall', options, async () => {
     const read = nftablesChanged ? readFirewall : readLegacyFirewall;
     nftablesChanged = false;
     try {
-      await syncAcceptRules(await read(run), table, 'present');
+      await syncAcceptRules(await read(run, families), table, 'present');
     } catch (error) {
       nftablesChanged = true;
       throw error;
@@ -42,21 +44,23 @@ export function startRuleRepair(options: {
     firewall.syncSoon();
   };
   let lastLoss = Number.NEGATIVE_INFINITY;
-  const onEventsLost = () => {
+  const recover = (byOwnRewrite: boolean) => {
     onFirewallChange();
-    if (clock.now() - lastLoss > REWRITE_PAUSE_MS) proxy.resync();
+    if (!byOwnRewrite && clock.now() - lastLoss > REWRITE_PAUSE_MS) proxy.resync();
     else void proxy.verify();
     lastLoss = clock.now();
   };
+  const onEventsLost = () => recover(proxy.rewroteRecently);
   const monitor = startMonitor({
     command: ['nft', 'monitor'],
     onLine: nftEventReader(table, { onTampered: () => rules.syncSoon(), onFirewallChange, onEventsLost }),
-    onRestart: onEventsLost,
+    onRestart: () => recover(false),
     clock,
     log,
   });
   const legacy = poll(clock, LEGACY_POLL_MS, async () => {
-    if ((await readFile(LEGACY_TABLES, 'utf8').catch(() => '')).includes('filter')) await firewall.sync();
+    const loaded = await Promise.all(families.map((family) => readFile(LEGACY_TABLES[family], 'utf8').catch(() => '')));
+    if (loaded.some((tables) => tables.includes('filter'))) await firewall.sync();
   });
   return {
     // The second sync covers changes made before the monitor had subscribed.

@@ -1,8 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ignoreErrno } from '../utils/errno.ts';
 import { readStateFile, writeStateFile } from './state-file.ts';
-
-export const IP_FORWARD = 'net/ipv4/ip_forward';
 
 /** Sysctls that Skiff changes. Their previous values are kept in a file, so that teardown works after a crash. */
 export class Sysctls {
@@ -37,7 +36,8 @@ export class Sysctls {
 
   /** Puts back the values from before the first `set`. */
   async restore(): Promise<void> {
-    for (const [name, value] of await this.saved()) await this.write(name, value);
+    // An interface may be gone by now.
+    for (const [name, value] of await this.saved()) await this.write(name, value).catch(ignoreErrno('ENOENT'));
     await this.forget();
   }
 
@@ -49,7 +49,7 @@ export class Sysctls {
     const saved = new Map<string, string>();
     for (const [name, value] of Object.entries(await readStateFile(this.#file))) {
       // The file is our own, but it decides what is written below /proc/sys.
-      if (/^net(\/[\w-]+)+$/.test(name) && typeof value === 'string') saved.set(name, value);
+      if (/^net(\/\w[\w.-]*)+$/.test(name) && typeof value === 'string') saved.set(name, value);
     }
     return saved;
   }

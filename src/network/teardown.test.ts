@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeLink, makeRoute } from '../../test/support/pod-network.ts';
+import { kernelNames } from '../dataplane/names.ts';
 import { portmapRemoval } from './portmap-leftovers.ts';
 import { planTeardown } from './teardown.ts';
 
@@ -15,9 +16,11 @@ const host = {
   ],
 };
 const plan = (device: string, clusterCIDR?: string) =>
-  planTeardown(host, { device, clusterCIDR, isLeased: (address) => address === '10.244.0.2' }).map((args) =>
-    args.join(' '),
-  );
+  planTeardown(host, {
+    ...kernelNames(device === 'skiff0' ? '' : 'b'),
+    clusterCIDRs: clusterCIDR ? [clusterCIDR] : undefined,
+    isLeased: (address) => address === '10.244.0.2',
+  }).map((args) => args.join(' '));
 
 test.each(['10.244.0.0/16', undefined])('removes leased pod links and marked routes (record: %s)', (range) => {
   expect(plan('skiff0', range)).toEqual([

@@ -1,13 +1,15 @@
 import { existsSync } from 'node:fs';
 import { rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { kernelNames } from '../dataplane/names.ts';
+import { type KernelNames, kernelNames } from '../dataplane/names.ts';
 import { CommandError, type Run, run } from '../dataplane/run.ts';
-import { rangeContains } from '../utils/ip.ts';
+import { familiesOf, rangeContains, rangesContain } from '../utils/ip.ts';
 import { removeTree } from '../utils/remove-tree.ts';
 import { removeCniConfig } from './cni.ts';
 import { readFirewall, syncAcceptRules } from './firewall/host-firewall.ts';
+import { releaseForwarding } from './forwarding.ts';
 import {
+  addressCommand,
   baseAddress,
   type HostState,
   type Link,
@@ -16,9 +18,11 @@ import {
   ROUTE_PROTOCOL,
   readHostState,
 } from './host-state.ts';
+import { addressesOnUplinks } from './load-balancer-ips.ts';
 import { removePortmapLeftovers } from './portmap-leftovers.ts';
 import { leasesDir, type NetworkPaths, predatesRecord, readNetworkRecord, removeNetworkRecord } from './record.ts';
-import { IP_FORWARD, Sysctls } from './sysctl.ts';
+import { shapingLinks } from './shaping.ts';
+import { Sysctls } from './sysctl.ts';
 
 /**
  * Removes the cluster's links, routes, addresses, rules and address leases, and nothing of another cluster or program.
@@ -29,21 +33,28 @@ export async function tearDownNetwork(
   { run: execute = run, sysctlRoot }: { readonly run?: Run; readonly sysctlRoot?: string } = {},
 ): Promise<void> {
   const { cniStateDir: stateDir } = paths;
-  const { table, device } = kernelNames(paths.clusterId);
+  const names = kernelNames(paths.clusterId);
+  const { table, device } = names;
   const record = await readNetworkRecord(stateDir);
   const host = await readHostState(execute);
 
   await removeCniConfig(paths.cniConfDir);
   // "add" first, so that "delete" succeeds where the table is gone.
-  await execute('nft', ['-f', '-'], `add table ip ${table}\ndelete table ip ${table}\n`);
+  const families = record ? familiesOf(record.clusterCIDRs) : (['IPv4', 'IPv6'] as const);
+  const tables = families.map((family) => `table ${family === 'IPv4' ? 'ip' : 'ip6'} ${table}\n`);
+  await execute('nft', ['-f', '-'], tables.map((one) => `add ${one}delete ${one}`).join(''));
 
   const sysctls = new Sysctls(stateDir, sysctlRoot);
   // Values saved before a reboot say nothing about this boot.
-  if (record || host.links.some(({ name }) => name === device)) await releaseForwarding(host, device, sysctls, execute);
+  if (record || host.links.some(({ name }) => name === device)) {
+    await releaseForwarding(sysctls, host, device, (link, alias) =>
+      execute('ip', ['link', 'set', link, 'alias', alias]),
+    );
+  }
   await sysctls.forget();
 
   const isLeased = (address: string) => existsSync(join(leasesDir(stateDir), table, address));
-  for (const args of planTeardown(host, { device, clusterCIDR: record?.clusterCIDR, isLeased })) {
+  for (const args of planTeardown(host, { ...names, clusterCIDRs: record?.clusterCIDRs, isLeased })) {
     await execute('ip', args).catch((error: unknown) => {
       // The kernel deletes a stopped pod's veth in the background.
       if (!(error instanceof CommandError && /Cannot find device|No such (device|process)/.test(error.message)))
@@ -52,7 +63,7 @@ export async function tearDownNetwork(
   }
 
   // After the rest, which should not stay because the host's firewall cannot be read.
-  await syncAcceptRules(await readFirewall(execute), table, 'absent');
+  await syncAcceptRules(await readFirewall(execute, families), table, 'absent');
   await removePortmapLeftovers(execute, table, predatesRecord(stateDir));
 
   await removeTree(leasesDir(stateDir));
@@ -61,45 +72,34 @@ export async function tearDownNetwork(
   for (const dir of [paths.cniConfDir, stateDir]) await rmdir(dir).catch(() => {});
 }
 
-interface Ownership {
-  readonly device: string;
-  /** From the record. Without one, it is the range whose gateway address is on `device`. */
-  readonly clusterCIDR: string | undefined;
+interface Ownership extends KernelNames {
+  /** From the record. Without one, they are the ranges whose gateway address is on `device`. */
+  readonly clusterCIDRs: readonly string[] | undefined;
   isLeased(address: string): boolean;
 }
 
-/** The `ip` commands that delete the cluster's links and routes. */
-export function planTeardown(host: HostState, { device, clusterCIDR, isLeased }: Ownership): string[][] {
+/** The `ip` commands that delete the cluster's links, addresses and routes. */
+export function planTeardown(host: HostState, { clusterCIDRs, isLeased, ...names }: Ownership): string[][] {
+  const { device, tunnel } = names;
   const own = host.links.find(({ name }) => name === device);
   const routes = host.routes.filter(({ skiff, type, gateway }) => skiff && (type === 'unreachable' || gateway));
   const hasGateway = (link: Link, cidr: string) => link.addresses.some(({ address }) => rangeContains(cidr, address));
-  const range = clusterCIDR ?? routes.find(({ cidr, gateway }) => !gateway && own && hasGateway(own, cidr))?.cidr;
-  const commands: string[][] = [];
-  if (range && !otherClusterLinks(host, device).some((link) => hasGateway(link, range))) {
-    for (const [address, link] of podLinks(host)) {
-      if (rangeContains(range, address) && isLeased(address)) commands.push(['link', 'del', link]);
-    }
-    for (const { cidr, type } of routes) {
-      if (rangeContains(range, baseAddress(cidr))) commands.push(['route', 'del', type, cidr, 'proto', ROUTE_PROTOCOL]);
-    }
+  const ranges = (
+    clusterCIDRs ??
+    routes.filter(({ cidr, gateway }) => !gateway && own && hasGateway(own, cidr)).map(({ cidr }) => cidr)
+  ).filter((range) => !otherClusterLinks(host, device).some((link) => hasGateway(link, range)));
+
+  const leased = [...podLinks(host)].filter(([address]) => rangesContain(ranges, address) && isLeased(address));
+  const commands = [...new Set(leased.map(([, link]) => link))].map((link) => ['link', 'del', link]);
+  for (const { cidr, type } of routes) {
+    if (rangesContain(ranges, baseAddress(cidr))) commands.push(['route', 'del', type, cidr, 'proto', ROUTE_PROTOCOL]);
   }
+  for (const { address, link } of addressesOnUplinks(host.links, device)) {
+    commands.push(addressCommand('del', address, link).split(' '));
+  }
+  for (const { name } of shapingLinks(host, names)) commands.push(['link', 'del', name]);
+  if (host.links.some(({ name }) => name === tunnel)) commands.push(['link', 'del', tunnel, 'type', 'vxlan']);
   // Last, since it is the evidence of ownership without a record. Its addresses and routes go with it.
   if (own) commands.push(['link', 'del', device, 'type', 'bridge']);
   return commands;
-}
-
-/** Bridges of container and VM managers, which enable forwarding only when they start. */
-const NEEDS_FORWARDING = /^(docker\d|br-[0-9a-f]{12}|podman\d|cni|virbr\d|lx[cd]br\d|incusbr\d|mpqemubr\d)/;
-/** An interface alias by which a stopping cluster leaves it to a running one to disable forwarding. */
-const RESTORE_ALIAS = 'skiff: restore ip_forward=0';
-
-/** Disables forwarding again if Skiff enabled it and nothing else on the host has come to depend on it. */
-async function releaseForwarding(host: HostState, device: string, sysctls: Sysctls, execute: Run): Promise<void> {
-  const inherited = host.links.some(({ name, alias }) => name === device && alias === RESTORE_ALIAS);
-  if (!inherited && !(await sysctls.saved()).has(IP_FORWARD)) return;
-  const [other] = otherClusterLinks(host, device);
-  if (other) await execute('ip', ['link', 'set', other.name, 'alias', RESTORE_ALIAS]);
-  else if (host.links.some(({ name }) => NEEDS_FORWARDING.test(name))) return;
-  else if (inherited) await sysctls.write(IP_FORWARD, '0');
-  else await sysctls.restore();
 }

@@ -1,40 +1,78 @@
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
-import { MASQUERADE_MARK } from '../dataplane/names.ts';
+import { MASQUERADE_MARK, type VxlanIdentity } from '../dataplane/names.ts';
+import { familyOf, type IPFamily } from '../utils/ip.ts';
+import { type NodeInfo, podRangeOf } from './node-info.ts';
+import { syntaxOf } from './syntax.ts';
+
+const POD_LINK = 'iifname "veth*"';
 
 /**
  * Defines "the cluster's own traffic" and marks its connections; the host's firewall has one rule that accepts the mark
  * (network/firewall). `peerIPs` are the addresses of the other nodes.
  */
-export function clusterTrafficFragment(podRange: string, peerIPs: readonly string[], clampMss: boolean): Fragment {
-  const matches = [
+export function clusterTrafficFragment(
+  family: IPFamily,
+  node: NodeInfo,
+  peerIPs: readonly string[],
+): Fragment | undefined {
+  const podRange = podRangeOf(node, family);
+  if (!podRange) return undefined;
+  const { ip, address } = syntaxOf[family];
+  const vxlan = node.vxlan && matchVxlan(node.vxlan);
+  const fromPods = `${ip} saddr ${podRange} fib saddr . iif oif exists`;
+  const inbound = [
     // From local pods. The interface keeps a neighbour from claiming a pod's address.
-    `iifname "veth*" ip saddr ${podRange}`,
-    // To pods: from other nodes' pods, from nodes, and through a Service or host port.
-    `ip daddr ${podRange} ip saddr ${podRange} fib saddr . iif oif exists`,
-    `ip daddr ${podRange} ip saddr @peer-ips`,
+    node.externalPodNetwork ? fromPods : `${POD_LINK} ${ip} saddr ${podRange}`,
+    // To pods: from other nodes' pods, and from nodes.
+    `${ip} daddr ${podRange} ${fromPods}`,
+    `${ip} daddr ${podRange} ${ip} saddr @peer-ips`,
   ];
   const translated = [
-    `ct status dnat ip daddr ${podRange}`,
+    `ct status dnat ${ip} daddr ${podRange}`,
     // Through a Service to an endpoint that is not a pod address.
     `ct status dnat meta mark and ${MASQUERADE_MARK} != 0`,
   ];
-  const marking = (hook: string, list: readonly string[]): Chain => ({
+  const marking = (hook: string, matches: readonly string[]): Chain => ({
     hook: `type filter hook ${hook};`,
-    rules: ['ct state != new return', ...[...list, ...translated].map((match) => `${match} goto mark-cluster-traffic`)],
+    rules: [
+      'ct state != new return',
+      ...[...matches, ...translated].map((match) => `${match} goto mark-cluster-traffic`),
+    ],
   });
+  const withPeer = (side: string) => (vxlan ? [`${vxlan} ${ip} ${side} @peer-ips`] : []);
   const chains = new Map([
-    ['classify-input', marking('input priority -190', matches)],
-    ['classify-forward', marking('forward priority -190', matches)],
-    ['classify-output', marking('output priority -90', [`ip daddr ${podRange}`])],
+    ['classify-input', marking('input priority -190', [...inbound, ...withPeer('saddr')])],
+    ['classify-forward', marking('forward priority -190', inbound)],
+    ['classify-output', marking('output priority -90', [`${ip} daddr ${podRange}`, ...withPeer('daddr')])],
   ]);
-  if (clampMss) {
-    // Running pods keep their MTU when the uplink's shrinks, and many VPNs lose the ICMP that would tell the peer.
-    const clamp = (side: string) => `tcp flags syn ip ${side} ${podRange} tcp option maxseg size set rt mtu`;
+
+  const guards: string[] = [];
+  if (vxlan) {
+    // An encapsulated packet can carry any source address, so only nodes may send one.
+    guards.push(`${vxlan} ${POD_LINK} drop`, `${vxlan} ${ip} saddr != @peer-ips drop`);
+    // Masquerading would give a pod's packet, or one sent through a Service, this node's address.
+    const rules = [`${vxlan} ${POD_LINK} drop`, `${vxlan} ct status dnat drop`];
+    chains.set('guard-forward', { hook: 'type filter hook forward priority -195;', rules });
+  }
+  if (node.externalPodNetwork && node.dns && familyOf(node.dns.address) === family) {
+    // The DNS server listens on the node's address, and must not be an open resolver.
+    const server = `${ip} daddr ${node.dns.address} meta l4proto { tcp, udp } th dport ${node.dns.port}`;
+    guards.push(`${server} iifname != "lo" ${ip} saddr != ${podRange} ${ip} saddr != @peer-ips drop`);
+  }
+  if (guards.length > 0) chains.set('guard-input', { hook: 'type filter hook input priority -195;', rules: guards });
+
+  if (node.canRewritePackets && !node.externalPodNetwork) {
+    // Running pods keep their MTU when the path's shrinks, and many VPNs lose the ICMP that would tell the peer.
+    const clamp = (side: string) => `tcp flags syn ${ip} ${side} ${podRange} tcp option maxseg size set rt mtu`;
     chains.set('clamp-mss', { hook: 'type filter hook forward priority -150;', rules: ['saddr', 'daddr'].map(clamp) });
   }
+  const peers = peerIPs.filter((peer) => familyOf(peer) === family);
   return {
     chains,
-    sets: new Map([['peer-ips', { kind: 'set', body: 'type ipv4_addr;' }]]),
-    elements: new Map(peerIPs.map((ip) => [elementKey('peer-ips', ip), ''])),
+    sets: new Map([['peer-ips', { kind: 'set', body: `type ${address};` }]]),
+    elements: new Map(peers.map((peer) => [elementKey('peer-ips', peer), ''])),
   };
 }
+
+/** The VNI is the 24 bits that start 12 bytes into the UDP header (RFC 7348). Other overlays on the port are left alone. */
+const matchVxlan = ({ port, vni }: VxlanIdentity): string => `udp dport ${port} @th,96,24 ${vni}`;

@@ -1,6 +1,6 @@
 import type { HostPort } from '../dataplane/host-ports.ts';
 import { CommandError, type Run } from '../dataplane/run.ts';
-import { rangeContains } from '../utils/ip.ts';
+import { familyOf, type IPFamily, rangeContains } from '../utils/ip.ts';
 import { LOCALHOST } from './localhost.ts';
 import type { ServicePortInfo } from './service-ports.ts';
 
@@ -17,8 +17,11 @@ export function serviceFrontends(ports: readonly ServicePortInfo[], nodeIPs: rea
     const serving = endpoints.filter((endpoint) => endpoint.ready || (endpoint.serving && endpoint.terminating));
     const targets = new Set(serving.map((endpoint) => `${endpoint.ip} ${endpoint.port}`));
     for (const address of [clusterIP, ...externalIPs, ...loadBalancerIPs]) frontends.set(`${address} ${port}`, targets);
-    if (loadBalancerIPs.length > 0) frontends.set(`${LOCALHOST} ${port}`, targets);
-    if (nodePort > 0) for (const address of [...nodeIPs, LOCALHOST]) frontends.set(`${address} ${nodePort}`, targets);
+    const family = familyOf(clusterIP);
+    if (loadBalancerIPs.length > 0 && family === 'IPv4') frontends.set(`${LOCALHOST} ${port}`, targets);
+    for (const address of nodePort > 0 ? [...nodeIPs, LOCALHOST] : []) {
+      if (familyOf(address) === family) frontends.set(`${address} ${nodePort}`, targets);
+    }
   }
   return frontends;
 }
@@ -61,10 +64,12 @@ export function staleFlows(
  */
 export class ConntrackCleaner {
   readonly #run: Run;
+  readonly #family: IPFamily;
   readonly #byOwner = new Map<string, UdpFrontends>();
   #pending: UdpFrontends = new Map();
 
-  constructor(run: Run) {
+  constructor(run: Run, family: IPFamily) {
+    this.#family = family;
     this.#run = run;
   }
 
@@ -82,7 +87,7 @@ export class ConntrackCleaner {
   /** After a failure the work stays pending. */
   async clean(clusterCIDRs: readonly string[]): Promise<void> {
     if (this.#pending.size === 0) return;
-    const listing = await this.#run('conntrack', ['-L', '-p', 'udp']);
+    const listing = await this.#run('conntrack', ['-L', '-f', this.#family.toLowerCase(), '-p', 'udp']);
     const own = listing === '' ? '' : await this.#run('ip', ['-o', 'address', 'show']);
     const addresses = new Set(own.match(/(?<= inet6? )[\da-f.:]+/g));
     for (const filter of staleFlows(listing, this.#pending, { addresses, clusterCIDRs })) {

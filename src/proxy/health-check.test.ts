@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
-import { silent } from '../utils/log.ts';
+import { realClock } from '../utils/clock.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
 
 const spec = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: 31000 } as const;
@@ -24,7 +24,11 @@ test('counts ready endpoints of this node', () => {
 
 test('tells load balancers, follows endpoints, and closes its port', async () => {
   const port = await freePort();
-  const servers = new HealthCheckServers(['127.0.0.1'], silent);
+  const servers = new HealthCheckServers(['127.0.0.1'], {
+    clock: realClock,
+    isProxyHealthy: () => true,
+    onError: expect.unreachable,
+  });
   const ask = async () => {
     const response = await fetch(`http://127.0.0.1:${port}/healthz`, { headers: { connection: 'close' } });
     return [response.status, response.headers.get('x-load-balancing-endpoint-weight'), await response.json()];

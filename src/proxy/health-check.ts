@@ -1,9 +1,10 @@
-import { createServer, type Server } from 'node:http';
+import type { RequestListener } from 'node:http';
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import type { Logger } from '../utils/log.ts';
+import type { Clock } from '../utils/clock.ts';
+import { listenHttp } from './http-listener.ts';
 
-/** What a load balancer outside is to know of a service with externalTrafficPolicy Local. */
+/** What an external load balancer is told about a Service with externalTrafficPolicy Local. */
 export interface HealthCheck {
   readonly port: number;
   /** Ready endpoints on this node. */
@@ -19,7 +20,9 @@ export function healthCheckOf(
   const { type, externalTrafficPolicy, healthCheckNodePort } = service.spec;
   if (type !== 'LoadBalancer' || externalTrafficPolicy !== 'Local' || !healthCheckNodePort) return undefined;
   const local = new Set<string>();
-  for (const slice of slices) {
+  // A pod of a dual-stack Service is in a slice of each family.
+  const family = service.spec.ipFamilies?.[0] ?? 'IPv4';
+  for (const slice of slices.filter(({ addressType }) => addressType === family)) {
     for (const { addresses, conditions, nodeName: on } of slice.endpoints ?? []) {
       if (on === nodeName && conditions?.ready !== false && addresses[0] !== undefined) local.add(addresses[0]);
     }
@@ -27,38 +30,43 @@ export function healthCheckOf(
   return { port: healthCheckNodePort, localEndpoints: local.size };
 }
 
-const LONGEST_REQUEST_MS = 5000;
-const MOST_CONNECTIONS = 32;
+export interface HealthCheckOptions {
+  readonly clock: Clock;
+  isProxyHealthy(): boolean;
+  /** A port cannot be bound. It is retried. */
+  onError(service: string, port: number, error: Error): void;
+}
 
 /**
- * Answers load balancers that ask whether this node has endpoints of a service (spec.healthCheckNodePort): 200 when it
+ * Answers load balancers that ask whether this node has endpoints of a Service (spec.healthCheckNodePort): 200 when it
  * has, 503 when not, with the same body and headers as kube-proxy.
  */
 export class HealthCheckServers {
   #addresses: readonly string[];
-  readonly #log: Logger;
-  readonly #servers = new Map<string, { port: number; servers: Server[]; state: { localEndpoints: number } }>();
+  readonly #options: HealthCheckOptions;
+  readonly #servers = new Map<string, { check: HealthCheck; readonly listeners: readonly { stop(): void }[] }>();
 
-  constructor(addresses: readonly string[], log: Logger) {
+  constructor(addresses: readonly string[], options: HealthCheckOptions) {
     this.#addresses = addresses;
-    this.#log = log;
+    this.#options = options;
   }
 
-  /** `service` is namespace/name; `check` undefined: it has none any more. */
+  /** `service` is namespace/name. Without `check` its port is closed. */
   set(service: string, check: HealthCheck | undefined): void {
     const known = this.#servers.get(service);
-    if (known && check?.port === known.port) {
-      known.state.localEndpoints = check.localEndpoints;
+    if (known && check?.port === known.check.port) {
+      known.check = check;
       return;
     }
-    if (known) {
-      this.#servers.delete(service);
-      for (const server of known.servers) stop(server);
-    }
+    this.#servers.delete(service);
+    for (const listener of known?.listeners ?? []) listener.stop();
     if (!check) return;
-    const state = { localEndpoints: check.localEndpoints };
-    const servers = this.#addresses.map((address) => this.#serve(service, state, address, check.port));
-    this.#servers.set(service, { port: check.port, servers, state });
+    const { port } = check;
+    const { clock } = this.#options;
+    const onError = (error: Error) => this.#options.onError(service, port, error);
+    const handler = this.#handler(service);
+    const listeners = this.#addresses.map((host) => listenHttp({ host, port }, handler, { clock, onError }));
+    this.#servers.set(service, { check, listeners });
   }
 
   /** Moves every server to the node's new addresses. */
@@ -67,36 +75,23 @@ export class HealthCheckServers {
     const servers = [...this.#servers];
     this.close();
     this.#addresses = addresses;
-    for (const [service, { port, state }] of servers) this.set(service, { port, ...state });
+    for (const [service, { check }] of servers) this.set(service, check);
   }
 
   close(): void {
     for (const service of [...this.#servers.keys()]) this.set(service, undefined);
   }
 
-  #serve(key: string, state: { readonly localEndpoints: number }, address: string, port: number): Server {
+  #handler(key: string): RequestListener {
     const [namespace, name] = key.split('/');
-    const server = createServer({ requestTimeout: LONGEST_REQUEST_MS }, (request, response) => {
-      request.resume();
-      const { localEndpoints } = state;
-      response.writeHead(localEndpoints > 0 ? 200 : 503, {
+    return (_request, response) => {
+      const localEndpoints = this.#servers.get(key)?.check.localEndpoints ?? 0;
+      const serviceProxyHealthy = this.#options.isProxyHealthy();
+      response.writeHead(localEndpoints > 0 && serviceProxyHealthy ? 200 : 503, {
         'Content-Type': 'application/json',
-        'X-Content-Type-Options': 'nosniff',
         'X-Load-Balancing-Endpoint-Weight': `${localEndpoints}`,
       });
-      response.end(JSON.stringify({ service: { namespace, name }, localEndpoints, serviceProxyHealthy: true }));
-    });
-    server.maxConnections = MOST_CONNECTIONS;
-    server.on('error', (error) =>
-      this.#log.error({ err: error, service: key, port }, 'no health checks for a service'),
-    );
-    server.listen({ host: address, port });
-    server.unref();
-    return server;
+      response.end(JSON.stringify({ service: { namespace, name }, localEndpoints, serviceProxyHealthy }));
+    };
   }
-}
-
-function stop(server: Server): void {
-  server.close();
-  server.closeAllConnections();
 }

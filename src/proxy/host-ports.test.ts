@@ -16,10 +16,16 @@ test.each<[string, Partial<Pod['spec']>, Pod['status'], string[]]>([
     ['*:3', '*:1'],
   ],
   [
-    'IPv4 addresses only',
+    'valid hostIPs only',
     { containers: [container(1, '0.0.0.0'), container(2, '127.0.0.1'), container(3, 'a }')] },
     {},
     ['*:1', '127.0.0.1:2'],
+  ],
+  [
+    'each family of a dual-stack pod',
+    { containers: [container(1), container(2, '::'), container(3, 'FD00::0:1'), container(4, '192.0.2.1')] },
+    { podIPs: [{ ip: '10.244.0.5' }, { ip: 'fd00:244::5' }] },
+    ['*:1', '*:1', '*:2', 'fd00::1:3', '192.0.2.1:4'],
   ],
   ['nothing on the host network', { hostNetwork: true }, {}, []],
   ['nothing for a finished pod', {}, { phase: 'Succeeded' }, []],

@@ -1,12 +1,15 @@
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
+import { type IPFamily, joinHostPort } from '../utils/ip.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
+import { syntaxOf } from './syntax.ts';
 
 /** DNAT from the host's addresses to pods, which see the client's address. Of two claims to a port the last wins. */
-export function hostPortFragment(ports: readonly HostPort[], onLocalhost: boolean): Fragment {
-  const entry = ['ip daddr != 127.0.0.0/8 fib daddr type local jump host-ports'];
+export function hostPortFragment(family: IPFamily, ports: readonly HostPort[], onLocalhost: boolean): Fragment {
+  const { ip, address, loopback } = syntaxOf[family];
+  const entry = [`${ip} daddr != ${loopback} fib daddr type local jump host-ports`];
   const lookUps = [
-    'ip daddr . meta l4proto . th dport vmap @host-ip-ports',
+    `${ip} daddr . meta l4proto . th dport vmap @host-ip-ports`,
     'meta l4proto . th dport vmap @host-ports',
   ];
   const chains = new Map<string, Chain>([
@@ -17,20 +20,20 @@ export function hostPortFragment(ports: readonly HostPort[], onLocalhost: boolea
   ]);
   const elements = new Map<string, string>();
   for (const { protocol, hostIP, hostPort, podIP, podPort } of ports) {
-    const chain = `host-port-${protocol}-${podIP}-${podPort}`;
+    const chain = `host-port-${protocol}-${podIP.replaceAll(':', '.')}-${podPort}`;
     const key = `${protocol} . ${hostPort}`;
-    chains.set(chain, { rules: [`meta l4proto ${protocol} dnat to ${podIP}:${podPort}`] });
+    chains.set(chain, { rules: [`meta l4proto ${protocol} dnat to ${joinHostPort(podIP, podPort)}`] });
     elements.set(
       hostIP ? elementKey('host-ip-ports', `${hostIP} . ${key}`) : elementKey('host-ports', key),
       `goto ${chain}`,
     );
     elements.set(elementKey('hairpin', `${podIP} . ${podIP}`), '');
-    const loopback = hostIP ?? LOCALHOST;
-    if (onLocalhost && loopback.startsWith('127.')) publishOnLocalhost({ chains, elements }, key, chain, loopback);
+    const local = hostIP ?? LOCALHOST;
+    if (onLocalhost && local.startsWith('127.')) publishOnLocalhost({ chains, elements }, key, chain, local);
   }
   const sets: Fragment['sets'] = new Map([
     ['host-ports', { kind: 'map', body: 'type inet_proto . inet_service : verdict;' }],
-    ['host-ip-ports', { kind: 'map', body: 'type ipv4_addr . inet_proto . inet_service : verdict;' }],
+    ['host-ip-ports', { kind: 'map', body: `type ${address} . inet_proto . inet_service : verdict;` }],
   ]);
   return { chains, sets, elements };
 }

@@ -1,10 +1,10 @@
 import type { Fragment } from '../dataplane/fragment.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
-import { familyOfRange } from '../utils/ip.ts';
+import { familyOf, type IPFamily } from '../utils/ip.ts';
 import { clusterTrafficFragment } from './cluster-traffic.ts';
 import { hostPortFragment } from './host-ports.ts';
 import { localhostFragment, localhostPortsOf } from './localhost.ts';
-import { localhostSource, type NodeInfo } from './ruleset.ts';
+import { localhostSource, type NodeInfo } from './node-info.ts';
 import type { ServicePortInfo } from './service-ports.ts';
 
 /** Fragment owners. "~" sorts after every "namespace/name", so a Service wins a port that a pod also claims. */
@@ -15,7 +15,7 @@ export const NODE_OWNERS = [HOST_PORTS, PEERS, LISTENERS];
 
 const DNS_PORT = 53;
 
-/** The IPv4 rules that do not come from Services: host ports, firewall marks and localhost. */
+/** The rules that do not come from Services: host ports, firewall marks and localhost. */
 export class NodeRules {
   podHostPorts: readonly HostPort[] = [];
   peerIPs: readonly string[] = [];
@@ -31,20 +31,26 @@ export class NodeRules {
   }
 
   /** The pods' host ports, and port 53 of the node's DNS server for queries from other nodes. */
-  hostPorts({ dns }: NodeInfo): readonly HostPort[] {
-    if (!dns) return this.podHostPorts;
-    const redirect = { hostIP: dns.address, hostPort: DNS_PORT, podIP: dns.address, podPort: dns.port };
-    return [...this.podHostPorts, { ...redirect, protocol: 'udp' }, { ...redirect, protocol: 'tcp' }];
+  hostPorts(family: IPFamily, node: NodeInfo): readonly HostPort[] {
+    const dns = translatedDns(node);
+    const redirect = dns && { hostIP: dns.address, hostPort: DNS_PORT, podIP: dns.address, podPort: dns.port };
+    const redirects = redirect ? (['udp', 'tcp'] as const).map((protocol) => ({ ...redirect, protocol })) : [];
+    return [...this.podHostPorts, ...redirects].filter(({ podIP }) => familyOf(podIP) === family);
   }
 
   /** Adds the fragments of the `dirty` owners to `fragments`, which holds those of the changed Services. */
-  async addTo(fragments: Map<string, Fragment | undefined>, dirty: ReadonlySet<string>, node: NodeInfo): Promise<void> {
-    const source = localhostSource(node);
-    const podRange = node.clusterCIDRs.find((range) => familyOfRange(range) === 'IPv4');
-    if (dirty.has(HOST_PORTS)) fragments.set(HOST_PORTS, hostPortFragment(this.hostPorts(node), source !== undefined));
-    if (dirty.has(PEERS) && podRange) {
-      fragments.set(PEERS, clusterTrafficFragment(podRange, this.peerIPs, node.canRewritePackets ?? false));
+  async addTo(
+    family: IPFamily,
+    fragments: Map<string, Fragment | undefined>,
+    dirty: ReadonlySet<string>,
+    node: NodeInfo,
+  ): Promise<void> {
+    const source = family === 'IPv4' ? localhostSource(node) : undefined;
+    if (dirty.has(HOST_PORTS)) {
+      fragments.set(HOST_PORTS, hostPortFragment(family, this.hostPorts(family, node), source !== undefined));
     }
+    if (dirty.has(PEERS)) fragments.set(PEERS, clusterTrafficFragment(family, node, this.peerIPs));
+    if (family === 'IPv6') return;
     let changed = dirty.has(LISTENERS);
     for (const [owner, fragment] of fragments) {
       const ports = localhostPortsOf(fragment);
@@ -59,8 +65,12 @@ export class NodeRules {
   }
 }
 
-/** EndpointSlices list the node's DNS server with port 53, and a connection can be translated only once. */
-export function withDnsPort(port: ServicePortInfo, { dns }: NodeInfo): ServicePortInfo {
+/** The node's DNS server, if EndpointSlices list it with port 53. With a third-party component they list its real port. */
+const translatedDns = (node: NodeInfo) => (node.externalProxy || node.externalPodNetwork ? undefined : node.dns);
+
+/** A connection can be translated only once, so the Service must lead straight to the DNS server's real port. */
+export function withDnsPort(port: ServicePortInfo, node: NodeInfo): ServicePortInfo {
+  const dns = translatedDns(node);
   if (!dns || !port.endpoints.some(({ ip }) => ip === dns.address)) return port;
   const endpoints = port.endpoints.map((endpoint) =>
     endpoint.ip === dns.address && endpoint.port === DNS_PORT ? { ...endpoint, port: dns.port } : endpoint,

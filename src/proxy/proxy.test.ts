@@ -2,17 +2,21 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { FakeCluster, makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
 import { services } from '../api/core/v1.gen.ts';
 import { endpointslices } from '../api/discovery/v1.gen.ts';
+import type { EventRecorder } from '../client/recorder.ts';
 import type { Nft } from '../dataplane/nft.ts';
 import { CommandError, type Run } from '../dataplane/run.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
-import { type RunningProxy, startProxy } from './proxy.ts';
+import { type ProxyOptions, type RunningProxy, startProxy } from './proxy.ts';
 
 let clock: FakeClock;
 let cluster: FakeCluster;
 let scripts: string[];
 let commands: string[];
 let failing: boolean;
+/** Text that makes nft refuse a script. */
+let refused: string;
+let events: string[];
 let present: boolean;
 let hold: Promise<void> | undefined;
 let flows: string;
@@ -23,7 +27,7 @@ const MARKER = 'add chain ip skiff agent-transaction\ndelete chain ip skiff agen
 const nft: Nft = {
   apply: async (script) => {
     await hold;
-    if (failing) throw new CommandError('nft: no', 1);
+    if (failing || (refused && script.includes(refused))) throw new CommandError('nft: no', 1);
     expect(script.endsWith(MARKER)).toBe(true);
     scripts.push(script.slice(0, -MARKER.length));
   },
@@ -31,8 +35,9 @@ const nft: Nft = {
   hasRules: async () => present,
 };
 
-const run: Run = async (command, args) => {
+const run: Run = async (command, args, input) => {
   commands.push([command, ...args].join(' '));
+  if (args.includes('--check') && refused && input?.includes(refused)) throw new CommandError('nft: Error: refused', 1);
   return args.includes('-L') ? flows : '';
 };
 
@@ -42,14 +47,25 @@ beforeEach(() => {
   scripts = [];
   commands = [];
   failing = false;
+  refused = '';
+  events = [];
   present = true;
   hold = undefined;
   flows = '';
   listeners = new Set();
 });
 
-function start(): RunningProxy {
+const recorder: EventRecorder = {
+  as: () => recorder,
+  event: (object, _type, reason, message) => {
+    events.push(`${'metadata' in object && object.metadata.name} ${reason} ${message}`);
+  },
+};
+
+function start(options: Partial<ProxyOptions> = {}): RunningProxy {
   return startProxy({
+    ...options,
+    recorder,
     canRewritePackets: true,
     readListeners: async () => listeners,
     informers: cluster.informers,
@@ -64,8 +80,8 @@ function start(): RunningProxy {
   });
 }
 
-async function synced(): Promise<RunningProxy> {
-  const proxy = start();
+async function synced(options?: Partial<ProxyOptions>): Promise<RunningProxy> {
+  const proxy = start(options);
   cluster.informers.start();
   await settle();
   await clock.advance(0);
@@ -130,6 +146,55 @@ describe('the proxy', () => {
     await clock.advance(100);
     expect(scripts).toHaveLength(2);
     for (const address of ['10.96.1.1', '10.96.1.2', '10.96.1.3']) expect(scripts[1]).toContain(address);
+  });
+
+  test.each(['full', 'partial'])('a refused Service gets an event and blocks no other in a %s sync', async (kind) => {
+    refused = '10.96.1.7 ';
+    if (kind === 'partial') await synced();
+    for (let i = 0; i < 10; i++) cluster.put(services, makeService(`s${i}`, { clusterIP: `10.96.1.${i}` }));
+    await (kind === 'full' ? synced() : clock.advance(10));
+    expect(scripts.at(-1)?.match(/10\.96\.1\.\d+ \. tcp/g)).toHaveLength(9);
+    expect(events).toEqual(['s7 FailedToProgramService Node here cannot program the Service: refused']);
+    refused = '';
+    await clock.advance(60_010);
+    expect(scripts.at(-1)).toContain('10.96.1.7 . tcp');
+  });
+
+  test('with endpoint maps, a changed endpoint is one map element', async () => {
+    const slice = (last: string) => makeSlice('a', [{ ip: '10.244.0.1' }, { ip: last }]);
+    cluster.put(services, makeService('a', {}));
+    cluster.put(endpointslices, slice('10.244.0.2'));
+    await synced({ useEndpointMaps: true });
+    expect(scripts[0]).toContain('10.96.0.50 . tcp . 80 : goto select-tcp-2');
+    cluster.put(endpointslices, slice('10.244.0.3'));
+    await clock.advance(10);
+    expect(scripts[1]?.trimEnd().split('\n')).toEqual([
+      'delete element ip skiff endpoints-tcp { 10.96.0.50 . 80 . 1 }',
+      'add element ip skiff endpoints-tcp { 10.96.0.50 . 80 . 1 : 10.244.0.3 . 8080 }',
+    ]);
+  });
+
+  test('writes no Service rules for a third-party proxy', async () => {
+    cluster.put(services, makeService('a', {}));
+    await synced({ externalProxy: true });
+    cluster.put(services, makeService('b', { clusterIP: '10.96.0.51' }));
+    await clock.advance(1000);
+    expect(scripts).toHaveLength(1);
+    expect(scripts[0]).not.toMatch(/10\.96\.0\.5/);
+  });
+
+  test('is unhealthy while a change has waited for a minute', async () => {
+    const { metrics } = await synced();
+    failing = true;
+    await clock.advance(120_000);
+    cluster.put(services, makeService('a', {}));
+    await clock.advance(59_000);
+    expect(metrics.healthy).toBe(true);
+    await clock.advance(2000);
+    expect(metrics.healthy).toBe(false);
+    failing = false;
+    await clock.advance(8000);
+    expect(metrics.healthy).toBe(true);
   });
 
   test('rules that somebody removed come back', async () => {

@@ -1,32 +1,34 @@
-import type { Service } from '../api/core/v1.gen.ts';
-import { services } from '../api/core/v1.gen.ts';
-import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import { endpointslices } from '../api/discovery/v1.gen.ts';
+import { type Service, services } from '../api/core/v1.gen.ts';
+import { type EndpointSlice, endpointslices } from '../api/discovery/v1.gen.ts';
 import { SERVICE_INDEX, serviceOfSlice } from '../api/service-slices.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
-import type { Fragment } from '../dataplane/fragment.ts';
+import type { EventRecorder } from '../client/recorder.ts';
+import { keyOf } from '../client/store.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
-import { kernelNames, TRANSACTION_MARKER } from '../dataplane/names.ts';
+import { TRANSACTION_MARKER } from '../dataplane/names.ts';
 import { createNft, type Nft } from '../dataplane/nft.ts';
 import { type Run, run } from '../dataplane/run.ts';
-import { TableModel } from '../dataplane/table.ts';
+import type { Plan } from '../dataplane/table.ts';
 import { deepEqual } from '../schema/equal.ts';
 import type { Clock, Timer } from '../utils/clock.ts';
-import { familyOfRange, type IPFamily } from '../utils/ip.ts';
+import { familiesOf } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { poll } from '../utils/poll.ts';
-import { ConntrackCleaner, hostPortFrontends, serviceFrontends, type UdpFrontends } from './conntrack.ts';
+import { FamilyTable, type TableUpdate } from './family-table.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
 import { readLocalhostListeners } from './listeners.ts';
-import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS, withDnsPort } from './node-rules.ts';
-import { baseFragment, type NodeInfo, serviceFragment, tableFamily } from './ruleset.ts';
-import { servicePorts } from './service-ports.ts';
+import { ProxyMetrics } from './metrics.ts';
+import type { NodeInfo } from './node-info.ts';
+import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS } from './node-rules.ts';
+import { isProxied, servicePorts } from './service-ports.ts';
 
 export interface ProxyOptions extends NodeInfo {
   readonly informers: InformerFactory;
   /** The first transaction waits for this, so that it does not remove host ports that an earlier agent set up. */
   readonly inputsReady?: Promise<void>;
   readonly readListeners?: () => Promise<ReadonlySet<string>>;
+  /** Gets a warning for each Service that cannot be programmed. */
+  readonly recorder?: EventRecorder;
   readonly clock: Clock;
   readonly log: Logger;
   readonly nft?: Nft;
@@ -36,6 +38,9 @@ export interface ProxyOptions extends NodeInfo {
 export interface RunningProxy {
   /** Resolves when the rules for everything the informers knew at their first list are in the kernel. */
   readonly synced: Promise<void>;
+  readonly metrics: ProxyMetrics;
+  /** Whether a full sync is running or has just ended. On a large table its events overflow `nft monitor`. */
+  readonly rewroteRecently: boolean;
   setNode(change: NodeChange): void;
   setHostPorts(ports: readonly HostPort[]): void;
   /** The addresses of the other nodes. */
@@ -50,8 +55,6 @@ export interface RunningProxy {
 
 type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | 'dns'>>;
 
-/** Owner of what does not depend on services; sorts before every "namespace/name". */
-const BASE = '';
 /** Changes that come within this time go into one transaction. */
 const MIN_SYNC_MS = 10;
 const FIRST_RETRY_MS = 1000;
@@ -61,15 +64,11 @@ const LISTENERS_POLL_MS = 5000;
 /** A backstop: changes to the table normally arrive as events (network/rule-repair.ts). */
 const CHECK_MS = 60_000;
 const GARBAGE_MS = 1000;
-
-interface FamilyState {
-  readonly family: IPFamily;
-  readonly table: string;
-  readonly model: TableModel;
-}
+/** How long after a full sync `nft monitor` may still be reporting it. */
+const MONITOR_LAG_MS = 10_000;
 
 /**
- * Makes services reachable from this node: cluster IPs, node ports, external and balancer addresses, as kube-proxy's
+ * Makes Services reachable from this node: cluster IPs, node ports, external and load balancer IPs, as kube-proxy's
  * nftables mode does (https://kubernetes.io/docs/reference/networking/virtual-ips/#proxy-mode-nftables).
  * The rules are written when the informers have their first lists. The Service ranges need routes (network/routing.ts).
  */
@@ -79,15 +78,18 @@ export function startProxy(options: ProxyOptions): RunningProxy {
 
 class ServiceProxy implements RunningProxy {
   readonly synced: Promise<void>;
+  readonly metrics: ProxyMetrics;
   #options: ProxyOptions;
   readonly #nft: Nft;
-  readonly #conntrack: ConntrackCleaner;
   readonly #healthChecks: HealthCheckServers;
   readonly #nodeRules: NodeRules;
-  readonly #families: FamilyState[];
+  readonly #tables: readonly FamilyTable[];
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #unsubscribe: (() => void)[];
+  /** Services whose rules were refused. They are tried again when they change, and every CHECK_MS. */
+  readonly #rejected = new Set<string>();
+  #rewritingUntil = 0;
   #dirty = new Set<string>();
   #replace = true;
   #listed = false;
@@ -103,37 +105,25 @@ class ServiceProxy implements RunningProxy {
   #resolveSynced: () => void = () => {};
 
   constructor(options: ProxyOptions) {
-    const names = options.names ?? kernelNames();
+    const { clock } = options;
     this.#options = options;
     this.#nft = options.nft ?? createNft(options.run);
-    this.#conntrack = new ConntrackCleaner(options.run ?? run);
-    this.#healthChecks = new HealthCheckServers(options.nodeIPs, options.log);
     this.#nodeRules = new NodeRules(options.readListeners ?? readLocalhostListeners);
-    const families = new Set(options.serviceCIDRs.map(familyOfRange).filter((family) => family !== undefined));
-    this.#families = [...families].map((family) => {
-      const table = `${tableFamily(family)} ${names.table}`;
-      return { family, table, model: new TableModel(table) };
+    const families = familiesOf(options.serviceCIDRs);
+    this.#tables = families.map((family) => new FamilyTable(family, options, this.#nodeRules, options.run ?? run));
+    this.metrics = new ProxyMetrics(families, clock);
+    this.#healthChecks = new HealthCheckServers(options.nodeIPs, {
+      clock,
+      isProxyHealthy: () => this.metrics.healthy,
+      onError: (key, port, { message }) =>
+        this.#warn(key, 'FailedToStartServiceHealthcheck', `cannot listen on healthCheckNodePort ${port}: ${message}`),
     });
     this.synced = new Promise((resolve) => {
       this.#resolveSynced = resolve;
     });
     this.#services = options.informers.informer(services);
     this.#slices = options.informers.informer(endpointslices).addIndex(SERVICE_INDEX, serviceOfSlice);
-    const service = (object: Service) => this.#mark(`${object.metadata.namespace}/${object.metadata.name}`);
-    const slice = (object: EndpointSlice) => {
-      for (const key of serviceOfSlice(object)) this.#mark(key);
-    };
-    this.#unsubscribe = [
-      this.#services.addHandler({ onAdd: service, onUpdate: (_, object) => service(object), onDelete: service }),
-      this.#slices.addHandler({
-        onAdd: slice,
-        onUpdate: (before, object) => {
-          slice(before);
-          slice(object);
-        },
-        onDelete: slice,
-      }),
-    ];
+    this.#unsubscribe = options.externalProxy ? [] : this.#watchServices();
     // Partial state must not replace the rules that an earlier agent left.
     Promise.all([this.#services.hasSynced, this.#slices.hasSynced, options.inputsReady]).then(
       () => {
@@ -142,6 +132,30 @@ class ServiceProxy implements RunningProxy {
       },
       () => options.log.debug('stopped before services were listed'),
     );
+  }
+
+  #watchServices(): (() => void)[] {
+    const changed = (kind: 'service' | 'endpoint', key: string) => {
+      this.metrics.changed(kind);
+      this.#rejected.delete(key);
+      this.#mark(key);
+    };
+    const service = (object: Service) => changed('service', keyOf(object));
+    const slice = (object: EndpointSlice) => {
+      for (const key of serviceOfSlice(object)) changed('endpoint', key);
+    };
+    return [
+      this.#services.addHandler({ onAdd: service, onUpdate: (_, object) => service(object), onDelete: service }),
+      this.#slices.addHandler({
+        onAdd: slice,
+        onUpdate: (before, object) => {
+          if (!deepEqual(serviceOfSlice(before), serviceOfSlice(object))) slice(before);
+          slice(object);
+          for (const key of serviceOfSlice(object)) this.metrics.triggered(key, before, object);
+        },
+        onDelete: slice,
+      }),
+    ];
   }
 
   async stop(): Promise<void> {
@@ -174,7 +188,12 @@ class ServiceProxy implements RunningProxy {
     this.#mark(PEERS);
   }
 
+  get rewroteRecently(): boolean {
+    return this.#options.clock.now() < this.#rewritingUntil;
+  }
+
   resync(): void {
+    this.metrics.queued();
     this.#replace = true;
     this.#schedule(0);
   }
@@ -182,7 +201,7 @@ class ServiceProxy implements RunningProxy {
   async verify(): Promise<void> {
     try {
       await this.#running;
-      for (const { table } of this.#families) {
+      for (const { name: table } of this.#tables) {
         if (this.#stopped || (await this.#nft.hasRules(table, 'services'))) continue;
         this.#options.log.warn({ table }, 'the Service rules were flushed, restoring them');
         this.resync();
@@ -194,6 +213,7 @@ class ServiceProxy implements RunningProxy {
 
   /** `owner` is a Service's "namespace/name", or one of NODE_OWNERS. */
   #mark(owner: string): void {
+    if (this.#dirty.size === 0) this.metrics.queued();
     this.#dirty.add(owner);
     this.#schedule(MIN_SYNC_MS);
   }
@@ -219,34 +239,42 @@ class ServiceProxy implements RunningProxy {
 
   /** One transaction for all that changed. Returns after how many milliseconds to go on, if there is more to do. */
   async #sync(): Promise<number | undefined> {
-    const { log } = this.#options;
+    const { log, clock } = this.#options;
     const dirty = this.#dirty;
     this.#dirty = new Set();
     const replace = this.#replace;
     this.#replace = false;
+    const recordSync = this.metrics.startSync(replace ? 'full' : 'partial');
     try {
-      await (replace ? this.#replaceAll(dirty) : this.#applyChanges(dirty));
+      if (replace) {
+        const all = this.#options.externalProxy ? [] : this.#services.store.list().map(keyOf);
+        this.#rewritingUntil = Number.POSITIVE_INFINITY;
+        await this.#write(new Set([...dirty, ...NODE_OWNERS, ...all]), true).finally(() => {
+          this.#rewritingUntil = clock.now() + MONITOR_LAG_MS;
+        });
+      } else await this.#write(dirty, false);
+      recordSync(dirty);
       this.#retryMs = FIRST_RETRY_MS;
       this.#resolveSynced();
       this.#healthChecks.setAddresses(this.#options.nodeIPs);
       for (const key of dirty) this.#updateHealthCheck(key);
       this.#scheduleChecks();
       if (!(await this.#cleanConntrack())) return LAST_RETRY_MS;
-      return this.#families.some(({ model }) => model.hasGarbage) ? GARBAGE_MS : undefined;
+      return this.#tables.some(({ model }) => model.hasGarbage) ? GARBAGE_MS : undefined;
     } catch (error) {
       const delay = this.#retryMs;
       this.#retryMs = Math.min(2 * delay, LAST_RETRY_MS);
       log.error({ err: error, delay }, 'failed to sync the Service rules, retrying with a full sync');
       for (const key of dirty) this.#dirty.add(key);
       this.#replace = true;
-      this.#notBefore = this.#options.clock.now() + delay;
+      this.#notBefore = clock.now() + delay;
       return delay;
     }
   }
 
   async #cleanConntrack(): Promise<boolean> {
     try {
-      await this.#conntrack.clean(this.#options.clusterCIDRs);
+      for (const { conntrack } of this.#tables) await conntrack.clean(this.#options.clusterCIDRs);
       return true;
     } catch (error) {
       this.#options.log.warn({ err: error }, 'failed to delete stale UDP conntrack entries, retrying');
@@ -254,15 +282,18 @@ class ServiceProxy implements RunningProxy {
     }
   }
 
-  #apply(script: string): Promise<void> {
-    const markers = this.#families.map(({ table }) => `chain ${table} ${TRANSACTION_MARKER}\n`);
-    return this.#nft.apply(script + markers.map((marker) => `add ${marker}delete ${marker}`).join(''));
+  async #apply(plans: readonly Plan[]): Promise<void> {
+    const script = plans.map(({ text }) => text).join('');
+    const markers = this.#tables.map(({ name }) => `chain ${name} ${TRANSACTION_MARKER}\n`);
+    if (script !== '') await this.#nft.apply(script + markers.map((one) => `add ${one}delete ${one}`).join(''));
+    for (const plan of plans) plan.commit();
   }
 
   #updateHealthCheck(key: string): void {
     const service = this.#service(key);
     const slices = this.#slices.store.byIndex(SERVICE_INDEX, key);
-    this.#healthChecks.set(key, service && healthCheckOf(service, slices, this.#options.nodeName));
+    const check = service && isProxied(service) ? healthCheckOf(service, slices, this.#options.nodeName) : undefined;
+    this.#healthChecks.set(key, check);
   }
 
   #service(key: string): Service | undefined {
@@ -270,72 +301,65 @@ class ServiceProxy implements RunningProxy {
     return this.#services.store.get(key.slice(0, slash), key.slice(slash + 1));
   }
 
-  async #applyChanges(dirty: ReadonlySet<string>): Promise<void> {
-    const changes = await Promise.all(this.#families.map((state) => this.#changes(state, dirty)));
-    const plans = this.#families.map(({ model }, i) => model.plan(changes[i]?.fragments ?? new Map()));
-    const script = plans.map((plan) => plan.text).join('');
-    if (script !== '') await this.#apply(script);
-    for (const step of [...plans, ...changes]) step.commit();
-  }
-
-  /** Brings the table to what it should be, whatever it holds now. */
-  async #replaceAll(dirty: ReadonlySet<string>): Promise<void> {
-    const all = new Set([...dirty, ...NODE_OWNERS]);
-    for (const { metadata } of this.#services.store.list()) all.add(`${metadata.namespace}/${metadata.name}`);
-    const changes = await Promise.all(this.#families.map((state) => this.#changes(state, all)));
-    const attempt = async (keepTable: boolean) => {
-      const plans = [];
-      let script = '';
-      for (const [i, state] of this.#families.entries()) {
-        const existing = keepTable ? await this.#nft.list(state.table) : undefined;
-        if (!keepTable) script += `add table ${state.table}\ndelete table ${state.table}\n`;
-        const fragments = new Map(changes[i]?.fragments);
-        fragments.set(BASE, baseFragment(state.family, this.#options));
-        const plan = state.model.replace(fragments, existing);
-        script += plan.text;
-        plans.push(plan);
-      }
-      await this.#apply(script);
-      for (const plan of plans) plan.commit();
-    };
-    try {
-      await attempt(true);
-    } catch (error) {
-      // A table of another version may have chains of the same names on other hooks.
-      this.#options.log.info({ err: error }, 'the existing table cannot be changed into the wanted one, starting anew');
-      await attempt(false);
-    }
-    for (const change of changes) change.commit();
-  }
-
-  async #changes({ family }: FamilyState, owners: ReadonlySet<string>) {
+  #prepare(owners: ReadonlySet<string>): Promise<TableUpdate[]> {
     const node = this.#options;
-    const fragments = new Map<string, Fragment | undefined>();
-    const frontends = new Map<string, UdpFrontends>();
-    for (const key of owners) {
-      if (NODE_OWNERS.includes(key)) continue;
-      const service = this.#service(key);
-      const slices = this.#slices.store.byIndex(SERVICE_INDEX, key);
-      const ports = service
-        ? servicePorts(service, slices, family, node.nodeName).map((port) => withDnsPort(port, node))
-        : [];
-      fragments.set(key, ports.length > 0 ? serviceFragment(family, ports, node) : undefined);
-      frontends.set(`${family} ${key}`, serviceFrontends(ports, node.nodeIPs));
+    const prepare = (table: FamilyTable) =>
+      table.prepare(owners, node, (key) => {
+        const service = this.#rejected.has(key) ? undefined : this.#service(key);
+        const slices = this.#slices.store.byIndex(SERVICE_INDEX, key);
+        return service ? servicePorts(service, slices, table.family, node.nodeName) : [];
+      });
+    return Promise.all(this.#tables.map(prepare));
+  }
+
+  /** Writes the rules of `owners`. Services whose rules are refused are left out, so that they do not block the others. */
+  async #write(owners: ReadonlySet<string>, full: boolean): Promise<void> {
+    const apply = (updates: readonly TableUpdate[]) =>
+      full ? this.#replaceAll(updates) : this.#apply(updates.map((update) => update.incremental()));
+    const updates = await this.#prepare(owners);
+    try {
+      await apply(updates);
+    } catch (error) {
+      this.metrics.syncFailed();
+      const rejected = (await Promise.all(updates.map((update) => update.findRejected()))).flatMap((one) => [...one]);
+      if (rejected.length === 0) throw error;
+      for (const [key, cause] of rejected) {
+        this.#rejected.add(key);
+        this.#warn(key, 'FailedToProgramService', `cannot program the Service: ${cause}`);
+      }
+      await apply(await this.#prepare(owners));
     }
-    if (family === 'IPv4') {
-      if (owners.has(HOST_PORTS)) frontends.set(HOST_PORTS, hostPortFrontends(this.#nodeRules.hostPorts(node)));
-      await this.#nodeRules.addTo(fragments, owners, node);
+  }
+
+  /** Brings the tables to what they should be, whatever they hold now. */
+  async #replaceAll(updates: readonly TableUpdate[]): Promise<void> {
+    const existing = await Promise.all(this.#tables.map(({ name }) => this.#nft.list(name)));
+    try {
+      await this.#apply(updates.map((update, i) => update.full(existing[i])));
+    } catch (error) {
+      if (existing.every((listing) => listing === undefined)) throw error;
+      // A table of another version may have chains of the same names on other hooks.
+      this.#options.log.info({ err: error }, 'cannot update the existing nftables table, recreating it');
+      const text = this.#tables.map(({ name }) => `add table ${name}\ndelete table ${name}\n`).join('');
+      await this.#apply([{ text, commit() {} }, ...updates.map((update) => update.full(undefined))]);
     }
-    const commit = () => {
-      for (const [owner, udp] of frontends) this.#conntrack.update(owner, udp);
-    };
-    return { fragments, commit };
+  }
+
+  #warn(key: string, reason: string, problem: string): void {
+    const { log, recorder, nodeName } = this.#options;
+    log.warn({ service: key }, problem);
+    const service = this.#service(key);
+    if (service) recorder?.event(service, 'Warning', reason, `Node ${nodeName} ${problem}`);
   }
 
   #scheduleChecks(): void {
     if (this.#stopped) return;
     const { clock } = this.#options;
-    this.#check ??= poll(clock, CHECK_MS, () => void this.verify());
+    this.#check ??= poll(clock, CHECK_MS, () => {
+      for (const key of this.#rejected) this.#mark(key);
+      this.#rejected.clear();
+      void this.verify();
+    });
     if (!this.#nodeRules.publishesOnLocalhost) return;
     this.#listenersPoll ??= clock.after(LISTENERS_POLL_MS, () => {
       this.#listenersPoll = undefined;

@@ -4,7 +4,9 @@ import type { Service, ServiceSpec } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import { elementKey, type Fragment } from '../dataplane/fragment.ts';
-import { baseFragment, type NodeInfo, serviceFragment } from './ruleset.ts';
+import { baseFragment } from './base-rules.ts';
+import type { NodeInfo } from './node-info.ts';
+import { serviceFragment } from './ruleset.ts';
 import { servicePorts } from './service-ports.ts';
 
 const node: NodeInfo = {

@@ -1,181 +1,73 @@
 import { createHash } from 'node:crypto';
 import { type Chain, elementKey, type Fragment, type SetDeclaration } from '../dataplane/fragment.ts';
-import { CLUSTER_TRAFFIC_MARK, type KernelNames, kernelNames, MASQUERADE_MARK } from '../dataplane/names.ts';
-import type { IPFamily } from '../utils/ip.ts';
-import { familyOf, familyOfRange, rangeContains } from '../utils/ip.ts';
+import { type IPFamily, joinHostPort, rangeContains } from '../utils/ip.ts';
+import { addMappedEndpoints, MAX_MAPPED_ENDPOINTS } from './endpoint-maps.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
+import { localhostSource, type NodeInfo, podRangeOf } from './node-info.ts';
 import type { ProxyEndpoint, ServicePortInfo } from './service-ports.ts';
-import { categorizeEndpoints, type NodeTopology } from './topology.ts';
-
-/** What the rules of a node depend on besides services. */
-export interface NodeInfo extends NodeTopology {
-  /** Addresses at which node ports answer. Loopback ones are ignored; localhost.ts handles those. */
-  readonly nodeIPs: readonly string[];
-  /** Ranges of pod addresses, at most one a family. Traffic from outside of them to a service is masqueraded. */
-  readonly clusterCIDRs: readonly string[];
-  /** Ranges of service addresses. */
-  readonly serviceCIDRs: readonly string[];
-  readonly names?: KernelNames;
-  /** Where the node's DNS server listens in place of port 53. */
-  readonly dns?: { readonly address: string; readonly port: number };
-  /** Enables localhost ports and MSS clamping. */
-  readonly canRewritePackets?: boolean;
-}
-
-/** The address that stands in for 127.0.0.1 in route lookups; undefined if no ports are published on localhost. */
-export function localhostSource({ canRewritePackets, nodeIPs }: NodeInfo): string | undefined {
-  return canRewritePackets ? nodeIPs.find((ip) => familyOf(ip) === 'IPv4' && !isLoopback(ip)) : undefined;
-}
+import { type FamilySyntax, syntaxOf } from './syntax.ts';
+import { categorizeEndpoints } from './topology.ts';
 
 const DROP = 'drop';
 const REJECT = 'goto reject-chain';
 
-interface Words {
-  readonly ip: 'ip' | 'ip6';
-  readonly address: 'ipv4_addr' | 'ipv6_addr';
-  readonly multicast: string;
+export interface ServiceFragment extends Fragment {
+  /** The shared chains of endpoint-maps.ts that it refers to. */
+  readonly selectors: readonly string[];
 }
 
-const words: Record<IPFamily, Words> = {
-  IPv4: { ip: 'ip', address: 'ipv4_addr', multicast: '224.0.0.0/4' },
-  IPv6: { ip: 'ip6', address: 'ipv6_addr', multicast: 'ff00::/8' },
-};
-
-/** nft's name of the family's tables. */
-export function tableFamily(family: IPFamily): 'ip' | 'ip6' {
-  return words[family].ip;
-}
-
-/** Hooks, dispatch and masquerading: everything that does not depend on services. */
-export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
-  const { ip, address, multicast } = words[family];
-  const podRange = node.clusterCIDRs.find((range) => familyOfRange(range) === family);
-  const serviceRanges = node.serviceCIDRs.filter((range) => familyOfRange(range) === family);
-  const chains = new Map<string, Chain>();
-  const chain = (name: string, rules: readonly string[], hook?: string) =>
-    chains.set(name, { rules, ...(hook && { hook }) });
-  const dispatchKey = `${ip} daddr . meta l4proto . th dport`;
-  const nodePortKey = `${ip} daddr @nodeport-ips meta l4proto . th dport`;
-
-  // Source ranges are judged before, missing endpoints after the destination was replaced: what still has a service's
-  // address by then found no endpoint.
-  chain('filter-prerouting', ['ct state new jump firewall-check'], 'type filter hook prerouting priority -110;');
-  chain('filter-output-pre-dnat', ['ct state new jump firewall-check'], 'type filter hook output priority -110;');
-  chain('nat-prerouting', ['jump services'], 'type nat hook prerouting priority -100;');
-  chain('nat-output', ['jump services'], 'type nat hook output priority -100;');
-  const checks = ['ct state new jump service-endpoints-check', 'ct state new jump cluster-ips-check'];
-  chain(
-    'filter-input',
-    [
-      'ct state new jump nodeport-endpoints-check',
-      ...checks,
-      // Nothing of the machine's own answers at an address that is there for a load balancer.
-      `ct state new meta l4proto { tcp, udp, sctp } ${ip} daddr @held-ips reject`,
-    ],
-    'type filter hook input priority 0;',
-  );
-  chain('filter-forward', checks, 'type filter hook forward priority 0;');
-  chain('filter-output', checks, 'type filter hook output priority 0;');
-  chain('nat-postrouting', ['jump masquerading'], 'type nat hook postrouting priority 100;');
-
-  chain('firewall-check', [`${dispatchKey} vmap @firewall-ips`]);
-  chain('services', [
-    podRange
-      ? `${ip} daddr @cluster-ips ${ip} saddr != ${podRange} jump mark-for-masquerade`
-      : `${ip} daddr @cluster-ips fib saddr type local jump mark-for-masquerade`,
-    `${dispatchKey} vmap @service-ips`,
-    `${nodePortKey} vmap @service-nodeports`,
-  ]);
-  chain('service-endpoints-check', [`${dispatchKey} vmap @no-endpoint-services`]);
-  chain('nodeport-endpoints-check', [`${nodePortKey} vmap @no-endpoint-nodeports`]);
-  chain('cluster-ips-check', [
-    `${ip} daddr @cluster-ips reject`,
-    // By interface, so that a LAN or VPN inside a Service range stays reachable.
-    ...serviceRanges.map((range) => `oifname "${(node.names ?? kernelNames()).device}" ${ip} daddr ${range} reject`),
-  ]);
-  chain('reject-chain', ['reject']);
-  chain('mark-for-masquerade', [`meta mark set meta mark or ${MASQUERADE_MARK}`]);
-  chain('mark-cluster-traffic', [`ct mark set ct mark or ${CLUSTER_TRAFFIC_MARK}`]);
-  chain('masquerading', [
-    // A pod that reached itself through a service must see an address other than its own.
-    `${ip} saddr . ${ip} daddr @hairpin masquerade fully-random`,
-    ...(podRange
-      ? [`${ip} saddr ${podRange} ${ip} daddr != { ${podRange}, ${multicast} } masquerade fully-random`]
-      : []),
-    // Other programs' marks may contain the bit: wg-quick's 51820 does.
-    'ct status and dnat == 0 return',
-    `meta mark and ${MASQUERADE_MARK} == 0 return`,
-    `meta mark set meta mark xor ${MASQUERADE_MARK}`,
-    'masquerade fully-random',
-  ]);
-
-  const verdicts = (key: string): SetDeclaration => ({ kind: 'map', body: `type ${key} : verdict;` });
-  const sets = new Map<string, SetDeclaration>([
-    ['cluster-ips', { kind: 'set', body: `type ${address};` }],
-    ['nodeport-ips', { kind: 'set', body: `type ${address};` }],
-    ['held-ips', { kind: 'set', body: `type ${address};` }],
-    ['hairpin', { kind: 'set', body: `type ${address} . ${address};` }],
-    ['service-ips', verdicts(`${address} . inet_proto . inet_service`)],
-    ['service-nodeports', verdicts('inet_proto . inet_service')],
-    ['no-endpoint-services', verdicts(`${address} . inet_proto . inet_service`)],
-    ['no-endpoint-nodeports', verdicts('inet_proto . inet_service')],
-    ['firewall-ips', verdicts(`${address} . inet_proto . inet_service`)],
-  ]);
-  const elements = new Map<string, string>();
-  for (const nodeIP of node.nodeIPs) {
-    if (familyOf(nodeIP) === family && !isLoopback(nodeIP)) elements.set(elementKey('nodeport-ips', nodeIP), '');
-  }
-  return { chains, sets, elements };
-}
-
-function isLoopback(ip: string): boolean {
-  return ip === '::1' || rangeContains('127.0.0.0/8', ip);
-}
-
-/** The rules of one service: its ports, in one family. */
-export function serviceFragment(family: IPFamily, ports: readonly ServicePortInfo[], node: NodeInfo): Fragment {
+/** The rules of one Service in one IP family. */
+export function serviceFragment(family: IPFamily, ports: readonly ServicePortInfo[], node: NodeInfo): ServiceFragment {
   const builder = new FragmentBuilder(family, node);
   for (const port of ports) builder.port(port);
   return builder;
 }
 
-class FragmentBuilder implements Fragment {
+class FragmentBuilder implements ServiceFragment {
+  readonly selectors: string[] = [];
   readonly chains = new Map<string, Chain>();
   readonly sets = new Map<string, SetDeclaration>();
   readonly elements = new Map<string, string>();
   readonly #family: IPFamily;
-  readonly #words: Words;
+  readonly #syntax: FamilySyntax;
   readonly #node: NodeInfo;
 
   constructor(family: IPFamily, node: NodeInfo) {
     this.#family = family;
-    this.#words = words[family];
+    this.#syntax = syntaxOf[family];
     this.#node = node;
   }
 
   port(port: ServicePortInfo): void {
     const { cluster, local, any } = categorizeEndpoints(port, this.#node);
-    const name = chainSuffix(port);
-    const clusterChain = `service-${name}`;
-    const localChain = `local-${name}`;
     const hasExternal = port.nodePort > 0 || port.externalIPs.length > 0 || port.loadBalancerIPs.length > 0;
-
     const usesCluster = cluster.length > 0 && (!port.internalLocal || hasExternal);
     const usesLocal = local.length > 0 && (port.internalLocal || (hasExternal && port.externalLocal));
-    if (usesCluster) this.#endpoints(clusterChain, port, cluster);
-    if (usesLocal) this.#endpoints(localChain, port, local);
     for (const endpoint of [...(usesCluster ? cluster : []), ...(usesLocal ? local : [])]) {
       if (endpoint.local) this.#element('hairpin', `${endpoint.ip} . ${endpoint.ip}`, '');
     }
-
     this.#element('cluster-ips', port.clusterIP, '');
     const internal = port.internalLocal ? local : cluster;
-    this.#dispatch(
-      port.clusterIP,
-      port,
-      internal.length > 0 ? `goto ${port.internalLocal ? localChain : clusterChain}` : undefined,
-      internal.length > 0 ? undefined : any ? DROP : REJECT,
-    );
+    if (internal.length === 0) this.#dispatch(port.clusterIP, port, undefined, any ? DROP : REJECT);
+
+    // The maps are keyed by the destination, so a port with several destinations gets a chain that they share.
+    const fitsMaps = !hasExternal && port.affinitySeconds === 0 && internal.length <= MAX_MAPPED_ENDPOINTS;
+    if (fitsMaps && this.#node.useEndpointMaps) {
+      if (internal.length === 0) return;
+      const selector = addMappedEndpoints(this.elements, port, internal);
+      this.selectors.push(selector);
+      this.#dispatch(port.clusterIP, port, `goto ${selector}`, undefined);
+      return;
+    }
+
+    const name = chainSuffix(port);
+    const clusterChain = `service-${name}`;
+    const localChain = `local-${name}`;
+    if (usesCluster) this.#endpoints(clusterChain, port, cluster);
+    if (usesLocal) this.#endpoints(localChain, port, local);
+    if (internal.length > 0) {
+      this.#dispatch(port.clusterIP, port, `goto ${port.internalLocal ? localChain : clusterChain}`, undefined);
+    }
     if (hasExternal) this.#external(port, { clusterChain, localChain, cluster, local, any });
   }
 
@@ -189,15 +81,15 @@ class FragmentBuilder implements Fragment {
       any: boolean;
     },
   ): void {
-    const { ip } = this.#words;
+    const { ip } = this.#syntax;
     const chainName = `external-${chainSuffix(port)}`;
     const rules: string[] = [];
     if (!port.externalLocal) {
       if (to.cluster.length > 0) rules.push('jump mark-for-masquerade', `goto ${to.clusterChain}`);
     } else {
-      // Pods and the node itself are inside: they reach every endpoint, whatever the policy for the outside.
+      // externalTrafficPolicy does not apply to pods and the node itself.
       if (to.cluster.length > 0) {
-        const podRange = this.#node.clusterCIDRs.find((range) => familyOfRange(range) === this.#family);
+        const podRange = podRangeOf(this.#node, this.#family);
         if (podRange) rules.push(`${ip} saddr ${podRange} goto ${to.clusterChain}`);
         rules.push('fib saddr type local jump mark-for-masquerade', `fib saddr type local goto ${to.clusterChain}`);
       }
@@ -235,13 +127,13 @@ class FragmentBuilder implements Fragment {
 
   #firewall(port: ServicePortInfo): void {
     const chainName = `firewall-${chainSuffix(port)}`;
-    // A node inside the ranges may speak from the balancer's address when that is bound to it.
+    // A node that holds the load balancer's address uses it as the source of its own connections.
     const fromNode = port.sourceRanges.some((range) =>
       this.#node.nodeIPs.some((nodeIP) => rangeContains(range, nodeIP)),
     );
     if (port.sourceRanges.some((range) => range.endsWith('/0'))) return;
     const sources = new Set([...port.sourceRanges, ...(fromNode ? port.loadBalancerIPs : [])]);
-    this.chains.set(chainName, { rules: [`${this.#words.ip} saddr != { ${[...sources].join(', ')} } drop`] });
+    this.chains.set(chainName, { rules: [`${this.#syntax.ip} saddr != { ${[...sources].join(', ')} } drop`] });
     for (const address of port.loadBalancerIPs) {
       this.#element('firewall-ips', `${address} . ${port.protocol} . ${port.port}`, `goto ${chainName}`);
     }
@@ -259,7 +151,7 @@ class FragmentBuilder implements Fragment {
 
   /** A chain that sends a connection to one of `endpoints`, each as likely as the others. */
   #endpoints(chainName: string, port: ServicePortInfo, endpoints: readonly ProxyEndpoint[]): void {
-    const { ip } = this.#words;
+    const { ip } = this.#syntax;
     if (port.affinitySeconds === 0) {
       this.chains.set(chainName, { rules: [`meta l4proto ${port.protocol} ${this.#dnat(endpoints)}`] });
       return;
@@ -271,7 +163,7 @@ class FragmentBuilder implements Fragment {
       const set = `affinity-${id}`;
       this.sets.set(set, {
         kind: 'set',
-        body: `type ${this.#words.address}; flags dynamic,timeout; timeout ${port.affinitySeconds}s;`,
+        body: `type ${this.#syntax.address}; flags dynamic,timeout; timeout ${port.affinitySeconds}s;`,
         dynamic: true,
       });
       this.chains.set(`endpoint-${id}`, {
@@ -286,11 +178,9 @@ class FragmentBuilder implements Fragment {
 
   #dnat(endpoints: readonly ProxyEndpoint[]): string {
     const [only] = endpoints;
-    if (endpoints.length === 1 && only) {
-      return `dnat to ${this.#family === 'IPv6' ? `[${only.ip}]` : only.ip}:${only.port}`;
-    }
+    if (endpoints.length === 1 && only) return `dnat to ${joinHostPort(only.ip, only.port)}`;
     const targets = endpoints.map((endpoint, i) => `${i} : ${endpoint.ip} . ${endpoint.port}`);
-    return `dnat ${this.#words.ip} to numgen random mod ${endpoints.length} map { ${targets.join(', ')} }`;
+    return `dnat ${this.#syntax.ip} to numgen random mod ${endpoints.length} map { ${targets.join(', ')} }`;
   }
 }
 

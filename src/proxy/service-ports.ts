@@ -1,7 +1,7 @@
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
-import { familyOf, type IPFamily } from '../utils/ip.ts';
+import { familyOf, familyOfRange, type IPFamily, looseAddress } from '../utils/ip.ts';
 
 /** One address behind a service port. */
 export interface ProxyEndpoint {
@@ -29,7 +29,7 @@ export interface ServicePortInfo {
   readonly nodePort: number;
   readonly externalIPs: readonly string[];
   readonly loadBalancerIPs: readonly string[];
-  /** The load balancer's addresses are on a node for its sake alone. */
+  /** A node holds the load balancer's addresses, which are not the node's own. */
   readonly held: boolean;
   /** Empty: any. Those of the family only. */
   readonly sourceRanges: readonly string[];
@@ -41,10 +41,11 @@ export interface ServicePortInfo {
 }
 
 const HEADLESS_LABEL = 'service.kubernetes.io/headless';
+const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-source-ranges';
 const PROXY_NAME_LABEL = 'service.kubernetes.io/service-proxy-name';
 
-/** Whether the proxy has anything to do for a service: not headless, not an alias, not another proxy's. */
-function isProxied(service: Service): boolean {
+/** False for headless and ExternalName Services, and those of another proxy. */
+export function isProxied(service: Service): boolean {
   const { clusterIP = '', type } = service.spec;
   return (
     clusterIP !== '' &&
@@ -63,8 +64,9 @@ export function servicePorts(
 ): ServicePortInfo[] {
   if (!isProxied(service)) return [];
   const { spec, metadata } = service;
-  const ofFamily = (addresses: readonly (string | undefined)[]) =>
-    [...new Set(addresses.filter((address) => address !== undefined && familyOf(address) === family))] as string[];
+  const ofFamily = (addresses: readonly (string | undefined)[]) => [
+    ...new Set(addresses.flatMap((address) => normalize(address, family) ?? [])),
+  ];
   const clusterIP = ofFamily(spec.clusterIPs?.length ? spec.clusterIPs : [spec.clusterIP])[0];
   if (clusterIP === undefined) return [];
   const ingress = service.status?.loadBalancer?.ingress ?? [];
@@ -78,11 +80,7 @@ export function servicePorts(
       ? ofFamily(ingress.map((entry) => (entry.ipMode === 'Proxy' ? undefined : entry.ip)))
       : [],
     held: isBalancer && Boolean(metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION]),
-    sourceRanges: isBalancer
-      ? (spec.loadBalancerSourceRanges ?? [])
-          .map((range) => range.trim())
-          .filter((range) => familyOf(range.split('/')[0] ?? '') === family)
-      : [],
+    sourceRanges: isBalancer ? sourceRangesOf(service, family) : [],
     internalLocal: spec.internalTrafficPolicy === 'Local',
     externalLocal: spec.externalTrafficPolicy === 'Local',
     affinitySeconds:
@@ -102,6 +100,23 @@ export function servicePorts(
   });
 }
 
+/** Older objects may spell an address with leading zeros, and two spellings of one map key would fail a transaction. */
+function normalize(address: string | undefined, family: IPFamily): string | undefined {
+  const normal = address === undefined ? undefined : looseAddress(address);
+  return normal !== undefined && familyOf(normal) === family ? normal : undefined;
+}
+
+function sourceRangesOf({ spec, metadata }: Service, family: IPFamily): string[] {
+  const ranges = spec.loadBalancerSourceRanges?.length
+    ? spec.loadBalancerSourceRanges
+    : (metadata.annotations?.[SOURCE_RANGES_ANNOTATION]?.split(',') ?? []);
+  return ranges.flatMap((range) => {
+    const [address, prefix] = range.trim().split('/');
+    const normal = `${normalize(address, family)}/${Number(prefix)}`;
+    return familyOfRange(normal) ? [normal] : [];
+  });
+}
+
 function endpointsOf(
   slices: readonly EndpointSlice[],
   family: IPFamily,
@@ -117,11 +132,11 @@ function endpointsOf(
     )?.port;
     if (!slicePort) continue;
     for (const endpoint of slice.endpoints ?? []) {
-      const ip = endpoint.addresses[0];
-      if (ip === undefined || familyOf(ip) !== family) continue;
+      const ip = normalize(endpoint.addresses[0], family);
+      if (ip === undefined) continue;
       const key = `${ip} ${slicePort}`;
       const ready = endpoint.conditions?.ready ?? true;
-      // While a pod moves between slices it may be in two of them; the better news wins.
+      // While a pod moves between slices it may be in two of them; the ready entry wins.
       if (found.has(key) && !ready) continue;
       found.set(key, {
         ip,

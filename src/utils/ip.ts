@@ -77,7 +77,12 @@ export function looseAddress(text: string): string | undefined {
   return value >> 32n === 0xffffn ? addressText(value & 0xffffffffn, 'IPv4') : addressText(value, 'IPv6');
 }
 
-const widthOf = (family: IPFamily): number => (family === 'IPv4' ? 32 : 128);
+/** "10.0.0.1:80" or "[fd00::1]:80". */
+export const joinHostPort = (host: string, port: number): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+
+/** Bits of an address. */
+export const widthOf = (family: IPFamily): number => (family === 'IPv4' ? 32 : 128);
 
 /** Whether `cidr` contains `address`; false when either is malformed or the families differ. */
 export function rangeContains(cidr: string, address: string): boolean {
@@ -91,8 +96,16 @@ export function rangeContains(cidr: string, address: string): boolean {
   return a >> shift === b >> shift;
 }
 
+export const rangesContain = (cidrs: readonly string[], address: string): boolean =>
+  cidrs.some((cidr) => rangeContains(cidr, address));
+
+/** The distinct families of some ranges, in their order. */
+export const familiesOf = (cidrs: readonly string[]): IPFamily[] => [
+  ...new Set(cidrs.flatMap((cidr) => familyOfRange(cidr) ?? [])),
+];
+
 /** The address `n` after the base of a range: the first of 10.244.1.0/24 is 10.244.1.1. */
-export function addressInRange(cidr: string, n: number): string {
+export function addressInRange(cidr: string, n: number | bigint): string {
   const [base = '', prefix = ''] = cidr.split('/');
   const family = familyOfRange(cidr);
   const start = addressNumber(base);

@@ -4,7 +4,7 @@ import { type Service, services } from '../../src/api/core/v1.gen.ts';
 import { endpointslices } from '../../src/api/discovery/v1.gen.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../../src/api/load-balancer.ts';
 import type { Run } from '../../src/dataplane/run.ts';
-import { startBalancerAddresses } from '../../src/network/balancer-addresses.ts';
+import { startLoadBalancerIPs } from '../../src/network/load-balancer-ips.ts';
 import { startProxy } from '../../src/proxy/proxy.ts';
 import { realClock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
@@ -94,7 +94,10 @@ describe.skipIf(reason !== undefined)('the address of a load balancer', () => {
       };
       await setUpTestRouting(options.run, address);
       const proxy = startProxy({ ...options, nodeIPs: [address], serviceCIDRs: ['10.96.0.0/12'] });
-      stops.push(() => proxy.stop(), startBalancerAddresses(options).stop);
+      stops.push(
+        () => proxy.stop(),
+        startLoadBalancerIPs({ ...options, device: 'skiff0', sysctls: { set: async () => {} } }).stop,
+      );
     }
     const slices = nodes.map(({ name, pod }) => ({ ip: pod, nodeName: name }));
     cluster.put(endpointslices, makeSlice('web', slices));

@@ -60,9 +60,9 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
   const pods: Record<string, Run> = {};
   let proxy: RunningProxy;
   let podNetwork: PodNetwork;
-  const ranges = { clusterCIDR: '10.244.0.0/16', serviceCIDR: '10.96.0.0/12' };
-  const wanted = { nodeIP: '192.0.2.10', serviceCIDRs: ['10.96.0.0/12'], podCIDR: '10.244.3.0/24' };
-  const host = () => ({ run: node, sysctlRoot: join(folder, 'sys') });
+  const ranges = { clusterCIDRs: ['10.244.0.0/16'], serviceCIDRs: ['10.96.0.0/12'] };
+  const wanted = { nodeIPs: ['192.0.2.10'], serviceCIDRs: ['10.96.0.0/12'] };
+  const host = () => ({ run: node, vxlan: { port: 4789, vni: 1 }, sysctlRoot: join(folder, 'sys') });
   const pathsOf = (clusterId = '') => ({
     clusterId,
     cniConfDir: join(folder, `net.d${clusterId}`),
@@ -134,7 +134,8 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
     cluster.informers.start();
     await proxy.synced;
     podNetwork = new PodNetwork({ paths: pathsOf(), ...ranges, ...host() });
-    await podNetwork.claim(wanted.nodeIP);
+    await podNetwork.claim(() => wanted.nodeIPs);
+    podNetwork.setPodCIDRs(['10.244.3.0/24']);
     await podNetwork.sync(wanted);
     await podNetwork.syncCniConfig();
     for (const name of ['pod1', 'pod2']) {
@@ -195,7 +196,7 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
     const state = () => node('sh', ['-c', 'ip -o -4 address; ip route; nft list tables']);
     const before = await state();
     const second = new PodNetwork({ paths: pathsOf('b'), ...ranges, ...host() });
-    await expect(second.claim(wanted.nodeIP)).rejects.toThrow('by another Skiff cluster (skiff0)');
+    await expect(second.claim(() => wanted.nodeIPs)).rejects.toThrow('by another Skiff cluster (skiff0)');
     await tearDownNetwork(pathsOf('b'), host());
     expect(await state()).toBe(before);
     expect(await forwarding()).toBe('1');
@@ -210,10 +211,10 @@ describe.skipIf(reason !== undefined)('pods that CNI plugins connect', () => {
   const startSecond = () =>
     new PodNetwork({
       paths: pathsOf('b'),
-      clusterCIDR: '10.245.0.0/16',
-      serviceCIDR: '10.200.0.0/16',
+      clusterCIDRs: ['10.245.0.0/16'],
+      serviceCIDRs: ['10.200.0.0/16'],
       ...host(),
-    }).claim(wanted.nodeIP);
+    }).claim(() => wanted.nodeIPs);
 
   test('teardown leaves nothing, and the last cluster restores ip_forward', async () => {
     await proxy.stop();

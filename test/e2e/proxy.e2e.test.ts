@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { services } from '../../src/api/core/v1.gen.ts';
 import { endpointslices } from '../../src/api/discovery/v1.gen.ts';
+import { supportsNumgenKeys } from '../../src/dataplane/nft.ts';
 import type { Run } from '../../src/dataplane/run.ts';
 import { type RunningProxy, startProxy } from '../../src/proxy/proxy.ts';
 import { realClock } from '../../src/utils/clock.ts';
@@ -59,6 +60,7 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     await setUpTestRouting(node, '192.0.2.10');
     const started = startProxy({
       canRewritePackets: true,
+      useEndpointMaps: await supportsNumgenKeys(node),
       readListeners: async () => new Set(),
       informers: cluster.informers,
       nodeName: 'node',

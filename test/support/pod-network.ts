@@ -1,18 +1,25 @@
+import { kernelNames } from '../../src/dataplane/names.ts';
 import type { Run } from '../../src/dataplane/run.ts';
+import { runBatch } from '../../src/network/batch.ts';
 import { type Link, type Route, readHostState } from '../../src/network/host-state.ts';
-import { applyRouting, planRouting } from '../../src/network/routing.ts';
+import { planRouting } from '../../src/network/routing.ts';
 
 /** Gives a test's network namespace the interface and routes that the proxy's rules need. */
 export async function setUpTestRouting(run: Run, nodeIP: string): Promise<void> {
-  const wanted = { device: 'skiff0', clusterCIDR: '10.244.0.0/16', serviceCIDRs: ['10.96.0.0/12'], nodeIP };
-  await applyRouting(run, planRouting(await readHostState(run), wanted));
+  const wanted = {
+    ...kernelNames(),
+    clusterCIDRs: ['10.244.0.0/16'],
+    serviceCIDRs: ['10.96.0.0/12'],
+    nodeIPs: [nodeIP],
+  };
+  await runBatch(run, 'ip', planRouting(await readHostState(run), wanted));
 }
 
 export function makeLink(name: string, ...cidrs: readonly string[]): Link {
   const addresses = cidrs
     .map((cidr) => cidr.split('/'))
-    .map(([address = '', prefix = 32]) => ({ address, prefix: Number(prefix) }));
-  return { name, up: true, mtu: 1500, addresses };
+    .map(([address = '', prefix = address.includes(':') ? 128 : 32]) => ({ address, prefix: Number(prefix) }));
+  return { name, up: true, mtu: 1500, mac: '02:00:00:00:00:01', addresses };
 }
 
 export const makeRoute = (cidr: string, rest: Partial<Route> = {}): Route => ({

@@ -5,6 +5,7 @@ import { runController } from '../../client/controller.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
+import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import { addressInRange } from '../../utils/ip.ts';
 import { ensureDnsService, isDnsService, nodeOfDnsSlice, removeDnsEndpoint } from './dns-service.ts';
 
@@ -18,7 +19,7 @@ function dnsAddress(podCIDR: string): string {
 /** Keeps the Service kube-dns, and in it every node that has a name server: all that are not simulated. */
 export function startDnsEndpointsController(options: ServerAddonContext): Running {
   const { client, clock, log } = options;
-  const clusterIP = addressInRange(options.serviceClusterIpRange, 10);
+  const clusterIP = dnsServiceIP(options.serviceClusterIpRange);
   const informer = options.informers.informer(nodes);
   const queue = new WorkQueue({ name: 'dns-endpoints', clock });
   const enqueue = (node: Node) => queue.add(node.metadata.name);

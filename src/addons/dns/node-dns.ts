@@ -1,7 +1,7 @@
 import type { NodeAddon, NodeAddonContext } from '../../component-base/addon.ts';
 import { clusterDomain } from '../../component-base/cluster-domain.ts';
+import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import { isErrno } from '../../utils/errno.ts';
-import { addressInRange } from '../../utils/ip.ts';
 import { type DnsOptions, type DnsServer, startDns } from './dns.ts';
 
 /**
@@ -12,8 +12,8 @@ const PREFERRED_PORT = 10053;
 
 export async function startNodeDns(context: NodeAddonContext): Promise<NodeAddon> {
   const { informers, clock, log, resolvConf, serviceClusterIpRange, clusterCidr, setDnsServer } = context;
-  const serviceIPs = [addressInRange(serviceClusterIpRange, 10)];
-  const ranges = [serviceClusterIpRange, clusterCidr];
+  const serviceIPs = [dnsServiceIP(serviceClusterIpRange)];
+  const ranges = `${serviceClusterIpRange},${clusterCidr}`.split(',');
   const server = new NodeDns({ informers, clock, log, resolvConf, clusterDomain, serviceIPs, ranges });
   await setDnsServer(server);
   return { stop: () => server.stop(), cleanUp: () => setDnsServer(undefined) };

@@ -14,7 +14,7 @@ export function agentCommand(): Command {
     .option('--certificate-authority <file>', 'CA certificate that verifies --server')
     .option('--kubeconfig <file>', 'Kubeconfig of the node (default: DATA_DIR/node.kubeconfig)')
     .option('--node-name <name>', 'Name of this node (default: the host name)')
-    .option('--node-ip <address>', 'IP address of this node (default: that of the default route)')
+    .option('--node-ip <address>', 'IP address of this node, or one per IP family (default: that of the default route)')
     .option('--container-runtime-endpoint <socket>', 'CRI socket to use instead of starting containerd')
     .option('--resolv-conf <file>', 'Resolver configuration for pods and cluster DNS (default: that of the host)')
     .addOption(
@@ -25,6 +25,14 @@ export function agentCommand(): Command {
     )
     .option('--cluster-cidr <cidr>', "Pod CIDR; must match the cluster's (default: from the server)")
     .option('--service-cluster-ip-range <cidr>', "Service CIDR; must match the cluster's (default: from the server)")
+    .option(
+      '--proxy-healthz-bind-address <address>',
+      'Address of the proxy\'s /healthz and /livez, or "none" (default: port 10256 of all addresses)',
+    )
+    .option(
+      '--proxy-metrics-bind-address <address>',
+      'Address of the proxy\'s /metrics, or "none" (default: 127.0.0.1:10249)',
+    )
     .addOption(logLevelOption())
     .action(async (options: AgentFlags & { readonly logLevel: string }) => {
       const { runAgent } = await import('../../cluster/run.ts');

@@ -35,7 +35,7 @@ describe('skiff up --server-flag', () => {
       settleSettings(undefined, { serverFlags: [`load-balancer-ip-range=${range}`] }, { running: false });
     expect(settle('192.168.1.240/28').serverFlags).toHaveLength(1);
     expect(settle('none').serverFlags).toHaveLength(1);
-    expect(() => settle('192.168.1')).toThrow('is neither a range of IPv4 addresses');
+    expect(() => settle('192.168.1')).toThrow('is neither a range of IP addresses');
     expect(() => settle('10.0.0.0/8')).toThrow('shares addresses with 10.96.0.0/16');
     expect(() => settle('10.244.3.1-10.244.3.9')).toThrow('shares addresses with 10.244.0.0/16');
   });

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Clock, Timer } from '../../utils/clock.ts';
-import { addressInRange } from '../../utils/ip.ts';
+import { addressInRange, addressText, type IPFamily } from '../../utils/ip.ts';
 import { poll } from '../../utils/poll.ts';
 
 export interface InterfaceAddress {
@@ -29,27 +29,45 @@ export function chooseAddress(all: readonly InterfaceAddress[], defaults: readon
 }
 
 /** Undefined on a host without a network. */
-function readHostAddress(): string | undefined {
+function readHostAddress(wanted: IPFamily): string | undefined {
+  const stable = wanted === 'IPv6' ? stableIPv6Addresses(readProc('/proc/net/if_inet6')) : undefined;
   const all = Object.entries(networkInterfaces()).flatMap(([name, list = []]) =>
     list
-      .filter(({ family, internal }) => family === 'IPv4' && !internal)
+      .filter(({ family, internal, address }) => family === wanted && !internal && (stable?.has(address) ?? true))
       .map(({ address, mac }) => ({ name, address, tunnel: mac === '00:00:00:00:00:00' })),
   );
-  return chooseAddress(all, defaultInterfaces());
+  return chooseAddress(all, defaultInterfaces(wanted));
 }
 
-/** The interfaces of the default routes (destination and mask 0), lowest metric first. */
-function defaultInterfaces(): string[] {
+function readProc(file: string): string {
   try {
-    const routes = readFileSync('/proc/net/route', 'utf8').matchAll(/^(\S+)\t0{8}(?:\t\S+){5}\t0{8}\t/gm);
-    return [...routes].flatMap(([, name]) => name ?? []);
+    return readFileSync(file, 'utf8');
   } catch {
-    return []; // not Linux
+    return ''; // not Linux, or no IPv6
   }
 }
 
+/** IFA_F_TEMPORARY, IFA_F_DADFAILED, IFA_F_DEPRECATED and IFA_F_TENTATIVE. */
+const UNSTABLE = 0x01 | 0x08 | 0x20 | 0x40;
+
+/** The global addresses of /proc/net/if_inet6, except privacy addresses, load balancer IPs and those not usable yet. */
+export function stableIPv6Addresses(table: string): Set<string> {
+  const rows = [...table.matchAll(/^([0-9a-f]{32}) \S+ \S+ 00 (\S+) /gm)];
+  const stable = rows.filter(([, , flags = '']) => (Number.parseInt(flags, 16) & UNSTABLE) === 0);
+  return new Set(stable.map(([, hex]) => addressText(BigInt(`0x${hex}`), 'IPv6')));
+}
+
+/** The interfaces of the default routes (destination and mask 0), lowest metric first. */
+function defaultInterfaces(family: IPFamily): string[] {
+  const routes =
+    family === 'IPv4'
+      ? readProc('/proc/net/route').matchAll(/^(\S+)\t0{8}(?:\t\S+){5}\t0{8}\t/gm)
+      : readProc('/proc/net/ipv6_route').matchAll(/^0{32} 00 .* (\S+)$/gm);
+  return [...routes].flatMap(([, name]) => name ?? []);
+}
+
 /** The address of a cluster's first node while its host has no network. Unlike loopback, pods can reach it. */
-export const offlineAddress = (clusterCidr: string): string => addressInRange(clusterCidr, 1);
+export const offlineAddress = (clusterCidr: string): string => addressInRange(clusterCidr.split(',')[0] ?? '', 1);
 
 export interface HostAddress {
   readonly current: string;
@@ -61,14 +79,16 @@ export interface HostAddress {
 export function followHostAddress(options: {
   /** From a flag; it never changes. */
   readonly fixed?: string;
+  /** Default IPv4. */
+  readonly family?: IPFamily;
   /** Used while the host has no address. Absent: the last one stays. */
   readonly offline?: string;
   readonly clock: Clock;
   readonly read?: () => string | undefined;
 }): HostAddress {
-  const { fixed, offline, clock, read = readHostAddress } = options;
+  const { fixed, offline, clock, family = 'IPv4', read = () => readHostAddress(family) } = options;
   const listeners: ((address: string) => void)[] = [];
-  let current = fixed ?? read() ?? offline ?? '127.0.0.1';
+  let current = fixed ?? read() ?? offline ?? (family === 'IPv4' ? '127.0.0.1' : '::1');
   const check = () => {
     const before = current;
     try {

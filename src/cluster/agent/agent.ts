@@ -1,5 +1,5 @@
 import { ComponentManager, type Running } from '../../component-base/component.ts';
-import { addressInRange } from '../../utils/ip.ts';
+import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import type { Logger } from '../../utils/log.ts';
 import { addons } from '../addons/catalog.ts';
 import { followAddons } from '../addons/follower.ts';
@@ -27,7 +27,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     context.informers.start();
     const { nodeName, clusterCidr, serviceClusterIpRange, resolvConf } = context;
     const setDnsServer: typeof network.setDnsServer = (server) => {
-      policy.setDnsServiceIPs(server ? [addressInRange(serviceClusterIpRange, 10)] : []);
+      policy.setDnsServiceIPs(server ? [dnsServiceIP(serviceClusterIpRange)] : []);
       return network.setDnsServer(server);
     };
     const parts = nodeParts(addons, { nodeName, clusterCidr, serviceClusterIpRange, resolvConf, setDnsServer });

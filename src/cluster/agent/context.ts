@@ -6,6 +6,7 @@ import type { ComponentManager } from '../../component-base/component.ts';
 import { type Clock, realClock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
+import { checkClusterRanges, parseNodeIPs, primaryFamily } from '../addressing/ip-range.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { hasJoined } from '../join/join.ts';
 import { KnownServers } from '../join/known-servers.ts';
@@ -57,8 +58,10 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
     { 'cluster-cidr': options.clusterCidr, 'service-cluster-ip-range': options.serviceClusterIpRange },
     { client, paths, clock, log },
   );
+  checkClusterRanges({ clusterCidr, serviceClusterIpRange });
   const offline = serverIsLocal ? offlineAddress(clusterCidr) : undefined;
-  const address = followHostAddress({ fixed: options.nodeIp, offline, clock });
+  const [fixed] = parseNodeIPs(options.nodeIp, clusterCidr);
+  const address = followHostAddress({ fixed, family: primaryFamily(clusterCidr), offline, clock });
   if (address.current !== likelyIP) credentials.setNodeIPs?.([address.current]);
   credentials.start(client);
   const informers = manager.add('informers', new InformerFactory(proxyClient, { clock, log }));

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { nodes, services } from '../../api/core/v1.gen.ts';
 import { clusterDomain } from '../../component-base/cluster-domain.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
+import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import { createEnvResolver } from '../../kubelet/env/env.ts';
 import { startKubelet } from '../../kubelet/kubelet.ts';
 import { machineResources } from '../../kubelet/node/machine.ts';
@@ -12,7 +13,6 @@ import { STANDARD_ROOT } from '../../kubelet/volumes/csi/paths.ts';
 import { localPathStorage, startLocalPathAgent } from '../../kubelet/volumes/local-path.ts';
 import { systemMounter } from '../../kubelet/volumes/util/mounter.ts';
 import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
-import { addressInRange } from '../../utils/ip.ts';
 import { findCniBinDir } from '../host/preflight.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
@@ -25,7 +25,15 @@ export async function startNodeKubelet(
   manager: ComponentManager,
 ): Promise<void> {
   const { paths, nodeName, credentials, client, proxyClient, informers, clock, log } = context;
-  const nodeIP = network.firstAddress;
+  // The kubelet serves on the address of the primary family only.
+  const [nodeIP = ''] = network.firstNodeIPs;
+  const onAddressChange = (listener: (address: string) => void) => {
+    let current = nodeIP;
+    network.onNodeIPsChange(([primary = current]) => {
+      if (primary !== current) listener(primary);
+      current = primary;
+    });
+  };
   const nodeInformer = informers.informer(nodes);
   const rootDir = join(paths.agentDir, 'kubelet');
   const logDir = join(paths.agentDir, 'pod-logs');
@@ -46,7 +54,7 @@ export async function startNodeKubelet(
   const kubelet = await startKubelet({
     client,
     nodeName,
-    nodeIPs: [nodeIP],
+    nodeIPs: network.firstNodeIPs,
     runtime: context.containerRuntimeEndpoint
       ? { socket: context.containerRuntimeEndpoint, cniConfDir: paths.cniConfDir, registries: context }
       : {
@@ -78,13 +86,13 @@ export async function startNodeKubelet(
         tls: serving.current(),
         onTlsChange: serving.onChange,
         address: nodeIP,
-        onAddressChange: network.onAddressChange,
+        onAddressChange,
         clock,
         log,
       }),
     }),
     networkPolicy,
-    clusterDns: [addressInRange(context.serviceClusterIpRange, 10)],
+    clusterDns: [dnsServiceIP(context.serviceClusterIpRange)],
     clusterDomain,
     clock,
     log,
@@ -101,8 +109,6 @@ export async function startNodeKubelet(
   });
   manager.add('local-path', localPath);
   network.onPodLinkLost(kubelet.podLinkLost);
-  network.onAddressChange((changed) => {
-    kubelet.setNodeIPs([changed]);
-    credentials.setNodeIPs?.([changed]);
-  });
+  network.onNodeIPsChange(kubelet.setNodeIPs);
+  onAddressChange((address) => credentials.setNodeIPs?.([address]));
 }

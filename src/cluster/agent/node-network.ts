@@ -2,36 +2,46 @@ import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
+import { createEventRecorder } from '../../client/recorder.ts';
 import type { NodeDnsServer } from '../../component-base/addon.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
 import { CLUSTER_TRAFFIC_MARK, kernelNames } from '../../dataplane/names.ts';
-import { canRewritePackets } from '../../dataplane/nft.ts';
+import { canRewritePackets, supportsNumgenKeys } from '../../dataplane/nft.ts';
 import { run } from '../../dataplane/run.ts';
 import { SyncLoop } from '../../dataplane/sync-loop.ts';
-import { startBalancerAddresses } from '../../network/balancer-addresses.ts';
+import { startBandwidthLimits } from '../../network/bandwidth.ts';
 import { watchClusterView } from '../../network/cluster-view.ts';
-import { canonicalRange } from '../../network/host-state.ts';
+import { startLoadBalancerIPs } from '../../network/load-balancer-ips.ts';
 import { watchHostPorts } from '../../network/pod-host-ports.ts';
 import { PodNetwork } from '../../network/pod-network.ts';
 import { removePortmapLeftovers } from '../../network/portmap-leftovers.ts';
 import { type NetworkPaths, predatesRecord } from '../../network/record.ts';
 import { startRuleRepair } from '../../network/rule-repair.ts';
+import { vxlanIdentity } from '../../network/vxlan.ts';
 import { deleteFlows } from '../../proxy/conntrack.ts';
 import { startProxy } from '../../proxy/proxy.ts';
+import { startStatusServers } from '../../proxy/status-servers.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { familiesOf, familyOfRange } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
 import { poll } from '../../utils/poll.ts';
 import type { HostAddress } from '../addressing/addresses.ts';
+import { splitRanges } from '../addressing/ip-range.ts';
+import { defaultNetworkSettings, type NetworkSettings } from '../addressing/network-settings.ts';
+import { followNodeIPs } from './node-addresses.ts';
+import { type ProxyFlags, readProxyFlags } from './proxy-flags.ts';
 
-export interface NodeNetworkOptions {
+export interface NodeNetworkOptions extends ProxyFlags {
   readonly paths: NetworkPaths;
   readonly nodeName: string;
+  /** In the cluster's primary IP family. */
   readonly address: HostAddress;
-  readonly clusterCidr: string;
+  readonly nodeIp?: string;
   readonly serviceClusterIpRange: string;
+  readonly network?: NetworkSettings;
   /** The first rules and the CNI configuration wait for this, so that they include the DNS server. */
   readonly addonsReady: Promise<void>;
-  /** With the node's identity, to read its pods. */
+  /** With the node's identity, to read its pods and record events. */
   readonly client: Client;
   /** With kube-proxy's identity. The caller starts and stops them. */
   readonly informers: InformerFactory;
@@ -40,10 +50,10 @@ export interface NodeNetworkOptions {
 }
 
 export interface NodeNetwork {
-  /** The node's address at the start. */
-  readonly firstAddress: string;
-  /** Reports each new node address once it can be bound; at once if it has changed since the start. */
-  onAddressChange(listener: (address: string) => void): void;
+  /** The node's addresses at the start, the primary family's first. */
+  readonly firstNodeIPs: readonly string[];
+  /** Reports new node addresses once they can be bound; at once if they have changed since the start. */
+  onNodeIPsChange(listener: (nodeIPs: readonly string[]) => void): void;
   /** Reports the address of each pod whose veth has disappeared. */
   onPodLinkLost(listener: (address: string) => void): void;
   readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
@@ -55,48 +65,70 @@ const CNI_CONFIG_POLL_MS = 5000;
 
 /** Starts the node's routes, Service proxy, host ports, firewall rules and CNI configuration, and keeps them right. */
 export async function startNodeNetwork(options: NodeNetworkOptions): Promise<NodeNetwork> {
-  const { paths, nodeName, address, informers, clock } = options;
+  const { paths, nodeName, client, informers, clock, network: settings = defaultNetworkSettings } = options;
   const log = options.log.child({ component: 'network' });
+  const proxyLog = options.log.child({ component: 'kube-proxy' });
   const names = kernelNames(paths.clusterId);
-  const clusterCIDR = canonicalRange(options.clusterCidr);
-  const serviceCIDR = canonicalRange(options.serviceClusterIpRange);
-  const common = { informers, nodeName, names, clusterCIDRs: [clusterCIDR], clock, log };
-  const firstIP = address.current;
-  let nodeIP = firstIP;
-  const addressListeners: ((address: string) => void)[] = [];
+  const clusterCIDRs = splitRanges(options.clusterCidr);
+  const defaultServiceCIDRs = splitRanges(options.serviceClusterIpRange);
+  const families = familiesOf(clusterCIDRs);
+  const externalProxy = settings.disabled.includes('proxy');
+  const externalPodNetwork = settings.disabled.includes('pod-network');
+  const vxlan = vxlanIdentity(clusterCIDRs[0] ?? '', settings.vxlanPort);
+  const common = { informers, nodeName, names, clusterCIDRs, externalPodNetwork, run, clock, log };
+  const bindAddresses = readProxyFlags(options);
+
+  const addressListeners: ((nodeIPs: readonly string[]) => void)[] = [];
   const linkListeners: ((address: string) => void)[] = [];
-  const onPodLinkLost = (podIP: string) => {
-    for (const listener of linkListeners) listener(podIP);
-  };
-
   const usedPortmap = predatesRecord(paths.cniStateDir);
-  const podNetwork = new PodNetwork({ paths, clusterCIDR, serviceCIDR, run, onPodLinkLost });
-  const [rewrites] = await Promise.all([canRewritePackets(run), podNetwork.claim(nodeIP)]);
+  const podNetwork = new PodNetwork({
+    ...common,
+    paths,
+    serviceCIDRs: defaultServiceCIDRs,
+    vxlan,
+    alwaysEncapsulate: settings.podRouting === 'vxlan',
+    onPodLinkLost(podIP) {
+      for (const listener of linkListeners) listener(podIP);
+    },
+  });
+  const addresses = followNodeIPs(options);
+  const [rewrites, useEndpointMaps, firstNodeIPs] = await Promise.all([
+    canRewritePackets(run),
+    supportsNumgenKeys(run),
+    podNetwork.claim(addresses.current),
+  ]);
   if (!rewrites) log.warn('the kernel refuses packet rewriting (user namespace?): no ports are published on localhost');
+  let nodeIPs = firstNodeIPs;
 
+  const recorder = createEventRecorder({ client, component: 'kube-proxy', host: nodeName, clock, log });
   const view = watchClusterView(informers, nodeName, () => void routing.sync());
-  const hostPorts = watchHostPorts({ ...common, client: options.client }, (ports) => proxy.setHostPorts(ports));
+  const pods = watchHostPorts({ ...common, client }, (ports) => proxy.setHostPorts(externalPodNetwork ? [] : ports));
   let dns: NodeDnsServer | undefined;
   let listed = false;
   let rulesApplied = false;
 
   const routing = new SyncLoop('links and routes', common, async () => {
-    const { podCIDR, zone, nodeRoutes, serviceCIDRs: further = [] } = view.current() ?? {};
-    const serviceCIDRs = [...new Set([serviceCIDR, ...further])];
-    const wantedIP = address.current;
-    proxy.setNode({ nodeIPs: [wantedIP], zone, serviceCIDRs });
-    proxy.setPeers([...(nodeRoutes?.values() ?? [])]);
+    const { podCIDRs, zone, peers, serviceCIDRs: further = [] } = view.current() ?? {};
+    const isUsable = (cidr: string) => families.some((family) => family === familyOfRange(cidr));
+    const serviceCIDRs = [...new Set([...defaultServiceCIDRs, ...further.filter(isUsable)])];
+    if (podCIDRs) podNetwork.setPodCIDRs(podCIDRs);
+    const wantedIPs = addresses.current(podNetwork.gateways);
+    proxy.setNode({ nodeIPs: wantedIPs, zone, serviceCIDRs });
+    proxy.setPeers(peers?.flatMap((peer) => peer.addresses) ?? []);
     try {
-      await podNetwork.sync({ nodeIP: wantedIP, podCIDR, serviceCIDRs, nodeRoutes });
+      const disabled = [...settings.disabled, ...(listed && !dns ? ['dns'] : [])];
+      // A tunnel must not open before the rules that guard it.
+      await podNetwork.sync({ nodeIPs: wantedIPs, serviceCIDRs, disabled, peers: rulesApplied ? peers : undefined });
     } finally {
       // One unreachable node must not hold up the rest.
       await podServices.sync();
-      if (wantedIP !== nodeIP) await moveTo(wantedIP);
+      if (wantedIPs.join() !== nodeIPs.join()) await moveTo(wantedIPs);
     }
   });
   const podServices = new SyncLoop('the DNS server and CNI configuration', common, async () => {
-    if (!listed || !podNetwork.gateway) return;
-    proxy.setNode({ dns: await dns?.listenOn(podNetwork.gateway) });
+    const [dnsAddress] = externalPodNetwork ? addresses.current([]) : podNetwork.gateways;
+    if (!listed || !dnsAddress) return;
+    proxy.setNode({ dns: await dns?.listenOn(dnsAddress) });
     // Last, because it makes the node Ready.
     if (rulesApplied) await podNetwork.syncCniConfig();
   });
@@ -105,62 +137,79 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     await podNetwork.setPodLinkSysctl('route_localnet', '0');
   });
 
-  async function moveTo(next: string): Promise<void> {
-    const previous = nodeIP;
-    nodeIP = next;
-    log.info({ previous, address: next }, 'the node address changed');
+  async function moveTo(next: readonly string[]): Promise<void> {
+    const previous = nodeIPs;
+    nodeIPs = next;
+    log.info({ previous, addresses: next }, 'the node addresses changed');
     for (const listener of addressListeners) listener(next);
     // Pods' watches of the API server would hang on the old address. Without their entries they are reset.
-    await deleteFlows(run, ['--reply-src', previous, '--mark', `${CLUSTER_TRAFFIC_MARK}/${CLUSTER_TRAFFIC_MARK}`]);
+    for (const gone of previous.filter((ip) => !next.includes(ip))) {
+      await deleteFlows(run, ['--reply-src', gone, '--mark', `${CLUSTER_TRAFFIC_MARK}/${CLUSTER_TRAFFIC_MARK}`]);
+    }
   }
 
-  const lists = [hostPorts, informers.informer(services), informers.informer(endpointslices)];
+  const lists = [pods, informers.informer(services), informers.informer(endpointslices)];
   const proxy = startProxy({
     ...common,
-    nodeIPs: [nodeIP],
-    serviceCIDRs: [serviceCIDR],
+    nodeIPs,
+    serviceCIDRs: defaultServiceCIDRs,
+    vxlan: externalPodNetwork ? undefined : vxlan,
     canRewritePackets: rewrites,
+    useEndpointMaps,
+    externalProxy,
+    recorder,
     inputsReady: Promise.all([options.addonsReady, view.synced, ...lists.map((informer) => informer.hasSynced)]).then(
       () => {
         listed = true;
         return routing.sync();
       },
     ),
-    log: options.log.child({ component: 'kube-proxy' }),
+    log: proxyLog,
   });
-  const repair = startRuleRepair({ table: names.table, proxy, clock, log });
+  const repair = startRuleRepair({ table: names.table, families, proxy, clock, log });
   void Promise.all([proxy.synced, repair.synced]).then(async () => {
     rulesApplied = true;
-    await podServices.sync();
+    await routing.sync();
     if (usedPortmap) await portmap.sync();
   });
 
-  const balancers = startBalancerAddresses(common);
+  const isNodeEligible = () => !view.isNodeLeaving();
+  const status = externalProxy
+    ? undefined
+    : startStatusServers(proxy.metrics, { ...bindAddresses, isNodeEligible, clock, log: proxyLog });
+  const bandwidth = externalPodNetwork
+    ? undefined
+    : startBandwidthLimits({ ...common, pods, recorder: recorder.as('pod-network') });
+  const loadBalancers = startLoadBalancerIPs({ ...common, device: names.device, sysctls: podNetwork.sysctls });
   const onKernelEvent = (line = names.device) => {
     podNetwork.observe(line);
     routing.syncSoon();
-    if (line.includes(names.device)) balancers.resync();
+    loadBalancers.observe(line);
+    bandwidth?.resync();
   };
-  const command = ['ip', '-4', '-oneline', 'monitor', 'link', 'address', 'route', 'netconf'];
+  const onlyIPv4 = families.includes('IPv6') ? [] : ['-4'];
+  const command = ['ip', ...onlyIPv4, '-oneline', 'monitor', 'link', 'address', 'route', 'netconf'];
   const monitor = startMonitor({ command, onLine: onKernelEvent, onRestart: onKernelEvent, clock, log });
   const cniConfig = poll(clock, CNI_CONFIG_POLL_MS, () => void podServices.sync());
-  address.onChange(() => void routing.sync());
+  addresses.onChange(() => void routing.sync());
 
   return {
-    firstAddress: firstIP,
-    onAddressChange(listener) {
+    firstNodeIPs,
+    onNodeIPsChange(listener) {
       addressListeners.push(listener);
-      if (nodeIP !== firstIP) listener(nodeIP);
+      if (nodeIPs.join() !== firstNodeIPs.join()) listener(nodeIPs);
     },
     onPodLinkLost: (listener) => linkListeners.push(listener),
     async setDnsServer(server) {
       dns = server;
-      await podServices.sync();
+      if (listed) await routing.sync();
     },
     async stop() {
-      const parts = [address, view, hostPorts, cniConfig, monitor, repair, balancers, routing, podServices, portmap];
-      await Promise.all(parts.map((part) => part.stop()));
+      const watchers = [addresses, view, pods, cniConfig, monitor, status];
+      const loops = [repair, loadBalancers, bandwidth, routing, podServices, portmap];
+      await Promise.all([...watchers, ...loops].map((part) => part?.stop()));
       await proxy.stop();
+      await recorder.stop();
     },
   };
 }

@@ -15,6 +15,8 @@ export interface AgentOptions extends RegistryFlags {
   readonly containerRuntimeEndpoint?: string;
   readonly resolvConf?: string;
   readonly allowedUnsafeSysctls?: readonly string[];
+  readonly proxyHealthzBindAddress?: string;
+  readonly proxyMetricsBindAddress?: string;
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
 }

@@ -1,11 +1,10 @@
-import { isIPv4 } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { overlap } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { addressInRange, familyOfRange } from '../../utils/ip.ts';
+import { addressInRange, familiesOf, familyOfRange } from '../../utils/ip.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
-import { checkRange, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
+import { checkClusterRanges, defaultRanges, parseNodeIPs, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
 import { type Fields, readStateFile, stateFileText } from './files.ts';
 import type { Component } from './layout.ts';
 import { isNodeName, type WorkerSettings, withNodeCount } from './worker-settings.ts';
@@ -124,7 +123,11 @@ export function settleSettings(
   asked: RequestedSettings,
   options: { readonly running: boolean },
 ): ClusterSettings {
-  const base: ClusterSettings = stored ?? { ...defaultSettings, nodeName: hostname().toLowerCase() };
+  const base: ClusterSettings = stored ?? {
+    ...defaultSettings,
+    ...defaultRanges(asked),
+    nodeName: hostname().toLowerCase(),
+  };
   const nodeIp = asked.nodeIp === 'auto' ? undefined : (asked.nodeIp ?? base.nodeIp);
   const serverFlags = overrideFlags(base.serverFlags, asked.serverFlags).filter(hasValue);
   const agentFlags = overrideFlags(base.agentFlags, asked.agentFlags).filter(hasValue);
@@ -183,19 +186,12 @@ function describeChanges(before: ClusterSettings, after: ClusterSettings): strin
 
 function validate(settings: ClusterSettings): void {
   const { nodeIp, nodeName, serviceClusterIpRange, clusterCidr } = settings;
-  for (const { key, flag } of rangeSettings) checkRange(settings[key], flag);
-  if (overlap(serviceClusterIpRange, clusterCidr)) {
-    throw new ConfigurationError(
-      `The service range ${serviceClusterIpRange} and the pod range ${clusterCidr} share addresses: choose ranges that do not overlap.`,
-    );
-  }
+  checkClusterRanges(settings);
   const balancers = settings.serverFlags?.findLast((flag) => flagName(flag) === 'load-balancer-ip-range');
   if (balancers) {
     readLoadBalancerAddresses(balancers.slice(balancers.indexOf('=') + 1), [serviceClusterIpRange, clusterCidr]);
   }
-  if (nodeIp !== undefined && !isIPv4(nodeIp)) {
-    throw new ConfigurationError(`--node-ip "${nodeIp}" is not an IPv4 address.`);
-  }
+  parseNodeIPs(nodeIp, clusterCidr);
   if (!isNodeName(nodeName)) {
     throw new ConfigurationError(
       `"${nodeName}" cannot be the name of a node (a-z, 0-9, "-" and "." only, at most 63): choose one with --node-name.`,
@@ -206,11 +202,17 @@ function validate(settings: ClusterSettings): void {
 function validateNodeNetwork(settings: ClusterSettings): void {
   const { workers = [], nodeName, serverFlags = [], agentFlags = [] } = settings;
   for (const cidr of nodeCidrs(settings)) {
-    if (familyOfRange(cidr) !== 'IPv4' || Number(cidr.split('/')[1]) > 25)
-      throw new ConfigurationError(`--node-cidr "${cidr}" must be a range of /25 or larger, such as 10.200.0.0/24.`);
+    const [longest, example] = cidr.includes(':') ? [121, 'fd00:10:200::/64'] : [25, '10.200.0.0/24'];
+    if (!familyOfRange(cidr) || Number(cidr.split('/')[1]) > longest)
+      throw new ConfigurationError(
+        `--node-cidr "${cidr}" must be a range of /${longest} or larger, such as ${example}.`,
+      );
     const other = rangeSettings.find(({ key }) => settings[key].split(',').some((range) => overlap(range, cidr)));
     if (other) throw new ConfigurationError(`--node-cidr ${cidr} overlaps the ${other.label} ${settings[other.key]}.`);
   }
+  const families = familiesOf(settings.clusterCidr.split(',')).join(', then ');
+  if (settings.nodeCidr && nodeCidrs(settings).map(familyOfRange).join(', then ') !== families)
+    throw new ConfigurationError(`--node-cidr ${settings.nodeCidr} needs one range per IP family: ${families}.`);
   if (workers.length === 0) return;
   if (workers.some(({ name }) => name === nodeName))
     throw new ConfigurationError(`--node-name ${nodeName}: another node of the cluster has that name.`);
@@ -226,7 +228,9 @@ function validateNodeNetwork(settings: ClusterSettings): void {
 /** The flags with which `skiff up` starts a component. */
 export function componentArgs(settings: ClusterSettings, component: Component): string[] {
   const isServer = component === 'server';
-  const nodeIp = firstNodeIp(settings);
+  const nodeIps = firstNodeIp(settings);
+  // A server advertises one address, in the primary family.
+  const nodeIp = isServer ? parseNodeIPs(nodeIps, settings.clusterCidr)[0] : nodeIps;
   return [
     ...(isServer ? [`secure-port=${settings.securePort}`] : []),
     `node-name=${settings.nodeName}`,

@@ -1,16 +1,18 @@
 import { clusterDomain } from '../../component-base/cluster-domain.ts';
+import { dnsServiceIP, kubernetesServiceIP } from '../../component-base/service-addresses.ts';
 import { kernelNames } from '../../dataplane/names.ts';
 import { createNft } from '../../dataplane/nft.ts';
 import { run } from '../../dataplane/run.ts';
 import { diagnose, type NetworkFacts } from '../../network/diagnosis.ts';
 import { readFirewall } from '../../network/firewall/host-firewall.ts';
+import { FORWARDING } from '../../network/forwarding.ts';
 import { type HostState, prefixLength, readHostState } from '../../network/host-state.ts';
 import { probeFromPod } from '../../network/probe-pods.ts';
 import { findConflict, usedRanges } from '../../network/range-conflicts.ts';
 import { type NetworkPaths, type NetworkRecord, readNetworkRecord } from '../../network/record.ts';
-import { IP_FORWARD, Sysctls } from '../../network/sysctl.ts';
+import { Sysctls } from '../../network/sysctl.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
-import { addressInRange } from '../../utils/ip.ts';
+import { familyOfRange, joinHostPort } from '../../utils/ip.ts';
 import { messageOf } from '../../utils/message-of.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
@@ -18,14 +20,18 @@ export async function checkNetwork(paths: NetworkPaths): Promise<CheckResult[]> 
   const failed = (message: string, remedy: string) => [{ name: 'pod network', healthy: false, message, remedy }];
   try {
     const record = await readNetworkRecord(paths.cniStateDir);
-    if (!record?.podCIDR) {
+    if (record?.disabled.includes('pod-network')) {
+      return [{ name: 'pod network', healthy: true, message: 'disabled; not probed' }];
+    }
+    if (!record?.podCIDRs.length) {
       return failed(
         'the agent has not set up the pod network, or is of an older release',
         'See "skiff logs agent". After an upgrade, run "skiff down" and "skiff up".',
       );
     }
     const host = await readHostState(run);
-    return [checkRanges(paths, record, host), ...(await checkTraffic(paths, record, record.podCIDR, host))];
+    const traffic = await Promise.all(record.podCIDRs.map((podCIDR) => checkTraffic(paths, record, podCIDR, host)));
+    return [checkRanges(paths, record, host), ...traffic.flat()];
   } catch (error) {
     return failed(
       `cannot probe the pod network: ${messageOf(error)}`,
@@ -34,10 +40,10 @@ export async function checkNetwork(paths: NetworkPaths): Promise<CheckResult[]> 
   }
 }
 
-function checkRanges(paths: NetworkPaths, { clusterCIDR, serviceCIDR }: NetworkRecord, host: HostState): CheckResult {
+function checkRanges(paths: NetworkPaths, { clusterCIDRs, serviceCIDRs }: NetworkRecord, host: HostState): CheckResult {
   const name = 'address ranges';
   const used = usedRanges(host, kernelNames(paths.clusterId).device);
-  for (const cidr of [clusterCIDR, serviceCIDR]) {
+  for (const cidr of [...clusterCIDRs, ...serviceCIDRs]) {
     // A wider route, such as a VPN's 10.0.0.0/8, loses to the cluster's and does not affect pods.
     const conflict = findConflict(
       cidr,
@@ -52,24 +58,33 @@ function checkRanges(paths: NetworkPaths, { clusterCIDR, serviceCIDR }: NetworkR
         'Disconnect from that network, or recreate the cluster while connected so that it gets free ranges ("skiff reset" deletes its data).',
     };
   }
-  const wider = findConflict(clusterCIDR, used) ?? findConflict(serviceCIDR, used);
+  const wider = findConflict([...clusterCIDRs, ...serviceCIDRs].join(), used);
   const note = wider ? `; they hide part of ${wider.usedBy}` : '';
-  return { name, healthy: true, message: `pods ${clusterCIDR}, Services ${serviceCIDR}${note}` };
+  return { name, healthy: true, message: `pods ${clusterCIDRs}, Services ${serviceCIDRs}${note}` };
 }
 
+/** The `kubernetes` Service and DNS have an address in the primary family only. */
 async function checkTraffic(
   paths: NetworkPaths,
-  { clusterCIDR, serviceCIDR }: NetworkRecord,
+  { clusterCIDRs, serviceCIDRs, disabled }: NetworkRecord,
   podCIDR: string,
   host: HostState,
 ): Promise<CheckResult[]> {
-  const api = addressInRange(serviceCIDR, 1);
+  const family = familyOfRange(podCIDR);
+  const clusterCIDR = clusterCIDRs.find((cidr) => familyOfRange(cidr) === family) ?? podCIDR;
+  const isPrimary = clusterCIDR === clusterCIDRs[0];
+  const hasProxy = isPrimary && !disabled.includes('proxy');
+  const hasDns = hasProxy && !disabled.includes('dns');
+  const api = kubernetesServiceIP(serviceCIDRs.join());
   const dns = {
-    server: addressInRange(serviceCIDR, 10),
+    server: dnsServiceIP(serviceCIDRs.join()),
     name: `kubernetes.default.svc.${clusterDomain}`,
     expected: api,
   };
-  const errors = await probeFromPod(podCIDR, { service: { host: api, port: 443 }, dns });
+  const errors = await probeFromPod(podCIDR, {
+    ...(hasProxy && { service: { host: api, port: 443 } }),
+    ...(hasDns && { dns }),
+  });
   let facts: Promise<NetworkFacts> | undefined;
   const result = async (name: string, probe: keyof typeof errors, action: string): Promise<CheckResult> => {
     if (errors[probe] === '') return { name, healthy: true, message: `pods ${action}` };
@@ -78,21 +93,28 @@ async function checkTraffic(
     const message = `pods cannot ${action} (${errors[probe]})${cause ? `: ${cause}` : ''}`;
     return { name, healthy: false, message, remedy };
   };
+  if (!isPrimary) return [await result(`${family} forwarding`, 'pod', `reach each other over ${family}`)];
+  const skipped = (name: string): CheckResult => {
+    return { name, healthy: true, message: `${hasProxy ? 'dns' : 'proxy'} is disabled; not probed` };
+  };
   return Promise.all([
     result('forwarding', 'pod', 'reach each other'),
-    result('services', 'service', `reach the kubernetes Service at ${api}:443`),
-    result('dns', 'dns', `resolve cluster names at ${dns.server}`),
+    hasProxy
+      ? result('services', 'service', `reach the kubernetes Service at ${joinHostPort(api, 443)}`)
+      : skipped('services'),
+    hasDns ? result('dns', 'dns', `resolve cluster names at ${dns.server}`) : skipped('dns'),
   ]);
 }
 
 async function gatherFacts(paths: NetworkPaths, clusterCIDR: string, host: HostState): Promise<NetworkFacts> {
   const names = kernelNames(paths.clusterId);
+  const family = familyOfRange(clusterCIDR) ?? 'IPv4';
   return {
     names,
     clusterCIDR,
     host,
-    firewall: await readFirewall(run),
-    forwarding: (await new Sysctls(paths.cniStateDir).get(IP_FORWARD)) !== '0',
-    hasServiceRules: await createNft().hasRules(`ip ${names.table}`, 'services'),
+    firewall: await readFirewall(run, [family]),
+    forwarding: (await new Sysctls(paths.cniStateDir).get(FORWARDING[family])) !== '0',
+    hasServiceRules: await createNft().hasRules(`${family === 'IPv4' ? 'ip' : 'ip6'} ${names.table}`, 'services'),
   };
 }

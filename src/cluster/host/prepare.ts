@@ -142,7 +142,7 @@ async function prepareCluster(
   // Other `up`s wait until this one has stored its choice and claimed its run directory.
   const locked = await withLock('/run', silentProgress, async () => {
     const settings = await chooseSettings(paths, found, options, running);
-    if (settings.nodeIp) await checkNodeIp(settings.nodeIp);
+    for (const address of settings.nodeIp?.split(',') ?? []) await checkNodeIp(address);
     if (states[0]?.mode === 'stopped')
       await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');
     const claimed = claimDataDir(paths, ...components);

@@ -1,13 +1,17 @@
 import { findConflict, readUsedRanges, type UsedRange } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { familiesOf } from '../../utils/ip.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, nodeCidrs, rangeSettings } from '../data-dir/settings.ts';
 import { bridgeName } from './topology.ts';
 
 /** The later prefixes are for hosts that route all of 10/8. */
-const candidates = ['10.200', '172.19', '198.19', '100.96'].flatMap((prefix) =>
-  Array.from({ length: 256 }, (_, i) => `${prefix}.${i}.0/24`),
-);
+const candidates = {
+  IPv4: ['10.200', '172.19', '198.19', '100.96'].flatMap((prefix) =>
+    Array.from({ length: 256 }, (_, i) => `${prefix}.${i}.0/24`),
+  ),
+  IPv6: Array.from({ length: 256 }, (_, i) => `fd00:10:200${i ? `:${i}` : ''}::/64`),
+};
 
 /** What the host's addresses and routes occupy, leaving out this cluster's own. */
 export async function readForeignRanges(paths: ClusterPaths): Promise<UsedRange[]> {
@@ -35,8 +39,10 @@ export function pickNodeCidr(settings: ClusterSettings, used: readonly UsedRange
   const own = rangeSettings.flatMap(({ key, label }) =>
     settings[key].split(',').map((cidr) => ({ cidr, usedBy: label })),
   );
-  const nodeCidr = candidates.find((cidr) => !findConflict(cidr, [...used, ...own]));
-  if (nodeCidr) return nodeCidr;
+  const free = familiesOf(settings.clusterCidr.split(',')).map((family) =>
+    candidates[family].find((cidr) => !findConflict(cidr, [...used, ...own])),
+  );
+  if (free.every(Boolean)) return free.join();
   throw new ConfigurationError(
     'No free range for the nodes: set --node-cidr to a /24 that "ip route show table all" does not list.',
   );

@@ -58,7 +58,7 @@ export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<
   registerServerMetrics(runtime.registry, { objects: plane.core.objects, storeBytes: storage.bytes });
   await storage.markInitialized();
   const { securePort, bindAddress } = config.flags;
-  const port = await http.listen(securePort, bindAddress).catch((error: unknown) => {
+  const port = await http.listen(securePort, config.listenAddress).catch((error: unknown) => {
     if (!isErrno(error, 'EADDRINUSE')) throw error;
     throw new Error(
       `port ${securePort} on ${bindAddress} is taken by another program: stop it, or choose another port with --secure-port`,

@@ -8,17 +8,17 @@ import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { type LimitFlags, readLimitFlags } from '../../apiserver/http/limit-flags.ts';
 import { readServingFlags, type ServingFlags } from '../../apiserver/http/serving-flags.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
-import { overlap } from '../../network/range-conflicts.ts';
 import {
   readSchedulerConfiguration,
   type SchedulerConfigurationFile,
   warnAboutIgnoredFields,
 } from '../../scheduler/config/read.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { familyOf } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
 import { addons } from '../addons/catalog.ts';
 import { unknownAddon } from '../addons/state.ts';
-import { checkRange, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
+import { checkClusterRanges, primaryFamily, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
 import { parsePortRange } from '../addressing/port-range.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import type { Flag } from '../join/shared-flags.ts';
@@ -64,16 +64,20 @@ export type ServerConfig = ReturnType<typeof readServerConfig>;
 /** Validates the flags and reads the files they name. Writes nothing; throws a ConfigurationError. */
 export function readServerConfig(flags: ServerOptions, log: Logger) {
   const { serviceClusterIpRange, clusterCidr, loadBalancerIpRange } = flags;
-  checkRange(serviceClusterIpRange, 'service-cluster-ip-range');
-  checkRange(clusterCidr, 'cluster-cidr');
-  if (overlap(serviceClusterIpRange, clusterCidr)) {
-    throw new ConfigurationError('--service-cluster-ip-range and --cluster-cidr overlap: choose separate ranges');
+  checkClusterRanges(flags);
+  const isIPv6 = primaryFamily(clusterCidr) === 'IPv6';
+  if (isIPv6 && familyOf(flags.advertiseAddress ?? '') === 'IPv4') {
+    throw new ConfigurationError(
+      `--advertise-address ${flags.advertiseAddress} must be an IPv6 address, like the first Service range ${serviceClusterIpRange}`,
+    );
   }
   const unknown = flags.disable?.find((name) => !addons.some((addon) => addon.name === name));
   if (unknown !== undefined) throw new ConfigurationError(`--disable: ${unknownAddon(unknown, addons)}`);
   return {
     flags,
     paths: clusterPaths(flags.dataDir),
+    // Pods reach the server over IPv6 there. As in kube-apiserver, 0.0.0.0 then stands for both families.
+    listenAddress: isIPv6 && flags.bindAddress === '0.0.0.0' ? '::' : flags.bindAddress,
     loadBalancerAddresses:
       loadBalancerIpRange === undefined
         ? undefined

@@ -3,8 +3,9 @@ import { hostname } from 'node:os';
 import { ClientTrust } from '../../apiserver/authentication/client-trust.ts';
 import { ServingFiles } from '../../apiserver/http/serving-flags.ts';
 import type { ServerTls } from '../../component-base/http/tls-options.ts';
-import { addressInRange } from '../../utils/ip.ts';
+import { kubernetesServiceIP } from '../../component-base/service-addresses.ts';
 import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
+import { primaryFamily } from '../addressing/ip-range.ts';
 import { CertificateRenewer } from '../pki/certificate-renewer.ts';
 import { apiServerNames } from '../pki/certificates.ts';
 import type { ServerConfig } from './config.ts';
@@ -27,11 +28,15 @@ export function startIdentity({ flags, paths, serving }: ServerConfig, runtime: 
   const { manager, clock, log } = runtime;
   // Only an agent on this host creates the offline address.
   const offline = flags.nodeName && offlineAddress(flags.clusterCidr);
-  const advertise = manager.add('address', followHostAddress({ fixed: flags.advertiseAddress, offline, clock }));
+  const family = primaryFamily(flags.clusterCidr);
+  const advertise = manager.add(
+    'address',
+    followHostAddress({ fixed: flags.advertiseAddress, family, offline, clock }),
+  );
   const wantedNames = () => ({
     hostnames: [hostname(), ...flags.tlsSan.filter((san) => !isIP(san))],
     ips: [
-      addressInRange(flags.serviceClusterIpRange, 1),
+      kubernetesServiceIP(flags.serviceClusterIpRange),
       advertise.current,
       ...flags.tlsSan.filter((san) => isIP(san)),
     ],

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { ComponentManager } from '../../component-base/component.ts';
+import { kubernetesServiceIP } from '../../component-base/service-addresses.ts';
 import { realClock } from '../../utils/clock.ts';
-import { addressInRange } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { addons } from '../addons/catalog.ts';
@@ -51,7 +51,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime): Promise<Reload
   publishAccess(config, identity, api, log);
 
   const kubernetesService = {
-    clusterIP: addressInRange(flags.serviceClusterIpRange, 1),
+    clusterIP: kubernetesServiceIP(flags.serviceClusterIpRange),
     servers: async () => (await membership?.list()) ?? [own()],
     onChange(listener: () => void) {
       identity.advertise.onChange(listener);

@@ -1,53 +1,62 @@
-import { isIPv4 } from 'node:net';
+import { addressNumber, addressText, familyOfRange, type IPFamily, widthOf } from '../../utils/ip.ts';
 
-/** Prefix length of a node's share, as --node-cidr-mask-size. */
-const NODE_PREFIX = 24;
+/** Prefix length of a node's pod CIDR: kube-controller-manager's defaults, or 256 nodes in a small IPv6 range. */
+function nodePrefix(family: IPFamily, clusterPrefix: number): number {
+  if (family === 'IPv4') return Math.max(24, clusterPrefix);
+  return clusterPrefix < 64 ? 64 : Math.min(clusterPrefix + 8, 128);
+}
 
-/** An IPv4 range in equal parts, one a node. */
+/** A cluster CIDR divided into equal pod CIDRs, one per node. */
 export class CidrSet {
-  readonly #base: number;
+  readonly family: IPFamily;
+  readonly #base: bigint;
   readonly #prefix: number;
-  readonly #count: number;
-  readonly #byNode = new Map<string, number>();
-  /** Number of nodes that say a part is theirs: more than one when somebody set it by hand. */
-  readonly #taken = new Map<number, number>();
-  #next = 0;
+  /** Addresses in a pod CIDR. */
+  readonly #size: bigint;
+  readonly #count: bigint;
+  readonly #byNode = new Map<string, bigint>();
+  /** Number of nodes that have a pod CIDR: more than one if it was set by hand. */
+  readonly #taken = new Map<bigint, number>();
+  #next = 0n;
 
-  /** Throws for what is not an IPv4 range. One smaller than a node's share is all one node's. */
+  /** Throws for an invalid CIDR. An IPv4 range smaller than /24 goes to one node. */
   constructor(cidr: string) {
-    const [address = '', length = ''] = cidr.split('/');
-    const bits = Number(length);
-    if (!isIPv4(address) || !/^\d{1,2}$/.test(length) || bits > 32) throw new Error(`invalid cluster CIDR "${cidr}"`);
-    this.#prefix = Math.max(NODE_PREFIX, bits);
-    this.#count = 2 ** (this.#prefix - bits);
-    this.#base = Math.floor(toNumber(address) / 2 ** (32 - bits)) * 2 ** (32 - bits);
+    const [address = '', length] = cidr.split('/');
+    const family = familyOfRange(cidr);
+    const start = addressNumber(address);
+    if (!family || start === undefined) throw new Error(`invalid cluster CIDR "${cidr}"`);
+    this.family = family;
+    this.#prefix = nodePrefix(family, Number(length));
+    this.#size = 1n << BigInt(widthOf(family) - this.#prefix);
+    this.#count = 1n << BigInt(this.#prefix - Number(length));
+    this.#base = start - (start % (this.#size * this.#count));
   }
 
-  /** The node's part, a new one unless it has one; undefined when none is left. Parts given back are reused last. */
+  /** The node's pod CIDR, a new one unless it has one; undefined when none is left. Released ones are reused last. */
   allocate(node: string): string | undefined {
-    const has = this.#byNode.get(node);
-    if (has !== undefined) return this.#cidr(has);
-    for (let tries = 0; tries < this.#count; tries++) {
-      const index = this.#next;
-      this.#next = (index + 1) % this.#count;
-      if (this.#taken.has(index)) continue;
+    let index = this.#byNode.get(node);
+    if (index === undefined) {
+      if (BigInt(this.#taken.size) === this.#count) return undefined;
+      index = this.#next;
+      while (this.#taken.has(index)) index = (index + 1n) % this.#count;
+      this.#next = (index + 1n) % this.#count;
       this.#take(node, index);
-      return this.#cidr(index);
     }
-    return undefined;
+    return `${addressText(this.#base + index * this.#size, this.family)}/${this.#prefix}`;
   }
 
-  /** Notes that the node has that part already; false when it is none of this range's. */
+  /** Records that the node has `cidr`; false if that is not one of this set's. */
   occupy(node: string, cidr: string): boolean {
     const [address = '', length] = cidr.split('/');
-    const index = isIPv4(address) ? (toNumber(address) - this.#base) / 2 ** (32 - this.#prefix) : -1;
-    if (Number(length) !== this.#prefix || !Number.isInteger(index) || index < 0 || index >= this.#count) return false;
+    if (familyOfRange(cidr) !== this.family || Number(length) !== this.#prefix) return false;
+    const offset = (addressNumber(address) ?? 0n) - this.#base;
+    if (offset < 0n || offset % this.#size !== 0n || offset / this.#size >= this.#count) return false;
     this.release(node);
-    this.#take(node, index);
+    this.#take(node, offset / this.#size);
     return true;
   }
 
-  /** Returns whether there is a part more to be had now. */
+  /** Returns whether a pod CIDR has become free. */
   release(node: string): boolean {
     const index = this.#byNode.get(node);
     if (index === undefined) return false;
@@ -58,17 +67,8 @@ export class CidrSet {
     return holders === 0;
   }
 
-  #take(node: string, index: number): void {
+  #take(node: string, index: bigint): void {
     this.#byNode.set(node, index);
     this.#taken.set(index, (this.#taken.get(index) ?? 0) + 1);
   }
-
-  #cidr(index: number): string {
-    const address = this.#base + index * 2 ** (32 - this.#prefix);
-    return `${[24, 16, 8, 0].map((by) => (address >>> by) & 255).join('.')}/${this.#prefix}`;
-  }
-}
-
-function toNumber(address: string): number {
-  return address.split('.').reduce((number, byte) => number * 256 + Number(byte), 0);
 }

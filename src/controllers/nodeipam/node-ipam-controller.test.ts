@@ -58,5 +58,17 @@ test('parts are told apart by their range, and counted when two nodes have the s
   expect(set.release('c')).toBe(true);
   expect(set.allocate('f')).toBe('10.8.4.0/24');
   expect(new CidrSet('192.168.0.0/26').allocate('a')).toBe('192.168.0.0/26');
-  expect(() => new CidrSet('fd00::/64')).toThrow('invalid cluster CIDR "fd00::/64"');
+  expect(() => new CidrSet('fd00::/129')).toThrow('invalid cluster CIDR "fd00::/129"');
+});
+
+test.each([
+  ['fd00:10:244::/56', 'fd00:10:244::/64', 'fd00:10:244:1::/64'],
+  ['fd00::/8', 'fd00::/64', 'fd00:0:0:1::/64'],
+  ['2001:db8::/64', '2001:db8::/72', '2001:db8:0:0:100::/72'],
+  ['fd00::/112', 'fd00::/120', 'fd00::100/120'],
+])('the IPv6 range %s starts with %s and %s', (cidr, first, second) => {
+  const set = new CidrSet(cidr);
+  expect(set.occupy('a', first)).toBe(true);
+  expect(set.occupy('b', '10.244.0.0/24')).toBe(false);
+  expect(set.allocate('b')).toBe(second);
 });

@@ -7,10 +7,9 @@ import { startReconciler } from '../shared/start.ts';
 import { CidrSet } from './cidr-set.ts';
 
 const WORKERS = 10;
-/** As kubeadm and most others have it. */
 const DEFAULT_CLUSTER_CIDR = '10.244.0.0/16';
 
-/** Gives every node its part of the pods' address range (kube-controller-manager's RangeAllocator). */
+/** Allocates a pod CIDR of each IP family to every node (kube-controller-manager's RangeAllocator). */
 export function startNodeIpamController(context: ControllerContext): ControllerHandle {
   const controller = new NodeIpamController(context);
   return startReconciler(context, {
@@ -25,23 +24,24 @@ export function startNodeIpamController(context: ControllerContext): ControllerH
 class NodeIpamController {
   readonly nodes: Informer<Node>;
   readonly #context: ControllerContext;
-  readonly #range: CidrSet;
-  /** Nodes for which nothing was left. */
-  readonly #without = new Set<string>();
+  readonly #ranges: readonly CidrSet[];
+  /** Nodes for which no pod CIDR was left. */
+  readonly #waiting = new Set<string>();
 
   constructor(context: ControllerContext) {
     this.#context = context;
-    this.#range = new CidrSet(context.clusterCIDR ?? DEFAULT_CLUSTER_CIDR);
+    this.#ranges = (context.clusterCIDR ?? DEFAULT_CLUSTER_CIDR).split(',').map((cidr) => new CidrSet(cidr));
     this.nodes = context.informers.informer(nodes);
   }
 
   observe(queue: WorkQueue): (() => void)[] {
-    // What nodes have is noted as soon as it is seen, so that the first allocation knows of all.
+    // Existing pod CIDRs are recorded in the handler, so that the first allocation knows them all.
     const see = (node: Node) => {
       const { name } = node.metadata;
       if (!node.spec.podCIDR) queue.add(name);
-      else if (!this.#range.occupy(name, node.spec.podCIDR)) {
-        this.#context.log.warn({ node: name, podCIDR: node.spec.podCIDR }, 'node has a pod CIDR of another range');
+      for (const podCIDR of node.spec.podCIDR ? (node.spec.podCIDRs ?? [node.spec.podCIDR]) : []) {
+        if (this.#ranges.some((range) => range.occupy(name, podCIDR))) continue;
+        this.#context.log.warn({ node: name, podCIDR }, 'node has a pod CIDR outside the cluster CIDR');
       }
     };
     return [
@@ -51,9 +51,9 @@ class NodeIpamController {
           if (before.spec.podCIDR !== node.spec.podCIDR) see(node);
         },
         onDelete: ({ metadata: { name } }) => {
-          this.#without.delete(name);
-          if (!this.#range.release(name)) return;
-          for (const waiting of this.#without) queue.add(waiting);
+          this.#waiting.delete(name);
+          if (!this.#release(name)) return;
+          for (const waiting of this.#waiting) queue.add(waiting);
         },
       }),
     ];
@@ -62,25 +62,30 @@ class NodeIpamController {
   async reconcile(name: string): Promise<void> {
     const node = this.nodes.store.get('', name);
     if (!node || node.spec.podCIDR) return;
-    const cidr = this.#range.allocate(name);
-    if (cidr === undefined) {
-      this.#without.add(name);
-      this.#tell(node, 'CIDRNotAvailable');
+    const podCIDRs = this.#ranges.flatMap((range) => range.allocate(name) ?? []);
+    if (podCIDRs.length < this.#ranges.length) {
+      this.#release(name);
+      this.#waiting.add(name);
+      this.#recordStatus(node, 'CIDRNotAvailable');
       return;
     }
-    this.#without.delete(name);
+    this.#waiting.delete(name);
     try {
-      const body = { spec: { podCIDR: cidr, podCIDRs: [cidr] } };
+      const body = { spec: { podCIDR: podCIDRs[0], podCIDRs } };
       await this.#context.client.resource(nodes).patch('', name, { type: 'strategic', body });
     } catch (error) {
       if (isNotFound(error)) return;
-      // The node keeps what it was given until it is gone: the request may have gone through after all.
-      this.#tell(node, 'CIDRAssignmentFailed');
+      // The CIDRs stay allocated until the node is deleted: the patch may have been applied after all.
+      this.#recordStatus(node, 'CIDRAssignmentFailed');
       throw error;
     }
   }
 
-  #tell({ metadata: { name, uid } }: Node, status: string): void {
+  #release(name: string): boolean {
+    return this.#ranges.filter((range) => range.release(name)).length > 0;
+  }
+
+  #recordStatus({ metadata: { name, uid } }: Node, status: string): void {
     const reference = { apiVersion: 'v1', kind: 'Node', name, uid };
     const recorder = this.#context.recorder.as('cidrAllocator');
     recorder.event(reference, 'Normal', status, `Node ${name} status is now: ${status}`);

@@ -11,17 +11,24 @@ test.each([
   ['192.0.2.20/28', '192.0.2.16', '192.0.2.31', '192.0.2.15'],
   ['192.0.2.250-192.0.3.5', '192.0.2.250', '192.0.3.5', '192.0.3.6'],
   ['192.0.2.7/32', '192.0.2.7', '192.0.2.7', '192.0.2.8'],
+  ['fd00::100/124', 'fd00::100', 'fd00::10f', 'fd00::110'],
   ['10.0.0.1,192.0.2.7', '10.0.0.1', '192.0.2.7', '192.0.2.8'],
 ])('%s goes from %s to %s', (text, first, last, outside) => {
   expect([first, last, outside].map((address) => rangesContain(ranges(text), address))).toEqual([true, true, false]);
 });
 
-test.each(['', 'x', '192.0.2.5-192.0.2.4', '192.0.2.0/33', 'fd00::/120', '192.0.2.1-', '192.0.2.1,'])(
-  '"%s" is refused',
-  (text) => {
-    expect(() => parseLoadBalancerAddresses(text)).toThrow('is neither a range of IPv4 addresses');
-  },
-);
+test.each([
+  '',
+  'x',
+  '192.0.2.5-192.0.2.4',
+  '192.0.2.0/33',
+  'fd00::/129',
+  'fd00::1-192.0.2.1',
+  '192.0.2.1-',
+  '192.0.2.1,',
+])('"%s" is refused', (text) => {
+  expect(() => parseLoadBalancerAddresses(text)).toThrow('is neither a range of IP addresses');
+});
 
 test('addresses are given from the first on, but for those that end in 0 and 255', () => {
   const taken = new Set<string>();

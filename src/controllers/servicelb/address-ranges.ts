@@ -1,9 +1,9 @@
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { addressNumber, addressText, familyOf, familyOfRange } from '../../utils/ip.ts';
+import { addressNumber, addressText, familyOf, familyOfRange, widthOf } from '../../utils/ip.ts';
 import type { AddressRange, LoadBalancerAddresses } from '../shared/load-balancer-addresses.ts';
 
 /**
- * Reads "none", or ranges and addresses with commas between them: "192.168.1.240/28,192.168.1.100-192.168.1.109".
+ * Parses "none", or comma-separated CIDRs, ranges and addresses: "192.168.1.240/28,fd00::100-fd00::109".
  * Throws ConfigurationError.
  */
 export function parseLoadBalancerAddresses(text: string): LoadBalancerAddresses {
@@ -11,34 +11,37 @@ export function parseLoadBalancerAddresses(text: string): LoadBalancerAddresses 
 }
 
 function parseRange(text: string): AddressRange {
-  const bits = familyOfRange(text) === 'IPv4' ? BigInt(32 - Number(text.split('/')[1])) : 0n;
-  const [from = '', to = from] = bits > 0n ? text.split('/', 1) : text.replace(/\/32$/, '').split('-');
-  const first = familyOf(from) === 'IPv4' ? addressNumber(from) : undefined;
-  const last = familyOf(to) === 'IPv4' ? addressNumber(to) : undefined;
-  if (first === undefined || last === undefined || first > last) {
+  const cidrFamily = familyOfRange(text);
+  const [from = '', to = from, ...rest] = cidrFamily ? text.split('/', 1) : text.split('-');
+  const family = familyOf(from);
+  const first = addressNumber(from);
+  const last = familyOf(to) === family ? addressNumber(to) : undefined;
+  if (!family || first === undefined || last === undefined || first > last || rest.length > 0) {
     throw new ConfigurationError(
-      `"${text}" is neither a range of IPv4 addresses, like 192.168.1.240/28 or 192.168.1.240-192.168.1.250, nor "none"`,
+      `"${text}" is neither a range of IP addresses, like 192.168.1.240/28 or 192.168.1.240-192.168.1.250, nor "none"`,
     );
   }
-  const start = (first >> bits) << bits;
-  return { first: start, last: bits > 0n ? start + (1n << bits) - 1n : last };
+  if (!cidrFamily) return { family, first, last };
+  const size = 1n << BigInt(widthOf(family) - Number(text.split('/')[1]));
+  const start = first - (first % size);
+  return { family, first: start, last: start + size - 1n };
 }
 
 export function rangesContain(ranges: readonly AddressRange[], address: string): boolean {
-  const value = familyOf(address) === 'IPv4' ? addressNumber(address) : undefined;
-  return value !== undefined && ranges.some(({ first, last }) => first <= value && value <= last);
+  const value = addressNumber(address) ?? -1n;
+  return ranges.some(({ family, first, last }) => family === familyOf(address) && first <= value && value <= last);
 }
 
 /**
- * The first address that is not taken. Those that end in 0 and 255 are given to nobody who does not ask for them: they
- * may be a network's own, and there are clients that think so everywhere.
+ * The first address that is not taken. Skips those that a network may reserve: IPv4 addresses that end in 0 or 255, and
+ * the IPv6 subnet-router anycast address. A Service can still ask for them.
  */
 export function firstFree(ranges: readonly AddressRange[], isTaken: (address: string) => boolean): string | undefined {
-  for (const { first, last } of ranges) {
+  for (const { family, first, last } of ranges) {
     for (let value = first; value <= last; value++) {
-      const end = value & 0xffn;
-      const address = addressText(value, 'IPv4');
-      if (end !== 0n && end !== 0xffn && !isTaken(address)) return address;
+      const reserved = family === 'IPv4' ? [0n, 0xffn].includes(value & 0xffn) : BigInt.asUintN(64, value) === 0n;
+      const address = addressText(value, family);
+      if (!reserved && !isTaken(address)) return address;
     }
   }
   return undefined;

@@ -2,30 +2,31 @@ import type { LoadBalancerIngress, Node, Service } from '../../api/core/v1.gen.t
 import type { EndpointPort } from '../../api/discovery/v1.gen.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
 import { isNodeReady } from '../../api/node-conditions.ts';
-import { familyOf } from '../../utils/ip.ts';
+import { canonicalAddress, familyOf, type IPFamily } from '../../utils/ip.ts';
 import type { AddressRange } from '../shared/load-balancer-addresses.ts';
 import { firstFree, rangesContain } from './address-ranges.ts';
 
 const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers';
-const GOING = 'ToBeDeletedByClusterAutoscaler';
+const DELETION_TAINT = 'ToBeDeletedByClusterAutoscaler';
 
 /** A node that may answer for load balancers. */
-export interface BalancerNode {
+export interface LoadBalancerNode {
   readonly name: string;
-  readonly address: string;
+  /** Its first InternalIP of each family. */
+  readonly addresses: readonly string[];
   readonly ready: boolean;
 }
 
 /** What the assignment of a Service depends on besides itself. */
-export interface Surroundings {
-  /** Empty: Services have the nodes' own addresses. */
+export interface AssignmentContext {
+  /** In a family without any, Services get the nodes' own addresses. */
   readonly ranges: readonly AddressRange[];
-  readonly nodes: readonly BalancerNode[];
+  readonly nodes: readonly LoadBalancerNode[];
   /** Names of nodes where the Service has ready endpoints. */
   readonly endpointNodes: ReadonlySet<string>;
   /** The other Services that have addresses of Skiff's. */
   readonly others: readonly Service[];
-  /** Ports of the nodes that are the machines' own: "TCP 22" to what it is for. */
+  /** Ports that the hosts need themselves: "TCP 22" to its use. */
   readonly reserved: ReadonlyMap<string, string>;
 }
 
@@ -34,20 +35,21 @@ export interface Assignment {
   readonly holder: string;
 }
 
-/** Undefined for nodes without an IPv4 address, and those that somebody keeps from balancing. */
-export function balancerNode(node: Node): BalancerNode | undefined {
+/** Undefined for nodes without an address, and those that are excluded or being deleted. */
+export function loadBalancerNode(node: Node): LoadBalancerNode | undefined {
   const { name, labels = {}, deletionTimestamp } = node.metadata;
-  const address = node.status.addresses?.find(
-    (known) => known.type === 'InternalIP' && familyOf(known.address) === 'IPv4',
-  )?.address;
+  const internal = (node.status.addresses ?? []).filter(({ type }) => type === 'InternalIP');
+  const addresses = ['IPv4', 'IPv6'].flatMap(
+    (family) => internal.find(({ address }) => familyOf(address) === family)?.address ?? [],
+  );
   const excluded = EXCLUDED in labels && !/^(0|f|F|false|False|FALSE)$/.test(labels[EXCLUDED] ?? '');
-  const going = deletionTimestamp !== undefined || node.spec.taints?.some(({ key }) => key === GOING);
-  return address === undefined || excluded || going ? undefined : { name, address, ready: isNodeReady(node) };
+  const deleting = deletionTimestamp !== undefined || node.spec.taints?.some(({ key }) => key === DELETION_TAINT);
+  return addresses.length === 0 || excluded || deleting ? undefined : { name, addresses, ready: isNodeReady(node) };
 }
 
 /** What already answers at the nodes' addresses; `apiServers` are the ports of the Service `kubernetes`. */
 export function reservedPorts(nodes: readonly Node[], apiServers: readonly EndpointPort[]): Map<string, string> {
-  // Who reaches a machine by SSH only must not lose it to a chart that serves git.
+  // A chart that serves git must not lock administrators out.
   const reserved = new Map([['TCP 22', "the machines' SSH"]]);
   for (const { status } of nodes) {
     const port = status.daemonEndpoints?.kubeletEndpoint?.Port;
@@ -57,51 +59,84 @@ export function reservedPorts(nodes: readonly Node[], apiServers: readonly Endpo
   return reserved;
 }
 
-/** The addresses a Service should have, and who holds them; a text says why it can have none. */
-export function assign(service: Service, around: Surroundings): Assignment | string {
-  if (!service.spec.ipFamilies?.includes('IPv4')) return 'there are IPv4 addresses only';
-  const alive = prefer(around.nodes, ({ ready }) => ready);
+/** The addresses that a Service should have and the node that holds them, or why it can have none. */
+export function assign(service: Service, context: AssignmentContext): Assignment | string {
+  const families = (['IPv4', 'IPv6'] as const).filter((family) => service.spec.ipFamilies?.includes(family));
+  if (service.spec.ipFamilies?.[0] === 'IPv6') families.reverse();
+  const requested = service.spec.loadBalancerIP && canonicalAddress(service.spec.loadBalancerIP);
+  if (requested && !families.some((family) => family === familyOf(requested))) {
+    return `${requested} is not an address of the Service's IP families`;
+  }
+  const ready = prefer(context.nodes, (node) => node.ready);
   const local = service.spec.externalTrafficPolicy === 'Local';
-  const candidates = local ? prefer(alive, ({ name }) => around.endpointNodes.has(name)) : alive;
-  return around.ranges.length > 0 ? ofRange(service, candidates, around) : ofNodes(service, candidates, around);
+  const nodes = local ? prefer(ready, ({ name }) => context.endpointNodes.has(name)) : ready;
+  const requestedIn = (family: IPFamily) => (requested && familyOf(requested) === family ? requested : undefined);
+
+  // A Service's addresses are either all held by one node or all the nodes' own, so ranges win over a family without any.
+  const pooled = families.filter((family) => context.ranges.some((range) => range.family === family));
+  if (pooled.length === 0) return fromNodes(service, families, requestedIn, nodes, context);
+  if (requested && !rangesContain(context.ranges, requested)) return `${requested} is not in --load-balancer-ip-range`;
+  return fromRanges(service, pooled, requestedIn, nodes, context);
 }
 
-/** Those that suit, or else all: what answers badly is better than what does not answer. */
-function prefer<T>(all: readonly T[], suits: (one: T) => boolean): readonly T[] {
-  const suitable = all.filter(suits);
-  return suitable.length > 0 ? suitable : all;
+type RequestedIP = (family: IPFamily) => string | undefined;
+
+/** The matching ones, or all if none matches: an unready node may still forward. */
+function prefer<T>(all: readonly T[], matches: (one: T) => boolean): readonly T[] {
+  const matching = all.filter(matches);
+  return matching.length > 0 ? matching : all;
 }
 
-function ofNodes(service: Service, nodes: readonly BalancerNode[], around: Surroundings): Assignment | string {
-  const wish = service.spec.loadBalancerIP;
-  const chosen = wish ? nodes.filter(({ address }) => address === wish) : nodes;
-  if (wish && chosen.length === 0) return `${wish} is not the address of a node`;
-  const taken = new Map(around.reserved);
-  for (const other of around.others) {
-    if (other.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== '') continue;
+function fromNodes(
+  service: Service,
+  families: readonly IPFamily[],
+  requestedIn: RequestedIP,
+  nodes: readonly LoadBalancerNode[],
+  context: AssignmentContext,
+): Assignment | string {
+  const requested = families.map(requestedIn).find(Boolean);
+  const chosen = requested ? nodes.filter(({ addresses }) => addresses.includes(requested)) : nodes;
+  if (chosen.length === 0) return `${requested} is not the address of a node`;
+  const ips = families.flatMap((family) =>
+    chosen.flatMap(({ addresses }) => addresses.filter((address) => familyOf(address) === family)).sort(),
+  );
+  if (ips.length === 0) return `no node has an ${families.join(' or ')} address`;
+  const taken = new Map(context.reserved);
+  for (const other of context.others) {
+    const sharesFamily = families.some((family) => other.spec.ipFamilies?.includes(family));
+    if (other.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== '' || !sharesFamily) continue;
     for (const port of other.spec.ports ?? []) taken.set(`${port.protocol} ${port.port}`, nameOf(other));
   }
   for (const { protocol, port } of service.spec.ports ?? []) {
     const by = taken.get(`${protocol} ${port}`);
     if (by) return `port ${port}/${protocol} of the nodes is taken by ${by}`;
   }
-  const addresses = chosen.map(({ address }) => address).sort();
-  return { ingress: addresses.map((ip) => ({ ip, ipMode: 'VIP' })), holder: '' };
+  return { ingress: ips.map((ip) => ({ ip, ipMode: 'VIP' })), holder: '' };
 }
 
-function ofRange(service: Service, nodes: readonly BalancerNode[], around: Surroundings): Assignment | string {
-  const { ranges, others } = around;
+function fromRanges(
+  service: Service,
+  families: readonly IPFamily[],
+  requestedIn: RequestedIP,
+  nodes: readonly LoadBalancerNode[],
+  context: AssignmentContext,
+): Assignment | string {
+  const { others } = context;
   const taken = new Map(others.flatMap((other) => addressesOf(other).map((ip) => [ip, nameOf(other)])));
-  for (const { name, address } of around.nodes) taken.set(address, `node ${name}`);
-  const wish = service.spec.loadBalancerIP;
-  if (wish && !rangesContain(ranges, wish)) return `${wish} is no address for load balancers`;
-  if (wish && taken.has(wish)) return `${wish} is taken by ${taken.get(wish)}`;
-  // Two can have the same address when one controller takes over from another; one of them gets a new one.
-  const ip =
-    wish ||
-    addressesOf(service).find((known) => rangesContain(ranges, known) && !taken.has(known)) ||
-    firstFree(ranges, (address) => taken.has(address));
-  if (!ip) return 'all addresses for load balancers are taken';
+  for (const { name, addresses } of context.nodes) for (const address of addresses) taken.set(address, `node ${name}`);
+  const ingress: LoadBalancerIngress[] = [];
+  for (const family of families) {
+    const ranges = context.ranges.filter((range) => range.family === family);
+    const requested = requestedIn(family);
+    if (requested && taken.has(requested)) return `${requested} is taken by ${taken.get(requested)}`;
+    // After a change of leader two Services can have the same address; one of them gets a new one.
+    const ip =
+      requested ??
+      addressesOf(service).find((known) => rangesContain(ranges, known) && !taken.has(known)) ??
+      firstFree(ranges, (address) => taken.has(address));
+    if (!ip) return `all ${family} addresses of --load-balancer-ip-range are taken`;
+    ingress.push({ ip, ipMode: 'VIP' });
+  }
 
   const before = service.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION];
   const held = (name: string) =>
@@ -109,7 +144,7 @@ function ofRange(service: Service, nodes: readonly BalancerNode[], around: Surro
   const holder =
     nodes.find(({ name }) => name === before) ??
     nodes.toSorted((a, b) => held(a.name) - held(b.name) || (a.name < b.name ? -1 : 1))[0];
-  return { ingress: [{ ip, ipMode: 'VIP' }], holder: holder?.name ?? '' };
+  return { ingress, holder: holder?.name ?? '' };
 }
 
 const addressesOf = ({ status }: Service): string[] =>

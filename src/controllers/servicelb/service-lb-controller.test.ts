@@ -109,7 +109,9 @@ test('each Service has an address of the range, and a node holds it until it goe
   await fail('a');
   expect([await addresses('one'), await holder('one')]).toEqual([['192.0.2.254'], 'b']);
   expect(await balancerEvents()).toContain('UpdatedLoadBalancer: Updated load balancer with new hosts');
-  expect(await cluster.events()).toContainEqual(expect.stringContaining('all addresses for load balancers are taken'));
+  expect(await cluster.events()).toContainEqual(
+    expect.stringContaining('all IPv4 addresses of --load-balancer-ip-range are taken'),
+  );
   await cluster.client.resource(services).delete(NAMESPACE, 'one');
   await cluster.quiet();
   expect(await addresses('three')).toEqual(['192.0.2.254']);
@@ -130,7 +132,7 @@ test('spec.loadBalancerIP is heeded where it is free and of the range', async ()
   ]);
   const events = await cluster.events();
   expect(events).toContainEqual(expect.stringContaining('192.0.2.20 is taken by test/one'));
-  expect(events).toContainEqual(expect.stringContaining('198.51.100.1 is no address for load balancers'));
+  expect(events).toContainEqual(expect.stringContaining('198.51.100.1 is not in --load-balancer-ip-range'));
   await cluster.update(services, 'one', (was) => ({ ...was, spec: { ...was.spec, loadBalancerIP: '192.0.2.21' } }));
   expect([await addresses('one'), await addresses('two')]).toEqual([['192.0.2.21'], ['192.0.2.20']]);
 });

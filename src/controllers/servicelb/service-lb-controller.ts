@@ -11,10 +11,10 @@ import { deepEqual } from '../../schema/equal.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import type { LoadBalancerAddresses } from '../shared/load-balancer-addresses.ts';
 import { startReconciler } from '../shared/start.ts';
-import { type Assignment, assign, balancerNode, reservedPorts, type Surroundings } from './assignment.ts';
+import { type Assignment, type AssignmentContext, assign, loadBalancerNode, reservedPorts } from './assignment.ts';
 
 const FINALIZER = 'service.kubernetes.io/load-balancer-cleanup';
-/** For Services that ask for Skiff's by name, besides those that name nobody's. */
+/** The loadBalancerClass that selects this controller. It also serves Services without a class. */
 const CLASS = 'skiff.dev/load-balancer';
 const SERVICE_NAME = 'kubernetes.io/service-name';
 const BALANCED = 'service-lb.balanced';
@@ -45,7 +45,7 @@ class ServiceLbController {
   readonly #addresses: LoadBalancerAddresses;
   /** As this controller wrote them, until the informer shows them so. */
   readonly #written = new Map<string, Service>();
-  /** Services that can have no address now, for want of a free one or of a node. */
+  /** Services that wait for a free address or a node. */
   readonly #waiting = new Set<string>();
 
   constructor(context: ControllerContext) {
@@ -54,43 +54,43 @@ class ServiceLbController {
     this.#addresses = context.loadBalancerAddresses ?? [];
     this.services = context.informers
       .informer(services)
-      .addIndex(BALANCED, (service) => (isMarked(service) || isBalancer(service) ? [''] : []));
+      .addIndex(BALANCED, (service) => (isAssigned(service) || wantsLoadBalancer(service) ? [''] : []));
     this.nodes = context.informers.informer(nodes);
     this.slices = context.informers.informer(endpointslices);
   }
 
   observe(queue: WorkQueue): (() => void)[] {
-    const look = (service: Service) => {
-      if (isMarked(service) || isBalancer(service)) queue.add(keyOf(service));
+    const enqueue = (service: Service) => {
+      if (isAssigned(service) || wantsLoadBalancer(service)) queue.add(keyOf(service));
     };
-    const waitingMayGoOn = (service: Service) => {
-      if (isMarked(service)) for (const key of this.#waiting) queue.add(key);
+    const enqueueWaiting = (service: Service) => {
+      if (isAssigned(service)) for (const key of this.#waiting) queue.add(key);
     };
-    const all = () => this.services.store.byIndex(BALANCED, '').forEach(look);
+    const all = () => this.services.store.byIndex(BALANCED, '').forEach(enqueue);
     const endpointsChanged = ({ metadata }: EndpointSlice) => {
       const name = metadata.labels?.[SERVICE_NAME] ?? '';
       const service = this.services.store.get(metadata.namespace ?? '', name);
-      if (service?.spec.externalTrafficPolicy === 'Local') look(service);
+      if (service?.spec.externalTrafficPolicy === 'Local') enqueue(service);
     };
     return [
       this.services.addHandler({
-        onAdd: look,
+        onAdd: enqueue,
         onUpdate: (before, service) => {
-          look(service);
+          enqueue(service);
           if (!deepEqual(before.spec.ports, service.spec.ports) || !deepEqual(before.status, service.status)) {
-            waitingMayGoOn(before);
+            enqueueWaiting(before);
           }
         },
         onDelete: (service) => {
           this.#written.delete(keyOf(service));
           this.#waiting.delete(keyOf(service));
-          waitingMayGoOn(service);
+          enqueueWaiting(service);
         },
       }),
       this.nodes.addHandler({
         onAdd: all,
         onUpdate: (before, node) => {
-          if (!deepEqual(balancerNode(before), balancerNode(node))) all();
+          if (!deepEqual(loadBalancerNode(before), loadBalancerNode(node))) all();
         },
         onDelete: all,
       }),
@@ -108,26 +108,26 @@ class ServiceLbController {
     if (!seen) return;
     const service = this.#newest(seen);
     this.#waiting.delete(key);
-    const ours = this.#addresses !== 'none' && isBalancer(service);
+    const ours = this.#addresses !== 'none' && wantsLoadBalancer(service);
     if (!ours || service.metadata.deletionTimestamp !== undefined) {
-      if (isMarked(service) || (ours && hasFinalizer(service))) await this.#release(service);
+      if (isAssigned(service) || (ours && hasFinalizer(service))) await this.#release(service);
       return;
     }
-    const around = this.#surroundings(service);
-    if (around.nodes.length === 0) {
-      // A cluster that is only starting has nobody to tell of it.
+    const context = this.#assignmentContext(service);
+    if (context.nodes.length === 0) {
+      // No event while a new cluster waits for its first node.
       const message = 'There are no available nodes for LoadBalancer';
-      if (isMarked(service)) this.#recorder.event(service, 'Warning', 'UnAvailableLoadBalancer', message);
+      if (isAssigned(service)) this.#recorder.event(service, 'Warning', 'UnAvailableLoadBalancer', message);
       this.#waiting.add(key);
       return;
     }
-    const assignment = assign(service, around);
+    const assignment = assign(service, context);
     if (typeof assignment === 'string') {
       const message = `Error syncing load balancer: failed to ensure load balancer: ${assignment}`;
       this.#recorder.event(service, 'Warning', 'SyncLoadBalancerFailed', message);
       this.#waiting.add(key);
       // What it had may be another Service's by now.
-      if (isMarked(service)) await this.#release(service);
+      if (isAssigned(service)) await this.#release(service);
       return;
     }
     await this.#ensure(service, assignment);
@@ -138,28 +138,28 @@ class ServiceLbController {
     const before = service.status.loadBalancer.ingress;
     if (annotations[LOAD_BALANCER_NODE_ANNOTATION] === holder && hasFinalizer(service) && deepEqual(before, ingress))
       return;
-    const tell = (reason: string, message: string) => this.#recorder.event(service, 'Normal', reason, message);
-    // Only who answers has changed: nodes came or went.
-    const moved = isMarked(service) && before !== undefined && (holder === '' || deepEqual(before, ingress));
-    if (!moved) tell('EnsuringLoadBalancer', 'Ensuring load balancer');
+    const record = (reason: string, message: string) => this.#recorder.event(service, 'Normal', reason, message);
+    // Only the set of nodes has changed.
+    const moved = isAssigned(service) && before !== undefined && (holder === '' || deepEqual(before, ingress));
+    if (!moved) record('EnsuringLoadBalancer', 'Ensuring load balancer');
     await this.#write(service, {
       finalizers: hasFinalizer(service) ? finalizers : [...finalizers, FINALIZER],
       holder,
       ingress,
     });
-    if (moved) tell('UpdatedLoadBalancer', 'Updated load balancer with new hosts');
-    else tell('EnsuredLoadBalancer', 'Ensured load balancer');
+    if (moved) record('UpdatedLoadBalancer', 'Updated load balancer with new hosts');
+    else record('EnsuredLoadBalancer', 'Ensured load balancer');
   }
 
   async #release(service: Service): Promise<void> {
-    const tell = (reason: string, message: string) => this.#recorder.event(service, 'Normal', reason, message);
-    tell('DeletingLoadBalancer', 'Deleting load balancer');
+    const record = (reason: string, message: string) => this.#recorder.event(service, 'Normal', reason, message);
+    record('DeletingLoadBalancer', 'Deleting load balancer');
     const finalizers = (service.metadata.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
     await this.#write(service, { finalizers, holder: null, ingress: null });
-    tell('DeletedLoadBalancer', 'Deleted load balancer');
+    record('DeletedLoadBalancer', 'Deleted load balancer');
   }
 
-  /** One write for all, so that no address is given without the finalizer that has it taken back. */
+  /** A single write, so that no address is assigned without the finalizer that releases it. */
   async #write(
     service: Service,
     to: {
@@ -186,17 +186,17 @@ class ServiceLbController {
     }
   }
 
-  #surroundings(service: Service): Surroundings {
+  #assignmentContext(service: Service): AssignmentContext {
     const all = this.nodes.store.list();
     const apiServers = this.slices.store.get('default', 'kubernetes');
     return {
       ranges: this.#addresses === 'none' ? [] : this.#addresses,
-      nodes: all.flatMap((node) => balancerNode(node) ?? []),
+      nodes: all.flatMap((node) => loadBalancerNode(node) ?? []),
       endpointNodes: new Set(service.spec.externalTrafficPolicy === 'Local' ? this.#endpointNodes(service) : []),
       others: this.services.store
         .byIndex(BALANCED, '')
         .map((other) => this.#newest(other))
-        .filter((other) => isMarked(other) && keyOf(other) !== keyOf(service)),
+        .filter((other) => isAssigned(other) && keyOf(other) !== keyOf(service)),
       reserved: reservedPorts(all, apiServers?.ports ?? []),
     };
   }
@@ -219,12 +219,12 @@ class ServiceLbController {
   }
 }
 
-/** Asks for a load balancer, and for nobody else's. */
-const isBalancer = ({ spec }: Service): boolean =>
+/** Of type LoadBalancer, without another controller's class. */
+const wantsLoadBalancer = ({ spec }: Service): boolean =>
   spec.type === 'LoadBalancer' && (spec.loadBalancerClass ?? CLASS) === CLASS;
 
-/** Has addresses of this controller's. */
-const isMarked = ({ metadata }: Service): boolean =>
+/** Has addresses from this controller. */
+const isAssigned = ({ metadata }: Service): boolean =>
   metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== undefined;
 
 const hasFinalizer = ({ metadata }: Service): boolean => metadata.finalizers?.includes(FINALIZER) ?? false;

@@ -1,8 +1,11 @@
-/** IPv4 addresses from the first to the last, as numbers. */
+import type { IPFamily } from '../../utils/ip.ts';
+
+/** The addresses from `first` to `last`, as numbers. */
 export interface AddressRange {
+  readonly family: IPFamily;
   readonly first: bigint;
   readonly last: bigint;
 }
 
-/** "none": load balancers are somebody else's. */
+/** "none": another controller provides load balancers. */
 export type LoadBalancerAddresses = readonly AddressRange[] | 'none';

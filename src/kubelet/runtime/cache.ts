@@ -1,5 +1,6 @@
 import { open } from 'node:fs/promises';
 import type { Clock, Timer } from '../../utils/clock.ts';
+import { familyOf, type IPFamily } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
 import { milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
 import { annotations, labels } from '../container/labels.ts';
@@ -23,6 +24,8 @@ export interface RuntimeCacheOptions {
     CriClient,
     'listPodSandbox' | 'listContainers' | 'podSandboxStatus' | 'containerStatus' | 'subscribeEvents'
   >;
+  /** The family of `status.podIP`. Default IPv4. */
+  readonly primaryFamily?: IPFamily;
   readonly clock: Clock;
   readonly log: Logger;
   /** Something about a pod has changed; `uid` may be of a pod that is nobody's any more. */
@@ -204,7 +207,10 @@ export class RuntimeCache {
     if (!ready) return { ...base, ips: known?.ips ?? [] };
     try {
       const { network } = await this.#options.cri.podSandboxStatus(sandbox.id);
-      return { ...base, ips: network?.ip ? [network.ip, ...network.additionalIps.map((a) => a.ip)] : [] };
+      const ips = network?.ip ? [network.ip, ...network.additionalIps.map((a) => a.ip)] : [];
+      // The runtime may put IPv4 first whatever the cluster's primary family is.
+      const rank = (ip: string) => Number(familyOf(ip) !== (this.#options.primaryFamily ?? 'IPv4'));
+      return { ...base, ips: ips.sort((a, b) => rank(a) - rank(b)) };
     } catch (error) {
       if (isCriNotFound(error)) return undefined;
       throw error;

@@ -97,7 +97,7 @@ export function defaultDenial(chain: FirewallChain, table: readonly FirewallChai
   if (catchAll < 0 && chain.policy !== 'drop') return undefined;
   const end = catchAll < 0 ? chain.rules.length : catchAll;
   // ufw applies its default to some ports, and logs packets as blocked, from its "after" chains on.
-  const ufw = chain.rules.findIndex(({ target }) => target?.startsWith('ufw-after-'));
+  const ufw = chain.rules.findIndex(({ target }) => /^ufw6?-after-/.test(target ?? ''));
   return ufw < 0 ? end : Math.min(ufw, end);
 }
 

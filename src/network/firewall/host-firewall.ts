@@ -1,5 +1,6 @@
 import { CLUSTER_TRAFFIC_MARK } from '../../dataplane/names.ts';
 import type { Run } from '../../dataplane/run.ts';
+import type { IPFamily } from '../../utils/ip.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import {
   type ChainChange,
@@ -12,7 +13,7 @@ import {
 } from './chains.ts';
 import { applyIptables, deletion, type IptablesProgram, listIptables } from './iptables.ts';
 
-/** A table of the host's firewall that can drop IPv4 packets. */
+/** A table of the host's firewall that can drop the cluster's packets. */
 export interface FirewallTable {
   /** "iptables-legacy", "nftables table inet filter" */
   readonly name: string;
@@ -21,23 +22,28 @@ export interface FirewallTable {
 }
 
 /** Skiff's tables, and those of iptables that hold no default denial and that a native rule could make unreadable. */
-const SKIPPED_TABLES = /^ip (skiff(-[a-z0-9]+)?|mangle|raw|security)$/;
+const SKIPPED_TABLES = /^(\w+ skiff(-[a-z0-9-]+)?|ip6? (mangle|raw|security))$/;
+const IPTABLES = { IPv4: 'iptables', IPv6: 'ip6tables' } as const;
 
-export async function readFirewall(run: Run): Promise<FirewallTable[]> {
-  const tables = await readLegacyFirewall(run);
+/** The tables that filter packets of `families`. */
+export async function readFirewall(run: Run, families: readonly IPFamily[]): Promise<FirewallTable[]> {
+  const tables = await readLegacyFirewall(run, families);
   for (const block of (await run('nft', ['list', 'chains'])).split(/^table /m)) {
-    const name = /^((?:ip|inet) [\w./-]+) \{/.exec(block)?.[1];
+    const [, name, kind] = /^((ip6?|inet) [\w./-]+) \{/.exec(block) ?? [];
     if (!name || SKIPPED_TABLES.test(name) || !FILTER_HOOK.test(block)) continue;
+    const family = kind === 'ip6' ? 'IPv6' : 'IPv4';
+    if (kind !== 'inet' && !families.includes(family)) continue;
     // iptables refuses to read a table with native rules, so its own table is changed through it.
-    const isIptables = name === 'ip filter' && /^\tchain (INPUT|FORWARD|OUTPUT) /m.test(block);
-    tables.push((isIptables && (await readIptables(run, 'iptables-nft'))) || (await readNftables(run, name)));
+    const isIptables = /^ip6? filter$/.test(name) && /^\tchain (INPUT|FORWARD|OUTPUT) /m.test(block);
+    const table = isIptables && (await readIptables(run, `${IPTABLES[family]}-nft`));
+    tables.push(table || (await readNftables(run, name)));
   }
   return tables;
 }
 
-export async function readLegacyFirewall(run: Run): Promise<FirewallTable[]> {
-  const table = await readIptables(run, 'iptables-legacy');
-  return table ? [table] : [];
+export async function readLegacyFirewall(run: Run, families: readonly IPFamily[]): Promise<FirewallTable[]> {
+  const tables = await Promise.all(families.map((family) => readIptables(run, `${IPTABLES[family]}-legacy`)));
+  return tables.filter((table) => table !== undefined);
 }
 
 /**

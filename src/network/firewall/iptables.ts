@@ -1,12 +1,13 @@
 import { CommandError, type Run } from '../../dataplane/run.ts';
 
-export type IptablesProgram = 'iptables-nft' | 'iptables-legacy';
+export type IptablesProgram = `${'iptables' | 'ip6tables'}-${'nft' | 'legacy'}`;
 
 /** The lines of `iptables -S`. Undefined if the backend is not installed, lacks the table or cannot parse it. */
 export async function listIptables(run: Run, program: IptablesProgram, table: string): Promise<string[] | undefined> {
   try {
     // Listing a legacy table creates it, and iptables-nft then warns about that on every call.
-    if (program === 'iptables-legacy' && !(await run('cat', [LEGACY_TABLES])).split('\n').includes(table)) return;
+    const loaded = LEGACY_TABLES[program.startsWith('ip6') ? 'IPv6' : 'IPv4'];
+    if (program.endsWith('-legacy') && !(await run('cat', [loaded])).split('\n').includes(table)) return;
     return (await run(program, ['-w', '5', '-t', table, '-S'])).split('\n').filter((line) => line.startsWith('-'));
   } catch (error) {
     if (error instanceof CommandError && (error.missing || error.code === 1)) return undefined;
@@ -15,7 +16,7 @@ export async function listIptables(run: Run, program: IptablesProgram, table: st
 }
 
 /** Lists the tables that iptables-legacy has loaded in the reader's network namespace. */
-export const LEGACY_TABLES = '/proc/net/ip_tables_names';
+export const LEGACY_TABLES = { IPv4: '/proc/net/ip_tables_names', IPv6: '/proc/net/ip6_tables_names' } as const;
 
 /** Applies commands ("-D INPUT ...") to one table in one transaction. */
 export async function applyIptables(

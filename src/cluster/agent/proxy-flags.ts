@@ -1,0 +1,15 @@
+import type { ListenAddress } from '../../proxy/http-listener.ts';
+import { parseBindAddress } from '../addressing/bind-address.ts';
+import type { AgentOptions } from './options.ts';
+
+export type ProxyFlags = Pick<AgentOptions, 'clusterCidr' | 'proxyHealthzBindAddress' | 'proxyMetricsBindAddress'>;
+
+/** Where the proxy serves health and metrics: by default on kube-proxy's addresses. Throws a ConfigurationError. */
+export function readProxyFlags(flags: ProxyFlags): { healthz?: ListenAddress; metrics?: ListenAddress } {
+  const everywhere = flags.clusterCidr.includes(':') ? '::' : '0.0.0.0';
+  const { proxyHealthzBindAddress = everywhere, proxyMetricsBindAddress = '127.0.0.1' } = flags;
+  return {
+    healthz: parseBindAddress(proxyHealthzBindAddress, 'proxy-healthz-bind-address', 10256),
+    metrics: parseBindAddress(proxyMetricsBindAddress, 'proxy-metrics-bind-address', 10249),
+  };
+}

@@ -1,0 +1,39 @@
+import type { Fragment } from '../dataplane/fragment.ts';
+import { checkScript } from '../dataplane/nft.ts';
+import type { Run } from '../dataplane/run.ts';
+import { TableModel } from '../dataplane/table.ts';
+import type { IPFamily } from '../utils/ip.ts';
+import { syntaxOf } from './syntax.ts';
+
+type Entry = readonly [owner: string, fragment: Fragment | undefined];
+
+/**
+ * Finds the `suspects` whose rules nft or the kernel refuses, by bisecting dry runs in a scratch table. `common` are the
+ * fragments that they refer to. Returns each owner's error; none if the failure is not any owner's.
+ */
+export async function findRejected(
+  run: Run,
+  family: IPFamily,
+  common: readonly Entry[],
+  suspects: readonly Entry[],
+): Promise<Map<string, string>> {
+  const check = (entries: readonly Entry[]) => {
+    const model = new TableModel(`${syntaxOf[family].ip} skiff-dry-run`);
+    return checkScript(run, model.replace(new Map([...common, ...entries]), undefined).text);
+  };
+  const rejected = new Map<string, string>();
+  const bisect = async (entries: readonly Entry[]): Promise<void> => {
+    const [first] = entries;
+    const error = first && (await check(entries));
+    if (!first || error === undefined) return;
+    if (entries.length === 1) {
+      rejected.set(first[0], error);
+      return;
+    }
+    const middle = entries.length >> 1;
+    await bisect(entries.slice(0, middle));
+    await bisect(entries.slice(middle));
+  };
+  if (suspects.length > 0 && (await check([])) === undefined) await bisect(suspects);
+  return rejected;
+}

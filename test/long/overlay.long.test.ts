@@ -1,0 +1,190 @@
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { NetworkNamespace } from '../e2e/network-namespace.ts';
+import {
+  askFrom,
+  askFromPod,
+  echoAddresses,
+  echoPod,
+  echoService,
+  list,
+  podsOf,
+  shell,
+  urlOf,
+} from '../e2e/network-pods.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { SkiffCluster } from '../e2e/skiff-cluster.ts';
+
+const patiently = { timeout: 60_000, interval: 200 };
+
+const FIREWALL = `table inet firewall {
+  chain input {
+    type filter hook input priority 0; policy drop;
+    iifname lo accept
+    ct state established,related accept
+    meta l4proto icmpv6 accept
+    tcp dport { 6443, 10250 } accept
+  }
+  chain forward { type filter hook forward priority 0; policy drop; }
+}`;
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each([
+  {
+    name: 'dual stack over IPv4',
+    ranges: '10.244.0.0/16,fd00:10:244::/56',
+    address: (link: number, host: number) => `192.0.${link}.${host}`,
+    options: '/24',
+    mtu: 1350,
+  },
+  {
+    name: 'IPv6 only',
+    ranges: 'fd00:10:244::/56',
+    address: (link: number, host: number) => `fd00:${link}::${host}`,
+    options: '/64 nodad',
+    mtu: 1330,
+  },
+])('two firewalled machines with a router between them, $name', ({ ranges, address, options, mtu }) => {
+  let server: SkiffCluster;
+  let worker: SkiffCluster;
+  let router: NetworkNamespace;
+  let agent: ChildProcess;
+  let pods: Record<string, string[]>;
+  let join: string[];
+
+  const startAgent = () => {
+    agent = worker.namespace.spawn(
+      worker.command,
+      ['agent', ...join, '--node-name=node-b', `--data-dir=${worker.dataDir}`],
+      worker.env,
+    );
+    agent.stdout?.resume();
+    agent.stderr?.resume();
+  };
+  const killAgent = async (signal: NodeJS.Signals) => {
+    const exited = once(agent, 'exit');
+    if (agent.kill(signal)) await exited;
+  };
+  /** By every address of the other pod, and through the Service by name. */
+  const expectTraffic = async () => {
+    const urls = [
+      ...(pods.a ?? []).map((ip) => urlOf(ip, 8080)),
+      ...Array(8).fill(urlOf('echo.default.svc.cluster.local', 80)),
+    ];
+    await expect
+      .poll(async () => {
+        const answers = await askFromPod(server, 'b', ...urls).catch(() => []);
+        return [answers.slice(0, pods.b?.length), podsOf(answers)];
+      }, patiently)
+      .toEqual([pods.b?.map((ip) => `a ${ip}`), ['a', 'b']]);
+  };
+
+  beforeAll(async () => {
+    server = await SkiffCluster.create('overlay-a');
+    worker = await SkiffCluster.create('overlay-b');
+    router = await NetworkNamespace.create(`skiff-overlay-router-${process.pid}`);
+    await shell(router, 'ip link del uplink; sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1');
+    for (const [n, { namespace }] of [[1, server] as const, [2, worker] as const]) {
+      await shell(
+        namespace,
+        `ip link del uplink
+        ip link add eth0 mtu 1400 up type veth peer name to${n} mtu 1400 netns ${router.name}
+        ip address add ${address(n, 10)}${options} dev eth0
+        ip route add default via ${address(n, 1)}
+        sysctl -qw net.ipv4.conf.all.rp_filter=1
+        echo '${FIREWALL}' | nft -f -`,
+      );
+      await shell(router, `ip link set to${n} up; ip address add ${address(n, 1)}${options} dev to${n}`);
+    }
+    await server.up(`--cluster-cidr=${ranges}`);
+    const { stdout } = await server.skiff('token', 'create');
+    join = [...stdout.matchAll(/(--[\w-]+) '?([^\s']+)/g)].map(([, flag, value]) => `${flag}=${value}`);
+    startAgent();
+    await server.kubectl(['wait', '--for=create', '--for=condition=Ready', 'node/node-b', '--timeout=90s']);
+    const image = await busyboxImage();
+    expect(await worker.skiff('image', 'load', image)).toMatchObject({ code: 0 });
+    rmSync(dirname(image), { recursive: true });
+    const service = echoService('echo', { ipFamilyPolicy: 'PreferDualStack', type: 'NodePort' });
+    await server.apply(list(echoPod('a', 'node-a'), echoPod('b', 'node-b'), service));
+    pods = await echoAddresses(server);
+  }, 300_000);
+
+  afterAll(async () => {
+    if (agent) await killAgent('SIGTERM');
+    await worker?.remove();
+    await server?.remove();
+    await router?.remove();
+  });
+
+  test('pods see each other by their own addresses, and reach Services and DNS', async () => {
+    expect(pods.b).toHaveLength(ranges.split(',').length);
+    await expectTraffic();
+  });
+
+  test('pods have the MTU of the tunnel, and full packets pass', async () => {
+    const script = `cat /sys/class/net/eth0/mtu; wget -qO- ${urlOf(pods.a?.at(-1), 8080, 'megabyte')} | wc -c`;
+    expect(await server.kubectl(['exec', 'b', '--', 'sh', '-c', script])).toBe(`${mtu}\n1000000\n`);
+  });
+
+  test('a node port leads through the tunnel', async () => {
+    const port = Number(await server.kubectl(['get', 'service', 'echo', '-o', 'jsonpath={.spec.ports[0].nodePort}']));
+    expect(podsOf(await askFrom(router, ...Array(24).fill(urlOf(address(2, 10), port))))).toEqual(['a', 'b']);
+  });
+
+  test.each([
+    ['a flushed ruleset', () => `nft flush ruleset; echo '${FIREWALL}' | nft -f -`],
+    ['a deleted tunnel', () => 'ip link del $(ip -o link | grep -o "skiffvx[^:]*")'],
+    [
+      'a flapped uplink',
+      () => `ip link set eth0 down; sleep 1; ip link set eth0 up
+        ip address replace ${address(2, 10)}${options} dev eth0; ip route replace default via ${address(2, 1)}`,
+    ],
+  ])('the agent repairs %s within 10 s', async (_, fault) => {
+    const clusterIP = await server.kubectl(['get', 'service', 'echo', '-o', 'jsonpath={.spec.clusterIP}']);
+    await shell(worker.namespace, fault());
+    const ask = () => askFrom(worker.namespace, urlOf(pods.a?.at(-1), 8080), urlOf(clusterIP, 80));
+    await expect.poll(ask, { timeout: 10_000, interval: 100 }).not.toContain('failed');
+    await expectTraffic();
+  });
+
+  test('a connection through a Service survives a killed agent', async () => {
+    await server.apply({
+      ...echoService('slow'),
+      spec: { ports: [{ port: 90, targetPort: 9090 }], selector: { slow: 'yes' } },
+    });
+    await server.kubectl(['label', 'pod', 'a', 'slow=yes']);
+    await server.kubectl(['exec', 'a', '--', 'sh', '-c', 'nc -ll -p 9090 -e cat >/dev/null 2>&1 &']);
+    const clusterIP = await server.kubectl(['get', 'service', 'slow', '-o', 'jsonpath={.spec.clusterIP}']);
+    await expect.poll(() => shell(worker.namespace, 'nft list ruleset'), patiently).toContain('. 9090');
+    const client = worker.namespace.spawn('busybox', ['nc', clusterIP, '90']);
+    let echoed = '';
+    client.stdout?.on('data', (chunk) => {
+      echoed += chunk;
+    });
+    const echo = async (text: string) => {
+      client.stdin?.write(text);
+      await expect.poll(() => echoed, patiently).toContain(text);
+    };
+    try {
+      await echo('before');
+      await killAgent('SIGKILL');
+      await echo('without an agent');
+      startAgent();
+      await expect.poll(() => worker.fetch('http://127.0.0.1:10249/metrics'), patiently).toContain('sync_full');
+      await echo('after');
+    } finally {
+      client.kill();
+    }
+    await expectTraffic();
+  });
+
+  test('down leaves nothing', async () => {
+    await killAgent('SIGTERM');
+    expect(await worker.skiff('down')).toMatchObject({ code: 0 });
+    expect((await worker.leftovers()).filter((line) => !line.startsWith('eth0'))).toEqual([]);
+    expect(await shell(worker.namespace, 'ip -6 route; nft list ruleset')).not.toMatch(/fd00:10:|skiff/);
+  });
+});
