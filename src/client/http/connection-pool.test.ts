@@ -15,6 +15,7 @@ async function apiServer(name: string) {
     if (request.url.includes('watch')) response.write('\n');
     else response.end(name);
   });
+  server.on('session', (session) => session.on('ping', () => state.probes++));
   const relay = await TestRelay.to(await listenOnLoopback(server));
   onTestFinished(() => {
     relay.close();

@@ -45,7 +45,7 @@ describe('parseApiServerFlags', () => {
       securePort: 7000,
       authorization: { authorizationMode: 'Node,RBAC' },
       authentication: { anonymousAuth: false },
-      features: { unheeded: ['StorageVersionAPI=true'] },
+      features: { unsupported: ['StorageVersionAPI=true'] },
       ignored: [],
     });
   });

@@ -67,7 +67,7 @@ test('leaves are renewed three months before their end, the authorities stay', (
   expect(renewed.ca).toEqual(first.ca);
   expect(renewed.serviceAccountKey).toBe(first.serviceAccountKey);
   expect(renewed.admin).not.toEqual(first.admin);
-  expect(() => at(4000)).toThrow('ended at');
+  expect(() => at(4000)).toThrow('expired at');
 });
 
 test('a damaged leaf is made anew, a damaged authority is an error', () => {

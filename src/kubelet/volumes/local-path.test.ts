@@ -39,7 +39,7 @@ it('touches nothing outside, by name, link or mount', async () => {
   await mkdir(join(dir, 'precious'));
   await writeFile(join(dir, 'precious', 'file'), 'x');
   for (const name of ['..', '../precious', `${volume}/../../precious`, '', 'precious', `${volume}\n`])
-    await expect(storage().remove(name)).rejects.toThrow('no name of a volume');
+    await expect(storage().remove(name)).rejects.toThrow('is not a valid local-path volume name');
   const path = await storage().create(volume);
   await symlink(join(dir, 'precious'), join(path, 'link'));
   mounts = [join(path, 'mounted')];

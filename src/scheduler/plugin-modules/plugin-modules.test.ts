@@ -27,7 +27,7 @@ test.each([
   ],
   ['it returned a promise', 'export default async () => ({})', {}],
   ['it has no method of an extension point', 'export default () => ({ Filter() {} })', {}],
-  ["there is no event 'Node/Added'", 'export default () => ({ filter() {}, events: ["Node/Added"] })', {}],
+  ["unknown event 'Node/Added'", 'export default () => ({ filter() {}, events: ["Node/Added"] })', {}],
   ['plugin "Mine" does not exist', '', { module: undefined }],
 ])('a scheduler does not start: %s', async (message, source, entry) => {
   await expect(start(source, entry)).rejects.toThrow(message);
