@@ -102,6 +102,8 @@ export async function run(argv: readonly string[]): Promise<void> {
     console.error(`skiff: cannot write to standard output: ${error.message}`);
     process.exit(1);
   });
+  // The clock's timers do not keep a process alive, and a command that ended in one of them would exit with 0.
+  const keepAlive = setInterval(() => {}, 2 ** 30);
   try {
     await createProgram().parseAsync([...argv]);
   } catch (error) {
@@ -113,5 +115,7 @@ export async function run(argv: readonly string[]): Promise<void> {
     console.error(`skiff: ${message}`);
     if (process.env.SKIFF_DEBUG && error instanceof Error) console.error(error.stack);
     process.exitCode = error instanceof UsageError ? 2 : 1;
+  } finally {
+    clearInterval(keepAlive);
   }
 }

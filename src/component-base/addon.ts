@@ -61,6 +61,8 @@ export interface AddonContext {
 export interface ServerServices {
   /** The value of --service-cluster-ip-range. */
   readonly serviceClusterIpRange: string;
+  /** Default cluster.local. */
+  readonly clusterDomain?: string;
   /** Returns the text of a kubelet's metrics endpoint. Absent where all nodes are simulated. */
   readonly scrapeKubelet?: (node: string, endpoint: 'resource') => Promise<string>;
   /** Serves metrics.k8s.io from `source` until the returned function is called. */
@@ -76,6 +78,9 @@ export interface NodeServices {
   /** The values of --cluster-cidr and --service-cluster-ip-range. */
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
+  readonly clusterDomain: string;
+  /** Served with the kubelet's /metrics. */
+  readonly metrics: Registry;
   /** File with the upstream resolvers; default /etc/resolv.conf. */
   readonly resolvConf?: string;
   /** Routes the node's cluster DNS traffic to `server`, or stops doing so. */

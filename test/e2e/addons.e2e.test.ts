@@ -9,11 +9,12 @@ if (reason) console.log(`end-to-end tests of add-ons are skipped: ${reason}`);
 describe.skipIf(reason !== undefined)('skiff addon', () => {
   let cluster: SkiffCluster;
   const kubectl = (command: string) => cluster.tryKubectl(command.split(' '));
-  const resolve = () => kubectl('exec deploy/web -- timeout 2 nslookup -type=a web.default.svc.cluster.local');
+  const resolve = (name = 'web.default.svc.skiff.test') =>
+    kubectl(`exec deploy/web -- timeout 2 nslookup -type=a ${name}`);
 
   beforeAll(async () => {
     cluster = await SkiffCluster.create('addons');
-    await cluster.up('--disable', 'metrics-server');
+    await cluster.up('--disable', 'metrics-server', '--cluster-domain', 'Skiff.test.');
     await startWeb(cluster);
   });
   afterAll(() => cluster?.remove());
@@ -28,6 +29,33 @@ describe.skipIf(reason !== undefined)('skiff addon', () => {
       stderr: expect.stringContaining('--disable metrics-server'),
     });
     expect(await cluster.skiff('addon', 'enable', 'typo')).toMatchObject({ code: 2 });
+  });
+
+  it('uses the cluster domain for pods, the API server certificate and status', async () => {
+    expect((await kubectl('exec deploy/web -- cat /etc/resolv.conf')).stdout).toContain(
+      'search default.svc.skiff.test',
+    );
+    expect((await kubectl('get --raw /readyz --tls-server-name kubernetes.default.svc.skiff.test')).stdout).toBe('ok');
+    expect(await cluster.skiff('status')).toMatchObject({ code: 0 });
+  });
+
+  it('serves static hosts, reports an invalid key and exports metrics', async () => {
+    const data = { hosts: '192.0.2.7 nas.lan', stubDomains: '{corp: [nonsense]}' };
+    await cluster.apply({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'skiff-dns', namespace: 'kube-system' },
+      data,
+    });
+    await eventually(async () => expect((await resolve('nas.lan')).stdout).toContain('192.0.2.7'));
+    await eventually(async () =>
+      expect((await kubectl('events -n kube-system --for configmap/skiff-dns')).stdout).toContain(
+        'stubDomains: "nonsense" is not an IP',
+      ),
+    );
+    expect((await kubectl('get --raw /api/v1/nodes/node-a/proxy/metrics')).stdout).toMatch(
+      /^skiff_dns_responses_total{source="local",rcode="NOERROR"} [1-9]/m,
+    );
   });
 
   it('disables and enables DNS on a running cluster', async () => {

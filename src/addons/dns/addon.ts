@@ -1,5 +1,12 @@
 import type { Addon } from '../../component-base/addon.ts';
+import { DNS_CONFIG_MAP } from './config-map.ts';
 
+const watchConfig = {
+  apiGroups: [''],
+  resources: ['configmaps'],
+  resourceNames: [DNS_CONFIG_MAP],
+  verbs: ['list', 'watch'],
+};
 const watchServices = [
   { apiGroups: [''], resources: ['services'], verbs: ['list', 'watch'] },
   { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: ['list', 'watch'] },
@@ -13,16 +20,18 @@ export const dns: Addon = {
     permissions: {
       cluster: [...watchServices, { apiGroups: [''], resources: ['nodes'], verbs: ['list', 'watch'] }],
       kubeSystem: [
+        watchConfig,
+        { apiGroups: [''], resources: ['events'], verbs: ['create', 'patch'] },
         { apiGroups: [''], resources: ['services'], verbs: ['create'] },
         { apiGroups: [''], resources: ['services'], resourceNames: ['kube-dns'], verbs: ['get', 'delete'] },
         { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs: ['create', 'patch', 'delete'] },
       ],
     },
-    startOnLeader: async (context) => (await import('./endpoints-controller.ts')).startDnsEndpointsController(context),
+    startOnLeader: async (context) => (await import('./leader.ts')).startDnsLeader(context),
     cleanUp: async ({ client }) => (await import('./dns-service.ts')).removeDnsService(client),
   },
   node: {
-    permissions: { cluster: watchServices },
+    permissions: { cluster: watchServices, kubeSystem: [watchConfig] },
     start: async (context) => (await import('./node-dns.ts')).startNodeDns(context),
   },
 };

@@ -57,6 +57,11 @@ export class AnswerCache {
     }
   }
 
+  clear(): void {
+    this.#entries.clear();
+    this.#bytes = 0;
+  }
+
   #add(key: string, entry: Entry): void {
     this.#entries.set(key, entry);
     this.#bytes += entry.message.length;

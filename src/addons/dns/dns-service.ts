@@ -13,6 +13,8 @@ export interface DnsServiceOptions {
   /** Where this node's server listens: an address that other nodes reach, not of the node's loopback or link. */
   readonly address: string;
   readonly port: number;
+  /** Default true. While false, the node's pods use other nodes' servers. */
+  readonly ready?: boolean;
 }
 
 const NAMESPACE = 'kube-system';
@@ -44,6 +46,7 @@ export function nodeOfDnsSlice({ metadata: { namespace, name } }: EndpointSlice)
  * it is gone they use another node's. Idempotent; call it again when the address changed.
  */
 export async function ensureDnsService(client: Client, options: DnsServiceOptions): Promise<void> {
+  const { ready = true } = options;
   const family = familyOf(options.address);
   if (!family) throw new Error(`${JSON.stringify(options.address)} is not an IP address`);
   const service: Draft<Service> = {
@@ -79,7 +82,7 @@ export async function ensureDnsService(client: Client, options: DnsServiceOption
     endpoints: [
       {
         addresses: [options.address],
-        conditions: { ready: true, serving: true, terminating: false },
+        conditions: { ready, serving: ready, terminating: false },
         nodeName: options.nodeName,
         hints: { forNodes: [{ name: options.nodeName }] },
       },

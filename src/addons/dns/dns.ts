@@ -4,11 +4,15 @@ import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { Registry } from '../../utils/metrics.ts';
+import { type DnsConfig, emptyConfig } from './config.ts';
 import type { Exchange } from './exchange.ts';
-import { Forwarder } from './forwarder.ts';
+import { DnsMetrics } from './metrics.ts';
 import { followResolvConf, type Upstream } from './resolv-conf.ts';
-import { makeQuery, Resolver } from './resolver.ts';
+import { Resolver } from './resolver.ts';
 import { type Listener, listen } from './server.ts';
+import { StaticHosts } from './static-hosts.ts';
+import { Upstreams } from './upstreams.ts';
 import { ClusterZone } from './zone.ts';
 
 export interface DnsOptions {
@@ -27,6 +31,7 @@ export interface DnsOptions {
   readonly ranges?: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
+  readonly metrics?: Registry;
   readonly udp?: Exchange;
   readonly tcp?: Exchange;
   /** From 0 up to 1; absent: unpredictable. */
@@ -36,10 +41,11 @@ export interface DnsOptions {
 export interface DnsServer {
   /** Where it listens, in the order of `bind`. */
   readonly addresses: readonly { readonly address: string; readonly port: number }[];
+  configure(config: DnsConfig): void;
   stop(): Promise<void>;
 }
 
-/** Unpredictable, which identities of questions must be. */
+/** Query IDs must be unpredictable. */
 function unpredictable(): number {
   return randomBytes(4).readUInt32BE(0) / 2 ** 32;
 }
@@ -57,57 +63,40 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     clusterDomain: options.clusterDomain,
     ranges: options.ranges ?? [],
     serverIPs: options.serviceIPs ?? [],
-    random,
-  });
-  const forwarder = new Forwarder({
-    upstreams: [],
-    clock,
-    log,
-    random,
-    ...(options.udp && { udp: options.udp }),
-    ...(options.tcp && { tcp: options.tcp }),
-  });
-  const probes = new Map<string, Upstream>();
-  const resolver = new Resolver(zone, forwarder, log, (label) => {
-    const upstream = probes.get(label);
-    if (!upstream) return;
-    probes.delete(label);
-    forwarder.exclude(upstream);
-    log.error({ upstream }, 'this name server sends our questions back to us and is not used; see /etc/resolv.conf');
+    // Only shuffles records.
+    random: options.random ?? Math.random,
   });
   const listeners: Listener[] = [];
+  const isSelf = (upstream: Upstream) =>
+    options.serviceIPs?.includes(upstream.address) ||
+    listeners.some(({ address, port }) => address === upstream.address && port === upstream.port);
+  const upstreams = new Upstreams({ ...options, random, isSelf });
+  const resolver = new Resolver(zone, upstreams, log, upstreams.noteUnknownName);
+  const metrics = new DnsMetrics(options.metrics ?? new Registry());
+  const respond: Resolver['respond'] = (message, transport) => metrics.count(resolver.respond(message, transport));
   let following: Timer | undefined;
   const stop = async () => {
     following?.stop();
-    forwarder.stop();
+    upstreams.stop();
     zone.close();
     await Promise.all(listeners.map((listener) => listener.close()));
   };
   try {
     await Promise.all([informers.informer(services).hasSynced, informers.informer(endpointslices).hasSynced]);
-    for (const { address, port } of options.bind) listeners.push(await listen(resolver, address, port, log));
+    for (const { address, port } of options.bind) listeners.push(await listen({ respond }, address, port, log));
   } catch (error) {
     await stop();
     throw error;
   }
-  const isOurs = (upstream: Upstream) =>
-    options.serviceIPs?.includes(upstream.address) ||
-    listeners.some(({ address, port }) => address === upstream.address && port === upstream.port);
-  const use = (all: readonly Upstream[]) => {
-    const upstreams = all.filter((upstream) => !isOurs(upstream));
-    if (upstreams.length === 0) log.warn('no upstream resolvers: names outside the cluster will not resolve');
-    else log.info({ upstreams: upstreams.map(({ address }) => address) }, 'using upstream resolvers');
-    forwarder.setUpstreams(upstreams);
-    // An upstream that sends this unique query back to us forms a forwarding loop.
-    for (const upstream of upstreams) {
-      const label = `loop-${randomBytes(8).toString('hex')}`;
-      probes.set(label, upstream);
-      void forwarder
-        .probe(upstream, makeQuery([label, ...options.clusterDomain.split('.')]))
-        .finally(() => probes.delete(label));
-    }
+  const configure = ({ hosts, stubDomains, upstreamNameservers }: DnsConfig) => {
+    resolver.hosts = new StaticHosts(hosts);
+    upstreams.setStubDomains(stubDomains);
+    following?.stop();
+    const fixed = upstreamNameservers.length > 0 ? upstreamNameservers : options.upstreams;
+    if (fixed) upstreams.setDefault(fixed);
+    else
+      following = followResolvConf(options.resolvConf ?? '/etc/resolv.conf', clock, (all) => upstreams.setDefault(all));
   };
-  if (options.upstreams) use(options.upstreams);
-  else following = followResolvConf(options.resolvConf ?? '/etc/resolv.conf', clock, use);
-  return { addresses: listeners.map(({ address, port }) => ({ address, port })), stop };
+  configure(emptyConfig);
+  return { addresses: listeners.map(({ address, port }) => ({ address, port })), configure, stop };
 }

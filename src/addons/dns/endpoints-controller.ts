@@ -1,5 +1,6 @@
 import { type Node, nodes, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
+import { readyCondition } from '../../api/node-conditions.ts';
 import { isSimulated } from '../../api/simulated-usage.ts';
 import { runController } from '../../client/controller.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
@@ -16,6 +17,9 @@ function dnsAddress(podCIDR: string): string {
   return addressInRange(podCIDR, 1);
 }
 
+/** The DNS server runs in the agent, so it is up as long as the agent reports, even NotReady. */
+const isReporting = (node: Node): boolean => readyCondition(node)?.status !== 'Unknown';
+
 /** Keeps the Service kube-dns, and in it every node that has a name server: all that are not simulated. */
 export function startDnsEndpointsController(options: ServerAddonContext): Running {
   const { client, clock, log } = options;
@@ -31,7 +35,7 @@ export function startDnsEndpointsController(options: ServerAddonContext): Runnin
     informer.addHandler({
       onAdd: enqueue,
       onUpdate: (before, node) => {
-        if (before.spec.podCIDR !== node.spec.podCIDR) enqueue(node);
+        if (before.spec.podCIDR !== node.spec.podCIDR || isReporting(before) !== isReporting(node)) enqueue(node);
       },
       onDelete: enqueue,
     }),
@@ -52,7 +56,13 @@ export function startDnsEndpointsController(options: ServerAddonContext): Runnin
       if (!node) return removeDnsEndpoint(client, name);
       const { podCIDR } = node.spec;
       if (!podCIDR || isSimulated(node)) return;
-      await ensureDnsService(client, { clusterIP, nodeName: name, address: dnsAddress(podCIDR), port: dnsPort });
+      await ensureDnsService(client, {
+        clusterIP,
+        nodeName: name,
+        address: dnsAddress(podCIDR),
+        port: dnsPort,
+        ready: isReporting(node),
+      });
     },
   });
   return {

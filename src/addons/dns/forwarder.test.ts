@@ -143,7 +143,7 @@ describe('Forwarder', () => {
     await addresses(forwarder);
     expect(asked).toEqual(['udp 192.0.2.2']);
     forwarder.exclude(second);
-    await expect(forwarder.resolve(question('other.example.com'))).rejects.toThrow('no upstream name server answers');
+    await expect(forwarder.resolve(question('other.example.com'))).rejects.toThrow('no upstream resolver responded');
   });
 
   test('more than a thousand open questions are turned away', async () => {

@@ -12,6 +12,8 @@ export interface ForwarderOptions {
   readonly log: Logger;
   /** From 0 up to 1. */
   readonly random: () => number;
+  /** Default: one of its own. */
+  readonly cache?: AnswerCache;
   readonly udp?: Exchange;
   readonly tcp?: Exchange;
 }
@@ -32,7 +34,7 @@ export class Forwarder {
   readonly #udp: Exchange;
   readonly #tcp: Exchange;
   #upstreams: readonly Upstream[];
-  #cache: AnswerCache;
+  readonly #cache: AnswerCache;
   readonly #inFlight = new Map<string, Promise<CachedAnswer>>();
   readonly #shunned = new Map<Upstream, number>();
   readonly #excluded = new Set<Upstream>();
@@ -43,7 +45,7 @@ export class Forwarder {
     this.#upstreams = options.upstreams;
     this.#udp = options.udp ?? exchangeUdp;
     this.#tcp = options.tcp ?? exchangeTcp;
-    this.#cache = new AnswerCache(options.clock);
+    this.#cache = options.cache ?? new AnswerCache(options.clock);
   }
 
   /** Rejects when no upstream answers, or there is too much to do. */
@@ -56,7 +58,7 @@ export class Forwarder {
     if (cached) return cached;
     const pending = this.#inFlight.get(key);
     if (pending) return { ...(await pending), ageSeconds: 0 };
-    if (this.#inFlight.size >= MOST_IN_FLIGHT) throw new Error('too many questions wait for an answer');
+    if (this.#inFlight.size >= MOST_IN_FLIGHT) throw new Error('too many upstream queries in flight');
     const asked = this.#ask({ ...query, question });
     this.#inFlight.set(key, asked);
     try {
@@ -71,7 +73,7 @@ export class Forwarder {
   /** Also empties the cache: the resolvers of another network may answer differently. */
   setUpstreams(upstreams: readonly Upstream[]): void {
     this.#upstreams = upstreams;
-    this.#cache = new AnswerCache(this.#options.clock);
+    this.#cache.clear();
     this.#shunned.clear();
     this.#excluded.clear();
   }
@@ -112,12 +114,12 @@ export class Forwarder {
         failure = answer;
       } catch (error) {
         if (this.#abort.signal.aborted) throw error;
-        log.debug({ err: error, upstream }, 'an upstream name server does not answer');
+        log.debug({ err: error, upstream }, 'upstream DNS query failed');
         this.#shunned.set(upstream, clock.now() + SHUN_MS);
       }
     }
     if (failure) return failure;
-    throw new Error('no upstream name server answers');
+    throw new Error('no upstream resolver responded');
   }
 
   async #attempt(upstream: Upstream, query: Query): Promise<CachedAnswer> {

@@ -2,18 +2,25 @@ import { decode } from 'dns-packet';
 import type { Logger } from '../../utils/log.ts';
 import type { Forwarder } from './forwarder.ts';
 import { encodeRefusal, encodeResponse, type ResourceRecord, type Response } from './response.ts';
+import { StaticHosts } from './static-hosts.ts';
 import { adaptAnswer, encodeQuestion, IN, parseQuery, type Query, RCODE, type Rcode, TYPE } from './wire.ts';
 import type { ClusterZone, ZoneAnswer } from './zone.ts';
 
-/** From the bytes of a question to the bytes of its answer; knows nothing of sockets. */
+/** Turns a query message into its response message, without I/O of its own. */
 export class Resolver {
+  hosts = new StaticHosts(new Map());
   readonly #zone: ClusterZone;
-  readonly #forwarder: Forwarder;
+  readonly #forwarder: Pick<Forwarder, 'resolve'>;
   readonly #log: Logger;
   /** Told of every question for a name below this label of the cluster's domain. */
   readonly #onProbe: (label: string) => void;
 
-  constructor(zone: ClusterZone, forwarder: Forwarder, log: Logger, onProbe: (label: string) => void = () => {}) {
+  constructor(
+    zone: ClusterZone,
+    forwarder: Pick<Forwarder, 'resolve'>,
+    log: Logger,
+    onProbe: (label: string) => void = () => {},
+  ) {
     this.#zone = zone;
     this.#forwarder = forwarder;
     this.#log = log;
@@ -34,6 +41,8 @@ export class Resolver {
     if (query.class !== IN) return this.#plain(query, RCODE.REFUSED, limit);
     // Zone transfers, and ANY, which serves nobody but reflection attacks (RFC 8482).
     if (query.type >= 251 && query.type <= 255) return this.#plain(query, RCODE.NOTIMP, limit);
+    const configured = this.hosts.answer(query.labels, query.type);
+    if (configured) return encodeResponse(query, configured, limit);
     const own = this.#zone.answer(query.labels, query.type);
     if (!own) return this.#forward(query, limit);
     if (own.rcode === RCODE.NXDOMAIN) this.#onProbe(query.labels[0] ?? '');
@@ -47,7 +56,7 @@ export class Resolver {
       const { message, shape, ageSeconds } = await this.#forwarder.resolve(query);
       return adaptAnswer(message, shape, query, ageSeconds, limit);
     } catch (error) {
-      this.#log.debug({ err: error, name: query.labels.join('.') }, 'could not forward a question');
+      this.#log.debug({ err: error, name: query.labels.join('.') }, 'failed to forward a DNS query');
       return this.#plain(query, RCODE.SERVFAIL, limit);
     }
   }
@@ -55,6 +64,8 @@ export class Resolver {
   /** An external name: our alias, and what the outside says about its target. */
   async #follow(query: Query, own: ZoneAnswer, alias: string, limit: number): Promise<Buffer> {
     const labels = alias.split('.');
+    const configured = this.hosts.answer(labels, query.type);
+    if (configured) return encodeResponse(query, { ...own, answers: [...own.answers, ...configured.answers] }, limit);
     try {
       const question = encodeQuestion(labels, query.type);
       const { message } = await this.#forwarder.resolve({ ...query, labels, question });
@@ -69,7 +80,7 @@ export class Resolver {
       });
       return encodeResponse(query, { ...own, rcode, answers: [...own.answers, ...answers] }, limit);
     } catch (error) {
-      this.#log.debug({ err: error, alias }, 'could not resolve an external name');
+      this.#log.debug({ err: error, alias }, 'failed to resolve an ExternalName');
       return encodeResponse(query, { ...own, rcode: RCODE.SERVFAIL }, limit);
     }
   }

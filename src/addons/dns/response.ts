@@ -35,12 +35,14 @@ export interface Response {
   readonly additionals?: readonly ResourceRecord[];
 }
 
+const NO_OPT = Buffer.alloc(0);
+
 /**
  * The answer in at most `limit` bytes: records that do not fit are left out, and missing answers are announced by the
  * TC bit (RFC 2181, section 9), so that old resolvers still get some and new ones ask over TCP.
  */
 export function encodeResponse(query: Query, response: Response, limit: number): Buffer {
-  const opt = query.edns ? optRecord(query.edns.dnssecOk, response.rcode >> 4) : Buffer.alloc(0);
+  const opt = query.edns ? optRecord(query.edns.dnssecOk, response.rcode >> 4) : NO_OPT;
   const writer = new Writer(query, limit - opt.length);
   let flags = QR | RA | (response.rcode & 15);
   if (response.authoritative) flags |= AA;
@@ -72,10 +74,12 @@ export function encodeRefusal(refusal: {
   return message;
 }
 
-const LONGEST_RECORD = 1024;
+const MAX_RECORD_BYTES = 1024;
+/** Encoding is synchronous and its result is copied, so one buffer serves all responses. */
+const scratch = Buffer.allocUnsafeSlow(0xffff + MAX_RECORD_BYTES);
 
 class Writer {
-  readonly #buffer: Buffer;
+  readonly #buffer = scratch;
   readonly #limit: number;
   /** Where names, and ends of names, are already written. */
   readonly #names = new Map<string, number>();
@@ -84,15 +88,15 @@ class Writer {
 
   constructor(query: Query, limit: number) {
     this.#limit = limit;
-    this.#buffer = Buffer.allocUnsafe(limit + LONGEST_RECORD);
     this.#buffer.fill(0, 0, HEADER);
     query.question.copy(this.#buffer, HEADER);
     this.#at = HEADER + query.question.length;
-    let offset = HEADER;
-    query.labels.forEach((label, i) => {
-      this.#names.set(query.labels.slice(i).join('.'), offset);
-      offset += label.length + 1;
-    });
+    const name = query.labels.join('.');
+    let start = 0;
+    for (const label of query.labels) {
+      this.#names.set(name.slice(start), HEADER + start);
+      start += label.length + 1;
+    }
   }
 
   /** Writes records as long as they fit; returns how many did. */
@@ -157,16 +161,18 @@ class Writer {
   }
 
   #name(name: string, compress = true): void {
-    const labels = name === '' ? [] : name.split('.');
-    for (let i = 0; i < labels.length; i++) {
-      const rest = labels.slice(i).join('.');
+    for (let start = 0; start < name.length; ) {
+      const rest = name.slice(start);
       const known = this.#names.get(rest);
       if (compress && known !== undefined) {
         this.#u16(0xc000 | known);
         return;
       }
       if (known === undefined && this.#at < 0x4000 && this.#at < this.#limit) this.#names.set(rest, this.#at);
-      this.#label(labels[i] ?? '');
+      const dot = rest.indexOf('.');
+      const label = dot < 0 ? rest : rest.slice(0, dot);
+      this.#label(label);
+      start += label.length + 1;
     }
     this.#buffer[this.#at++] = 0;
   }

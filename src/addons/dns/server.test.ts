@@ -8,6 +8,8 @@ import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import { realClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
+import { Registry } from '../../utils/metrics.ts';
+import { emptyConfig, parseDnsConfig } from './config.ts';
 import { type DnsServer, startDns } from './dns.ts';
 import { exchangeTcp, exchangeUdp } from './exchange.ts';
 import { Forwarder } from './forwarder.ts';
@@ -269,4 +271,41 @@ test('no pod has all connections', async () => {
       ).catch(() => false),
     )
     .toBe(true);
+});
+
+test('stub domains, upstreams and static hosts follow the configuration, and responses are counted', async () => {
+  const metrics = new Registry();
+  const common = { clock: realClock, log: silent, bind: [{ address: '127.0.0.1', port: 0 }], upstreams: [] };
+  const own = await startDns({ ...common, informers: cluster.informers, clusterDomain: 'cluster.local', metrics });
+  const [local, remote] = [own, world].map(({ addresses }) => addresses[0]);
+  const lookUp = async (name: string, type = 1) => {
+    const query = encodeQuery(1, makeQuery(name.split('.'), type));
+    const bytes = await exchangeUdp(local ?? at(), query, (answer) => answer, AbortSignal.timeout(5000));
+    const { answers = [], flags = 0 } = decode(bytes);
+    return flags & 15 ? flags & 15 : answers.map((answer) => 'data' in answer && answer.data);
+  };
+  const configure = (data: Record<string, string>) => own.configure(parseDnsConfig(data, 'cluster.local').config);
+  const [name, SERVFAIL] = ['web.default.svc.outside.test', 2];
+  try {
+    expect(await lookUp(name)).toBe(SERVFAIL);
+    configure({ stubDomains: `{svc.outside.test: ["127.0.0.1:${remote?.port}"], test: ["127.0.0.1:${local?.port}"]}` });
+    expect(await lookUp(name)).toEqual(['198.51.100.9']);
+    expect(await lookUp('other.outside.test')).toBe(SERVFAIL);
+    own.configure(emptyConfig);
+    expect(await lookUp(name)).toBe(SERVFAIL);
+    configure({ upstreamNameservers: `["127.0.0.1:${remote?.port}"]` });
+    expect(await lookUp(name)).toEqual(['198.51.100.9']);
+
+    configure({ hosts: `192.0.2.7 ${name} nas.lan` });
+    expect(await lookUp('NAS.lan')).toEqual(['192.0.2.7']);
+    expect(await lookUp('nas.lan', 28)).toEqual([]);
+    expect(await lookUp('7.2.0.192.in-addr.arpa', 12)).toEqual([name]);
+    expect(await lookUp('ext.default.svc.cluster.local')).toEqual([name, '192.0.2.7']);
+    const lines: string[] = [];
+    metrics.render(lines);
+    expect(lines).toContain('skiff_dns_responses_total{source="forward",rcode="SERVFAIL"} 3');
+    expect(lines).toContain('skiff_dns_responses_total{source="local",rcode="NOERROR"} 3');
+  } finally {
+    await own.stop();
+  }
 });

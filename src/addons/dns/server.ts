@@ -4,6 +4,8 @@ import { ConnectionCount } from '../../component-base/http/connection-count.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Resolver } from './resolver.ts';
 
+type Responder = Pick<Resolver, 'respond'>;
+
 export interface Listener {
   readonly address: string;
   /** The port in use, also when 0 was asked for. */
@@ -15,12 +17,14 @@ export interface Listener {
 const limits = { connections: 256, connectionsPerAddress: 32 };
 /** Questions of one connection that wait for their answers; more are not read before. */
 const MOST_PIPELINED = 32;
+/** Absorbs bursts; the kernel caps it at net.core.rmem_max. */
+const RECEIVE_BUFFER_BYTES = 1024 * 1024;
 const IDLE_MS = 10_000;
 /** UDP questions that wait for an answer from outside; more are dropped, as a full socket would. */
 const MOST_WAITING = 4000;
 
 /** Listens on UDP and TCP at the same address and port. Rejects when one of them is taken. */
-export async function listen(resolver: Resolver, address: string, port: number, log: Logger): Promise<Listener> {
+export async function listen(resolver: Responder, address: string, port: number, log: Logger): Promise<Listener> {
   const count = new ConnectionCount(limits);
   const tcp = createServer((socket) => {
     if (count.admit(socket)) serveConnection(socket, resolver);
@@ -58,8 +62,14 @@ function closeTcp(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 
-async function listenUdp(resolver: Resolver, address: string, port: number, log: Logger): Promise<UdpSocket> {
-  const udp = createSocket({ type: isIPv6(address) ? 'udp6' : 'udp4' });
+async function listenUdp(resolver: Responder, address: string, port: number, log: Logger): Promise<UdpSocket> {
+  const family = isIPv6(address) ? 6 : 4;
+  const udp = createSocket({
+    type: `udp${family}`,
+    recvBufferSize: RECEIVE_BUFFER_BYTES,
+    // Every address here is numeric; the default lookup costs a tick per datagram.
+    lookup: (host, _, done) => done(null, host, family),
+  });
   await new Promise<void>((resolve, reject) => {
     udp.once('error', reject);
     udp.bind({ address, port }, () => {
@@ -78,7 +88,7 @@ async function listenUdp(resolver: Resolver, address: string, port: number, log:
     const answer = resolver.respond(message, 'udp');
     if (!answer) return;
     // An answer that cannot be sent is as lost as any datagram; the client asks again.
-    const send = (bytes: Buffer) => open && udp.send(bytes, from.port, from.address, () => {});
+    const send = (bytes: Buffer) => open && udp.send(bytes, from.port, from.address);
     if (Buffer.isBuffer(answer)) {
       send(answer);
     } else if (waiting < MOST_WAITING) {
@@ -90,7 +100,7 @@ async function listenUdp(resolver: Resolver, address: string, port: number, log:
 }
 
 /** Messages with two bytes of length in front, answered as they become known (RFC 7766). */
-function serveConnection(socket: Socket, resolver: Resolver): void {
+function serveConnection(socket: Socket, resolver: Responder): void {
   let received = Buffer.alloc(0);
   let pending = 0;
   socket.setTimeout(IDLE_MS, () => socket.destroy());

@@ -338,7 +338,7 @@ function endpointsOf(slices: readonly EndpointSlice[]): EndpointView[] {
 }
 
 /** The address that a name under in-addr.arpa or ip6.arpa stands for. */
-function reverseAddress(labels: readonly string[]): string | undefined {
+export function reverseAddress(labels: readonly string[]): string | undefined {
   if (labels.at(-1) !== 'arpa') return undefined;
   const parts = labels.slice(0, -2).toReversed();
   if (labels.at(-2) === 'in-addr' && parts.length === 4) {

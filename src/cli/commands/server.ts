@@ -39,6 +39,7 @@ export function serverCommand(): Command {
     .option(...loadBalancerOption)
     .option(...schedulerConfigOption)
     .addOption(booleanOption('disable-scheduler', 'Do not run the scheduler, for use with "skiff scheduler"'))
+    .option('--cluster-domain <domain>', 'DNS domain of Services and pods (default: cluster.local)')
     .addOption(listOption('--disable <names>', 'Comma-separated add-ons to keep disabled (repeatable)'))
     .option('--node-name <name>', 'Issue credentials for a node with this name on this machine')
     .option('--tls-san <name>', 'Additional name or IP address for the serving certificate (repeatable)', collect, [])

@@ -16,6 +16,7 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
     'load-balancer-ip-range',
     'scheduler-config',
     'disable',
+    'cluster-domain',
     'tls-san',
     'backup-interval',
     'backup-retention',

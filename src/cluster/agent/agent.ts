@@ -25,12 +25,20 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     const network = manager.add('network', await startNodeNetwork({ ...context, addonsReady: addonsReady.promise }));
     const policy = startNodePolicy(context, manager);
     context.informers.start();
-    const { nodeName, clusterCidr, serviceClusterIpRange, resolvConf } = context;
+    const { nodeName, clusterCidr, serviceClusterIpRange, clusterDomain, resolvConf, metrics } = context;
     const setDnsServer: typeof network.setDnsServer = (server) => {
       policy.setDnsServiceIPs(server ? [dnsServiceIP(serviceClusterIpRange)] : []);
       return network.setDnsServer(server);
     };
-    const parts = nodeParts(addons, { nodeName, clusterCidr, serviceClusterIpRange, resolvConf, setDnsServer });
+    const parts = nodeParts(addons, {
+      nodeName,
+      clusterCidr,
+      serviceClusterIpRange,
+      clusterDomain,
+      resolvConf,
+      metrics,
+      setDnsServer,
+    });
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);
     manager.add('tunnels', startNodeTunnels(context));
     await startNodeKubelet(context, network, policy, manager);

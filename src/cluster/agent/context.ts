@@ -5,6 +5,7 @@ import { InformerFactory } from '../../client/informer.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { type Clock, realClock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { Registry } from '../../utils/metrics.ts';
 import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
 import { checkClusterRanges, parseNodeIPs, primaryFamily } from '../addressing/ip-range.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
@@ -20,6 +21,9 @@ export interface AgentContext extends AgentOptions {
   readonly paths: ClusterPaths;
   readonly nodeName: string;
   readonly address: HostAddress;
+  readonly clusterDomain: string;
+  /** Served with the kubelet's /metrics. */
+  readonly metrics: Registry;
   readonly credentials: NodeCredentials;
   /** The API server runs on this host and wrote the node's credentials. */
   readonly serverIsLocal: boolean;
@@ -54,10 +58,11 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
   const proxyClient = createHttpClient({ config: credentials.proxy, userAgent: 'kube-proxy', ...connection });
   manager.defer('clients', async () => void (await Promise.all([client.close(), proxyClient.close()])));
   manager.add('credentials', credentials);
-  const { 'cluster-cidr': clusterCidr, 'service-cluster-ip-range': serviceClusterIpRange } = await loadNetworkConfig(
+  const network = await loadNetworkConfig(
     { 'cluster-cidr': options.clusterCidr, 'service-cluster-ip-range': options.serviceClusterIpRange },
     { client, paths, clock, log },
   );
+  const { 'cluster-cidr': clusterCidr, 'service-cluster-ip-range': serviceClusterIpRange } = network;
   checkClusterRanges({ clusterCidr, serviceClusterIpRange });
   const offline = serverIsLocal ? offlineAddress(clusterCidr) : undefined;
   const [fixed] = parseNodeIPs(options.nodeIp, clusterCidr);
@@ -72,6 +77,8 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
     ...options,
     clusterCidr,
     serviceClusterIpRange,
+    clusterDomain: network['cluster-domain'],
+    metrics: new Registry(),
     serverIsLocal,
     knownServers: servers.urls,
     paths,

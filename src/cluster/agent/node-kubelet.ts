@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { nodes, services } from '../../api/core/v1.gen.ts';
-import { clusterDomain } from '../../component-base/cluster-domain.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import { createEnvResolver } from '../../kubelet/env/env.ts';
@@ -83,6 +82,7 @@ export async function startNodeKubelet(
     ...(serving && {
       startServer: createStreamsServer({
         client,
+        metrics: context.metrics,
         tls: serving.current(),
         onTlsChange: serving.onChange,
         address: nodeIP,
@@ -93,7 +93,7 @@ export async function startNodeKubelet(
     }),
     networkPolicy,
     clusterDns: [dnsServiceIP(context.serviceClusterIpRange)],
-    clusterDomain,
+    clusterDomain: context.clusterDomain,
     clock,
     log,
   });

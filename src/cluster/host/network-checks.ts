@@ -1,4 +1,3 @@
-import { clusterDomain } from '../../component-base/cluster-domain.ts';
 import { dnsServiceIP, kubernetesServiceIP } from '../../component-base/service-addresses.ts';
 import { kernelNames } from '../../dataplane/names.ts';
 import { createNft } from '../../dataplane/nft.ts';
@@ -14,9 +13,11 @@ import { Sysctls } from '../../network/sysctl.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { familyOfRange, joinHostPort } from '../../utils/ip.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { lastNetworkConfig } from '../join/network-config.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
-export async function checkNetwork(paths: NetworkPaths): Promise<CheckResult[]> {
+export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> {
   const failed = (message: string, remedy: string) => [{ name: 'pod network', healthy: false, message, remedy }];
   try {
     const record = await readNetworkRecord(paths.cniStateDir);
@@ -65,7 +66,7 @@ function checkRanges(paths: NetworkPaths, { clusterCIDRs, serviceCIDRs }: Networ
 
 /** The `kubernetes` Service and DNS have an address in the primary family only. */
 async function checkTraffic(
-  paths: NetworkPaths,
+  paths: ClusterPaths,
   { clusterCIDRs, serviceCIDRs, disabled }: NetworkRecord,
   podCIDR: string,
   host: HostState,
@@ -78,7 +79,7 @@ async function checkTraffic(
   const api = kubernetesServiceIP(serviceCIDRs.join());
   const dns = {
     server: dnsServiceIP(serviceCIDRs.join()),
-    name: `kubernetes.default.svc.${clusterDomain}`,
+    name: `kubernetes.default.svc.${lastNetworkConfig(paths)['cluster-domain']}`,
     expected: api,
   };
   const errors = await probeFromPod(podCIDR, {

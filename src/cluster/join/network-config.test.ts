@@ -9,7 +9,11 @@ import { realClock } from '../../utils/clock.ts';
 import { createLogger } from '../../utils/log.ts';
 import { loadNetworkConfig, publishNetworkConfig } from './network-config.ts';
 
-const published = { 'cluster-cidr': '10.245.0.0/16', 'service-cluster-ip-range': '10.97.0.0/16' };
+const published = {
+  'cluster-cidr': '10.245.0.0/16',
+  'service-cluster-ip-range': '10.97.0.0/16',
+  'cluster-domain': 'corp.internal',
+};
 let cluster: TestCluster;
 let agentDir: string;
 

@@ -1,9 +1,11 @@
 // The network settings that all nodes must share. Servers publish them, and agents take them over at every start.
+
 import { join } from 'node:path';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { isConflict, isNotFound, isReason } from '../../api/errors.ts';
 import { rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
+import { DEFAULT_CLUSTER_DOMAIN, parseClusterDomain } from '../../component-base/cluster-domain.ts';
 import { canonicalRange } from '../../network/host-state.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock } from '../../utils/clock.ts';
@@ -28,6 +30,7 @@ const sameRanges = (text: string) => text.split(',').map(canonicalRange).join();
 const networkFlags = {
   'cluster-cidr': { fallback: defaultSettings.clusterCidr, normalize: sameRanges },
   'service-cluster-ip-range': { fallback: defaultSettings.serviceClusterIpRange, normalize: sameRanges },
+  'cluster-domain': { fallback: DEFAULT_CLUSTER_DOMAIN, normalize: parseClusterDomain },
 };
 
 export type NetworkConfig = Readonly<Record<keyof typeof networkFlags, string>>;
@@ -74,8 +77,28 @@ export function mergeNetworkConfig(flags: Partial<NetworkConfig>, published: Dat
   return {
     'cluster-cidr': valueFor('cluster-cidr'),
     'service-cluster-ip-range': valueFor('service-cluster-ip-range'),
+    'cluster-domain': valueFor('cluster-domain'),
   };
 }
+
+const savedFile = ({ agentDir }: Pick<ClusterPaths, 'agentDir'>) => join(agentDir, 'network-config.json');
+
+function readSaved(paths: Pick<ClusterPaths, 'agentDir'>): Data | undefined {
+  return readStateFile(
+    savedFile(paths),
+    (fields) =>
+      Object.fromEntries(
+        Object.keys(networkFlags)
+          .filter((flag) => fields.has(flag))
+          .map((flag) => [flag, fields.string(flag)]),
+      ),
+    'delete it',
+  );
+}
+
+/** The settings of the agent's last start. */
+export const lastNetworkConfig = (paths: Pick<ClusterPaths, 'agentDir'>): NetworkConfig =>
+  mergeNetworkConfig({}, readSaved(paths) ?? {});
 
 /**
  * The settings for this start of an agent. While no server answers it uses its flags and the values of its last start,
@@ -91,18 +114,6 @@ export async function loadNetworkConfig(
   },
 ): Promise<NetworkConfig> {
   const { client, paths, clock, log } = context;
-  const file = join(paths.agentDir, 'network-config.json');
-  const saved = () =>
-    readStateFile(
-      file,
-      (fields) =>
-        Object.fromEntries(
-          Object.keys(networkFlags)
-            .filter((flag) => fields.has(flag))
-            .map((flag) => [flag, fields.string(flag)]),
-        ),
-      'delete it',
-    );
   const given = Object.fromEntries(Object.entries(flags).filter(([, value]) => value !== undefined));
   for (let attempt = 0; ; attempt++) {
     const result = await untilAborted(
@@ -111,10 +122,10 @@ export async function loadNetworkConfig(
     ).catch((error: unknown) => ({ error }));
     if (!('error' in result)) {
       const config = mergeNetworkConfig(flags, result.data ?? {});
-      unlessErrno(['ENOSPC', 'EROFS'], () => replaceFile(file, stateFileText(config)));
+      unlessErrno(['ENOSPC', 'EROFS'], () => replaceFile(savedFile(paths), stateFileText(config)));
       return config;
     }
-    const known = { ...saved(), ...given };
+    const known = { ...readSaved(paths), ...given };
     // An older server, or an authorizer other than RBAC.
     const isFinal = isNotFound(result.error) || isReason(result.error, 'Forbidden');
     const canStart = isFinal || known['cluster-cidr'] !== undefined;

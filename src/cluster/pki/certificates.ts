@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { DEFAULT_CLUSTER_DOMAIN } from '../../component-base/cluster-domain.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { realClock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -116,7 +117,7 @@ export function ensureCertificates(
 }
 
 /** Hosts and addresses that the API server serves under. */
-export function apiServerNames({ hostnames, ips, clusterDomain = 'cluster.local' }: CertificateNames): {
+export function apiServerNames({ hostnames, ips, clusterDomain = DEFAULT_CLUSTER_DOMAIN }: CertificateNames): {
   readonly dns: readonly string[];
   readonly ips: readonly string[];
 } {

@@ -10,16 +10,21 @@ import type { AddonHost } from '../addons/runner.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { scrapeKubelet } from './scrape-kubelet.ts';
 
+export interface AddonHostConfig extends Pick<ServerServices, 'serviceClusterIpRange' | 'clusterDomain'> {
+  readonly kubelets?: NodeConnector;
+}
+
 /** A server as the host of add-ons. The kubelet client certificate and the resource table stay on this side. */
 export function addonHost(
   server: Omit<AddonHost, 'clientFor'> & { readonly plane: ControlPlane; readonly registry?: Registry },
-  { serviceClusterIpRange, kubelets }: { readonly serviceClusterIpRange: string; readonly kubelets?: NodeConnector },
+  { serviceClusterIpRange, clusterDomain, kubelets }: AddonHostConfig,
 ): AddonHost & { readonly client: Client; readonly services: ServerServices } {
   const { plane, informers, clock, log } = server;
   const client = plane.client('skiff-addon-controller');
   const { resources } = plane.core;
   const services: ServerServices = {
     serviceClusterIpRange,
+    clusterDomain,
     metrics: server.registry,
     scrapeKubelet: kubelets && (async (node, endpoint) => scrapeKubelet(await kubelets.kubeletFor(node), endpoint)),
     serveResourceMetrics(source) {

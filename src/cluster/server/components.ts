@@ -7,7 +7,6 @@ import { createEventRecorder, type EventRecorder } from '../../client/recorder.t
 import type { Addon } from '../../component-base/addon.ts';
 import type { Component, ComponentManager, Running } from '../../component-base/component.ts';
 import type { Features } from '../../component-base/features.ts';
-import type { NodeConnector } from '../../component-base/node-connector.ts';
 import { type ControllerContext, type ControllerDescriptor, startControllers } from '../../controllers/index.ts';
 import type { SchedulerConfigurationFile } from '../../scheduler/config/read.ts';
 import { startScheduler } from '../../scheduler/scheduler.ts';
@@ -18,7 +17,7 @@ import type { Registry } from '../../utils/metrics.ts';
 import { startAddonController } from '../addons/controller.ts';
 import { followAddons } from '../addons/follower.ts';
 import { controlPlaneParts } from '../addons/parts.ts';
-import { addonHost } from './addon-host.ts';
+import { type AddonHostConfig, addonHost } from './addon-host.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { extensionResources } from './extension-resources.ts';
 import { keepIdentityLease } from './identity-lease.ts';
@@ -42,11 +41,9 @@ export interface ComponentConfig {
     readonly only?: readonly ControllerDescriptor[];
   };
   readonly scheduler?: { readonly configuration: SchedulerConfigurationFile | undefined };
-  readonly addons?: {
+  readonly addons?: AddonHostConfig & {
     readonly available: readonly Addon[];
     readonly disabled: readonly string[];
-    readonly serviceClusterIpRange: string;
-    readonly kubelets?: NodeConnector;
   };
   readonly nodePortRepair?: { readonly store: Store; readonly nodePorts: readonly [first: number, last: number] };
   readonly kubernetesService?: KubernetesServiceOptions & { onChange(listener: () => void): void };

@@ -7,6 +7,7 @@ import { type AuthorizationFlags, readAuthorizationFlags } from '../../apiserver
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { type LimitFlags, readLimitFlags } from '../../apiserver/http/limit-flags.ts';
 import { readServingFlags, type ServingFlags } from '../../apiserver/http/serving-flags.ts';
+import { parseClusterDomain } from '../../component-base/cluster-domain.ts';
 import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import {
   readSchedulerConfiguration,
@@ -43,6 +44,7 @@ export interface ServerOptions
   readonly serviceClusterIpRange: string;
   readonly serviceNodePortRange: string;
   readonly clusterCidr: string;
+  readonly clusterDomain?: string;
   /** Addresses for Services of type LoadBalancer. Default: the nodes' own addresses. */
   readonly loadBalancerIpRange?: string;
   /** File with a KubeSchedulerConfiguration. */
@@ -75,6 +77,7 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
   if (unknown !== undefined) throw new ConfigurationError(`--disable: ${unknownAddon(unknown, addons)}`);
   return {
     flags,
+    clusterDomain: parseClusterDomain(flags.clusterDomain),
     paths: clusterPaths(flags.dataDir),
     // Pods reach the server over IPv6 there. As in kube-apiserver, 0.0.0.0 then stands for both families.
     listenAddress: isIPv6 && flags.bindAddress === '0.0.0.0' ? '::' : flags.bindAddress,

@@ -24,7 +24,10 @@ export interface ServerIdentity {
   rootCA(): string;
 }
 
-export function startIdentity({ flags, paths, serving }: ServerConfig, runtime: Runtime): ServerIdentity {
+export function startIdentity(
+  { flags, paths, serving, clusterDomain }: ServerConfig,
+  runtime: Runtime,
+): ServerIdentity {
   const { manager, clock, log } = runtime;
   // Only an agent on this host creates the offline address.
   const offline = flags.nodeName && offlineAddress(flags.clusterCidr);
@@ -34,6 +37,7 @@ export function startIdentity({ flags, paths, serving }: ServerConfig, runtime: 
     followHostAddress({ fixed: flags.advertiseAddress, family, offline, clock }),
   );
   const wantedNames = () => ({
+    clusterDomain,
     hostnames: [hostname(), ...flags.tlsSan.filter((san) => !isIP(san))],
     ips: [
       kubernetesServiceIP(flags.serviceClusterIpRange),

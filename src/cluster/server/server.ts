@@ -62,6 +62,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime): Promise<Reload
   await publishNetworkConfig(api.plane.client('kube-apiserver'), {
     'cluster-cidr': flags.clusterCidr,
     'service-cluster-ip-range': flags.serviceClusterIpRange,
+    'cluster-domain': config.clusterDomain,
   });
   health.serviceCreated = true;
   const components = componentConfig(config, storage, identity, api, membership);
@@ -75,7 +76,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime): Promise<Reload
 }
 
 function componentConfig(
-  { flags, features, scheduling, nodePorts, loadBalancerAddresses }: ServerConfig,
+  { flags, features, scheduling, nodePorts, loadBalancerAddresses, clusterDomain }: ServerConfig,
   { store, shared }: Storage,
   { keeper, names, rootCA }: ServerIdentity,
   { plane, kubelets }: ApiServer,
@@ -99,7 +100,7 @@ function componentConfig(
       },
     },
     scheduler: flags.disableScheduler ? undefined : { configuration: scheduling },
-    addons: { available: addons, disabled, serviceClusterIpRange, kubelets },
+    addons: { available: addons, disabled, serviceClusterIpRange, clusterDomain, kubelets },
     nodePortRepair: { store, nodePorts },
   };
 }

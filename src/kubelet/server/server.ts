@@ -7,7 +7,7 @@ import { ClientCertificates } from '../../component-base/authentication/client-c
 import { secureOptions } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { METRICS_TYPE } from '../../utils/metrics.ts';
+import { type Family, METRICS_TYPE } from '../../utils/metrics.ts';
 import type { ServerBackend, StartStreamsServer } from '../backend/types.ts';
 import { family } from '../stats/prometheus.ts';
 import { resourceMetrics } from '../stats/resource-metrics.ts';
@@ -37,6 +37,8 @@ export interface StreamsServerOptions extends ListenerOptions {
   /** Registers who is to hear of renewed certificates; connections that stand keep theirs. */
   readonly onTlsChange?: (listener: (tls: ServerTls) => void) => void;
   readonly limits?: Partial<ServerLimits>;
+  /** Of the agent's other components; appended to /metrics. */
+  readonly metrics?: Family;
 }
 
 /**
@@ -83,7 +85,7 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
         case 'metrics':
           if (rest.join('/') === 'resource') return send(METRICS_TYPE, await resourceMetrics(backend, clock.now()));
           if (rest.length > 0) throw new HttpError(404, 'this kubelet serves only /metrics and /metrics/resource\n');
-          return send(METRICS_TYPE, ownMetrics(backend));
+          return send(METRICS_TYPE, ownMetrics(backend) + textOf(options.metrics));
         case 'stats':
           if (rest[0] !== 'summary') break;
           return send('application/json', JSON.stringify(await summary.read(isOn(searchParams, ONLY_USAGE))));
@@ -231,6 +233,12 @@ async function sendLog(
 
 const podList = (backend: ServerBackend): string =>
   JSON.stringify({ kind: 'PodList', apiVersion: 'v1', metadata: {}, items: backend.pods() });
+
+function textOf(metrics: Family | undefined): string {
+  const lines: string[] = [];
+  metrics?.render(lines);
+  return lines.map((line) => `${line}\n`).join('');
+}
 
 function ownMetrics(backend: ServerBackend): string {
   const pods = backend.pods();
