@@ -1,4 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import type { Progress } from '../../utils/progress.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
@@ -7,6 +8,7 @@ import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { startedDataDirs } from '../data-dir/run-dir.ts';
 import { type ClusterSettings, componentArgs } from '../data-dir/settings.ts';
 import { ensureNodeAccess } from '../join/cluster-info.ts';
 import { nsenterArgs, removeNamespaces } from '../nodes/namespaces.ts';
@@ -114,12 +116,16 @@ export async function stopWorker(node: WorkerNode): Promise<void> {
   if (existsSync(paths.runDir)) await removeTree(paths.runDir);
 }
 
-/** The workers in the settings, and those that have only a directory, as after a restore or with lost settings. */
+/** The workers in the settings, and those that only a data or run directory reveals, as after a restore or `rm -rf`. */
 export function allWorkers({ paths, settings, ownership }: Installation): WorkerNode[] {
   const known = workersOf(paths, settings);
   if (ownership.preexisting.includes('nodes')) return known;
-  const names = unlessErrno(['ENOENT', 'ENOTDIR'], () => readdirSync(workersDir(paths))) ?? [];
-  const strays = names.filter((name) => !known.some((node) => node.name === name));
+  const dir = workersDir(paths);
+  const names = new Set([
+    ...(unlessErrno(['ENOENT', 'ENOTDIR'], () => readdirSync(dir)) ?? []),
+    ...startedDataDirs().flatMap(({ dataDir }) => (dirname(dataDir) === dir ? basename(dataDir) : [])),
+  ]);
+  const strays = [...names].filter((name) => !known.some((node) => node.name === name));
   // Index 0 names no link; a stray's veth goes with its namespace.
   return [...known, ...strays.map((name) => workerNode(paths, name, 0, []))];
 }

@@ -13,7 +13,7 @@ import { loopbackEndpoints } from './loopback-endpoints.ts';
 import { type LoopbackRelay, startLoopbackRelay } from './loopback-relay.ts';
 import { namespaceId } from './namespaces.ts';
 import { applyNodeTable, isPartitioned, listNodeTable, syncNodeLinks } from './network.ts';
-import { NODE_INTERFACE } from './network-plan.ts';
+import { concernsNodeNetwork } from './network-plan.ts';
 import { type NodeNetwork, nodeNetworkOf } from './topology.ts';
 
 const TABLE_POLL_MS = 4000;
@@ -67,12 +67,10 @@ export async function startNodeNetworkController(options: NodeNetworkControllerO
     void relays.sync();
   });
 
-  const prefix = `skiff${paths.clusterId}n`;
-  const concerns = new RegExp(`${initial.bridge}|${prefix}\\d|default|Deleted.* ${NODE_INTERFACE}\\b`);
   const monitor = startMonitor({
     // "all-nsid" includes the worker nodes' namespaces.
     command: ['ip', '-oneline', 'monitor', 'link', 'address', 'route', 'all-nsid'],
-    onLine: (line) => concerns.test(line) && links.syncSoon(),
+    onLine: (line) => concernsNodeNetwork(line, initial) && links.syncSoon(),
     onRestart: () => links.syncSoon(),
     ...context,
   });

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { planHostLinks, planNodeLinks, renderNodeTable } from './network-plan.ts';
+import { concernsNodeNetwork, planHostLinks, planNodeLinks, renderNodeTable } from './network-plan.ts';
 
 const network = {
   bridge: 'skiffbr',
+  vethPrefix: 'skiffn',
   table: 'skiff-nodes',
   cidrs: ['10.200.0.0/24'],
   podCidrs: ['10.244.0.0/16'],
@@ -76,4 +77,17 @@ it('masquerades only what leaves the cluster', () => {
   expect(renderNodeTable(network)).toContain(
     'ip saddr 10.200.0.0/24 ip daddr != { 10.200.0.0/24, 10.244.0.0/16 } oifname != "skiffbr" masquerade',
   );
+});
+
+it.each([
+  ['[nsid current]7: skiffn2@if2: <NO-CARRIER,BROADCAST,MULTICAST,UP> mtu 1500 state DOWN group default', true],
+  ['[nsid current]default via 192.168.1.1 dev wlan0', true],
+  ['[nsid 1]Deleted default via 10.200.0.1 dev eth0', true],
+  ['[nsid 1]Deleted 2: eth0    inet 10.200.0.2/24 scope global eth0', true],
+  ['[nsid current]9: veth1a2b3c4d@if2: <BROADCAST,MULTICAST,UP> mtu 1500 state UP group default', false],
+  ['[nsid 4]default via 10.244.0.1 dev eth0', false],
+  ['[nsid 4]Deleted 2: eth0    inet 10.244.0.5/24 scope global eth0', false],
+  ['[nsid current]3: skiffbr1a2b3c: <BROADCAST,MULTICAST,UP> mtu 1500', false],
+])('judges the event %s', (line, expected) => {
+  expect(concernsNodeNetwork(line, network)).toBe(expected);
 });

@@ -4,7 +4,7 @@ import { addressInRange, familyOf, familyOfRange, rangeContains } from '../../ut
 import type { NodeNetwork, WorkerNode } from './topology.ts';
 
 /** The node's end of its veth pair. */
-export const NODE_INTERFACE = 'eth0';
+const NODE_INTERFACE = 'eth0';
 
 export interface LinkState {
   readonly name: string;
@@ -126,4 +126,14 @@ export function renderNodeTable(network: Pick<NodeNetwork, 'table' | 'bridge' | 
     '}',
   ];
   return `${deleteTableScript(table)}${lines.join('\n')}\n`;
+}
+
+/** Whether a line of `ip monitor all-nsid` calls for a sync. Most lines are about pods, and do not. */
+export function concernsNodeNetwork(line: string, network: Pick<NodeNetwork, 'bridge' | 'vethPrefix' | 'cidrs'>): boolean {
+  // A flap inside a node shows as a carrier change of its veth.
+  if (new RegExp(`\\b(${network.bridge}|${network.vethPrefix}\\d+)\\b`).test(line)) return true;
+  // The uplink, and with it the MTU, may have changed.
+  if (/^\[nsid current\].*default (via|dev) /.test(line)) return true;
+  const address = /Deleted .*(?:default via|inet6?) ([\d.:a-f]+)/.exec(line)?.[1];
+  return address !== undefined && network.cidrs.some((cidr) => rangeContains(cidr, address));
 }

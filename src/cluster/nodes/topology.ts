@@ -27,6 +27,8 @@ export interface WorkerNode {
 /** The bridge that joins a cluster's nodes on one host. */
 export interface NodeNetwork {
   readonly bridge: string;
+  /** A worker's index completes the name of its veth. */
+  readonly vethPrefix: string;
   /** nftables table, in family inet. */
   readonly table: string;
   /** One per IP family. The host has the first address of each. */
@@ -39,6 +41,8 @@ export interface NodeNetwork {
 
 /** At most 15 characters, and unlike the name of a cluster's Service interface. */
 export const bridgeName = ({ clusterId }: ClusterPaths): string => `skiffbr${clusterId}`;
+
+const vethPrefix = ({ clusterId }: ClusterPaths) => `skiff${clusterId}n`;
 
 export const nodeTableName = ({ instance }: ClusterPaths): string => `${instance}-nodes`;
 
@@ -66,7 +70,7 @@ export function workerNode(cluster: ClusterPaths, name: string, index: number, c
     index,
     addresses: cidrs.map((cidr) => addressInRange(cidr, index)),
     paths,
-    veth: `skiff${cluster.clusterId}n${index}`,
+    veth: `${vethPrefix(cluster)}${index}`,
     namespaces: { net: join(paths.runDir, 'netns'), uts: join(paths.runDir, 'utsns') },
     partitionFile: join(paths.runDir, 'partitioned'),
   };
@@ -81,6 +85,7 @@ export function nodeNetworkOf(paths: ClusterPaths, settings: ClusterSettings | u
   if (!settings?.nodeCidr) return undefined;
   return {
     bridge: bridgeName(paths),
+    vethPrefix: vethPrefix(paths),
     table: nodeTableName(paths),
     cidrs: nodeCidrs(settings),
     podCidrs: settings.clusterCidr.split(','),
