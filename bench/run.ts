@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { nodeFlags } from '../src/cluster/supervisor/process.ts';
 import { custom, customPath, installDefinitions } from './custom-resources.ts';
 import { Client, createAll, load, loadEach, useToken } from './load.ts';
+import { memoryPerNode, threeNodesReady } from './nodes.ts';
 import { account, configMap, node, pod, secret, smallPod, variantOf } from './objects.ts';
 import { printScale, printWorkloads } from './scheduler.ts';
 import { Server, TOKEN } from './server.ts';
@@ -69,6 +70,8 @@ const rows: readonly Row[] = [
     kubernetes: 'not measured',
     mark: 'none',
   },
+  { id: 'nodes-ready', work: 'skiff up --nodes 3, until all are Ready', kubernetes: 'not measured', mark: '5 s' },
+  { id: 'node-memory', work: 'each further idle node, with containerd', kubernetes: 'not measured', mark: '130 MB' },
   { id: 'rest', work: 'CPU of 10,000 idle Deployments, % of a core', kubernetes: 'not measured', mark: 'near 0' },
 ];
 
@@ -451,6 +454,11 @@ if (values.server !== undefined) {
   await attempt(['scale-up', 'roll', 'delete', 'rest'], async () =>
     deployment(found, wanted.has('rest') ? '10000' : '0'),
   );
+  await attempt(['nodes-ready'], async () => found('nodes-ready', `${(await threeNodesReady()).toFixed(1)} s`));
+  await attempt(['node-memory'], async () => {
+    const { proportional, resident } = await memoryPerNode();
+    found('node-memory', `${megabytes(proportional)} PSS, ${megabytes(resident)} RSS`);
+  });
   await attempt(['exposed-roll'], async () => deployment(found, '0', 'exposed'));
 }
 printTable(measured);

@@ -4,18 +4,28 @@ import { type IPFamily, joinHostPort } from '../utils/ip.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
 import { syntaxOf } from './syntax.ts';
 
-/** DNAT from the host's addresses to pods, which see the client's address. Of two claims to a port the last wins. */
-export function hostPortFragment(family: IPFamily, ports: readonly HostPort[], onLocalhost: boolean): Fragment {
+/**
+ * DNAT from the host's addresses to pods, which see the client's address. Of two claims to a port the last wins.
+ * `onlyAt` limits the ports without a hostIP to one address.
+ */
+export function hostPortFragment(
+  family: IPFamily,
+  ports: readonly HostPort[],
+  onLocalhost: boolean,
+  onlyAt?: string,
+): Fragment {
   const { ip, address, loopback } = syntaxOf[family];
   const entry = [`${ip} daddr != ${loopback} fib daddr type local jump host-ports`];
   const lookUps = [
     `${ip} daddr . meta l4proto . th dport vmap @host-ip-ports`,
-    'meta l4proto . th dport vmap @host-ports',
+    `${onlyAt ? `${ip} daddr ${onlyAt} ` : ''}meta l4proto . th dport vmap @host-ports`,
   ];
+  // After Services, which have priority -100. A cluster with its own address precedes one that takes every address.
+  // A chain's priority cannot be changed, so each has its own name.
+  const [prefix, priority] = onlyAt ? ['node-ip-ports', -99] : ['any-ip-ports', -98];
   const chains = new Map<string, Chain>([
-    // After Services, which have priority -100.
-    ['host-ports-prerouting', { hook: 'type nat hook prerouting priority -99;', rules: entry }],
-    ['host-ports-output', { hook: 'type nat hook output priority -99;', rules: entry }],
+    [`${prefix}-prerouting`, { hook: `type nat hook prerouting priority ${priority};`, rules: entry }],
+    [`${prefix}-output`, { hook: `type nat hook output priority ${priority};`, rules: entry }],
     ['host-ports', { rules: lookUps }],
   ]);
   const elements = new Map<string, string>();

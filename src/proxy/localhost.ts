@@ -15,7 +15,7 @@ const PORTS = 'localhost-ports';
  *
  * `listeners` ("tcp . 5432") are ports that a program of the host listens on; it keeps them.
  */
-export function localhostFragment(nodeIP: string, listeners: readonly string[]): Fragment {
+export function localhostFragment(nodeIP: string, listeners: readonly string[], priority = 0): Fragment {
   const ours = `ct status dnat ct original ip saddr ${LOOPBACK} ct mark and ${MARK} == ${MARK}`;
   const rewrite = (hook: string, rule: string): Chain => ({
     hook: `type filter hook ${hook};`,
@@ -27,7 +27,7 @@ export function localhostFragment(nodeIP: string, listeners: readonly string[]):
   ];
   return {
     chains: new Map([
-      ['localhost-output', { hook: 'type nat hook output priority -98;', rules: dispatch }],
+      ['localhost-output', { hook: `type nat hook output priority ${priority - 98};`, rules: dispatch }],
       [
         'from-localhost',
         {

@@ -16,6 +16,10 @@ export interface NodeInfo extends NodeTopology {
   readonly vxlan?: VxlanIdentity;
   /** Enables localhost ports and MSS clamping. */
   readonly canRewritePackets?: boolean;
+  /** A host port without a hostIP answers at `nodeIPs` and localhost, not at every local address. */
+  readonly hostPortsOnNodeIPs?: boolean;
+  /** Of several clusters that publish a port on localhost, the one with the lowest number gets it. Default 0. */
+  readonly localhostPriority?: number;
   /** Enables the shared endpoint maps of endpoint-maps.ts. */
   readonly useEndpointMaps?: boolean;
   /** Another program implements Services, so they get no rules. */

@@ -47,7 +47,8 @@ export class NodeRules {
   ): Promise<void> {
     const source = family === 'IPv4' ? localhostSource(node) : undefined;
     if (dirty.has(HOST_PORTS)) {
-      fragments.set(HOST_PORTS, hostPortFragment(family, this.hostPorts(family, node), source !== undefined));
+      const onlyAt = node.hostPortsOnNodeIPs ? node.nodeIPs.find((ip) => familyOf(ip) === family) : undefined;
+      fragments.set(HOST_PORTS, hostPortFragment(family, this.hostPorts(family, node), source !== undefined, onlyAt));
     }
     if (dirty.has(PEERS)) fragments.set(PEERS, clusterTrafficFragment(family, node, this.peerIPs));
     if (family === 'IPv6') return;
@@ -61,7 +62,10 @@ export class NodeRules {
     if (!changed) return;
     const listeners = this.publishesOnLocalhost ? await this.#readListeners() : undefined;
     const taken = [...this.#localhostPorts.values()].flat().filter((port) => listeners?.has(port));
-    fragments.set(LISTENERS, source === undefined ? undefined : localhostFragment(source, taken));
+    fragments.set(
+      LISTENERS,
+      source === undefined ? undefined : localhostFragment(source, taken, node.localhostPriority),
+    );
   }
 }
 

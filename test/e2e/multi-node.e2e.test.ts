@@ -141,6 +141,7 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
         withinRepairTime,
       );
       expect(await answers(host, `http://10.200.1.1:${port}/`)).toEqual(from('two'));
+      expect(await answers(host, `http://localhost:${port}/`)).toEqual(from('two'));
     }
     expect(await host.sh('skiff logs agent --name b')).not.toMatch(/EADDRINUSE/);
     await host.sh('skiff reset --yes --name b');

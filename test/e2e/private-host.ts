@@ -14,7 +14,7 @@ const hierarchies = parseMountTable(readFileSync('/proc/self/mountinfo', 'utf8')
 
 /** /etc and /var/lib persist in $T. The router has no route back to nodes or pods, and no way out. */
 const boot = `
-  mkdir -p "$T/etc" "$T/work" "$T/lib" "$T/bin" "$T/home"
+  mkdir -p "$T/etc" "$T/work" "$T/lib" "$T/bin" "$T/home" "$T/cgroup"
   mount -t overlay overlay -o "lowerdir=/etc,upperdir=$T/etc,workdir=$T/work" /etc
   mount --bind "$T/lib" /var/lib
   mount -t tmpfs tmpfs /run
@@ -23,7 +23,8 @@ const boot = `
   for hierarchy in $CGROUPS; do
     mkdir "$hierarchy/$NAME"
     case $hierarchy in */cpuset) for file in cpus mems; do cat "$hierarchy/cpuset.$file" >"$hierarchy/$NAME/cpuset.$file"; done; esac
-    mount --bind "$hierarchy/$NAME" "$hierarchy"
+    # runc is confused by a mount that another one covers.
+    mount --bind "$hierarchy/$NAME" "$T/cgroup"; umount "$hierarchy"; mount --move "$T/cgroup" "$hierarchy"
   done
   ln -sf "$REPO/skiff" "$T/bin/skiff"
   ln -sf "$KUBECTL" "$T/bin/kubectl"
@@ -38,6 +39,7 @@ const boot = `
     address add 192.168.77.1/24 dev eth0
     address add 203.0.113.1/32 dev lo
 END
+  cut -d' ' -f1,5 /proc/self/mountinfo >"$T/mounts-at-boot"
   echo ready
   # As process 1, bash reaps orphans while it waits.
   cat <&0 & wait`;
@@ -109,7 +111,7 @@ export class PrivateHost {
       ps -eo args | grep -E '[s]kiff|[c]ontainerd|[p]ause|[h]ttpd -f -p 8080|(ip|nft) .*[m]onitor' | grep -v 'bash -ec' || true
       ip -o link | cut -d: -f2; ip -4 route; ip -6 route; nft --stateless list ruleset; cat /proc/sys/net/ipv4/ip_forward
       find /sys/fs/cgroup -maxdepth 2 -name 'skiff*'
-      findmnt -rno TARGET | grep -E 'skiff|/var/lib/' || true; ls -d /run/skiff* 2>/dev/null || true`);
+      cut -d' ' -f1,5 /proc/self/mountinfo | grep -vxFf mounts-at-boot || true; ls -d /run/skiff* 2>/dev/null || true`);
   }
 
   /** Cuts the power: every process, mount, namespace and cgroup is gone, and /run is empty. */

@@ -164,10 +164,14 @@ describe.skipIf(reason !== undefined)('nodes and clusters on one host', () => {
     await host.sh('skiff up --cluster-cidr 10.50.0.0/16 --service-cluster-ip-range 10.60.0.0/16');
     const command = /skiff agent .* --ca-cert-hash \S+/.exec(await host.sh('skiff token create'))?.[0];
     const agent = `nsenter --net=/run/netns/router ${command} --data-dir joined --node-name remote --node-ip 192.168.77.1`;
-    expect(await refusal(`${agent} --cluster-cidr 10.244.0.0/16`)).toContain("conflicts with the cluster's 10.50.0.0/16");
+    expect(await refusal(`${agent} --cluster-cidr 10.244.0.0/16`)).toContain(
+      "conflicts with the cluster's 10.50.0.0/16",
+    );
     host.spawn(`${agent} 2>/dev/null`);
     await eventually(async () =>
-      expect(await host.sh('nsenter --net=/run/netns/router skiff status --data-dir joined')).toContain('pods 10.50.0.0/16, Services 10.60.0.0/16'),
+      expect(await host.sh('nsenter --net=/run/netns/router skiff status --data-dir joined')).toContain(
+        'pods 10.50.0.0/16, Services 10.60.0.0/16',
+      ),
     );
     expect(await refusal('skiff node add')).toContain("Node remote joined at this host's address");
   });

@@ -1,8 +1,15 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import type { AgentFlags } from '../../cluster/agent/options.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { MAX_ORDINAL } from '../../cluster/data-dir/settings.ts';
 import { registryOptions } from '../flags/registries.ts';
+import { UsageError } from '../flags/usage-error.ts';
 import { listOption, logLevelOption } from '../flags/values.ts';
+
+function parseLocalhostPriority(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) <= MAX_ORDINAL) return Number(text);
+  throw new UsageError(`--localhost-priority "${text}" is not a number from 0 to ${MAX_ORDINAL}.`);
+}
 
 export function agentCommand(): Command {
   const command = new Command('agent')
@@ -32,6 +39,17 @@ export function agentCommand(): Command {
     .option(
       '--proxy-metrics-bind-address <address>',
       'Address of the proxy\'s /metrics, or "none" (default: 127.0.0.1:10249)',
+    )
+    .addOption(
+      new Option('--host-port-addresses <which>', 'Local addresses at which host ports answer (default: all)').choices([
+        'all',
+        'node',
+      ]),
+    )
+    .option(
+      '--localhost-priority <number>',
+      `Of clusters that publish the same port on localhost, the lowest wins: 0 to ${MAX_ORDINAL} (default: 0)`,
+      parseLocalhostPriority,
     )
     .addOption(logLevelOption())
     .action(async (options: AgentFlags & { readonly logLevel: string }) => {

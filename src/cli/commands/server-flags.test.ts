@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type ClusterSettings, settleSettings } from '../../cluster/data-dir/settings.ts';
+import { type ClusterSettings, resolveSettings } from '../../cluster/data-dir/settings.ts';
 import { parseComponentFlag } from './component-flags.ts';
 
 const parseServerFlag = (text: string) => parseComponentFlag('server', text);
@@ -20,9 +20,9 @@ describe('skiff up --server-flag', () => {
   });
 
   it('is remembered until it is taken away', () => {
-    const stored = { ...settleSettings(undefined, {}, { running: false }), serverFlags: ['a=1', 'b=2', 'b=3'] };
+    const stored = { ...resolveSettings(undefined, {}, { running: false }), serverFlags: ['a=1', 'b=2', 'b=3'] };
     const settle = (from: ClusterSettings, serverFlags?: readonly string[], running = false) =>
-      settleSettings(from, { serverFlags }, { running }).serverFlags;
+      resolveSettings(from, { serverFlags }, { running }).serverFlags;
     expect(settle(stored)).toEqual(['a=1', 'b=2', 'b=3']);
     expect(settle(stored, ['b=4'])).toEqual(['a=1', 'b=4']);
     expect(settle(stored, ['a=', 'b='])).toBeUndefined();
@@ -32,7 +32,7 @@ describe('skiff up --server-flag', () => {
 
   it('is judged before anything starts where it says what load balancers get', () => {
     const settle = (range: string) =>
-      settleSettings(undefined, { serverFlags: [`load-balancer-ip-range=${range}`] }, { running: false });
+      resolveSettings(undefined, { serverFlags: [`load-balancer-ip-range=${range}`] }, { running: false });
     expect(settle('192.168.1.240/28').serverFlags).toHaveLength(1);
     expect(settle('none').serverFlags).toHaveLength(1);
     expect(() => settle('192.168.1')).toThrow('is neither a range of IP addresses');

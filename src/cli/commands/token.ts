@@ -62,6 +62,8 @@ async function joinCommand({ dataDir, role, ttl, description }: CreateFlags): Pr
     const { createServerToken } = await import('../../cluster/ha/server-token.ts');
     return createServerToken(dataDir, { ttl: ttl ?? 15 * 60_000, description });
   }
-  const { createToken } = await import('../../cluster/join/tokens.ts');
+  const { createToken, joinWarning } = await import('../../cluster/join/tokens.ts');
+  const warning = joinWarning(dataDir);
+  if (warning) console.error(warning);
   return (await createToken(dataDir, { ttl: ttl ?? 86_400_000, description })).command;
 }

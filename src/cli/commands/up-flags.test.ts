@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { expect, it } from 'vitest';
-import { componentArgs, settleSettings } from '../../cluster/data-dir/settings.ts';
+import { componentArgs, resolveSettings } from '../../cluster/data-dir/settings.ts';
 import { scratchDir, writeFiles } from '../../cluster/data-dir/test-files.ts';
 import { addUpFlags, forwardedFlags, readUpFlags } from './up-flags.ts';
 
@@ -64,8 +64,8 @@ it.each([
 ])('refuses %j', (config, message) => expect(() => read(config)).toThrow(message));
 
 it('pins the node address only while the user asks for it', () => {
-  const pinned = settleSettings(undefined, { nodeName: 'a', nodeIp: '192.0.2.1' }, { running: false });
+  const pinned = resolveSettings(undefined, { nodeName: 'a', nodeIp: '192.0.2.1' }, { running: false });
   expect(componentArgs(pinned, 'server')).toContain('--advertise-address=192.0.2.1');
-  const auto = settleSettings(pinned, { nodeIp: 'auto' }, { running: false });
+  const auto = resolveSettings(pinned, { nodeIp: 'auto' }, { running: false });
   expect([...componentArgs(auto, 'server'), ...componentArgs(auto, 'agent')].join()).not.toMatch(/node-ip|advertise/);
 });

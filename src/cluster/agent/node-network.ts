@@ -155,6 +155,8 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     serviceCIDRs: defaultServiceCIDRs,
     vxlan: externalPodNetwork ? undefined : vxlan,
     canRewritePackets: rewrites,
+    hostPortsOnNodeIPs: options.hostPortAddresses === 'node',
+    localhostPriority: options.localhostPriority,
     useEndpointMaps,
     externalProxy,
     recorder,

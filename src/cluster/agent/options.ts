@@ -17,6 +17,8 @@ export interface AgentOptions extends RegistryFlags {
   readonly allowedUnsafeSysctls?: readonly string[];
   readonly proxyHealthzBindAddress?: string;
   readonly proxyMetricsBindAddress?: string;
+  readonly hostPortAddresses?: 'all' | 'node';
+  readonly localhostPriority?: number;
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
 }

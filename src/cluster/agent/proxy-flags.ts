@@ -2,7 +2,10 @@ import type { ListenAddress } from '../../proxy/http-listener.ts';
 import { parseBindAddress } from '../addressing/bind-address.ts';
 import type { AgentOptions } from './options.ts';
 
-export type ProxyFlags = Pick<AgentOptions, 'clusterCidr' | 'proxyHealthzBindAddress' | 'proxyMetricsBindAddress'>;
+export type ProxyFlags = Pick<
+  AgentOptions,
+  'clusterCidr' | 'proxyHealthzBindAddress' | 'proxyMetricsBindAddress' | 'hostPortAddresses' | 'localhostPriority'
+>;
 
 /** Where the proxy serves health and metrics: by default on kube-proxy's addresses. Throws a ConfigurationError. */
 export function readProxyFlags(flags: ProxyFlags): { healthz?: ListenAddress; metrics?: ListenAddress } {

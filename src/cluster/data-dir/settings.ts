@@ -118,7 +118,7 @@ const hasValue = (flag: string) => flag !== `${flagName(flag)}=`;
  * The settings for this start: `asked`, else `stored`, else the defaults. Throws a ConfigurationError for invalid
  * values, for a change of an address range and, while the cluster is `running`, for any change.
  */
-export function settleSettings(
+export function resolveSettings(
   stored: ClusterSettings | undefined,
   asked: RequestedSettings,
   options: { readonly running: boolean },
@@ -236,6 +236,18 @@ export function componentArgs(settings: ClusterSettings, component: Component): 
     `node-name=${settings.nodeName}`,
     ...(nodeIp ? [`${isServer ? 'advertise-address' : 'node-ip'}=${nodeIp}`] : []),
     ...rangeSettings.map(({ key, flag }) => `${flag}=${settings[key]}`),
-    ...(settings[`${component}Flags`] ?? []),
+    ...overrideFlags(isServer ? [] : sharedHostFlags(settings), settings[`${component}Flags`]),
   ].map((flag) => `--${flag}`);
+}
+
+/** Keeps the first node's ports apart from those of the host's other clusters. */
+function sharedHostFlags({ ordinal, nodeCidr, nodeIp, clusterCidr }: ClusterSettings): string[] {
+  const flags = nodeCidr && !nodeIp ? ['host-port-addresses=node'] : [];
+  if (!ordinal) return flags;
+  return [
+    ...flags,
+    `localhost-priority=${ordinal}`,
+    `proxy-healthz-bind-address=${clusterCidr.includes(':') ? '[::]' : '0.0.0.0'}:${10_300 + ordinal}`,
+    `proxy-metrics-bind-address=127.0.0.1:${10_400 + ordinal}`,
+  ];
 }

@@ -19,7 +19,7 @@ import {
   flagName,
   type RequestedSettings,
   rangeSettings,
-  settleSettings,
+  resolveSettings,
   storeSettings,
 } from '../data-dir/settings.ts';
 import { checkNodeCidr, pickNodeCidr, readForeignRanges } from '../nodes/node-cidr.ts';
@@ -182,14 +182,14 @@ async function chooseSettings(
   const asked = options.settings;
   const named = (options.name ?? found?.ownership.name ?? DEFAULT_CLUSTER) !== DEFAULT_CLUSTER;
   const host = { ranges: await readForeignRanges(paths), clusters: findOtherClusters(paths) };
-  let settings = settleSettings(stored, { ...inheritedRanges(found), ...asked }, { running });
+  let settings = resolveSettings(stored, { ...inheritedRanges(found), ...asked }, { running });
   // Objects in an existing store have addresses already.
   const isNew = !stored && !isInitialized(paths);
   if (isNew) {
     const ordinal = await allocateOrdinal(host, named, (offset) => isPortFree(defaultSettings.securePort + offset));
     const securePort = asked.securePort ?? defaultSettings.securePort + ordinal;
     const ranges = allocateRanges(asked, host, named);
-    settings = settleSettings(undefined, { ...settings, ...ranges, ordinal, securePort }, { running });
+    settings = resolveSettings(undefined, { ...settings, ...ranges, ordinal, securePort }, { running });
   } else reportRangeConflicts(settings, takenRanges(host), options.progress);
   checkNodeCidr(settings, takenRanges(host));
   // With a node address of its own, a named cluster's NodePorts, host ports and load balancers collide with nobody's.

@@ -29,7 +29,8 @@ import { type Start, StartError, waitUntilNodeReady } from './readiness.ts';
 
 export function workerLaunch(cluster: ClusterPaths, settings: ClusterSettings, node: WorkerNode): Launch {
   return {
-    args: componentArgs({ ...settings, nodeName: node.name, nodeIp: node.addresses.join() }, 'agent'),
+    // In its own namespace it can have the standard ports.
+    args: componentArgs({ ...settings, ordinal: 0, nodeName: node.name, nodeIp: node.addresses.join() }, 'agent'),
     cwd: '/',
     worker: {
       nsenterArgs: nsenterArgs(node),

@@ -4,8 +4,10 @@ import type { OwnerReference } from '../../api/meta/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { formatTime } from '../../schema/time.ts';
+import { commandFor } from '../data-dir/invocation.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { connect } from '../pki/connect.ts';
+import { findInstallation } from '../supervisor/installation.ts';
 import { publicKeyPin } from './ca-pinning.ts';
 import { advertisedServer, ensureTokenBootstrapping, joinGroup } from './cluster-info.ts';
 import { joinRangeFlags } from './join-ranges.ts';
@@ -29,6 +31,14 @@ export interface TokenOptions {
   /** Milliseconds; 0: the token never expires. */
   readonly ttl: number;
   readonly description: string;
+}
+
+/** Why no other machine can join with a token, if that is so. */
+export function joinWarning(dataDir: string): string | undefined {
+  const paths = clusterPaths(dataDir);
+  const settings = findInstallation(paths)?.settings;
+  if (!settings?.nodeCidr || settings.nodeIp) return undefined;
+  return `Warning: only this host reaches the API server's address. For other machines, first run "${commandFor(paths, 'down')}" and "${commandFor(paths, 'up --node-ip ADDRESS')}".`;
 }
 
 /** Creates a token for nodes, and the command that joins one. */

@@ -129,7 +129,10 @@ export function renderNodeTable(network: Pick<NodeNetwork, 'table' | 'bridge' | 
 }
 
 /** Whether a line of `ip monitor all-nsid` calls for a sync. Most lines are about pods, and do not. */
-export function concernsNodeNetwork(line: string, network: Pick<NodeNetwork, 'bridge' | 'vethPrefix' | 'cidrs'>): boolean {
+export function concernsNodeNetwork(
+  line: string,
+  network: Pick<NodeNetwork, 'bridge' | 'vethPrefix' | 'cidrs'>,
+): boolean {
   // A flap inside a node shows as a carrier change of its veth.
   if (new RegExp(`\\b(${network.bridge}|${network.vethPrefix}\\d+)\\b`).test(line)) return true;
   // The uplink, and with it the MTU, may have changed.
