@@ -40,3 +40,5 @@ export const TRANSACTION_MARKER = 'agent-transaction';
 
 /** The nftables table of NetworkPolicy, in family inet. Longer than any cluster id, so it is no cluster's `table`. */
 export const policyTableName = ({ table }: KernelNames): string => `${table}-network-policy`;
+
+export const isPolicyTable = (name: string): boolean => /^skiff(-\w+)?-network-policy$/.test(name);

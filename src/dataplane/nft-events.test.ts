@@ -9,6 +9,7 @@ test.each([
   ['an edit after it', [...OWN, 'delete element ip skiff cluster-ips { 10.96.0.1 }', END], ['tampered']],
   ['a flush', ['delete table inet filter', 'delete table ip skiff', END], ['firewall', 'tampered']],
   ['a ban list update', ['add element inet f2b banned { 192.0.2.1 }', END], []],
+  ['a NetworkPolicy change', ['add chain inet skiff-network-policy isolate-1', END], []],
   ['an overflow', ['# ERROR: We lost some netlink events!'], ['lost']],
 ])('classifies %s', (_, lines, expected) => {
   const seen: string[] = [];

@@ -1,4 +1,4 @@
-import { TRANSACTION_MARKER } from './names.ts';
+import { isPolicyTable, TRANSACTION_MARKER } from './names.ts';
 
 export interface NftEventHandlers {
   /** Something other than the proxy changed the cluster's table. */
@@ -21,7 +21,7 @@ export function nftEventReader(table: string, handlers: NftEventHandlers): (line
       touched = true;
       marked ||= object === TRANSACTION_MARKER;
     } else if (name !== undefined) {
-      if (kind !== 'element') handlers.onFirewallChange();
+      if (kind !== 'element' && !isPolicyTable(name)) handlers.onFirewallChange();
     } else if (line.startsWith('# ERROR')) {
       handlers.onEventsLost();
     } else if (line.startsWith('# new generation')) {
