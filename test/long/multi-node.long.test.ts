@@ -155,6 +155,9 @@ describe.skipIf(reason !== undefined)('nodes and clusters on one host', () => {
   });
 
   it('stops the workers of a cluster whose data directory was deleted', async () => {
+    // The previous value of ip_forward is saved in that directory.
+    await host.sh('echo 1 >/proc/sys/net/ipv4/ip_forward');
+    before = await host.kernelState();
     await startWeb('--nodes 2');
     await host.sh('rm -rf /var/lib/skiff 2>/dev/null || true; skiff down');
     expect(await host.kernelState()).toBe(before);

@@ -35,8 +35,8 @@ const directory = (name: string, writer: Writer | undefined, ...children: Layout
 const layout: readonly LayoutEntry[] = [
   file(/skiff-(ownership|server|agent)\.json/),
   file('cluster.json', 'up'),
-  // The data directories of worker nodes.
-  tree('nodes'),
+  // Its children are told apart by worker-dirs.ts.
+  directory('nodes', undefined),
   file(/(store|shared-flags)\.json/, 'server'),
   file(/(admin|node|kube-proxy)\.kubeconfig/, 'server'),
   directory('db', 'server', file(/(data|lock)\.mdb|reader-\d+/, 'server'), tree(/\.rollback|\.build-\w{6}/, 'server')),

@@ -22,8 +22,9 @@ import {
   resolveSettings,
   storeSettings,
 } from '../data-dir/settings.ts';
+import { isWorkerDir } from '../data-dir/worker-dirs.ts';
 import { checkNodeCidr, pickNodeCidr, readForeignRanges } from '../nodes/node-cidr.ts';
-import { refuseWorkerDataDir, workersDir } from '../nodes/topology.ts';
+import { refuseWorkerDataDir, workersOf } from '../nodes/topology.ts';
 import { withClient } from '../pki/connect.ts';
 import { isInitialized } from '../storage/store-record.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
@@ -146,8 +147,7 @@ async function prepareCluster(
     if (states[0]?.mode === 'stopped')
       await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');
     const claimed = claimDataDir(paths, ...components);
-    if (settings.workers && claimed.preexisting.includes('nodes'))
-      throw new ConfigurationError(`${workersDir(paths)} was not created by Skiff. Move it away to add nodes.`);
+    refuseForeignWorkerDirs(paths, settings, stored);
     if (options.name !== undefined) claimName(claimed, options.name);
     if (!stored) reportDroppedFlags(found?.launches.server?.args ?? [], settings, options.progress);
     storeSettings(paths.dataDir, settings);
@@ -156,6 +156,15 @@ async function prepareCluster(
   });
   if (!locked) throw new ConfigurationError('/run does not exist: create it.');
   return locked.result;
+}
+
+function refuseForeignWorkerDirs(paths: ClusterPaths, settings: ClusterSettings, stored: ClusterSettings | undefined) {
+  const added = workersOf(paths, settings).filter(
+    ({ name }) => !stored?.workers?.some((worker) => worker.name === name),
+  );
+  const dir = added.map((node) => node.paths.dataDir).find((path) => existsSync(path) && !isWorkerDir(path));
+  if (dir)
+    throw new ConfigurationError(`${dir} was not created by Skiff. Move it away, or give the node another name.`);
 }
 
 /** The first worker node moves the API server to an address that only this host can reach. */

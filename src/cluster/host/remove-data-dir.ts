@@ -6,6 +6,7 @@ import { removeIfEmpty, unlessErrno } from '../data-dir/files.ts';
 import { type FoundEntry, matchesLayout } from '../data-dir/layout.ts';
 import { isOwned, scanByRecord } from '../data-dir/ownership.ts';
 import { type OwnershipRecord, ownershipFileName } from '../data-dir/ownership-record.ts';
+import { workerDirNames, workersDir } from '../data-dir/worker-dirs.ts';
 
 /** Deletes what Skiff created in a data directory. Returns the top-level names that remain. */
 export async function removeDataDir(record: OwnershipRecord): Promise<string[]> {
@@ -14,6 +15,7 @@ export async function removeDataDir(record: OwnershipRecord): Promise<string[]> 
     const original = record.modes.find((entry) => entry.name === name);
     if (original) unlessErrno(['EPERM', 'EROFS'], () => chmodSync(path, original.mode));
   };
+  for (const name of workerDirNames(dataDir)) await removeUnlessMounted(join(workersDir(dataDir), name));
   for (const entry of scanByRecord(record)) {
     if (entry.name === ownershipFileName) continue;
     if (isOwned(record, entry)) await removeEntry(entry);
@@ -31,9 +33,10 @@ export async function removeDataDir(record: OwnershipRecord): Promise<string[]> 
 async function removeEntry({ layout, path }: FoundEntry): Promise<void> {
   if (layout?.kind === 'directory') removeIfEmpty(path);
   else if (layout?.kind === 'file') unlessErrno(['ENOENT', 'EBUSY'], () => unlinkSync(path));
-  else {
-    await removeTree(path).catch((error: unknown) => {
-      if (!(error instanceof StillMountedError)) throw error;
-    });
-  }
+  else await removeUnlessMounted(path);
 }
+
+const removeUnlessMounted = (path: string) =>
+  removeTree(path).catch((error: unknown) => {
+    if (!(error instanceof StillMountedError)) throw error;
+  });

@@ -1,20 +1,20 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import type { Progress } from '../../utils/progress.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
-import { unlessErrno } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { startedDataDirs } from '../data-dir/run-dir.ts';
 import { type ClusterSettings, componentArgs } from '../data-dir/settings.ts';
+import { markWorkerDir, workerDirNames, workersDir } from '../data-dir/worker-dirs.ts';
 import { ensureNodeAccess } from '../join/cluster-info.ts';
 import { nsenterArgs, removeNamespaces } from '../nodes/namespaces.ts';
-import { deleteLink, isPartitioned } from '../nodes/network.ts';
+import { deleteLink, isAttached, isPartitioned } from '../nodes/network.ts';
 import { provisionWorkers } from '../nodes/provision.ts';
-import { nodeNetworkOf, type WorkerNode, workerNode, workersDir, workersOf } from '../nodes/topology.ts';
+import { nodeNetworkOf, type WorkerNode, workerNode, workersOf } from '../nodes/topology.ts';
 import { withClient } from '../pki/connect.ts';
 import { serverUrl } from '../pki/server-url.ts';
 import type { Installation } from '../supervisor/installation.ts';
@@ -107,6 +107,8 @@ async function waitForWorker(
 export async function stopWorker(node: WorkerNode): Promise<void> {
   const { paths } = node;
   await stopComponent(paths, 'agent');
+  // "rm -rf" under a running node takes the marker, but not the pods' mount points.
+  if (isAttached(node)) markWorkerDir(paths.dataDir);
   try {
     await tearDownNode(paths, findOwnership(paths), { ownNamespace: true });
   } finally {
@@ -118,15 +120,14 @@ export async function stopWorker(node: WorkerNode): Promise<void> {
 }
 
 /** The workers in the settings, and those that only a data or run directory reveals, as after a restore or `rm -rf`. */
-export function allWorkers({ paths, settings, ownership }: Installation): WorkerNode[] {
+export function allWorkers({ paths, settings }: Installation): WorkerNode[] {
   const known = workersOf(paths, settings);
-  if (ownership.preexisting.includes('nodes')) return known;
-  const dir = workersDir(paths);
-  const names = new Set([
-    ...(unlessErrno(['ENOENT', 'ENOTDIR'], () => readdirSync(dir)) ?? []),
-    ...startedDataDirs().flatMap(({ dataDir }) => (dirname(dataDir) === dir ? basename(dataDir) : [])),
-  ]);
-  const strays = [...names].filter((name) => !known.some((node) => node.name === name));
-  // Index 0 names no link; a stray's veth goes with its namespace.
-  return [...known, ...strays.map((name) => workerNode(paths, name, 0, []))];
+  // Index 0 names no link; such a node's veth goes with its namespace.
+  const stray = (name: string) => workerNode(paths, name, 0, []);
+  const attached = startedDataDirs()
+    .filter(({ dataDir }) => dirname(dataDir) === workersDir(paths.dataDir))
+    .map(({ dataDir }) => basename(dataDir))
+    .filter((name) => isAttached(stray(name)));
+  const names = [...new Set([...workerDirNames(paths.dataDir), ...attached])];
+  return [...known, ...names.filter((name) => !known.some((node) => node.name === name)).map(stray)];
 }

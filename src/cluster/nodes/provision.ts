@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
+import { markWorkerDir } from '../data-dir/worker-dirs.ts';
 import { serverUrl } from '../pki/server-url.ts';
 import { issueCredentials } from './credentials.ts';
 import { ensureNamespaces } from './namespaces.ts';
@@ -19,6 +20,7 @@ export async function provisionWorkers(
   const server = serverUrl({ address: network.firstNodeIps[0] ?? '', port: securePort });
   for (const node of nodes) {
     claimDataDir(node.paths);
+    markWorkerDir(node.paths.dataDir);
     // Volume names are unique in the cluster. In one directory, backups find them and they outlive `node remove`.
     const volumes = join(node.paths.dataDir, 'volumes');
     if (!lstatSync(volumes, { throwIfNoEntry: false })) symlinkSync('../../volumes', volumes);

@@ -1,11 +1,10 @@
-import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { addressInRange } from '../../utils/ip.ts';
 import { commandFor } from '../data-dir/invocation.ts';
-import { readOwnership } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, firstNodeIp, nodeCidrs } from '../data-dir/settings.ts';
+import { isWorkerDir, workersDir } from '../data-dir/worker-dirs.ts';
 
 /** A node that `skiff up --nodes` or `skiff node add` runs in its own network namespace. */
 export interface WorkerNode {
@@ -46,14 +45,9 @@ const vethPrefix = ({ clusterId }: ClusterPaths) => `skiff${clusterId}n`;
 
 export const nodeTableName = ({ instance }: ClusterPaths): string => `${instance}-nodes`;
 
-export const workersDir = ({ dataDir }: ClusterPaths): string => join(dataDir, 'nodes');
-
 /** If `dataDir` is a worker node's, the data directory of its cluster. */
-export function parentCluster(dataDir: string): string | undefined {
-  const parent = dirname(dirname(dataDir));
-  if (basename(dirname(dataDir)) !== 'nodes' || !existsSync(join(parent, 'cluster.json'))) return undefined;
-  return readOwnership(parent)?.preexisting.includes('nodes') === false ? parent : undefined;
-}
+export const parentCluster = (dataDir: string): string | undefined =>
+  isWorkerDir(dataDir) ? dirname(dirname(dataDir)) : undefined;
 
 /** Its agent must not be started in the host's network namespace, nor the host's network torn down in its name. */
 export function refuseWorkerDataDir({ dataDir }: ClusterPaths): void {
@@ -64,7 +58,7 @@ export function refuseWorkerDataDir({ dataDir }: ClusterPaths): void {
 }
 
 export function workerNode(cluster: ClusterPaths, name: string, index: number, cidrs: readonly string[]): WorkerNode {
-  const paths = clusterPaths(join(workersDir(cluster), name));
+  const paths = clusterPaths(join(workersDir(cluster.dataDir), name));
   return {
     name,
     index,
