@@ -1,24 +1,32 @@
-/** What keeps a schema from being structural. https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema */
+/**
+ * The rules for structural schemas.
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
+ */
 
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 import { compileRegExp } from '../../../cel/regexp.ts';
 import { CelError } from '../../../cel/values.ts';
-import { deepEqual } from '../../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
+import { itemsOf, type Position, positionsOf, propertyOf } from './positions.ts';
 
-type Found = FieldError[];
-type Level = 'root' | 'item' | 'field';
+/** A rule looks at one position and does not descend. */
+type Rule = (position: Position) => Iterable<FieldError>;
 
-/** Complaints in the order of their texts. */
+const declarationRules: readonly Rule[] = [declaresType, rootIsObject, embeddedIsObject, objectHeader, validPattern];
+const constraintRules: readonly Rule[] = [declaresNothing, isDeclared, validPattern];
+
+/** All violations, sorted by message. */
 export function structuralProblems(schema: JsonSchema, path: Path): FieldError[] {
-  const found: Found = [];
-  checkInvariants(schema, 'root', path, found);
-  checkComplete(schema, schema, path, path, found);
-  const texts = new Map(found.map((error) => [error, `${error.field}: ${error.body}`] as const));
-  return found.sort((a, b) => Buffer.compare(Buffer.from(texts.get(a) ?? ''), Buffer.from(texts.get(b) ?? '')));
+  return positionsOf(schema, path)
+    .flatMap((position) =>
+      (position.role === 'constraint' ? constraintRules : declarationRules).flatMap((rule) => [...rule(position)]),
+    )
+    .map((error) => ({ error, text: Buffer.from(`${error.field}: ${error.body}`) }))
+    .sort((a, b) => Buffer.compare(a.text, b.text))
+    .map(({ error }) => error);
 }
 
-/** The first keyword that has no place in a structural schema at all, as a sentence. */
+/** The error message for the first keyword that structural schemas do not support. */
 export function unsupportedKeyword(schema: JsonSchema): string | undefined {
   const isSet = (value: unknown) => value !== undefined && value !== '' && !isEmptyObject(value);
   const forbidden = [
@@ -58,176 +66,113 @@ export function unsupportedKeyword(schema: JsonSchema): string | undefined {
 const isEmptyObject = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && Object.keys(value).length === 0;
 
-const oneItem = ({ items }: JsonSchema): JsonSchema | undefined => (items && isSchema(items) ? items : undefined);
-
-function checkInvariants(schema: JsonSchema, level: Level, path: Path, found: Found): void {
-  const { type = '', additionalProperties, properties = {} } = schema;
-  const items = oneItem(schema);
-  const embedded = schema['x-kubernetes-embedded-resource'] === true;
-  const preserves = schema['x-kubernetes-preserve-unknown-fields'] === true;
-  const intOrString = schema['x-kubernetes-int-or-string'] === true;
-  if (type === 'array' && !items) found.push(fieldErrors.required(path.child('items'), 'must be specified'));
-  if (items) checkInvariants(items, 'item', path.child('items'), found);
-  for (const [name, property] of Object.entries(properties)) {
-    checkInvariants(property, 'field', path.child('properties').key(name), found);
-  }
-  const additional = path.child('additionalProperties');
-  if (additionalProperties !== undefined && level === 'root') {
-    found.push(fieldErrors.forbidden(additional, 'must not be used at the root'));
-  }
-  if (typeof additionalProperties === 'object') checkInvariants(additionalProperties, 'field', additional, found);
-  const withIntOrString = 'must be false if x-kubernetes-int-or-string is true';
-  if (intOrString && preserves) {
-    found.push(fieldErrors.invalid(path.child('x-kubernetes-preserve-unknown-fields'), true, withIntOrString));
-  }
-  if (intOrString && embedded) {
-    found.push(fieldErrors.invalid(path.child('x-kubernetes-embedded-resource'), true, withIntOrString));
-  }
-  checkValues(schema, isIntOrString(schema.anyOf), isIntOrString(schema.allOf?.[0]?.anyOf), path, found);
-  const at = path.child('type');
-  if (embedded && type !== 'object') {
-    const why = 'must be object if x-kubernetes-embedded-resource is true';
-    found.push(type === '' ? fieldErrors.required(at, why) : fieldErrors.invalid(at, type, why));
-  } else if (type === '' && !intOrString && !preserves) {
-    found.push(fieldErrors.required(at, `must not be empty ${emptyAt[level]}`));
-  }
-  if (embedded && additionalProperties !== undefined) {
-    found.push(fieldErrors.forbidden(additional, 'must not be used if x-kubernetes-embedded-resource is set'));
-  }
-  if (level === 'root' && type !== '' && type !== 'object') {
-    found.push(fieldErrors.invalid(at, type, 'must be object at the root'));
-  }
-  if (level === 'root' || embedded) checkTypeMeta(properties, path, found);
-  checkMetadata(properties, level, path.child('properties').key('metadata'), found);
-  if (embedded && !preserves && Object.keys(properties).length === 0) {
-    const why =
-      'must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields';
-    found.push(fieldErrors.required(path.child('properties'), why));
-  }
-}
-
-const emptyAt: Readonly<Record<Level, string>> = {
-  root: 'at the root',
-  item: 'for specified array items',
-  field: 'for specified object fields',
-};
-
-type Properties = Readonly<Record<string, JsonSchema>>;
-
-const own = (properties: Properties, name: string): JsonSchema | undefined =>
-  Object.hasOwn(properties, name) ? properties[name] : undefined;
-
-function checkTypeMeta(properties: Properties, path: Path, found: Found): void {
-  for (const [name, wanted] of [
-    ['kind', 'string'],
-    ['apiVersion', 'string'],
-    ['metadata', 'object'],
-  ] as const) {
-    const property = own(properties, name);
-    if (!property || (property.type ?? '') === wanted) continue;
-    const at = path.child('properties').key(name).child('type');
-    found.push(fieldErrors.invalid(at, property.type ?? '', `must be ${wanted}`));
-  }
-}
-
-/** At the root, all that may be said of metadata is what its names look like. */
-function checkMetadata(properties: Properties, level: Level, path: Path, found: Found): void {
-  const metadata = own(properties, 'metadata');
-  if (!metadata || level !== 'root') return;
-  const { type: _type, default: _default, properties: inner = {}, ...rest } = metadata;
-  const others = Object.keys(inner).filter((name) => name !== 'name' && name !== 'generateName');
-  const said = Object.values(rest).some((value) => !isZero(value));
-  if (others.length === 0 && !said) return;
-  const why = 'must not specify anything other than name and generateName, but metadata is implicitly specified';
-  found.push(fieldErrors.forbidden(path, why));
-}
-
 const isZero = (value: unknown): boolean =>
   value === undefined || value === '' || value === false || (Array.isArray(value) && value.length === 0);
 
-const isIntOrString = (schemas: readonly JsonSchema[] | undefined): boolean =>
-  schemas?.length === 2 && deepEqual(schemas, [{ type: 'integer' }, { type: 'string' }]);
+const EMBEDDED = 'x-kubernetes-embedded-resource';
+const INT_OR_STRING = 'x-kubernetes-int-or-string';
+const PRESERVE = 'x-kubernetes-preserve-unknown-fields';
 
-function checkValues(schema: JsonSchema, skipAnyOf: boolean, skipFirst: boolean, path: Path, found: Found): void {
-  const { anyOf = [], allOf = [], oneOf = [], not, pattern } = schema;
-  if (!skipAnyOf) for (const [i, one] of anyOf.entries()) checkNested(one, false, path.child('anyOf').index(i), found);
-  for (const [i, one] of allOf.entries()) checkNested(one, skipFirst && i === 0, path.child('allOf').index(i), found);
-  for (const [i, one] of oneOf.entries()) checkNested(one, false, path.child('oneOf').index(i), found);
-  if (not) checkNested(not, false, path.child('not'), found);
-  const regexp = pattern ? compileRegExp(pattern) : undefined;
-  if (regexp instanceof CelError) {
-    const why = `must be a valid regular expression, but isn't: ${regexp.message}`;
-    found.push(fieldErrors.invalid(path.child('pattern'), pattern, why));
+/** Every value has a type, or exactly one extension that stands in for it. */
+function* declaresType({ schema, path, role }: Position): Iterable<FieldError> {
+  const extensions = ([INT_OR_STRING, PRESERVE, EMBEDDED] as const).filter((name) => schema[name] === true);
+  const [first, ...others] = extensions;
+  if (first === INT_OR_STRING) {
+    for (const name of others) yield fieldErrors.invalid(path.child(name), true, `must be false if ${first} is true`);
+  }
+  if (!first && !schema.type) {
+    const where =
+      role === 'root' ? 'at the root' : `for specified ${role === 'item' ? 'array items' : 'object fields'}`;
+    yield fieldErrors.required(path.child('type'), `must not be empty ${where}`);
+  }
+  if (schema.type === 'array' && !itemsOf(schema)) yield fieldErrors.required(path.child('items'), 'must be specified');
+}
+
+/** The root is an object with named fields, and may restrict nothing of its metadata but the name. */
+function* rootIsObject({ schema, path, role }: Position): Iterable<FieldError> {
+  if (role !== 'root') return;
+  if (schema.type && schema.type !== 'object') {
+    yield fieldErrors.invalid(path.child('type'), schema.type, 'must be object at the root');
+  }
+  if (schema.additionalProperties !== undefined) {
+    yield fieldErrors.forbidden(path.child('additionalProperties'), 'must not be used at the root');
+  }
+  const { type: _type, default: _default, properties = {}, ...keywords } = propertyOf(schema, 'metadata') ?? {};
+  const onlyNames = Object.keys(properties).every((name) => name === 'name' || name === 'generateName');
+  if (!onlyNames || !Object.values(keywords).every(isZero)) {
+    const why = 'must not specify anything other than name and generateName, but metadata is implicitly specified';
+    yield fieldErrors.forbidden(path.child('properties').key('metadata'), why);
   }
 }
 
-/** What only the spine of a schema may have, and what it must be elsewhere. */
-const spineOnly: readonly (readonly [keyof JsonSchema, string])[] = [
-  ['title', 'empty'],
-  ['description', 'empty'],
-  ['nullable', 'false'],
-  ['x-kubernetes-preserve-unknown-fields', 'false'],
-  ['x-kubernetes-embedded-resource', 'false'],
-  ['x-kubernetes-int-or-string', 'false'],
-  ['x-kubernetes-list-map-keys', 'empty'],
-  ['x-kubernetes-list-type', 'undefined'],
-  ['x-kubernetes-map-type', 'undefined'],
-  ['x-kubernetes-validations', 'empty'],
+function* embeddedIsObject({ schema, path }: Position): Iterable<FieldError> {
+  if (schema[EMBEDDED] !== true) return;
+  const { type, properties = {} } = schema;
+  const why = `must be object if ${EMBEDDED} is true`;
+  if (!type) yield fieldErrors.required(path.child('type'), why);
+  else if (type !== 'object') yield fieldErrors.invalid(path.child('type'), type, why);
+  if (schema.additionalProperties !== undefined) {
+    yield fieldErrors.forbidden(path.child('additionalProperties'), `must not be used if ${EMBEDDED} is set`);
+  }
+  if (schema[PRESERVE] !== true && isEmptyObject(properties)) {
+    yield fieldErrors.required(
+      path.child('properties'),
+      `must not be empty if ${EMBEDDED} is true without ${PRESERVE}`,
+    );
+  }
+}
+
+const headerTypes = { apiVersion: 'string', kind: 'string', metadata: 'object' };
+
+/** The fields that every Kubernetes object has keep their types. */
+function* objectHeader({ schema, path, role }: Position): Iterable<FieldError> {
+  if (role !== 'root' && schema[EMBEDDED] !== true) return;
+  for (const [name, wanted] of Object.entries(headerTypes)) {
+    const { type = '' } = propertyOf(schema, name) ?? { type: wanted };
+    if (type === wanted) continue;
+    yield fieldErrors.invalid(path.child('properties').key(name).child('type'), type, `must be ${wanted}`);
+  }
+}
+
+function* validPattern({ schema: { pattern }, path }: Position): Iterable<FieldError> {
+  const regexp = pattern ? compileRegExp(pattern) : undefined;
+  if (!(regexp instanceof CelError)) return;
+  const why = `must be a valid regular expression, but isn't: ${regexp.message}`;
+  yield fieldErrors.invalid(path.child('pattern'), pattern, why);
+}
+
+const isAbsent = (value: unknown): boolean => value === undefined;
+
+/** Keywords that only a declaration may set: how the error names the unset state, and the test for it. */
+const declarationKeywords: readonly (readonly [keyof JsonSchema, string, (value: unknown) => boolean])[] = [
+  ['additionalProperties', 'undefined', (value) => value === undefined || value === false],
+  ['default', 'undefined', (value) => value === undefined || value === null],
+  ['description', 'empty', isZero],
+  ['nullable', 'false', isZero],
+  ['title', 'empty', isZero],
+  ['type', 'empty', isZero],
+  [EMBEDDED, 'false', isZero],
+  [INT_OR_STRING, 'false', isZero],
+  ['x-kubernetes-list-map-keys', 'empty', isZero],
+  ['x-kubernetes-list-type', 'undefined', isAbsent],
+  ['x-kubernetes-map-type', 'undefined', isAbsent],
+  [PRESERVE, 'false', isZero],
+  ['x-kubernetes-validations', 'empty', isZero],
 ];
 
-function checkNested(schema: JsonSchema, skipAnyOf: boolean, path: Path, found: Found): void {
-  checkValues(schema, skipAnyOf, false, path, found);
-  const { additionalProperties, properties = {} } = schema;
-  const items = oneItem(schema);
-  if (items) checkNested(items, false, path.child('items'), found);
-  for (const [name, property] of Object.entries(properties)) {
-    checkNested(property, false, path.child('properties').key(name), found);
+function* declaresNothing({ schema, path }: Position): Iterable<FieldError> {
+  for (const [keyword, unset, isUnset] of declarationKeywords) {
+    if (!isUnset(schema[keyword]))
+      yield fieldErrors.forbidden(path.child(keyword), `must be ${unset} to be structural`);
   }
-  if (schema.type) found.push(fieldErrors.forbidden(path.child('type'), 'must be empty to be structural'));
-  if (additionalProperties !== undefined && additionalProperties !== false) {
-    found.push(fieldErrors.forbidden(path.child('additionalProperties'), 'must be undefined to be structural'));
-  }
-  if (schema.default !== undefined && schema.default !== null) {
-    found.push(fieldErrors.forbidden(path.child('default'), 'must be undefined to be structural'));
-  }
-  for (const [keyword, wanted] of spineOnly) {
-    const value = schema[keyword];
-    if (wanted === 'undefined' ? value === undefined : isZero(value)) continue;
-    found.push(fieldErrors.forbidden(path.child(keyword), `must be ${wanted} to be structural`));
-  }
-  if (own(properties, 'metadata')) {
-    const why = 'must not be specified in a nested context';
-    found.push(fieldErrors.forbidden(path.child('properties').key('metadata'), why));
+  if (propertyOf(schema, 'metadata')) {
+    yield fieldErrors.forbidden(path.child('properties').key('metadata'), 'must not be specified in a nested context');
   }
 }
 
-/** Whatever is said of a value under a junctor, the spine must know the value. */
-function checkComplete(values: JsonSchema, spine: JsonSchema, at: Path, path: Path, found: Found): void {
-  const { not, allOf = [], anyOf = [], oneOf = [] } = values;
-  if (not) checkNestedComplete(not, spine, at, path.child('not'), found);
-  for (const [name, schemas] of Object.entries({ allOf, anyOf, oneOf })) {
-    for (const [i, one] of schemas.entries()) checkNestedComplete(one, spine, at, path.child(name).index(i), found);
-  }
-}
-
-function checkNestedComplete(
-  nested: JsonSchema,
-  spine: JsonSchema | undefined,
-  at: Path,
-  path: Path,
-  found: Found,
-): void {
-  if (!spine) {
-    found.push(fieldErrors.required(at, `because it is defined in ${path}`));
-    return;
-  }
-  checkComplete(nested, spine, at, path, found);
-  const items = oneItem(nested);
-  if (items) checkNestedComplete(items, oneItem(spine), at.child('items'), path.child('items'), found);
-  for (const [name, property] of Object.entries(nested.properties ?? {})) {
-    const [below, where] = [at.child('properties').key(name), path.child('properties').key(name)];
-    checkNestedComplete(property, own(spine.properties ?? {}, name), below, where, found);
-  }
+function* isDeclared({ path, declaration }: Position): Iterable<FieldError> {
+  if (declaration && !declaration.schema)
+    yield fieldErrors.required(declaration.path, `because it is defined in ${path}`);
 }
 
 /** Whether a schema is structural. */
