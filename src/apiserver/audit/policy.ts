@@ -119,30 +119,32 @@ function stageProblems(given: readonly Stage[] = [], path: Path): FieldError[] {
   );
 }
 
-/** What the policy says of one request. */
+/** How one request is recorded. */
 export interface RequestPolicy {
   readonly level: Exclude<Level, 'None'>;
   readonly omitStages: ReadonlySet<Stage>;
   readonly omitManagedFields: boolean;
 }
 
-/** Of what a rule is held against; nobody is known yet where a request was refused before. */
+/** What rules match on. There is no user if authentication failed. */
 export type PolicyAttributes = Omit<AuthorizerAttributes, 'user'> & { readonly user: UserInfo | undefined };
 
-interface Prepared {
-  readonly rule: PolicyRule;
-  /** Undefined: nothing is recorded. */
-  readonly answer: RequestPolicy | undefined;
+type Condition = (attributes: PolicyAttributes) => boolean;
+
+interface CompiledRule {
+  readonly conditions: readonly Condition[];
+  /** Undefined for level None. */
+  readonly result: RequestPolicy | undefined;
 }
 
-/** The rules of a policy: the first that fits a request says how it is recorded; where none does it is not. */
+/** A compiled policy. The first matching rule decides how a request is recorded; without one it is not recorded. */
 export class PolicyRules {
-  readonly #rules: readonly Prepared[];
+  readonly #rules: readonly CompiledRule[];
 
   constructor(policy: Policy) {
     this.#rules = (policy.rules ?? []).map((rule) => ({
-      rule,
-      answer:
+      conditions: conditionsOf(rule),
+      result:
         rule.level === undefined || rule.level === 'None'
           ? undefined
           : {
@@ -154,42 +156,47 @@ export class PolicyRules {
   }
 
   evaluate(attributes: PolicyAttributes): RequestPolicy | undefined {
-    for (const { rule, answer } of this.#rules) if (matches(rule, attributes)) return answer;
-    return undefined;
+    const holds = (condition: Condition) => condition(attributes);
+    return this.#rules.find(({ conditions }) => conditions.every(holds))?.result;
   }
 }
 
-const isAny = (list: readonly string[] | undefined): list is undefined => list === undefined || list.length === 0;
-
-function matches(rule: PolicyRule, attributes: PolicyAttributes): boolean {
-  const { user, verb, resource, path } = attributes;
-  if (!isAny(rule.users) && !(user && rule.users.includes(user.name))) return false;
-  const { userGroups } = rule;
-  if (!isAny(userGroups) && !user?.groups.some((group) => userGroups.includes(group))) return false;
-  if (!isAny(rule.verbs) && !rule.verbs.includes(verb)) return false;
-  if (!isAny(rule.namespaces) || rule.resources?.length) return resource !== '' && matchesResource(rule, attributes);
-  if (!isAny(rule.nonResourceURLs)) return resource === '' && rule.nonResourceURLs.some((url) => fits(url, path));
-  return true;
+/** One condition for each list that the rule sets. An empty list matches everything. */
+function conditionsOf(rule: PolicyRule): Condition[] {
+  const when = <T>(list: readonly T[] | undefined, compile: (list: readonly T[]) => Condition): Condition[] =>
+    list?.length ? [compile(list)] : [];
+  return [
+    ...when(rule.verbs, (verbs) => (request) => verbs.includes(request.verb)),
+    ...when(rule.users, (names) => (request) => request.user !== undefined && names.includes(request.user.name)),
+    ...when(rule.userGroups, (names) => (request) => names.some((name) => request.user?.groups.includes(name))),
+    ...when(rule.namespaces, (names) => (request) => request.resource !== '' && names.includes(request.namespace)),
+    ...when(rule.resources, (entries) => anyOf(entries.map(resourceCondition))),
+    ...when(rule.nonResourceURLs, (urls) => anyOf(urls.map(urlCondition))),
+  ];
 }
 
-const fits = (spec: string, path: string): boolean =>
-  spec === '*' || spec === path || (spec.endsWith('*') && path.startsWith(spec.replace(/\*+$/, '')));
+const anyOf =
+  (conditions: readonly Condition[]): Condition =>
+  (request) =>
+    conditions.some((condition) => condition(request));
 
-function matchesResource(rule: PolicyRule, attributes: PolicyAttributes): boolean {
-  const { group, resource, subresource, name } = attributes;
-  if (!isAny(rule.namespaces) && !rule.namespaces.includes(attributes.namespace)) return false;
-  if (!rule.resources?.length) return true;
-  const combined = subresource === '' ? resource : `${resource}/${subresource}`;
-  return rule.resources.some((one) => {
-    if (one.group !== '*' && (one.group ?? '') !== group) return false;
-    if (isAny(one.resources)) return true;
-    if (!isAny(one.resourceNames) && !one.resourceNames.includes(name)) return false;
-    return one.resources.some(
-      (spec) =>
-        spec === '*' ||
-        spec === combined ||
-        (subresource !== '' && spec === `*/${subresource}`) ||
-        spec === `${resource}/*`,
-    );
-  });
+function urlCondition(url: string): Condition {
+  const prefix = url.replace(/\*+$/, '');
+  return ({ resource, path }) => resource === '' && (prefix === url ? path === url : path.startsWith(prefix));
+}
+
+/** A request is looked up under each spelling that covers it: its own, or one with a wildcard on either side. */
+function resourceCondition({ group = '', resources = [], resourceNames = [] }: GroupResources): Condition {
+  const listed = new Set(resources);
+  const coversAll = listed.size === 0 || listed.has('*');
+  const covers = ({ resource, subresource }: PolicyAttributes): boolean =>
+    listed.has(`${resource}/*`) ||
+    (subresource === ''
+      ? listed.has(resource)
+      : listed.has(`${resource}/${subresource}`) || listed.has(`*/${subresource}`));
+  return (request) =>
+    request.resource !== '' &&
+    (group === '*' || group === request.group) &&
+    (resourceNames.length === 0 || resourceNames.includes(request.name)) &&
+    (coversAll || covers(request));
 }
