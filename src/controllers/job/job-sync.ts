@@ -28,15 +28,9 @@ import {
   surplusPods,
 } from './job-pods.ts';
 import type { JobMetrics, SyncAction } from './metrics.ts';
+import { evaluateJobOutcome } from './outcome.ts';
 import { matchFailurePolicy } from './policies.ts';
-import {
-  desiredActive,
-  evaluateJobOutcome,
-  isComplete,
-  measureProgress,
-  type Progress,
-  untilDeadline,
-} from './progress.ts';
+import { desiredActive, isComplete, measureProgress, type Progress, untilDeadline } from './progress.ts';
 
 /** At most so many pods are created or deleted in one pass. */
 const POD_LIMIT = 500;

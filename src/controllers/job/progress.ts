@@ -3,10 +3,9 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodReady, isPodTerminating } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 import { type BackoffRecord, finishedAt, updateBackoff } from './backoff.ts';
-import { conditionOf, type JobOutcome } from './conditions.ts';
 import { IndexSet } from './indexes.ts';
 import { completionIndex, indexFailures, isIndexed, isPodFailed, isSuspended, isTracked } from './job-pods.ts';
-import { matchFailurePolicy, matchSuccessPolicy } from './policies.ts';
+import { matchFailurePolicy } from './policies.ts';
 
 /** How far a Job is, counted from its status and its pods. */
 export interface Progress {
@@ -94,57 +93,6 @@ function isLaterFailure(pod: Pod, other: Pod): boolean {
   return total(other) <= total(pod) && finishedAt(pod) >= finishedAt(other);
 }
 
-/** Why the Job is to end, or has begun to, if so. */
-export function evaluateJobOutcome(
-  job: Job,
-  pods: readonly Pod[],
-  progress: Progress,
-  now: number,
-): JobOutcome | undefined {
-  const { spec, status } = job;
-  const met = conditionOf(status, 'SuccessCriteriaMet');
-  if (met?.status === 'True') {
-    return { type: 'SuccessCriteriaMet', reason: met.reason ?? '', message: met.message ?? '' };
-  }
-  const target = conditionOf(status, 'FailureTarget');
-  if (target?.status === 'True') return { type: 'Failed', reason: target.reason ?? '', message: target.message ?? '' };
-  const fail = (reason: string, message: string): JobOutcome => ({ type: 'FailureTarget', reason, message });
-  for (const pod of pods) {
-    const why = isPodFailed(pod, spec) ? matchFailurePolicy(spec, pod).failJob : undefined;
-    if (why) return fail('PodFailurePolicy', why);
-  }
-  const { failedIndexes, succeededIndexes } = progress;
-  if (progress.failed > (spec.backoffLimit ?? 6) || restartsExceeded(job, pods)) {
-    return fail('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
-  }
-  if ((untilDeadline(job, now) ?? 1) <= 0) {
-    return fail('DeadlineExceeded', 'Job was active longer than specified deadline');
-  }
-  if (failedIndexes) {
-    if (spec.maxFailedIndexes !== undefined && failedIndexes.size > spec.maxFailedIndexes) {
-      return fail('MaxFailedIndexesExceeded', 'Job has exceeded the specified maximal number of failed indexes');
-    }
-    if (failedIndexes.size > 0 && failedIndexes.size + succeededIndexes.size >= (spec.completions ?? 0)) {
-      return fail('FailedIndexes', 'Job has failed indexes');
-    }
-  }
-  const success = isIndexed(spec) ? matchSuccessPolicy(spec, succeededIndexes) : undefined;
-  return success ? { type: 'SuccessCriteriaMet', reason: 'SuccessPolicy', message: success } : undefined;
-}
-
-/** With restartPolicy OnFailure it is restarts of containers that count towards the limit. */
-function restartsExceeded({ spec }: Job, pods: readonly Pod[]): boolean {
-  if (spec.template.spec.restartPolicy !== 'OnFailure') return false;
-  let restarts = 0;
-  for (const { status } of pods) {
-    if (status.phase !== 'Running' && status.phase !== 'Pending') continue;
-    for (const container of status.initContainerStatuses ?? []) restarts += container.restartCount;
-    for (const container of status.containerStatuses ?? []) restarts += container.restartCount;
-  }
-  const limit = spec.backoffLimit ?? 6;
-  return limit === 0 ? restarts > 0 : restarts >= limit;
-}
-
 /** Milliseconds of its deadline that a running Job has left; undefined where it has none. */
 export function untilDeadline({ spec, status }: Job, now: number): number | undefined {
   if (spec.activeDeadlineSeconds === undefined || isSuspended(spec)) return undefined;
@@ -152,7 +100,7 @@ export function untilDeadline({ spec, status }: Job, now: number): number | unde
   return started + spec.activeDeadlineSeconds * 1000 - now;
 }
 
-/** Whether there is nothing left to do but to say so. */
+/** Whether the Job has all its completions and no active pod. */
 export function isComplete({ spec }: Job, succeeded: number, active: number): boolean {
   if (active > 0) return false;
   return spec.completions === undefined ? succeeded > 0 : succeeded >= spec.completions;
