@@ -53,11 +53,11 @@ export function startDeploymentController(context: ControllerContext): Controlle
     try {
       await sync.run();
     } catch (error) {
-      // Nothing more can be made there.
+      // A terminating namespace accepts no new ReplicaSet.
       if (isNamespaceTerminating(error)) return;
       throw error;
     }
-    const wait = sync.again();
+    const wait = sync.requeueAfter();
     if (wait !== undefined) queue.addAfter(key, wait);
   }
 

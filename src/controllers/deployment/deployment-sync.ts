@@ -15,6 +15,7 @@ import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { templateHash } from '../shared/hash.ts';
+import { dueRollback, pauseTransition, phaseOf } from './plan.ts';
 import {
   annotationsFor,
   classifyReplicaSets,
@@ -25,26 +26,13 @@ import {
   type ReplicaSets,
   sameTemplate,
 } from './revisions.ts';
-import { requestedRevision, rollBack } from './rollback.ts';
-import {
-  allReplicaSets,
-  currentSize,
-  isActive,
-  isScalingEvent,
-  replicasOf,
-  type Scaling,
-  scaleCurrent,
-  scaleOld,
-  scaleProportionally,
-  sizeAnnotations,
-} from './scaling.ts';
+import { rollBack } from './rollback.ts';
+import { allReplicaSets, currentSize, replicasOf, type Scaling, sizeAnnotations } from './scaling.ts';
 import {
   calculateStatus,
   conditionOf,
   hasDeadline,
-  isComplete,
   type NewCondition,
-  rolloutStatus,
   untilDeadline,
   withCondition,
 } from './status.ts';
@@ -59,42 +47,41 @@ export interface SyncDependencies {
 }
 
 /**
- * One pass over one Deployment: decide (scaling.ts, status.ts), then write. The fields hold what the objects are
- * after the writes so far.
+ * One reconcile of one Deployment: makes the writes that plan.ts decides. The fields hold the objects as last written.
  */
 export class DeploymentSync {
   readonly #dependencies: SyncDependencies;
   #deployment: Deployment;
-  #generations: ReplicaSets;
+  #sets: ReplicaSets;
 
   constructor(dependencies: SyncDependencies, deployment: Deployment, sets: readonly ReplicaSet[]) {
     this.#dependencies = dependencies;
     this.#deployment = deployment;
-    this.#generations = classifyReplicaSets(deployment, sets);
+    this.#sets = classifyReplicaSets(deployment, sets);
   }
 
   async run(): Promise<void> {
     if (this.#deployment.metadata.deletionTimestamp) {
-      await this.#writeStatus(this.#calculated());
+      await this.#writeStatus(calculateStatus(this.#deployment, this.#sets, this.#now()));
       return;
     }
-    await this.#syncPausedCondition();
-    const revision = requestedRevision(this.#deployment);
-    if (this.#deployment.spec.paused) {
-      await this.#resize();
-    } else if (revision !== undefined) {
-      await this.#rollBack(revision);
-    } else if (isScalingEvent(this.#deployment, this.#generations)) {
-      await this.#resize();
-    } else if (this.#deployment.spec.strategy.type === 'Recreate') {
-      await this.#recreate();
-    } else {
-      await this.#roll();
-    }
+    const transition = pauseTransition(this.#deployment);
+    if (transition) await this.#writeCondition(transition);
+    const rollback = dueRollback(this.#deployment);
+    const phase = phaseOf(this.#deployment, this.#sets, this.#dependencies.hasRunningPods);
+
+    if (this.#sets.current) await this.#syncCurrent(this.#sets.current);
+    else if (phase.needsCurrent || rollback !== undefined) await this.#createCurrent();
+    if (rollback !== undefined) return await this.#rollBack(rollback);
+
+    const scalings = phase.scale(this.#deployment, this.#sets);
+    for (const scaling of scalings) await this.#scale(scaling);
+    if (phase.prunes(this.#deployment, scalings)) await this.#pruneHistory();
+    await this.#writeStatus(phase.status(this.#deployment, this.#sets, this.#now()));
   }
 
-  /** Milliseconds after which the Deployment is to be looked at again though nothing happened. */
-  again(): number | undefined {
+  /** Milliseconds until the progress deadline needs another reconcile. */
+  requeueAfter(): number | undefined {
     if (this.#deployment.spec.paused) return undefined;
     return untilDeadline(this.#deployment, this.#deployment.status, this.#now());
   }
@@ -103,78 +90,17 @@ export class DeploymentSync {
     return this.#dependencies.clock.now();
   }
 
-  #calculated(): DeploymentStatus {
-    return calculateStatus(this.#deployment, this.#generations, this.#now());
-  }
-
-  /** Time spent in a pause must not count against the deadline. */
-  async #syncPausedCondition(): Promise<void> {
-    if (!hasDeadline(this.#deployment)) return;
-    const known = conditionOf(this.#deployment.status, 'Progressing');
-    if (known?.reason === 'ProgressDeadlineExceeded') return;
-    const told = known?.reason === 'DeploymentPaused';
-    const paused = this.#deployment.spec.paused === true;
-    if (paused === told) return;
-    await this.#writeCondition(
-      paused
-        ? { type: 'Progressing', status: 'Unknown', reason: 'DeploymentPaused', message: 'Deployment is paused' }
-        : { type: 'Progressing', status: 'Unknown', reason: 'DeploymentResumed', message: 'Deployment is resumed' },
-    );
-  }
-
-  async #resize(): Promise<void> {
-    await this.#syncCurrent();
-    for (const step of scaleProportionally(this.#deployment, this.#generations)) await this.#scale(step);
-    if (this.#deployment.spec.paused) await this.#cleanUp();
-    await this.#writeStatus(this.#calculated());
-  }
-
-  /** What follows from another template is for the next pass. */
+  /** Only replaces the template. The next reconcile rolls it out. */
   async #rollBack(revision: bigint): Promise<void> {
     const { client, recorder } = this.#dependencies;
-    await this.#syncCurrent();
-    if (!this.#generations.current) await this.#createCurrent();
-    const { deployment, type, reason, message } = rollBack(this.#deployment, this.#generations, revision);
+    const { deployment, type, reason, message } = rollBack(this.#deployment, this.#sets, revision);
     this.#deployment = await client.resource(deployments).update(deployment);
     recorder.event(this.#deployment, type, reason, message);
   }
 
-  async #roll(): Promise<void> {
-    await this.#syncCurrent();
-    if (!this.#generations.current) await this.#createCurrent();
-    const up = scaleCurrent(this.#deployment, this.#generations);
-    if (up) {
-      await this.#scale(up);
-    } else {
-      const down = scaleOld(this.#deployment, this.#generations);
-      for (const step of down) await this.#scale(step);
-      if (down.length === 0 && isComplete(this.#deployment, this.#deployment.status)) await this.#cleanUp();
-    }
-    await this.#writeRolloutStatus();
-  }
-
-  async #recreate(): Promise<void> {
-    await this.#syncCurrent();
-    const active = this.#generations.old.filter(isActive);
-    for (const set of active) await this.#scale({ set, replicas: 0 });
-    if (active.length === 0 && !this.#hasOldPods()) {
-      if (!this.#generations.current) await this.#createCurrent();
-      const up = scaleCurrent(this.#deployment, this.#generations);
-      if (up) await this.#scale(up);
-      if (isComplete(this.#deployment, this.#deployment.status)) await this.#cleanUp();
-    }
-    await this.#writeRolloutStatus();
-  }
-
-  #hasOldPods(): boolean {
-    const { old } = this.#generations;
-    return old.some((set) => set.status.replicas > 0) || this.#dependencies.hasRunningPods(old);
-  }
-
   /** Brings the annotations of the current ReplicaSet up to date, and the Deployment's revision with it. */
-  async #syncCurrent(): Promise<void> {
-    const { current, old } = this.#generations;
-    if (!current) return;
+  async #syncCurrent(current: ReplicaSet): Promise<void> {
+    const { old } = this.#sets;
     const { minReadySeconds = 0 } = this.#deployment.spec;
     const before = current.metadata.annotations ?? {};
     const annotations = annotationsFor(this.#deployment, before, nextRevision(old));
@@ -211,7 +137,7 @@ export class DeploymentSync {
         const reason = 'ReplicaSetCreateError';
         recorder.event(deployment, 'Warning', reason, message);
         if (hasDeadline(deployment)) {
-          // The failure itself is the greater trouble.
+          // The create error is the one to report.
           await this.#writeCondition({ type: 'Progressing', status: 'False', reason, message }).catch(() => {});
         }
         throw error;
@@ -227,7 +153,7 @@ export class DeploymentSync {
       created = taken;
       fresh = false;
     }
-    this.#generations = { ...this.#generations, current: created };
+    this.#sets = { ...this.#sets, current: created };
     const replicas = replicasOf(created);
     if (fresh && replicas > 0) {
       recorder.event(deployment, 'Normal', 'ScalingReplicaSet', `Scaled up replica set ${name} from 0 to ${replicas}`);
@@ -245,7 +171,7 @@ export class DeploymentSync {
     const { template, selector, minReadySeconds } = deployment.spec;
     const hash = templateHash(template, deployment.status.collisionCount);
     const labels = { ...template.metadata.labels, [HASH_LABEL]: hash };
-    const annotations = annotationsFor(deployment, {}, nextRevision(this.#generations.old));
+    const annotations = annotationsFor(deployment, {}, nextRevision(this.#sets.old));
     return {
       apiVersion: 'apps/v1',
       kind: 'ReplicaSet',
@@ -257,7 +183,7 @@ export class DeploymentSync {
         ownerReferences: [newControllerRef(deployment)],
       },
       spec: {
-        replicas: currentSize(deployment, this.#generations.old, 0),
+        replicas: currentSize(deployment, this.#sets.old, 0),
         ...(minReadySeconds && { minReadySeconds }),
         selector: { ...selector, matchLabels: { ...selector.matchLabels, [HASH_LABEL]: hash } },
         template: { ...template, metadata: { ...template.metadata, labels } },
@@ -266,7 +192,7 @@ export class DeploymentSync {
   }
 
   async #scale({ set, replicas }: Scaling): Promise<void> {
-    const latest = allReplicaSets(this.#generations).find((other) => other.metadata.uid === set.metadata.uid) ?? set;
+    const latest = allReplicaSets(this.#sets).find((other) => other.metadata.uid === set.metadata.uid) ?? set;
     const before = replicasOf(latest);
     const annotations = { ...latest.metadata.annotations, ...sizeAnnotations(this.#deployment) };
     if (before === replicas && deepEqual(annotations, latest.metadata.annotations)) return;
@@ -283,15 +209,15 @@ export class DeploymentSync {
 
   async #updateSet(before: ReplicaSet, set: ReplicaSet): Promise<void> {
     const updated = await this.#dependencies.client.resource(replicasets).update(set);
-    const { current, old } = this.#generations;
-    this.#generations = {
+    const { current, old } = this.#sets;
+    this.#sets = {
       current: current === before ? updated : current,
       old: old.map((other) => (other === before ? updated : other)),
     };
   }
 
-  async #cleanUp(): Promise<void> {
-    for (const set of prunableReplicaSets(this.#deployment, this.#generations.old)) {
+  async #pruneHistory(): Promise<void> {
+    for (const set of prunableReplicaSets(this.#deployment, this.#sets.old)) {
       const { name, uid, namespace = '' } = set.metadata;
       try {
         const options = { preconditions: { uid }, propagationPolicy: 'Background' } as const;
@@ -302,11 +228,11 @@ export class DeploymentSync {
     }
   }
 
-  /** The condition is only told where none is there yet, unless `always`. */
+  /** Sets the condition only if there is no Progressing condition yet, unless `always`. */
   async #writeRevision(revision: string, condition: NewCondition | undefined, always = false): Promise<void> {
     const { metadata, status } = this.#deployment;
-    const tell = condition && hasDeadline(this.#deployment) && (always || !conditionOf(status, 'Progressing'));
-    const next = tell ? withCondition(status, condition, this.#now()) : status;
+    const isDue = condition && hasDeadline(this.#deployment) && (always || !conditionOf(status, 'Progressing'));
+    const next = isDue ? withCondition(status, condition, this.#now()) : status;
     if (metadata.annotations?.[REVISION] === revision && next === status) return;
     const annotations = { ...metadata.annotations, [REVISION]: revision };
     // A status write may change annotations, so that one write does for both, as in Kubernetes.
@@ -315,10 +241,6 @@ export class DeploymentSync {
 
   #writeCondition(condition: NewCondition): Promise<void> {
     return this.#writeStatus(withCondition(this.#deployment.status, condition, this.#now()));
-  }
-
-  #writeRolloutStatus(): Promise<void> {
-    return this.#writeStatus(rolloutStatus(this.#deployment, this.#generations, this.#now()));
   }
 
   async #writeStatus(status: DeploymentStatus): Promise<void> {

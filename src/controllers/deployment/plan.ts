@@ -1,0 +1,76 @@
+import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/apps/v1.gen.ts';
+import type { ReplicaSets } from './revisions.ts';
+import { requestedRevision } from './rollback.ts';
+import { isActive, isScalingEvent, type Scaling, scaleCurrent, scaleOld, scaleProportionally } from './scaling.ts';
+import { calculateStatus, conditionOf, hasDeadline, isComplete, type NewCondition, rolloutStatus } from './status.ts';
+
+/** What differs between reconciles. All of them make the same writes in the same order: create, scale, prune, status. */
+export interface Phase {
+  /** Whether the current template must have a ReplicaSet. */
+  readonly needsCurrent: boolean;
+  scale(deployment: Deployment, sets: ReplicaSets): readonly Scaling[];
+  /** Whether revisions beyond revisionHistoryLimit are deleted after these scalings. */
+  prunes(deployment: Deployment, scalings: readonly Scaling[]): boolean;
+  status(deployment: Deployment, sets: ReplicaSets, now: number): DeploymentStatus;
+}
+
+/** The rollout stands still, and the existing ReplicaSets share `replicas`. */
+const holding: Phase = {
+  needsCurrent: false,
+  scale: scaleProportionally,
+  prunes: ({ spec }) => spec.paused === true,
+  status: calculateStatus,
+};
+
+/** Old pods must be gone before new ones start. */
+const draining: Phase = {
+  needsCurrent: false,
+  scale: (_, { old }) => old.filter(isActive).map((set) => ({ set, replicas: 0 })),
+  prunes: () => false,
+  status: rolloutStatus,
+};
+
+/** Replicas move to the current template. A drained Recreate rollout is the case with nothing left to scale down. */
+const advancing: Phase = {
+  needsCurrent: true,
+  scale(deployment, sets) {
+    const up = scaleCurrent(deployment, sets);
+    if (up) return [up];
+    return isRecreate(deployment) ? [] : scaleOld(deployment, sets);
+  },
+  prunes: (deployment, scalings) =>
+    (scalings.length === 0 || isRecreate(deployment)) && isComplete(deployment, deployment.status),
+  status: rolloutStatus,
+};
+
+const isRecreate = ({ spec }: Deployment): boolean => spec.strategy.type === 'Recreate';
+
+export function phaseOf(
+  deployment: Deployment,
+  sets: ReplicaSets,
+  hasRunningPods: (sets: readonly ReplicaSet[]) => boolean,
+): Phase {
+  if (deployment.spec.paused || isScalingEvent(deployment, sets)) return holding;
+  const mustDrain =
+    isRecreate(deployment) &&
+    (sets.old.some((set) => isActive(set) || set.status.replicas > 0) || hasRunningPods(sets.old));
+  return mustDrain ? draining : advancing;
+}
+
+/** The revision to roll back to now. A paused Deployment keeps the request until it resumes. */
+export const dueRollback = (deployment: Deployment): bigint | undefined =>
+  deployment.spec.paused ? undefined : requestedRevision(deployment);
+
+/** The condition that records a pause or resume, so that paused time does not count against the progress deadline. */
+export function pauseTransition(deployment: Deployment): NewCondition | undefined {
+  const recorded = conditionOf(deployment.status, 'Progressing')?.reason;
+  const paused = deployment.spec.paused === true;
+  const isRecorded = paused === (recorded === 'DeploymentPaused');
+  if (isRecorded || recorded === 'ProgressDeadlineExceeded' || !hasDeadline(deployment)) return undefined;
+  return {
+    type: 'Progressing',
+    status: 'Unknown',
+    reason: paused ? 'DeploymentPaused' : 'DeploymentResumed',
+    message: `Deployment is ${paused ? 'paused' : 'resumed'}`,
+  };
+}
