@@ -1,4 +1,3 @@
-import { hasAnnotation } from '../../api/annotations.ts';
 import {
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -8,7 +7,7 @@ import {
   pods,
 } from '../../api/core/v1.gen.ts';
 import { isDefaultClass } from '../../api/default-class.ts';
-import { claimNamesOf, volumeAnnotations, volumeMismatch } from '../../api/persistent-volumes.ts';
+import { claimNamesOf, volumeMismatch } from '../../api/persistent-volumes.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';
@@ -20,6 +19,7 @@ import { indexByClaim } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 import type { BinderContext } from './binder-context.ts';
 import { Bindings } from './bindings.ts';
+import { wasBound } from './claim-plan.ts';
 import { ClaimSync } from './claim-sync.ts';
 import { collectVolumes } from './metrics.ts';
 import { recycledVolume } from './recycler.ts';
@@ -37,7 +37,7 @@ const RETRY_MS = 15_000;
  */
 export function startPersistentVolumeBinder(context: ControllerContext): ControllerHandle {
   const { informers, client } = context;
-  const claims = informers.informer(persistentvolumeclaims).addIndex(UNBOUND, whatItWaitsFor);
+  const claims = informers.informer(persistentvolumeclaims).addIndex(UNBOUND, unboundIndexKeys);
   const volumes = indexVolumes(informers.informer(persistentvolumes));
   const classes = informers.informer(storageclasses);
   const allPods = indexByClaim(informers.informer(pods));
@@ -64,7 +64,7 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
       addAll(claims.store.byIndex(UNBOUND, ofVolume(metadata.name)));
       if (spec.claimRef) {
         const claim = claims.store.get(spec.claimRef.namespace ?? '', spec.claimRef.name ?? '');
-        if (claim && !isBound(claim)) queue.add(keyOf(claim));
+        if (claim && !wasBound(claim)) queue.add(keyOf(claim));
       } else if (status.phase === 'Available') {
         const waiting = claims.store.byIndex(UNBOUND, ofClass(storageClassOf(volume) ?? ''));
         addAll(waiting.filter((claim) => !volumeMismatch(volume, claim)));
@@ -96,11 +96,11 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
       allPods.addHandler({
         onAdd(pod) {
           onPod(pod);
-          // Who looks at such a claim is told which pod it is that waits.
+          // The claim's Event names the pods that wait.
           if (pod.spec.nodeName) return;
           for (const name of claimNamesOf(pod)) {
             const claim = claims.store.get(pod.metadata.namespace ?? '', name);
-            if (claim && !isBound(claim)) queue.add(keyOf(claim));
+            if (claim && !wasBound(claim)) queue.add(keyOf(claim));
           }
         },
         onUpdate: (_, pod) => onPod(pod),
@@ -111,7 +111,7 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
 
   const controller = startReconciler(context, {
     name: 'volumes',
-    // One, so that two claims do not run after the same volume.
+    // One, so that two claims do not race for the same volume.
     workers: 1,
     waitFor: [claims, volumes, classes, allPods],
     observe,
@@ -137,10 +137,8 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
 const ofClass = (name: string): string => `class ${name}`;
 const ofVolume = (name: string): string => `volume ${name}`;
 
-const isBound = (claim: PersistentVolumeClaim): boolean => hasAnnotation(claim, volumeAnnotations.bindCompleted);
-
-function whatItWaitsFor(claim: PersistentVolumeClaim): string[] {
-  if (isBound(claim)) return [];
+function unboundIndexKeys(claim: PersistentVolumeClaim): string[] {
+  if (wasBound(claim)) return [];
   const { volumeName } = claim.spec;
   return [volumeName ? ofVolume(volumeName) : ofClass(storageClassOf(claim) ?? '')];
 }

@@ -1,3 +1,4 @@
+import { hasAnnotation } from '../../api/annotations.ts';
 import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import { withMigratedTo } from '../../api/migrated-provisioners.ts';
@@ -8,7 +9,33 @@ import { quote } from '../../schema/quote.ts';
 import type { BinderContext } from './binder-context.ts';
 import { Reclaimer } from './reclaimer.ts';
 
-/** Keeps a volume's phase true, and sees to it when its claim has gone. */
+/** What a volume is to the claim in its claimRef. */
+type Standing =
+  /** No claim has taken it, although it may be reserved by name. */
+  | 'unclaimed'
+  /** The claim has no volume yet and can take this one. */
+  | 'offered'
+  /** The claim has no volume yet and needs another volumeMode. */
+  | 'incompatible'
+  | 'inUse'
+  /** The claim took another volume, so this one can serve others. */
+  | 'passedOver'
+  /** Its reclaim policy applies. */
+  | 'abandoned';
+
+/** `claim` is undefined if it no longer exists. */
+function standingOf(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): Standing {
+  const { metadata, spec } = volume;
+  if (!claim) return spec.claimRef?.uid ? 'abandoned' : 'unclaimed';
+  const chosen = claim.spec.volumeName;
+  if (!chosen) return isSameMode(volume, claim) ? 'offered' : 'incompatible';
+  if (chosen === metadata.name) return 'inUse';
+  const isDisposable =
+    hasAnnotation(volume, volumeAnnotations.provisionedBy) && spec.persistentVolumeReclaimPolicy === 'Delete';
+  return isDisposable ? 'abandoned' : 'passedOver';
+}
+
+/** Reconciles a volume's phase, and reclaims the volume when its claim is gone. */
 export class VolumeSync {
   readonly #context: BinderContext;
   readonly #reclaimer: Reclaimer;
@@ -18,47 +45,40 @@ export class VolumeSync {
     this.#reclaimer = new Reclaimer(context);
   }
 
-  /** Resolves to whether it has to be tried again though nothing changes. Claims that should look at it get into `queue`. */
+  /** Resolves to whether to retry later. A claim that can bind to the volume is added to `queue`. */
   async sync(volume: PersistentVolume, queue: WorkQueue): Promise<boolean> {
-    const { bindings, recorder } = this.#context;
+    const { bindings } = this.#context;
     const { annotations } = volume.metadata;
     const known = withMigratedTo(annotations, annotations?.[volumeAnnotations.provisionedBy]);
     if (known !== annotations) {
       await bindings.updateVolume({ ...volume, metadata: { ...volume.metadata, annotations: known } });
       return false;
     }
-    if (!volume.spec.claimRef?.uid) {
-      await bindings.setVolumePhase(volume, 'Available');
-      return false;
-    }
-    const claim = await this.#claimOf(volume);
-    if (!claim) return await this.#release(volume);
-    const { volumeName } = claim.spec;
-    if (volumeName === volume.metadata.name) await bindings.setVolumePhase(volume, 'Bound');
-    else if (!volumeName && isSameMode(volume, claim)) queue.add(keyOf(claim));
-    else if (!volumeName) {
-      const why = 'due to incompatible volumeMode.';
-      const name = quote(claim.metadata.name);
-      const tell = (about: PersistentVolume | PersistentVolumeClaim, message: string) =>
-        recorder.event(about, 'Warning', 'VolumeMismatch', message);
-      tell(volume, `Cannot bind PersistentVolume to requested PersistentVolumeClaim ${name} ${why}`);
-      tell(
-        claim,
-        `Cannot bind PersistentVolume ${quote(volume.metadata.name)} to requested PersistentVolumeClaim ${why}`,
-      );
-    } else if (
-      annotations?.[volumeAnnotations.provisionedBy] !== undefined &&
-      volume.spec.persistentVolumeReclaimPolicy === 'Delete'
-    ) {
-      // Made for this claim, which has found another.
-      return await this.#release(volume);
-    } else await bindings.unbind(volume);
+    const claim = volume.spec.claimRef?.uid ? await this.#claimOf(volume) : undefined;
+    const standing = standingOf(volume, claim);
+    if (standing === 'abandoned') return await this.#release(volume);
+    if (standing === 'passedOver') await bindings.unbind(volume);
+    else if (claim && standing === 'offered') queue.add(keyOf(claim));
+    else if (claim && standing === 'incompatible') this.#recordModeMismatch(volume, claim);
+    else await bindings.setVolumePhase(volume, standing === 'inUse' ? 'Bound' : 'Available');
     return false;
+  }
+
+  #recordModeMismatch(volume: PersistentVolume, claim: PersistentVolumeClaim): void {
+    const warn = (about: PersistentVolume | PersistentVolumeClaim, pair: string) =>
+      this.#context.recorder.event(
+        about,
+        'Warning',
+        'VolumeMismatch',
+        `Cannot bind ${pair} due to incompatible volumeMode.`,
+      );
+    warn(volume, `PersistentVolume to requested PersistentVolumeClaim ${quote(claim.metadata.name)}`);
+    warn(claim, `PersistentVolume ${quote(volume.metadata.name)} to requested PersistentVolumeClaim`);
   }
 
   async #release(volume: PersistentVolume): Promise<boolean> {
     const { phase } = volume.status;
-    // What has failed is tried again, but goes on saying so.
+    // A Failed volume keeps its phase while the reclaim is retried.
     const released =
       phase === 'Released' || phase === 'Failed'
         ? volume
@@ -66,7 +86,7 @@ export class VolumeSync {
     return await this.#reclaimer.reclaim(released);
   }
 
-  /** Undefined where the claim is gone for certain: its data may go with it. */
+  /** Undefined only if the API server confirms that the claim is gone, because the data may then be deleted. */
   async #claimOf({ spec }: PersistentVolume): Promise<PersistentVolumeClaim | undefined> {
     const { namespace = '', name = '', uid } = spec.claimRef ?? {};
     const known = this.#context.bindings.claims.get(namespace, name);
