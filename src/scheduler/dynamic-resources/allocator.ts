@@ -4,7 +4,8 @@ import type { AllocatedDevices } from './allocated-devices.ts';
 import { allocationResult } from './allocation-result.ts';
 import type { NodeDevices, ResourcePools } from './pools.ts';
 import { type ClassLister, requestsOf } from './requests.ts';
-import { type ClaimRequests, DeviceSearch, MAX_DEVICES, SearchTimeoutError } from './search.ts';
+import { DeviceSearch, MAX_DEVICES, SearchTimeoutError } from './search.ts';
+import type { ClaimRequests } from './selection.ts';
 import { AllocationError } from './selectors.ts';
 
 export interface AllocatorOptions {
@@ -58,8 +59,8 @@ export class DeviceAllocator {
       if (found) {
         return { results: () => found.map((own, i) => allocationResult(claims[i] as ResourceClaim, own, node)) };
       }
-      const isSpoilt = near.unusable.some(({ why }) => why === 'invalid');
-      return { refusal: isSpoilt ? 'invalid resource pools were encountered' : 'cannot allocate all claims' };
+      const hasInvalidPool = near.unusable.some(({ why }) => why === 'invalid');
+      return { refusal: hasInvalidPool ? 'invalid resource pools were encountered' : 'cannot allocate all claims' };
     } catch (error) {
       if (error instanceof SearchTimeoutError) return { refusal: 'timed out trying to allocate devices' };
       throw error;
@@ -71,7 +72,7 @@ export class DeviceAllocator {
   #wantedBy(claims: readonly ResourceClaim[], near: NodeDevices): readonly ClaimRequests[] {
     if (this.#read?.claims === claims) return this.#read.wanted;
     const wanted = claims.map((claim) => readClaim(claim, this.#options.classes, near));
-    // Who wants all of a node's devices wants something else of each.
+    // A request for all devices differs from node to node.
     const isSame = wanted.every(({ requests }) => requests.every((ways) => ways.every(({ all }) => !all)));
     this.#read = isSame ? { claims, wanted } : undefined;
     return wanted;

@@ -3,51 +3,23 @@ import type { PoolDevice } from './pools.ts';
 import type { Request } from './requests.ts';
 
 /**
- * What the devices of a claim have to have in common, or must not, over those chosen so far.
+ * Whether a constraint covers a request. A subrequest may be named by itself or by its parent.
  * https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/resource-claim-v1/
  */
-export class Constraint {
-  readonly #attribute: string;
-  readonly #isDistinct: boolean;
-  readonly #requests: ReadonlySet<string>;
-  readonly #values: string[] = [];
+export const covers = ({ requests }: DeviceConstraint, { name, parent }: Request): boolean =>
+  !requests?.length || requests.includes(name) || requests.includes(parent);
 
-  constructor({ matchAttribute, distinctAttribute, requests = [] }: DeviceConstraint) {
-    this.#attribute = matchAttribute ?? distinctAttribute ?? '';
-    this.#isDistinct = matchAttribute === undefined;
-    this.#requests = new Set(requests);
-  }
-
-  /** False where the device does not go with the others. */
-  add(request: Request, device: PoolDevice): boolean {
-    if (!this.#concerns(request)) return true;
-    const value = this.valueOf(device);
-    if (value === undefined) return false;
-    const fits = this.#isDistinct
-      ? !this.#values.includes(value)
-      : this.#values.length === 0 || this.#values[0] === value;
-    if (fits) this.#values.push(value);
-    return fits;
-  }
-
-  /** Takes back what was added last. */
-  remove(request: Request): void {
-    if (this.#concerns(request)) this.#values.pop();
-  }
-
-  /** The attribute's type and value; undefined where the device does not have it. */
-  valueOf({ pool, spec }: PoolDevice): string | undefined {
-    const attribute = attributeOf(spec, this.#attribute, pool.driver);
-    return attribute && JSON.stringify(attribute);
-  }
-
-  /** Of all where none are named; one of alternatives is named by itself or by what it is an alternative of. */
-  #concerns({ name, parent }: Request): boolean {
-    return this.#requests.size === 0 || this.#requests.has(name) || this.#requests.has(parent);
-  }
+/** The type and value of the attribute that a constraint compares; undefined if the device lacks it. */
+export function comparedValue(constraint: DeviceConstraint, { pool, spec }: PoolDevice): string | undefined {
+  const attribute = attributeOf(spec, constraint.matchAttribute ?? constraint.distinctAttribute ?? '', pool.driver);
+  return attribute && JSON.stringify(attribute);
 }
 
-/** By its full name, which the driver's own attributes need not have. */
+/** Whether two devices with these values may be in one claim. */
+export const areCompatible = ({ matchAttribute }: DeviceConstraint, value: string, other: string): boolean =>
+  (value === other) === (matchAttribute !== undefined);
+
+/** Looks up a qualified name. The driver's own attributes may omit the domain. */
 function attributeOf({ attributes = {} }: Device, name: string, driver: string) {
   if (Object.hasOwn(attributes, name)) return attributes[name];
   const own = name.startsWith(`${driver}/`) ? name.slice(driver.length + 1) : undefined;

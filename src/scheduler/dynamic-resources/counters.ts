@@ -1,54 +1,45 @@
-import { addQuantities, compareQuantities, type Quantity, subtractQuantities } from '../../schema/quantity.ts';
+/**
+ * The counters that the partitions of a device share.
+ * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#partitionable-devices
+ */
+import { compareQuantities, parseQuantity, type Quantity, subtractQuantities } from '../../schema/quantity.ts';
 import type { AllocatedDevices } from './allocated-devices.ts';
 import type { Pool, PoolDevice } from './pools.ts';
 
-/**
- * What is left of the counters that partitions of devices share, while devices are tried.
- * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#partitionable-devices
- */
-export class SharedCounters {
-  readonly #allocated: AllocatedDevices;
-  readonly #left = new Map<Pool, Map<string, Quantity>>();
+/** Remaining amounts by `set/counter`. Neither name can contain a slash. */
+export type Counters = ReadonlyMap<string, Quantity>;
 
-  constructor(allocated: AllocatedDevices) {
-    this.#allocated = allocated;
-  }
+export const isInUse = (allocated: AllocatedDevices, { name }: PoolDevice): boolean =>
+  allocated.isExclusive(name) || allocated.isShared(name);
 
-  /** False where there is not enough left; nothing is taken then. */
-  take(device: PoolDevice): boolean {
-    const left = this.#leftOf(device.pool);
-    const enough = uses(device).every(([name, amount]) => compareQuantities(left.get(name) ?? '0', amount) >= 0);
-    if (enough) consume(left, device);
-    return enough;
+/** What existing allocations leave of a pool's counters. */
+export function freeCounters(pool: Pool, allocated: AllocatedDevices): Counters {
+  const free = new Map<string, Quantity>();
+  for (const [set, { counters }] of pool.counters) {
+    for (const [name, { value }] of Object.entries(counters)) free.set(`${set}/${name}`, parseQuantity(value));
   }
-
-  release(device: PoolDevice): void {
-    const left = this.#leftOf(device.pool);
-    for (const [name, amount] of uses(device)) left.set(name, addQuantities(left.get(name) ?? '0', amount));
+  for (const device of pool.consumers) {
+    if (!isInUse(allocated, device)) continue;
+    for (const [name, amount] of uses(device)) free.set(name, subtractQuantities(free.get(name) ?? '0', amount));
   }
-
-  #leftOf(pool: Pool): Map<string, Quantity> {
-    let left = this.#left.get(pool);
-    if (!left) {
-      left = new Map();
-      for (const [set, { counters }] of pool.counters) {
-        for (const [name, { value }] of Object.entries(counters)) left.set(`${set}/${name}`, addQuantities(value, '0'));
-      }
-      for (const device of pool.consumers) {
-        if (this.#allocated.isExclusive(device.name) || this.#allocated.isShared(device.name)) consume(left, device);
-      }
-      this.#left.set(pool, left);
-    }
-    return left;
-  }
+  return free;
 }
 
-/** Counters by `set/counter`: names of both have no slash. */
+/** The new values of the counters that the device consumes; undefined if one would be overdrawn. */
+export function countersAfter(
+  device: PoolDevice,
+  current: (name: string) => Quantity | undefined,
+): Counters | undefined {
+  const after = new Map<string, Quantity>();
+  for (const [name, amount] of uses(device)) {
+    const left = after.get(name) ?? current(name) ?? '0';
+    if (compareQuantities(left, amount) < 0) return undefined;
+    after.set(name, subtractQuantities(left, amount));
+  }
+  return after;
+}
+
 const uses = ({ spec }: PoolDevice): (readonly [string, string])[] =>
   (spec.consumesCounters ?? []).flatMap(({ counterSet, counters }) =>
     Object.entries(counters).map(([name, { value }]) => [`${counterSet}/${name}`, value] as const),
   );
-
-function consume(left: Map<string, Quantity>, device: PoolDevice): void {
-  for (const [name, amount] of uses(device)) left.set(name, subtractQuantities(left.get(name) ?? '0', amount));
-}

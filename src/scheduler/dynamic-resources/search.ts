@@ -1,202 +1,155 @@
-import type { DeviceConstraint } from '../../api/resource/v1.gen.ts';
-import type { AllocatedDevices, Amounts } from './allocated-devices.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
+import type { AllocatedDevices } from './allocated-devices.ts';
 import type { Choice, ClaimAllocation } from './allocation-result.ts';
-import { Constraint } from './constraints.ts';
+import { comparedValue } from './constraints.ts';
 import { consumedCapacity } from './consumable-capacity.ts';
-import { SharedCounters } from './counters.ts';
 import type { PoolDevice } from './pools.ts';
 import { isSelected, isTolerated, type Request } from './requests.ts';
+import { type ClaimRequests, type Selection, SelectionRules } from './selection.ts';
 import { AllocationError } from './selectors.ts';
 
-/** Devices that a claim may have: the API's AllocationResultsMaxSize. */
+/** The most devices that a claim may have: the API's AllocationResultsMaxSize. */
 export const MAX_DEVICES = 32;
-/** Steps between two looks at the clock. */
-const STEPS = 64;
+const STEPS_PER_CLOCK_CHECK = 64;
 
 export class SearchTimeoutError extends Error {}
 
 export interface SearchOptions {
-  /** In the order in which they are to be tried. */
+  /** In order of preference. */
   readonly devices: readonly PoolDevice[];
   readonly allocated: AllocatedDevices;
   readonly claims: readonly ClaimRequests[];
   readonly now: () => number;
-  /** On the clock of `now`. */
+  /** The deadline, on the clock of `now`. */
   readonly until: number;
   readonly newShareId: () => string;
 }
 
-/** What a claim asks for: of each request one alternative. */
-export interface ClaimRequests {
-  readonly name: string;
-  readonly requests: readonly (readonly Request[])[];
-  /** The fewest devices that the requests from the one at an index on can do with. */
-  readonly least: readonly number[];
-  readonly constraints: readonly DeviceConstraint[];
-}
-
-interface ClaimState {
-  readonly wanted: ClaimRequests;
-  readonly constraints: readonly Constraint[];
-  readonly requests: Request[];
-  readonly choices: Choice[];
+/** A place in the allocation that needs a device, and how far the candidates for it have been tried. */
+interface Opening {
+  /** The devices chosen before it. */
+  readonly base: Selection | undefined;
+  readonly claim: ClaimRequests;
+  readonly request: Request;
+  /** Index of the request among those of all claims. */
+  readonly slot: number;
+  /** Devices that the request still needs, including this one. */
+  readonly missing: number;
+  /** Index of the next candidate. A request takes its devices in list order, so no set is tried twice. */
+  next: number;
+  /** The candidate whose continuations are on the stack above. */
+  tried?: PoolDevice;
+  /** Equivalence classes of the candidates that led to no allocation. */
+  failed?: Set<string>;
 }
 
 /**
- * Tries devices one after the other, and goes back where they do not lead to an end; the first end is taken. As long as
- * there is one it finds it. Of devices that are the same to all requests one is tried in each place: without that, four
- * devices too few among sixteen would take longer than anybody waits.
+ * Finds the first complete allocation in order of preference, depth first over a stack of openings. Only one of several
+ * equivalent devices is tried in each opening; otherwise a request that is a few devices short takes exponential time.
  */
 export class DeviceSearch {
   readonly #options: SearchOptions;
-  readonly #claims: readonly ClaimState[];
-  readonly #counters: SharedCounters;
-  /** Which claims of this search have a device for themselves, by its name. */
-  readonly #taken = new Map<string, number[]>();
-  /** What requests of this search have of a shared device. */
-  readonly #shares = new Map<string, Amounts[]>();
-  readonly #kinds = new Map<PoolDevice, string>();
-  #steps = 0;
+  readonly #slots: { readonly claim: ClaimRequests; readonly index: number }[] = [];
+  readonly #rules: SelectionRules;
+  readonly #stack: Opening[] = [];
+  readonly #classes = new Map<PoolDevice, string>();
 
   constructor(options: SearchOptions) {
     this.#options = options;
-    this.#counters = new SharedCounters(options.allocated);
-    this.#claims = options.claims.map((wanted) => ({
-      wanted,
-      constraints: wanted.constraints.map((constraint) => new Constraint(constraint)),
-      requests: [],
-      choices: [],
-    }));
+    this.#rules = new SelectionRules(options.allocated);
+    for (const claim of options.claims) {
+      for (let index = 0; index < claim.requests.length; index++) this.#slots.push({ claim, index });
+    }
   }
 
-  /** For each claim what it gets; undefined where they cannot all have something. Throws AllocationError, OutOfTime. */
+  /** An allocation for each claim, or undefined if there is none. Throws AllocationError and SearchTimeoutError. */
   run(): readonly ClaimAllocation[] | undefined {
-    return this.#fill(0, 0) ? this.#claims : undefined;
+    const { now, until } = this.#options;
+    const stack = this.#stack;
+    if (!this.#openSlot(0, undefined)) return this.#allocations(undefined);
+    for (let steps = 1, opening = stack.at(-1); opening; steps++, opening = stack.at(-1)) {
+      if (steps % STEPS_PER_CLOCK_CHECK === 0 && now() > until) throw new SearchTimeoutError();
+      const base = this.#advance(opening);
+      const { claim, request, slot, missing, next } = opening;
+      if (!base) stack.pop();
+      else if (missing > 1) stack.push({ base, claim, request, slot, missing: missing - 1, next });
+      else if (!this.#openSlot(slot + 1, base)) return this.#allocations(base);
+    }
+    return undefined;
   }
 
-  /** Finds devices for a request, and for all that come after it. */
-  #fill(claimIndex: number, index: number): boolean {
-    const claim = this.#claims[claimIndex];
-    if (!claim) return true;
-    const alternatives = claim.wanted.requests[index];
-    if (!alternatives) return this.#fill(claimIndex + 1, 0);
-    for (const request of alternatives) {
-      const total = claim.choices.length + request.count + (claim.wanted.least[index + 1] ?? 0);
-      if (total > MAX_DEVICES || request.count === 0) continue;
-      claim.requests[index] = request;
-      if (this.#pick(claimIndex, index, request, 0, 0)) return true;
+  /** Pushes an opening for each alternative of a request, the preferred one on top. False if no request is left. */
+  #openSlot(slot: number, base: Selection | undefined): boolean {
+    const found = this.#slots[slot];
+    if (!found) return false;
+    const { claim, index } = found;
+    let room = MAX_DEVICES - (claim.least[index + 1] ?? 0);
+    for (let held = base; held?.claim === claim; held = held.previous) room--;
+    for (const request of claim.requests[index]?.toReversed() ?? []) {
+      const missing = request.count;
+      if (missing > 0 && missing <= room) this.#stack.push({ base, claim, request, slot, missing, next: 0 });
     }
-    return false;
-  }
-
-  /** Finds the devices of a request that it does not have yet, from a place in the list on: their order does not matter. */
-  #pick(claimIndex: number, index: number, request: Request, has: number, from: number): boolean {
-    if (has === request.count) return this.#fill(claimIndex, index + 1);
-    if (++this.#steps % STEPS === 0 && this.#options.now() > this.#options.until) throw new SearchTimeoutError();
-    const candidates = request.all ?? this.#options.devices;
-    const failed = new Set<string>();
-    for (let i = from; i <= candidates.length - (request.count - has); i++) {
-      const device = candidates[i] as PoolDevice;
-      const isHopeless = failed.size > 0 && failed.has(this.#kindOf(device));
-      if (!isHopeless && this.#take(claimIndex, request, device)) {
-        if (this.#pick(claimIndex, index, request, has + 1, i + 1)) return true;
-        this.#undoTake(claimIndex);
-        if (!request.all) failed.add(this.#kindOf(device));
-      }
-      // All means each of them.
-      if (request.all) return false;
-    }
-    return false;
-  }
-
-  #take(claimIndex: number, request: Request, device: PoolDevice): boolean {
-    const claim = this.#claims[claimIndex] as ClaimState;
-    const { allocated } = this.#options;
-    if (!this.#isFree(claimIndex, request, device)) return false;
-    if (!request.all && !isSelected(request, device)) return false;
-    if (!isTolerated(request, device)) return false;
-    const shares = this.#shares.get(device.name) ?? [];
-    const consumed = consumedCapacity(device.spec, request.spec.capacity, [allocated.used(device.name), ...shares]);
-    if (!consumed) return false;
-    if (this.#needsCounters(device) && !this.#counters.take(device)) return false;
-    const misfit = claim.constraints.findIndex((constraint) => !constraint.add(request, device));
-    if (misfit >= 0) {
-      for (const constraint of claim.constraints.slice(0, misfit)) constraint.remove(request);
-      if (this.#needsCounters(device)) this.#counters.release(device);
-      if (!request.all) return false;
-      // Whoever asks for all of them and for what they do not have in common, has made a mistake.
-      throw new AllocationError(
-        `claim ${claim.wanted.name}, request ${request.name.slice(request.name.indexOf('/') + 1)}: cannot add device ${device.name} because a claim constraint would not be satisfied`,
-      );
-    }
-    const isShared = device.spec.allowMultipleAllocations ?? false;
-    claim.choices.push({
-      request,
-      device,
-      share: isShared ? { id: this.#options.newShareId(), consumed } : undefined,
-    });
-    if (isShared) this.#shares.set(device.name, [...shares, consumed]);
-    else this.#taken.set(device.name, [...(this.#taken.get(device.name) ?? []), claimIndex]);
     return true;
   }
 
-  /** Undoes the last `take` for a claim. */
-  #undoTake(claimIndex: number): void {
-    const claim = this.#claims[claimIndex] as ClaimState;
-    const { request, device, share } = claim.choices.pop() as Choice;
-    const left = (share ? this.#shares : this.#taken).get(device.name);
-    left?.pop();
-    for (const constraint of claim.constraints) constraint.remove(request);
-    if (this.#needsCounters(device)) this.#counters.release(device);
-  }
-
-  #isFree(claimIndex: number, request: Request, { name, spec }: PoolDevice): boolean {
-    const { allocated } = this.#options;
-    const taken = this.#taken.get(name) ?? [];
-    // Who watches over devices may have those of others, each once in a claim.
-    if (request.adminAccess) return !taken.includes(claimIndex);
-    if (allocated.isExclusive(name) || taken.length > 0) return false;
-    return spec.allowMultipleAllocations || !allocated.isShared(name);
-  }
-
-  /** The first to use a device counts for all who use it beside. */
-  #needsCounters({ name, spec }: PoolDevice): boolean {
-    if (!spec.consumesCounters?.length) return false;
-    const { allocated } = this.#options;
-    const isInUse = allocated.isExclusive(name) || allocated.isShared(name);
-    return !isInUse && !this.#taken.get(name)?.length && !this.#shares.get(name)?.length;
-  }
-
-  /** The same for devices that no request and no constraint here can tell apart. */
-  #kindOf(device: PoolDevice): string {
-    let kind = this.#kinds.get(device);
-    if (kind === undefined) {
-      kind = this.#describe(device);
-      this.#kinds.set(device, kind);
+  /** Fills the opening with its next acceptable candidate. */
+  #advance(opening: Opening): Selection | undefined {
+    const { base, claim, request, missing, tried } = opening;
+    const candidates = request.all ?? this.#options.devices;
+    // The later candidates are needed for the request's other devices. A request for all devices thus has no choice.
+    const last = candidates.length - missing;
+    if (tried && opening.next <= last) opening.failed = (opening.failed ?? new Set<string>()).add(this.#classOf(tried));
+    while (opening.next <= last) {
+      const device = candidates[opening.next++];
+      if (!device || opening.failed?.has(this.#classOf(device))) continue;
+      const selection = this.#rules.extend(base, claim, request, device);
+      if (!selection) continue;
+      opening.tried = device;
+      return selection;
     }
-    return kind;
+    return undefined;
   }
 
-  #describe(device: PoolDevice): string {
-    const { spec, pool, name } = device;
-    const requests = this.#claims.flatMap(({ wanted }) => wanted.requests.flat());
-    // Where devices are not just free or taken, each is a kind of its own.
-    if (spec.allowMultipleAllocations || requests.some(({ adminAccess }) => adminAccess)) return name;
-    const isFit = (request: Request): boolean =>
-      isSelected(request, device) &&
-      isTolerated(request, device) &&
-      consumedCapacity(spec, request.spec.capacity, []) !== undefined;
-    let fits: boolean[];
-    try {
-      fits = requests.map(isFit);
-    } catch (error) {
-      // It may never come to that request.
-      if (error instanceof AllocationError) return name;
-      throw error;
-    }
-    const attributes = this.#claims.map(({ constraints }) =>
-      constraints.map((constraint) => constraint.valueOf(device)),
-    );
-    return JSON.stringify([fits, attributes, spec.consumesCounters && [pool.id, spec.consumesCounters]]);
+  #allocations(complete: Selection | undefined): ClaimAllocation[] {
+    const picks: Selection[] = [];
+    for (let pick = complete; pick; pick = pick.previous) picks.push(pick);
+    picks.reverse();
+    return this.#options.claims.map((claim) => {
+      const requests: Request[] = [];
+      const choices: Choice[] = [];
+      for (const { claim: owner, request, device, consumed } of picks) {
+        if (owner !== claim) continue;
+        if (requests.at(-1) !== request) requests.push(request);
+        const share = device.spec.allowMultipleAllocations ? { id: this.#options.newShareId(), consumed } : undefined;
+        choices.push({ request, device, share });
+      }
+      return { requests, choices };
+    });
   }
+
+  #classOf(device: PoolDevice): string {
+    return getOrCreate(this.#classes, device, () => equivalenceClass(device, this.#options.claims));
+  }
+}
+
+/** Equal for devices that no request and no constraint of these claims can tell apart. */
+function equivalenceClass(device: PoolDevice, claims: readonly ClaimRequests[]): string {
+  const { spec, pool, name } = device;
+  const requests = claims.flatMap((claim) => claim.requests.flat());
+  // A device that can be used more than once depends on its earlier uses, so it is a class of its own.
+  if (spec.allowMultipleAllocations || requests.some(({ adminAccess }) => adminAccess)) return name;
+  const isFit = (request: Request): boolean =>
+    isSelected(request, device) &&
+    isTolerated(request, device) &&
+    consumedCapacity(spec, request.spec.capacity, []) !== undefined;
+  let fits: boolean[];
+  try {
+    fits = requests.map(isFit);
+  } catch (error) {
+    // The search may never reach the request whose selector fails.
+    if (error instanceof AllocationError) return name;
+    throw error;
+  }
+  const values = claims.map(({ constraints }) => constraints.map((constraint) => comparedValue(constraint, device)));
+  return JSON.stringify([fits, values, spec.consumesCounters && [pool.id, spec.consumesCounters]]);
 }
