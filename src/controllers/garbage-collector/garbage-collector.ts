@@ -24,15 +24,16 @@ import { type OwnerState, planCollection } from './plan.ts';
 
 const WORKERS = 20;
 const TRIES = 5;
-/** How long an object may be there before its informer shows it, until it is asked for again. */
+/** Retry interval for an object that exists but is not in its informer yet. */
 const STALE_CACHE_RETRY_MS = 1000;
 
 /**
- * Deletes objects whose owners are gone, and sees to the dependents of objects that are deleted in the foreground or
- * are to leave orphans. https://kubernetes.io/docs/concepts/architecture/garbage-collection/
+ * Deletes objects whose owners are gone, and implements foreground and orphan deletion.
+ * https://kubernetes.io/docs/concepts/architecture/garbage-collection/
  */
 export function startGarbageCollector(context: ControllerContext): ControllerHandle {
   const { clock, log } = context;
+  // Two queues, so that orphaning does not wait behind a large cascade. Their names are metric labels.
   const deletions = new WorkQueue({ name: 'garbage_collector_attempt_to_delete', clock });
   const orphans = new WorkQueue({ name: 'garbage_collector_attempt_to_orphan', clock });
   const collector = new GarbageCollector(context, deletions, orphans);
@@ -107,19 +108,21 @@ class GarbageCollector {
     this.#monitors.stop();
   }
 
-  /** Looks whether an object has to go, and does the next step towards that. */
+  /** Takes the next step for an object that may be garbage or is in foreground deletion. */
   async delete(key: string): Promise<void> {
-    const node = this.#graph.get(key);
+    let node = this.#graph.get(key);
     if (!node) this.#graces.delete(key);
-    if (!node || (node.beingDeleted && !node.deletingDependents)) return;
+    if (!node || (node.deletion && node.deletion !== 'foreground')) return;
     const type = this.#catalog.byKind(node.identity.group, node.identity.kind);
-    // Without its kind nothing can be said about it. The catalog tells when that changes.
+    // The catalog requeues the object when its kind appears.
     if (!type) return;
     if (type.namespaced && !node.identity.namespace) {
       this.#report(node, type);
       return;
     }
     const latest = await this.#live(type, node.identity);
+    // An informer may have shown or changed the object during the request.
+    node = this.#graph.get(key) ?? node;
     if (!latest) {
       if (node.virtual && this.#context.unseenOwnersStay) return;
       if (node.virtual) this.#report(node, type);
@@ -128,26 +131,28 @@ class GarbageCollector {
       const seen = this.#seen(node.identity);
       if (seen) this.#graph.observe(seen);
       else this.#deletions.addAfter(key, STALE_CACHE_RETRY_MS);
-    } else if (node.deletingDependents) {
+    } else if (node.deletion === 'foreground') {
       await this.#waitForDependents(node);
     } else {
       await this.#collect(node, type, latest);
     }
   }
 
-  /** Makes orphans of an object's dependents, and lets the object go. */
+  /** Removes an owner from its dependents, then its orphan finalizer. */
   async orphan(key: string): Promise<void> {
     const node = this.#graph.get(key);
     if (!node) return;
     const { uid } = node.identity;
-    await allSettled([...node.dependents].map((dependent) => this.#dropOwners(dependent.identity, new Set([uid]))));
+    await allSettled(
+      this.#graph.dependentsOf(node).map((dependent) => this.#dropOwners(dependent.identity, new Set([uid]))),
+    );
     await this.#dropFinalizer(node.identity, ORPHAN);
   }
 
   async #waitForDependents(node: Node): Promise<void> {
     const blocking = this.#graph.blocking(node);
     if (blocking.length === 0) await this.#dropFinalizer(node.identity, FOREGROUND);
-    for (const dependent of blocking) if (!dependent.deletingDependents) this.#deletions.add(dependent.key);
+    for (const dependent of blocking) if (dependent.deletion !== 'foreground') this.#deletions.add(dependent.key);
   }
 
   async #collect(node: Node, type: CatalogEntry, latest: KubeObject): Promise<void> {
@@ -155,7 +160,7 @@ class GarbageCollector {
     for (const reference of latest.metadata.ownerReferences ?? []) {
       owners.set(reference.uid, await this.#ownerState(this.#graph.ownerIdentity(node.identity, reference)));
     }
-    const plan = planCollection(owners, latest.metadata.finalizers ?? [], [...node.dependents]);
+    const plan = planCollection(owners, latest.metadata.finalizers ?? [], this.#graph.dependentsOf(node));
     if (plan.keep) {
       this.#graces.delete(node.key);
       if (plan.staleOwners.size > 0) await this.#dropOwners(node.identity, plan.staleOwners);
@@ -165,7 +170,7 @@ class GarbageCollector {
     }
   }
 
-  /** Whether an object is not to be deleted yet; it is looked at again when it is. */
+  /** Whether the object is within its grace period. It is requeued for the end of that period. */
   #hasGrace(key: string): boolean {
     const { clock, garbageGraceMs = 0 } = this.#context;
     if (garbageGraceMs === 0) return false;
@@ -196,7 +201,7 @@ class GarbageCollector {
     { metadata: { uid, resourceVersion } }: KubeObject,
     propagationPolicy: 'Foreground' | 'Background' | 'Orphan',
   ): Promise<void> {
-    // Nobody may have given it an owner since it was looked at.
+    // The preconditions fail if the object has gained an owner since it was read.
     const options = { propagationPolicy, preconditions: { uid, resourceVersion } };
     try {
       await this.#context.client.resource(type).delete(identity.namespace, identity.name, options);
@@ -247,7 +252,7 @@ class GarbageCollector {
     }
   }
 
-  /** What the API server has, unless that is another object of the name. */
+  /** The object from the API server; undefined if it is missing or has another UID. */
   async #live(type: CatalogEntry, { namespace, name, uid }: Identity): Promise<KubeObject | undefined> {
     try {
       const object = await this.#context.client.resource(type).get(namespace, name);
@@ -264,7 +269,7 @@ class GarbageCollector {
     return object?.metadata.uid === uid ? object : undefined;
   }
 
-  /** Tells those who name an owner that lives in another namespace. */
+  /** Records an Event on each dependent whose owner is in another namespace. */
   #report(missing: Node, type: CatalogEntry): void {
     const { uid } = missing.identity;
     if (!type.namespaced) return;
@@ -274,7 +279,7 @@ class GarbageCollector {
       .find(({ metadata }) => metadata.uid === uid);
     if (!owner || owner.metadata.namespace === missing.identity.namespace) return;
     const recorder = this.#context.recorder.as('garbage-collector-controller');
-    for (const { identity } of missing.dependents) {
+    for (const { identity } of this.#graph.dependentsOf(missing)) {
       const { apiVersion, kind, namespace, name } = identity;
       const reference = { apiVersion, kind, name, uid: identity.uid, ...(namespace && { namespace }) };
       const message = `ownerRef ${describe({ ...missing.identity, namespace })} does not exist in namespace ${quote(namespace)}`;

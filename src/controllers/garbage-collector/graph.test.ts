@@ -83,3 +83,13 @@ test('finds the owners of a kind that is defined later, wherever they live', () 
   graph.remove(key('a'));
   expect(graph.size).toBe(0);
 });
+
+test('an update that keeps its owner references does not bring a deleted owner back', () => {
+  const before = object('a', { ownerReferences: [owner('o')] });
+  graph.observe(before);
+  graph.remove(key('o'));
+  take();
+  graph.observe(object('a', { ownerReferences: [owner('o')], deletionTimestamp: 'now' }), before);
+  expect(take()).toEqual([]);
+  expect(graph.get(key('o'))).toBeUndefined();
+});

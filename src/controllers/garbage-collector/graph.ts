@@ -15,188 +15,209 @@ export interface Identity {
   readonly uid: string;
 }
 
+/** What the graph knows about an object at one moment. */
 export interface Node {
   readonly key: string;
   readonly identity: Identity;
-  /** Nobody has shown this object yet: it is only known from what others say about their owner. */
-  virtual: boolean;
-  owners: readonly OwnerReference[];
-  readonly dependents: Set<Node>;
-  beingDeleted: boolean;
-  /** It is deleted in the foreground: its dependents go first. */
-  deletingDependents: boolean;
+  /** Known only from owner references: no informer has shown the object. */
+  readonly virtual: boolean;
+  /** Keys of the objects that name it as an owner. */
+  readonly dependents: ReadonlySet<string>;
+  readonly deletion: Deletion | undefined;
 }
 
-/** Where the graph says that something is to be looked at. Keys are those of nodes. */
+/** What a terminating object waits for: its dependents' deletion, their release, or something unrelated. */
+export type Deletion = 'foreground' | 'orphan' | 'other';
+
+/** Receives the keys of objects that need attention. */
 export interface GraphSink {
-  /** It, or what it is owned by, may have to be deleted. */
+  /** The object may be garbage, missing, or ready to finish its foreground deletion. */
   attemptToDelete(key: string): void;
-  /** Its dependents are to lose it as their owner. */
+  /** The object must be removed from the owner references of its dependents. */
   attemptToOrphan(key: string): void;
-  /** An object is gone that others named as their owner. */
+  /** An object with dependents is gone. */
   absent(key: string): void;
 }
 
-/** What the graph asks about the rest of the cluster. */
+/** What the graph needs to know about the rest of the cluster. */
 export interface ClusterView {
-  /** Undefined for a kind that the cluster does not have. */
+  /** Undefined for a kind that the cluster does not serve. */
   kind(group: string, kind: string): { readonly namespaced: boolean } | undefined;
-  /** The object, if an informer has shown it already. */
+  /** The object, if an informer has it. */
   find(identity: Identity): KubeObject | undefined;
 }
 
+interface Edge {
+  readonly owner: string;
+  /** blockOwnerDeletion. */
+  readonly blocks: boolean;
+}
+
+/** An object that others name as their owner. */
+interface IndexEntry {
+  /** Shared by the edges of all dependents, to save memory. */
+  readonly key: string;
+  readonly identity: Identity;
+  readonly dependents: Set<string>;
+}
+
+/** The ownership metadata of an observed object. A change replaces the whole row. */
+interface Row {
+  readonly identity: Identity;
+  readonly references: readonly OwnerReference[];
+  /** The references, resolved to owner keys. */
+  readonly owners: readonly Edge[];
+  readonly deletion: Deletion | undefined;
+}
+
+const NONE: ReadonlySet<string> = new Set();
+
 /**
- * Who owns whom. Only objects that own, are owned, or wait for what they own are in it, so that its size follows from
- * the references and not from the number of objects. An object is known by all its coordinates: a reference that is
- * right about the uid but not about name or namespace leads to another node, and that object turns out not to exist.
+ * Ownership as a table of observed objects and an index from owner keys to dependents. An owner that is in the index but
+ * not in the table is virtual. Work follows from the difference between an object's old and new row.
+ *
+ * Only objects that have owners, have dependents or are terminating have a row, so memory follows the number of
+ * references. A key holds all coordinates: a reference with the right UID and a wrong name or namespace is dangling.
  */
 export class Graph {
-  readonly #nodes = new Map<string, Node>();
+  readonly #rows = new Map<string, Row>();
+  readonly #index = new Map<string, IndexEntry>();
   readonly #sink: GraphSink;
-  readonly #world: ClusterView;
+  readonly #cluster: ClusterView;
 
-  constructor(sink: GraphSink, world: ClusterView) {
+  constructor(sink: GraphSink, cluster: ClusterView) {
     this.#sink = sink;
-    this.#world = world;
+    this.#cluster = cluster;
   }
 
   get size(): number {
-    return this.#nodes.size;
+    return new Set([...this.#rows.keys(), ...this.#index.keys()]).size;
   }
 
   get(key: string): Node | undefined {
-    return this.#nodes.get(key);
-  }
-
-  /** An object was added or changed. */
-  observe(object: KubeObject, before?: KubeObject): void {
-    const { metadata } = object;
-    const identity = identityOf(object);
-    const key = keyOf(identity);
-    const references = metadata.ownerReferences ?? [];
-    let node = this.#nodes.get(key);
-    const waits = startsWaiting(object, FOREGROUND) || startsWaiting(object, ORPHAN);
-    if (!node && references.length === 0 && !waits) return;
-    node ??= this.#insert(key, identity, false);
-    node.virtual = false;
-    node.beingDeleted = metadata.deletionTimestamp !== undefined;
-    this.#setOwners(node, references);
-    if (startsWaiting(object, ORPHAN, before)) {
-      this.#sink.attemptToOrphan(key);
-    } else if (startsWaiting(object, FOREGROUND, before)) {
-      node.deletingDependents = true;
-      for (const dependent of node.dependents) this.#sink.attemptToDelete(dependent.key);
-      this.#sink.attemptToDelete(key);
-    }
-    this.#prune(node);
-  }
-
-  /** An object is gone, or never was. */
-  remove(key: string): void {
-    const node = this.#nodes.get(key);
-    if (!node) return;
-    this.#nodes.delete(key);
-    if (node.dependents.size > 0) this.#sink.absent(key);
-    for (const dependent of node.dependents) this.#sink.attemptToDelete(dependent.key);
-    for (const reference of node.owners) {
-      const owner = this.#nodes.get(this.ownerKey(node.identity, reference));
-      if (!owner) continue;
-      owner.dependents.delete(node);
-      if (owner.deletingDependents) this.#sink.attemptToDelete(owner.key);
-      this.#prune(owner);
-    }
-  }
-
-  /** Dependents that must be gone before their owner, which is deleted in the foreground, may go. */
-  blocking(owner: Node): Node[] {
-    return [...owner.dependents].filter((dependent) =>
-      dependent.owners.some(
-        (reference) => reference.blockOwnerDeletion && this.ownerKey(dependent.identity, reference) === owner.key,
-      ),
+    const row = this.#rows.get(key);
+    const indexed = this.#index.get(key);
+    const identity = (row ?? indexed)?.identity;
+    return (
+      identity && { key, identity, virtual: !row, dependents: indexed?.dependents ?? NONE, deletion: row?.deletion }
     );
   }
 
-  /** Kinds have come or gone: references that could not be understood may now lead somewhere, and to another node. */
-  kindsChanged(): void {
-    for (const node of [...this.#nodes.values()]) {
-      if (!node.virtual) continue;
-      this.#sink.attemptToDelete(node.key);
-      for (const dependent of [...node.dependents]) {
-        for (const reference of dependent.owners) this.#link(dependent, reference);
-        if (!dependent.owners.some((reference) => this.ownerKey(dependent.identity, reference) === node.key)) {
-          node.dependents.delete(dependent);
-        }
-        this.#sink.attemptToDelete(dependent.key);
-      }
-      this.#prune(node);
-    }
+  /** Records an added or changed object. */
+  observe(object: KubeObject, before?: KubeObject): void {
+    const identity = identityOf(object);
+    const key = keyOf(identity);
+    const references = object.metadata.ownerReferences ?? [];
+    const deletion = deletionOf(object);
+    const isRelevant = references.length > 0 || deletion === 'foreground' || deletion === 'orphan';
+    const row = this.#rows.get(key);
+    if (!isRelevant && !row && !this.#index.has(key)) return;
+    // Resolving unchanged references again would bring a deleted owner back as a virtual one.
+    if (row && deepEqual(row.references, references)) this.#rows.set(key, { ...row, deletion });
+    else this.#put(key, identity, references, deletion);
+    if (before && deletionOf(before) === deletion) return;
+    if (deletion === 'orphan') this.#sink.attemptToOrphan(key);
+    if (deletion === 'foreground') this.#enqueue([...(this.#index.get(key)?.dependents ?? []), key]);
   }
 
-  /** The node that a reference means. */
-  ownerKey(dependent: Identity, reference: OwnerReference): string {
-    return keyOf(this.ownerIdentity(dependent, reference));
+  /** Records that an object was deleted or never existed. */
+  remove(key: string): void {
+    const dependents = this.#index.get(key)?.dependents;
+    this.#index.delete(key);
+    if (dependents) {
+      this.#sink.absent(key);
+      this.#enqueue(dependents);
+    }
+    const edges = this.#rows.get(key)?.owners ?? [];
+    this.#rows.delete(key);
+    this.#retire(key, edges, []);
+  }
+
+  dependentsOf({ key }: Node): Node[] {
+    return [...(this.#index.get(key)?.dependents ?? [])].flatMap((dependent) => this.get(dependent) ?? []);
+  }
+
+  /** The dependents that a foreground deletion of the owner waits for. */
+  blocking(owner: Node): Node[] {
+    return this.dependentsOf(owner).filter(({ key }) => blocks(this.#rows.get(key)?.owners ?? [], owner.key));
+  }
+
+  /** Resolves the references to virtual owners again, because a kind's scope decides the key of its objects. */
+  kindsChanged(): void {
+    const virtual = [...this.#index].filter(([key]) => !this.#rows.has(key));
+    const dependents = new Set(virtual.flatMap(([, owner]) => [...owner.dependents]));
+    for (const key of dependents) {
+      const row = this.#rows.get(key);
+      if (row) this.#put(key, row.identity, row.references, row.deletion);
+    }
+    this.#enqueue([...virtual.map(([key]) => key), ...dependents]);
   }
 
   ownerIdentity(dependent: Identity, { apiVersion, kind, name, uid }: OwnerReference): Identity {
     const group = parseApiVersion(apiVersion)?.group ?? apiVersion;
-    const clusterScoped = this.#world.kind(group, kind)?.namespaced === false;
+    const clusterScoped = this.#cluster.kind(group, kind)?.namespaced === false;
     return { group, apiVersion, kind, namespace: clusterScoped ? '' : dependent.namespace, name, uid };
   }
 
-  #insert(key: string, identity: Identity, virtual: boolean): Node {
-    const node: Node = {
-      key,
-      identity,
-      virtual,
-      owners: [],
-      dependents: new Set(),
-      beingDeleted: false,
-      deletingDependents: false,
-    };
-    this.#nodes.set(key, node);
-    return node;
-  }
-
-  #setOwners(node: Node, references: readonly OwnerReference[]): void {
-    const { owners: old, identity } = node;
-    if (old === references || sameReferences(old, references)) return;
-    node.owners = references;
-    for (const reference of references) this.#link(node, reference);
-    if (old.length === 0) return;
-    const blocks = new Map(references.map((r) => [this.ownerKey(identity, r), r.blockOwnerDeletion === true]));
-    for (const reference of old) {
-      const owner = this.#nodes.get(this.ownerKey(identity, reference));
-      if (!owner) continue;
-      if (reference.blockOwnerDeletion && !blocks.get(owner.key)) this.#sink.attemptToDelete(owner.key);
-      if (!blocks.has(owner.key)) {
-        owner.dependents.delete(node);
-        this.#prune(owner);
-      }
+  #put(key: string, identity: Identity, references: Row['references'], deletion: Row['deletion']): void {
+    const old = this.#rows.get(key);
+    const owners: Edge[] = [];
+    // Stored first, so that a cycle of references finds this row.
+    this.#rows.set(key, { identity, references, owners, deletion });
+    for (const reference of references) {
+      const owner = this.#indexUnder(this.ownerIdentity(identity, reference), key);
+      owners.push({ owner, blocks: reference.blockOwnerDeletion === true });
     }
+    this.#retire(key, old?.owners ?? [], owners);
+    this.#dropIfUnused(key);
   }
 
-  #link(node: Node, reference: OwnerReference): void {
-    const identity = this.ownerIdentity(node.identity, reference);
+  /** Adds a dependent to the index, and returns the owner's key. */
+  #indexUnder(identity: Identity, dependent: string): string {
     const key = keyOf(identity);
-    const known = this.#nodes.get(key);
+    const known = this.#index.get(key);
     if (known) {
-      known.dependents.add(node);
-      return;
+      known.dependents.add(dependent);
+      return known.key;
     }
-    const seen = this.#world.find(identity);
-    const owner = this.#insert(key, identity, !seen);
-    owner.beingDeleted = seen?.metadata.deletionTimestamp !== undefined;
-    owner.dependents.add(node);
-    if (seen) this.#setOwners(owner, seen.metadata.ownerReferences ?? []);
-    // Whether it exists is to be found out.
+    this.#index.set(key, { key, identity, dependents: new Set([dependent]) });
+    if (this.#rows.has(key)) return key;
+    const owner = this.#cluster.find(identity);
+    if (owner) this.#put(key, identity, owner.metadata.ownerReferences ?? [], deletionOf(owner));
     else this.#sink.attemptToDelete(key);
+    return key;
   }
 
-  /** Forgets a node that says nothing any more. */
-  #prune(node: Node): void {
-    if (node.dependents.size > 0 || node.owners.length > 0) return;
-    if (node.virtual || !node.beingDeleted) this.#nodes.delete(node.key);
+  /** Takes the edges that a dependent has lost out of the index, and wakes the owners that waited for it. */
+  #retire(dependent: string, before: readonly Edge[], after: readonly Edge[]): void {
+    for (const { owner } of before) {
+      const isKept = after.some((edge) => edge.owner === owner);
+      const isReleased = !isKept || (blocks(before, owner) && !blocks(after, owner));
+      if (isReleased && this.#rows.get(owner)?.deletion === 'foreground') this.#sink.attemptToDelete(owner);
+      const dependents = this.#index.get(owner)?.dependents;
+      if (isKept || !dependents?.delete(dependent) || dependents.size > 0) continue;
+      this.#index.delete(owner);
+      this.#dropIfUnused(owner);
+    }
   }
+
+  #dropIfUnused(key: string): void {
+    const row = this.#rows.get(key);
+    if (row && !row.deletion && row.references.length === 0 && !this.#index.has(key)) this.#rows.delete(key);
+  }
+
+  #enqueue(keys: Iterable<string>): void {
+    for (const key of keys) this.#sink.attemptToDelete(key);
+  }
+}
+
+const blocks = (edges: readonly Edge[], owner: string): boolean =>
+  edges.some((edge) => edge.blocks && edge.owner === owner);
+
+function deletionOf({ metadata: { deletionTimestamp, finalizers = [] } }: KubeObject): Deletion | undefined {
+  if (deletionTimestamp === undefined) return undefined;
+  if (finalizers.includes(ORPHAN)) return 'orphan';
+  return finalizers.includes(FOREGROUND) ? 'foreground' : 'other';
 }
 
 export function identityOf({ apiVersion, kind, metadata }: KubeObject): Identity {
@@ -211,28 +232,8 @@ export const keyOf = ({ group, kind, namespace, name, uid }: Omit<Identity, 'api
 export const describe = ({ apiVersion, kind, namespace, name, uid }: Identity): string =>
   `[${apiVersion}/${kind}, namespace: ${namespace}, name: ${name}, uid: ${uid}]`;
 
-const sameReferences = (a: readonly OwnerReference[], b: readonly OwnerReference[]): boolean =>
-  a.length === b.length &&
-  a.every((one, i) => {
-    const other = b[i];
-    return (
-      one.uid === other?.uid &&
-      one.name === other.name &&
-      one.kind === other.kind &&
-      one.apiVersion === other.apiVersion &&
-      one.blockOwnerDeletion === other.blockOwnerDeletion
-    );
-  });
-
-/** Whether the graph has nothing to learn from a new version of an object: most updates are of specs and statuses. */
+/** Whether an update is irrelevant to the graph, as most changes to spec and status are. */
 export const hasSameOwnership = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject): boolean =>
   deepEqual(a.ownerReferences, b.ownerReferences) &&
   (a.deletionTimestamp === undefined) === (b.deletionTimestamp === undefined) &&
   deepEqual(a.finalizers, b.finalizers);
-
-/** Being deleted with that finalizer, and was not so `before`. */
-function startsWaiting(object: KubeObject, finalizer: string, before?: KubeObject): boolean {
-  const waits = ({ metadata }: KubeObject) =>
-    metadata.deletionTimestamp !== undefined && !!metadata.finalizers?.includes(finalizer);
-  return waits(object) && !(before && waits(before));
-}

@@ -21,7 +21,7 @@ export type CollectionPlan =
 export function planCollection(
   owners: ReadonlyMap<string, OwnerState>,
   finalizers: readonly string[],
-  dependents: readonly Pick<Node, 'deletingDependents'>[],
+  dependents: readonly Pick<Node, 'deletion'>[],
 ): CollectionPlan {
   const states = new Set(owners.values());
   if (states.size === 0 || states.has('unknown')) return { keep: true, staleOwners: new Set() };
@@ -39,6 +39,6 @@ export function planCollection(
     keep: false,
     propagationPolicy: cascades ? 'Foreground' : requested,
     isAwaited,
-    breaksCycle: cascades && dependents.some(({ deletingDependents }) => deletingDependents),
+    breaksCycle: cascades && dependents.some(({ deletion }) => deletion === 'foreground'),
   };
 }
