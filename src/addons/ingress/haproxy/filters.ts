@@ -21,7 +21,7 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
     case 'Redirect':
       return redirectLines(filter, context.path);
     case 'RedirectToUrl':
-      return [`http-request redirect location ${literal(filter.url)} code ${filter.status}`];
+      return [`http-request redirect location ${literal(filter.url)}${filter.appendRequest ? '%[pathq]' : ''} code ${filter.status}`];
     case 'Rewrite':
       return [
         ...(filter.hostname ? [`http-request set-header host ${word(filter.hostname)}`] : []),
@@ -100,6 +100,8 @@ function rewriteLines(rewrite: PathRewrite | undefined, matched: PathMatch): str
   });
   const slash = rewrite.value.startsWith('/') || rewrite.value === '' ? '/' : '';
   return [
+    // The rule may have matched only the normalized path.
+    `http-request set-path %[var(txn.path)] unless { path -m reg ${wholeRegex(rewrite.pattern)} }`,
     `http-request replace-path ${wholeRegex(rewrite.pattern)} ${slash}${format.join('')}`,
     ...(slash ? [] : [ensureSlash]),
     // A query in the replacement goes before the request's own.

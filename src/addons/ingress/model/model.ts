@@ -195,7 +195,8 @@ export interface CookieAffinity {
 export type Filter =
   | ({ readonly type: 'RequestHeaders' | 'ResponseHeaders' } & HeaderChanges)
   | ({ readonly type: 'Redirect' } & Redirect)
-  | { readonly type: 'RedirectToUrl'; readonly status: number; readonly url: string }
+  /** `appendRequest` adds the request's path and query to the URL. */
+  | { readonly type: 'RedirectToUrl'; readonly status: number; readonly url: string; readonly appendRequest?: boolean }
   | { readonly type: 'Rewrite'; readonly hostname?: string; readonly path?: PathRewrite }
   | ({ readonly type: 'Cors' } & Cors)
   /** Copies a fraction (0 to 1) of the requests. Bodies above 15 KiB are not mirrored. */

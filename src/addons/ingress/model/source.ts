@@ -15,6 +15,8 @@ export interface SourceDefinition {
   watch(context: AddonContext, setActive: (active: boolean) => void): Running;
   /** Resolves once its informers have synced. Runs on the leader, and on the nodes while it has listeners. */
   start(context: SourceContext): Promise<RouteSource>;
+  /** Removes what the source created or wrote, when the add-on is disabled. */
+  cleanUp?(context: AddonContext): Promise<void>;
 }
 
 export interface SourceContext extends AddonContext {

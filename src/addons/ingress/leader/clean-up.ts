@@ -1,0 +1,18 @@
+import { configmaps } from '../../../api/core/v1.gen.ts';
+import { isNotFound } from '../../../api/errors.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import type { SourceDefinition } from '../model/source.ts';
+import { STATUS } from '../state/status.ts';
+import { syncGrants } from './grants.ts';
+
+export async function cleanUp(context: AddonContext, definitions: readonly SourceDefinition[]): Promise<void> {
+  const { client } = context;
+  for (const definition of definitions) await definition.cleanUp?.(context);
+  await syncGrants(client, new Map());
+  await client
+    .resource(configmaps)
+    .delete(STATUS.namespace, STATUS.name)
+    .catch((error: unknown) => {
+      if (!isNotFound(error)) throw error;
+    });
+}

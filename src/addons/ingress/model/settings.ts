@@ -1,0 +1,55 @@
+import { isIP } from 'node:net';
+import type { ObjectRef, Problem } from './model.ts';
+import type { References } from './source.ts';
+
+export const SETTINGS: ObjectRef = { kind: 'ConfigMap', namespace: 'kube-system', name: 'skiff-ingress' };
+
+/** An absent port or address is turned off. */
+export interface Settings {
+  readonly httpPort?: number;
+  readonly httpsPort?: number;
+  /** The default of the annotation ssl-redirect. */
+  readonly sslRedirect: boolean;
+  /** The Secret for server names that no Ingress has a certificate for. */
+  readonly defaultCertificate?: { readonly namespace: string; readonly name: string };
+  readonly accessLog: boolean;
+  readonly metricsAddress?: { readonly host: string; readonly port: number };
+  readonly problems: readonly Problem[];
+}
+
+const isPort = (text: string) => /^[1-9]\d{0,4}$/.test(text) && Number(text) < 65536;
+const isBoolean = (text: string) => text === 'true' || text === 'false';
+
+function splitAddress(text: string): Settings['metricsAddress'] {
+  const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(text) ?? [];
+  return isIP(host) && isPort(port) ? { host, port: Number(port) } : undefined;
+}
+
+/** An invalid value is reported, and its default applies. */
+export function readSettings(references: Pick<References, 'configMap'>): Settings {
+  const data = new Map(Object.entries(references.configMap(SETTINGS.namespace, SETTINGS.name)?.data ?? {}));
+  const messages: string[] = [];
+  const take = (key: string, fallback: string, isValid: (text: string) => boolean, expected: string): string => {
+    const text = data.get(key)?.trim();
+    data.delete(key);
+    if (text === undefined || isValid(text)) return text ?? fallback;
+    messages.push(`${key} must be ${expected}`);
+    return fallback;
+  };
+  const port = (key: string, fallback: string) =>
+    Number(take(key, fallback, (text) => text === 'off' || isPort(text), 'a port or "off"')) || undefined;
+  const flag = (key: string, fallback: boolean) => take(key, String(fallback), isBoolean, '"true" or "false"') === 'true';
+  const isAddress = (text: string) => text === 'off' || splitAddress(text) !== undefined;
+  const isReference = (text: string) => /^[-a-z\d]+\/[-a-z\d.]+$/.test(text);
+  const [namespace, name] = take('default-certificate', '', isReference, 'NAMESPACE/NAME').split('/');
+  const settings = {
+    httpPort: port('http-port', '80'),
+    httpsPort: port('https-port', '443'),
+    sslRedirect: flag('ssl-redirect', false),
+    defaultCertificate: namespace && name ? { namespace, name } : undefined,
+    accessLog: flag('access-log', true),
+    metricsAddress: splitAddress(take('metrics-address', '127.0.0.1:10254', isAddress, 'IP:PORT or "off"')),
+  };
+  for (const key of data.keys()) messages.push(`${key} is not a setting`);
+  return { ...settings, problems: messages.map((message) => ({ object: SETTINGS, reason: 'Invalid', message })) };
+}

@@ -1,0 +1,94 @@
+import { networkInterfaces } from 'node:os';
+import { configmaps } from '../../../api/core/v1.gen.ts';
+import type { NodeAddonContext } from '../../../component-base/addon.ts';
+import { run } from '../../../dataplane/run.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import { Haproxy } from '../haproxy/haproxy.ts';
+import { groupListeners, listenerProblem, type Socket } from '../model/sockets.ts';
+import type { SourceDefinition } from '../model/source.ts';
+import { EndpointCache } from '../state/endpoint-cache.ts';
+import { type Loop, startLoop } from '../state/loop.ts';
+import { encodeReport, type ProxyReport, STATUS, type StatusWatch, sourcesIn } from '../state/status.ts';
+import { Translator } from '../state/translator.ts';
+import { yieldToLoadBalancers } from './load-balancer-ports.ts';
+import { MetricsEndpoint } from './metrics-endpoint.ts';
+import { proxyDirOf, udpTableOf } from './names.ts';
+import { UdpProxy } from './udp.ts';
+
+/** For what has no events: a port that becomes free, HAProxy being installed, rules lost in a firewall reload. */
+const RECHECK_MS = 5000;
+
+const nodeAddresses = () => new Set(Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)));
+
+/** Keeps the node's HAProxy and UDP rules in step with the routes. `stop` leaves both serving; `retire` ends that. */
+export function startDataPlane(
+  context: NodeAddonContext,
+  definitions: readonly SourceDefinition[],
+  status: StatusWatch,
+): Loop & { retire(): Promise<void> } {
+  const { client, clock, log, nodeName } = context;
+  const loop = startLoop(context, 'ingress-proxy', reconcile);
+  const translator = new Translator({ ...context, changed: loop.trigger }, definitions);
+  const endpoints = new EndpointCache({ ...context, changed: loop.trigger }, translator.services);
+  const onExit = () => {
+    log.warn('HAProxy exited, restarting it');
+    loop.trigger();
+  };
+  const haproxy = new Haproxy({ dir: proxyDirOf(context), accessLogFile: context.logFile('ingress'), clock, log, onExit });
+  const udp = new UdpProxy(udpTableOf(context), run);
+  const metrics = new MetricsEndpoint(() => haproxy.metrics(), log);
+  let verifiedAt = clock.now();
+  let lastFailure = '';
+
+  /** A failure is reported on the listeners, and does not affect the other proxy. */
+  async function attempt(sockets: readonly Socket[], apply: () => Promise<ProxyReport>): Promise<ProxyReport> {
+    try {
+      return await apply();
+    } catch (error) {
+      const message = messageOf(error);
+      if (message !== lastFailure) log.warn({ error: message }, 'failed to apply routes, trying again');
+      lastFailure = message;
+      const listeners = sockets.flatMap((socket) => socket.listeners);
+      return { sockets: [], problems: listeners.map((one) => listenerProblem(one, 'ProxyUnavailable', message)) };
+    }
+  }
+
+  async function reconcile(): Promise<void> {
+    const sources = sourcesIn(status.get());
+    const result = sources.length > 0 && (await translator.translate(sources));
+    if (!result || !endpoints.slices.synced) return;
+    const { settings, bySource } = result;
+    const grouped = groupListeners([...bySource.values()].flatMap(({ listeners }) => listeners));
+    const free = yieldToLoadBalancers(grouped.sockets, translator.services.store.list(), nodeAddresses);
+    const { tcp = [], datagram = [] } = Object.groupBy(free.sockets, ({ kind }) => (kind === 'UDP' ? 'datagram' : 'tcp'));
+    if (clock.now() - verifiedAt >= RECHECK_MS) {
+      verifiedAt = clock.now();
+      await udp.verify();
+    }
+    const reports = await Promise.all([
+      attempt(tcp, () => haproxy.apply({ sockets: tcp, endpoints: endpoints.lookup, accessLog: settings.accessLog })),
+      attempt(datagram, () => udp.apply(datagram, endpoints.lookup)),
+    ]);
+    metrics.listen(settings.metricsAddress);
+    const sockets = reports.flatMap((report) => report.sockets);
+    if (datagram.length > 0 || sockets.length < free.sockets.length) loop.trigger(RECHECK_MS);
+    const report = encodeReport({ sockets, problems: [settings, grouped, free, ...reports].flatMap(({ problems }) => problems) });
+    const current = status.get();
+    if (!current || current.data?.[nodeName] === report) return;
+    await client.resource(configmaps).patch(STATUS.namespace, STATUS.name, { type: 'merge', body: { data: { [nodeName]: report } } });
+  }
+
+  return {
+    trigger: loop.trigger,
+    async stop() {
+      await loop.stop();
+      metrics.listen(undefined);
+      endpoints.stop();
+      await translator.stop();
+    },
+    async retire() {
+      await haproxy.apply({ sockets: [], endpoints: endpoints.lookup, accessLog: false });
+      await udp.apply([], endpoints.lookup);
+    },
+  };
+}

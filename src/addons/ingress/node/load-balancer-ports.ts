@@ -1,0 +1,30 @@
+import type { Service } from '../../../api/core/v1.gen.ts';
+import { keyOf } from '../../../client/store.ts';
+import type { Problem } from '../model/model.ts';
+import { listenerProblem, type Socket } from '../model/sockets.ts';
+
+/**
+ * Leaves out the sockets whose port a LoadBalancer Service has at one of the node's addresses. Its rules come before any
+ * socket, and it may be another ingress controller.
+ */
+export function yieldToLoadBalancers(
+  wanted: readonly Socket[],
+  services: readonly Service[],
+  nodeAddresses: () => ReadonlySet<string>,
+): { sockets: Socket[]; problems: Problem[] } {
+  const balancers = services.filter(({ spec }) => spec.type === 'LoadBalancer');
+  const sockets: Socket[] = [];
+  const problems: Problem[] = [];
+  for (const socket of wanted) {
+    const { address, port, kind } = socket;
+    const rival = balancers.find(
+      ({ spec, status }) =>
+        spec.ports?.some((one) => one.port === port && (one.protocol === 'UDP') === (kind === 'UDP')) &&
+        status.loadBalancer?.ingress?.some(({ ip = '' }) => (address ? ip === address : nodeAddresses().has(ip))),
+    );
+    const message = rival && `port ${port} is in use by the LoadBalancer Service ${keyOf(rival)}`;
+    if (message) problems.push(...socket.listeners.map((one) => listenerProblem(one, 'PortUnavailable', message)));
+    else sockets.push(socket);
+  }
+  return { sockets, problems };
+}

@@ -1,0 +1,76 @@
+import { type ConfigMap, configmaps } from '../../../api/core/v1.gen.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import { Informer } from '../../../client/informer.ts';
+import { isJsonObject } from '../../../schema/json.ts';
+import type { Problem } from '../model/model.ts';
+import type { NodeReport } from '../model/source.ts';
+
+/**
+ * The ConfigMap through which leader and nodes talk. It exists only while a source has listeners. The leader lists those
+ * sources, and each node reports under its own name.
+ */
+export const STATUS = { namespace: 'kube-system', name: 'skiff-ingress-status' } as const;
+/** Not a valid node name. */
+export const SOURCES_KEY = '_sources';
+
+export type ProxyReport = Pick<NodeReport, 'sockets' | 'problems'>;
+
+/** Bounds a node's share of the ConfigMap. */
+const MAX_PROBLEMS = 50;
+const MAX_MESSAGE = 300;
+const REASONS: readonly Problem['reason'][] = ['ProxyUnavailable', 'PortUnavailable', 'ProtocolConflict', 'Invalid'];
+
+export const sourcesIn = (status: ConfigMap | undefined): string[] => status?.data?.[SOURCES_KEY]?.split(',') ?? [];
+
+export function encodeReport({ sockets, problems }: ProxyReport): string {
+  const gravest = problems.toSorted((a, b) => REASONS.indexOf(a.reason) - REASONS.indexOf(b.reason)).slice(0, MAX_PROBLEMS);
+  return JSON.stringify({ sockets, problems: gravest.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE) })) });
+}
+
+/** By node name. Damaged reports are skipped. */
+export function reportsIn(status: ConfigMap | undefined): Map<string, ProxyReport> {
+  const reports = new Map<string, ProxyReport>();
+  for (const [node, text] of Object.entries(status?.data ?? {})) {
+    const value = node === SOURCES_KEY ? undefined : parseJson(text);
+    if (!isJsonObject(value) || !Array.isArray(value.sockets) || !Array.isArray(value.problems)) continue;
+    reports.set(node, { sockets: value.sockets.map(String), problems: value.problems.flatMap(decodeProblem) });
+  }
+  return reports;
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function decodeProblem(value: unknown): Problem[] {
+  if (!isJsonObject(value) || !isJsonObject(value.object)) return [];
+  const { kind, namespace, name } = value.object;
+  const object = { kind: String(kind), namespace: String(namespace), name: String(name) };
+  const reason = REASONS.find((known) => known === value.reason) ?? 'Invalid';
+  return [{ object, listener: typeof value.listener === 'string' ? value.listener : undefined, reason, message: String(value.message) }];
+}
+
+export interface StatusWatch {
+  readonly synced: boolean;
+  get(): ConfigMap | undefined;
+  stop(): void;
+}
+
+export function watchStatus({ client, clock, log }: AddonContext, onChange: () => void): StatusWatch {
+  const selection = { namespace: STATUS.namespace, fieldSelector: `metadata.name=${STATUS.name}` };
+  const informer = new Informer(client.resource(configmaps), selection, { clock, log });
+  informer.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
+  informer.hasSynced.then(onChange, () => {});
+  informer.start();
+  return {
+    get synced() {
+      return informer.synced;
+    },
+    get: () => informer.store.get(STATUS.namespace, STATUS.name),
+    stop: () => informer.stop(),
+  };
+}

@@ -1,0 +1,124 @@
+import { type ConfigMap, configmaps, type Secret, secrets, type Service, services } from '../../../api/core/v1.gen.ts';
+import { type Informer, InformerFactory } from '../../../client/informer.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import { readSettings, type Settings } from '../model/settings.ts';
+import type { References, RouteSource, SourceContext, SourceDefinition, Translation } from '../model/source.ts';
+import { NamedObjects } from './named-objects.ts';
+
+interface Slot {
+  readonly informers: InformerFactory;
+  source?: RouteSource;
+  failed?: boolean;
+}
+
+export interface Translations {
+  readonly settings: Settings;
+  /** By source, in the order of the definitions. */
+  readonly bySource: ReadonlyMap<string, Translation>;
+}
+
+export interface TranslatorContext extends SourceContext {
+  changed(afterMs?: number): void;
+}
+
+/** How long a new reference may hold up other changes. After that, its object counts as missing until it arrives. */
+const LOAD_WAIT_MS = 1000;
+/** At the start, a partial model would replace a complete one that the proxy is still serving. */
+const FIRST_LOAD_WAIT_MS = 30_000;
+const RESTART_MS = 2000;
+
+/** Runs the sources and the watches of the objects that they refer to. Leader and nodes each have one. */
+export class Translator {
+  readonly secrets: NamedObjects<Secret>;
+  readonly configMaps: NamedObjects<ConfigMap>;
+  readonly services: Informer<Service>;
+  readonly #context: TranslatorContext;
+  readonly #definitions: readonly SourceDefinition[];
+  readonly #slots = new Map<string, Slot>();
+  readonly #removeHandler: () => void;
+  readonly #created: number;
+  #hasTranslated = false;
+
+  constructor(context: TranslatorContext, definitions: readonly SourceDefinition[]) {
+    const changed = () => context.changed();
+    this.#context = context;
+    this.#definitions = definitions;
+    this.#created = context.clock.now();
+    this.secrets = new NamedObjects(secrets, { ...context, changed });
+    this.configMaps = new NamedObjects(configmaps, { ...context, changed });
+    this.services = context.informers.informer(services);
+    this.#removeHandler = this.services.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
+    this.services.hasSynced.then(changed, () => {});
+  }
+
+  /** Runs exactly the named sources. Returns undefined while input is loading; `changed` is called when to try again. */
+  async translate(names: readonly string[]): Promise<Translations | undefined> {
+    const { clock, changed } = this.#context;
+    await this.#run(names);
+    const starting = this.#slots.values().some(({ source }) => !source);
+    const patience = this.#hasTranslated ? 0 : this.#created + FIRST_LOAD_WAIT_MS - clock.now();
+    if (!this.services.synced) return undefined;
+    if (starting && patience > 0) return void changed(patience);
+
+    const references: References = {
+      service: (namespace, name) => this.services.store.get(namespace, name),
+      secret: (namespace, name) => this.secrets.get(namespace, name),
+      configMap: (namespace, name) => this.configMaps.get(namespace, name),
+    };
+    const bySource = new Map<string, Translation>();
+    for (const { name } of this.#definitions) {
+      const translation = this.#slots.get(name)?.source?.translate(references);
+      if (translation) bySource.set(name, translation);
+    }
+    const settings = readSettings(references);
+    const since = Math.max(this.secrets.loadingSince, this.configMaps.loadingSince);
+    const wait = since && Math.max(patience, since + LOAD_WAIT_MS - clock.now());
+    if (wait > 0) return void changed(wait);
+    this.secrets.sweep();
+    this.configMaps.sweep();
+    this.#hasTranslated = true;
+    return { settings, bySource };
+  }
+
+  async stop(): Promise<void> {
+    this.#removeHandler();
+    await this.#run([]);
+    this.secrets.stop();
+    this.configMaps.stop();
+  }
+
+  async #run(names: readonly string[]): Promise<void> {
+    for (const [name, slot] of this.#slots) {
+      if (names.includes(name) && !slot.failed) continue;
+      this.#slots.delete(name);
+      slot.informers.stop();
+      await slot.source?.stop();
+    }
+    for (const definition of this.#definitions) {
+      if (names.includes(definition.name) && !this.#slots.has(definition.name)) this.#start(definition);
+    }
+  }
+
+  #start({ name, start }: SourceDefinition): void {
+    const { client, clock, log, changed } = this.#context;
+    const shared = this.#context.informers;
+    const informers = new InformerFactory(client, { clock, log, shared: (type, options) => shared.find(type, options) });
+    const slot: Slot = { informers };
+    this.#slots.set(name, slot);
+    informers.start();
+    const onStarted = async (source: RouteSource) => {
+      if (this.#slots.get(name) !== slot) return source.stop();
+      slot.source = source;
+      changed();
+    };
+    const onFailed = (error: unknown) => {
+      if (this.#slots.get(name) !== slot) return;
+      log.warn({ source: name, error: messageOf(error) }, 'route source failed to start, trying again');
+      clock.after(RESTART_MS, () => {
+        slot.failed = true;
+        changed();
+      });
+    };
+    start({ client, clock, log, informers, changed: () => changed() }).then(onStarted).catch(onFailed);
+  }
+}

@@ -1,0 +1,171 @@
+import type { Ingress } from '../../../api/networking/v1.gen.ts';
+import { secretText } from '../model/key-pair.ts';
+import type { Backend, CookieAffinity, Filter, HttpRule, PasswordEntry, Timeouts } from '../model/model.ts';
+import type { References } from '../model/source.ts';
+import { MAX_TIMEOUT_MS } from '../model/validate.ts';
+import { AnnotationReader, type Warning } from './annotation-reader.ts';
+
+/** What the annotations of an Ingress mean for its rules. */
+export interface RuleOptions extends Pick<HttpRule, 'timeouts' | 'affinity'> {
+  readonly filters: readonly Filter[];
+  /** Redirects "/". */
+  readonly appRoot?: Filter;
+  readonly useRegex: boolean;
+  readonly rewriteTarget?: string;
+  readonly sslRedirect?: boolean;
+  readonly forceSslRedirect: boolean;
+  readonly backend?: Pick<Backend, 'protocol' | 'tls'>;
+  /** Its rules are left out. */
+  readonly canary: boolean;
+  readonly blockedBy?: string;
+  readonly warnings: readonly Warning[];
+}
+
+const BACKENDS = {
+  HTTP: {},
+  HTTPS: { tls: {} },
+  GRPC: { protocol: 'h2' },
+  GRPCS: { protocol: 'h2', tls: {} },
+} as const;
+
+export function readAnnotations({ metadata }: Ingress, references: References): RuleOptions {
+  const read = new AnnotationReader(metadata.annotations);
+  // In the order in which they apply. A CORS preflight carries no credentials.
+  const filters = [
+    ...sourceRanges(read),
+    ...cors(read),
+    ...basicAuth(read, metadata.namespace ?? '', references),
+    ...bodyLimit(read),
+    ...redirect(read, 'temporal-redirect', 302),
+    ...redirect(read, 'permanent-redirect', 301),
+    ...requestHeaders(read),
+  ];
+  const appRoot = read.parsed('app-root', 'an absolute path', (text) => (/^\/[^/]/.test(text) ? text : undefined));
+  const protocol = read.oneOf('backend-protocol', ['HTTP', 'HTTPS', 'GRPC', 'GRPCS']);
+  const options = {
+    filters,
+    appRoot: appRoot ? read.checked('app-root', { type: 'RedirectToUrl', status: 302, url: appRoot })[0] : undefined,
+    useRegex: read.flag('use-regex') ?? false,
+    rewriteTarget: read.parsed('rewrite-target', 'a path, with groups as $1 to $9', (text) =>
+      /^(\/|\$[1-9])/.test(text) && !/\$(?![1-9])/.test(text) ? text : undefined,
+    ),
+    sslRedirect: read.flag('ssl-redirect'),
+    forceSslRedirect: read.flag('force-ssl-redirect') ?? false,
+    backend: protocol && BACKENDS[protocol],
+    timeouts: timeouts(read),
+    affinity: affinity(read),
+    canary: read.flag('canary') ?? false,
+  };
+  read.finish();
+  return { ...options, blockedBy: read.blockedBy, warnings: read.warnings };
+}
+
+function sourceRanges(read: AnnotationReader): Filter[] {
+  const ranges = (name: string, type: 'AllowSources' | 'DenySources') => {
+    const cidrs = read.list(name);
+    return cidrs?.length ? read.checked(name, { type, cidrs }) : [];
+  };
+  return [
+    ...ranges('denylist-source-range', 'DenySources'),
+    ...ranges('allowlist-source-range', 'AllowSources'),
+    ...ranges('whitelist-source-range', 'AllowSources'),
+  ];
+}
+
+function cors(read: AnnotationReader): Filter[] {
+  const origins = read.list('cors-allow-origin') ?? ['*'];
+  const defaultHeaders = 'DNT Keep-Alive User-Agent X-Requested-With If-Modified-Since Cache-Control Content-Type Range Authorization';
+  const filter: Filter = {
+    type: 'Cors',
+    origins,
+    methods: read.list('cors-allow-methods') ?? ['GET', 'PUT', 'POST', 'DELETE', 'PATCH', 'OPTIONS'],
+    headers: read.list('cors-allow-headers') ?? defaultHeaders.split(' '),
+    exposeHeaders: read.list('cors-expose-headers'),
+    // With ingress-nginx, browsers refuse credentials for the origin "*". Allowing them would open the site to all others.
+    credentials: (read.flag('cors-allow-credentials') ?? true) && !origins.includes('*'),
+    maxAgeSeconds: read.integer('cors-max-age', 2 ** 31) ?? 1_728_000,
+  };
+  return read.flag('enable-cors') ? read.checked('enable-cors', filter) : [];
+}
+
+function basicAuth(read: AnnotationReader, namespace: string, references: References): Filter[] {
+  if (read.text('auth-type') === undefined || !read.oneOf('auth-type', ['basic'])) return [];
+  const realm = read.text('auth-realm') ?? 'Authentication required';
+  const format = read.oneOf('auth-secret-type', ['auth-file', 'auth-map']);
+  const reference = read.text('auth-secret') ?? '';
+  const name = reference.startsWith(`${namespace}/`) ? reference.slice(namespace.length + 1) : reference;
+  const secret = references.secret(namespace, name);
+  if (!secret) {
+    read.invalid('auth-secret', `namespace ${namespace} has no Secret ${JSON.stringify(name)}`);
+    return [];
+  }
+  const users: PasswordEntry[] =
+    format === 'auth-map'
+      ? Object.keys(secret.data ?? {}).map((user) => ({ name: user, hash: secretText(secret, user).trim() }))
+      : parseHtpasswd(secretText(secret, 'auth'));
+  if (users.length === 0) read.invalid('auth-secret', `Secret ${name} has no users in the key "auth"`);
+  return read.checked('auth-secret', { type: 'BasicAuth', realm, users });
+}
+
+function parseHtpasswd(text: string): PasswordEntry[] {
+  const lines = text.split(/[\r\n]+/).map((line) => line.trim());
+  return lines
+    .filter((line) => line !== '' && !line.startsWith('#'))
+    .map((line) => {
+      const [name = '', hash = ''] = line.split(':');
+      return { name, hash };
+    });
+}
+
+function bodyLimit(read: AnnotationReader): Filter[] {
+  const bytes = read.parsed('proxy-body-size', 'a size such as 8m', (text) => {
+    const [, digits, unit = ''] = /^(\d+)([kmg]?)$/.exec(text.toLowerCase()) ?? [];
+    return digits === undefined ? undefined : Number(digits) * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit);
+  });
+  return bytes ? read.checked('proxy-body-size', { type: 'BodyLimit', bytes }) : [];
+}
+
+function redirect(read: AnnotationReader, name: string, defaultStatus: number): Filter[] {
+  const status = read.integer(`${name}-code`, 599) ?? defaultStatus;
+  const url = read.parsed(name, 'a URL with no variable but $request_uri at its end', (text) =>
+    text.replace(/\$request_uri$/, '').includes('$') ? undefined : text,
+  );
+  if (url === undefined) return [];
+  const base = url.replace(/\/?\$request_uri$/, '');
+  return read.checked(name, { type: 'RedirectToUrl', status, url: base, appendRequest: base !== url });
+}
+
+function requestHeaders(read: AnnotationReader): Filter[] {
+  const [hostname, prefix] = [read.text('upstream-vhost'), read.text('x-forwarded-prefix')];
+  const set = [{ name: 'x-forwarded-prefix', value: prefix ?? '' }];
+  return [
+    ...(hostname ? read.checked('upstream-vhost', { type: 'Rewrite', hostname }) : []),
+    ...(prefix ? read.checked('x-forwarded-prefix', { type: 'RequestHeaders', set }) : []),
+  ];
+}
+
+function timeouts(read: AnnotationReader): Timeouts | undefined {
+  const [connect, ...idle] = ['connect', 'read', 'send'].map((what) =>
+    read.parsed(`proxy-${what}-timeout`, 'a number of seconds', (text) =>
+      /^\d+s?$/.test(text) ? Math.min(Number.parseInt(text, 10) * 1000, MAX_TIMEOUT_MS) : undefined,
+    ),
+  );
+  // HAProxy has one timeout for both directions.
+  const given = idle.filter((ms) => ms !== undefined);
+  const backend = given.length > 0 ? Math.max(...given) : undefined;
+  return (connect ?? backend) === undefined ? undefined : { connect, backend };
+}
+
+function affinity(read: AnnotationReader): CookieAffinity | undefined {
+  const matching = (name: string, expected: string, pattern: RegExp) => read.parsed(name, expected, (text) => pattern.exec(text)?.[0]);
+  const [maxAge, expires] = ['max-age', 'expires'].map((name) => read.integer(`session-cookie-${name}`, 2 ** 31));
+  const cookie = {
+    name: matching('session-cookie-name', 'a cookie name', /^[\w.-]{1,256}$/) ?? 'INGRESSCOOKIE',
+    path: matching('session-cookie-path', 'a path', /^\/[\w\-.~/%]{0,255}$/),
+    maxAgeSeconds: maxAge ?? expires,
+    sameSite: read.oneOf('session-cookie-samesite', ['None', 'Lax', 'Strict']),
+    secure: read.flag('session-cookie-secure'),
+  };
+  read.oneOf('affinity-mode', ['persistent']);
+  return read.oneOf('affinity', ['cookie']) && cookie;
+}

@@ -1,0 +1,68 @@
+import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import type { Running } from '../../../component-base/component.ts';
+import type { SourceDefinition } from '../model/source.ts';
+import { startLoop } from '../state/loop.ts';
+import { CLASS_NAME, CONTROLLER_NAME, DEFAULT_ANNOTATION, isOwnClass, mayBecomeDefault, mustYieldDefault, ownershipTest } from './class.ts';
+
+const apiGroups = ['networking.k8s.io'];
+
+export const ingressSource: SourceDefinition = {
+  name: 'ingress',
+  readRules: [{ apiGroups, resources: ['ingresses', 'ingressclasses'], verbs: ['list', 'watch'] }],
+  leaderRules: [
+    { apiGroups, resources: ['ingresses/status'], verbs: ['update'] },
+    { apiGroups, resources: ['ingressclasses'], verbs: ['create'] },
+    { apiGroups, resources: ['ingressclasses'], resourceNames: [CLASS_NAME], verbs: ['patch', 'delete'] },
+    { apiGroups: [''], resources: ['events'], verbs: ['create', 'patch', 'update'] },
+  ],
+  watch,
+  start: async (context) => (await import('./source.ts')).startIngressSource(context),
+  cleanUp,
+};
+
+/** Keeps Skiff's IngressClass, and activates the source with its first Ingress. */
+function watch(context: AddonContext, setActive: (active: boolean) => void): Running {
+  const classInformer = context.informers.informer(ingressclasses);
+  const ingressInformer = context.informers.informer(ingresses);
+  const api = context.client.resource(ingressclasses);
+  // It stays active, so that it can clear the status of its last Ingress.
+  let active = false;
+  const loop = startLoop(context, 'ingress-class', async () => {
+    if (!classInformer.synced || !ingressInformer.synced) return;
+    const classes = classInformer.store.list();
+    active ||= ingressInformer.store.list().some(ownershipTest(classes));
+    setActive(active);
+    const own = classInformer.store.get('', CLASS_NAME);
+    if (!own) {
+      const annotations = mayBecomeDefault(classes, ingressInformer.store.list()) ? { [DEFAULT_ANNOTATION]: 'true' } : undefined;
+      await api.create('', { metadata: { name: CLASS_NAME, annotations }, spec: { controller: CONTROLLER_NAME } });
+    } else if (mustYieldDefault(own, classes)) {
+      await api.patch('', CLASS_NAME, { type: 'merge', body: { metadata: { annotations: { [DEFAULT_ANNOTATION]: null } } } });
+    }
+  });
+  const onClass = () => loop.trigger();
+  const onIngress = () => active || loop.trigger();
+  const removers = [
+    classInformer.addHandler({ onAdd: onClass, onUpdate: onClass, onDelete: onClass }),
+    ingressInformer.addHandler({ onAdd: onIngress, onUpdate: onIngress }),
+  ];
+  Promise.all([classInformer.hasSynced, ingressInformer.hasSynced]).then(onClass, () => {});
+  return {
+    async stop() {
+      for (const remove of removers) remove();
+      await loop.stop();
+    },
+  };
+}
+
+async function cleanUp({ client }: AddonContext): Promise<void> {
+  const classes = (await client.resource(ingressclasses).list('')).items;
+  const { items } = await client.resource(ingresses).list('');
+  for (const ingress of items.filter(ownershipTest(classes))) {
+    if (ingress.status.loadBalancer.ingress) await client.resource(ingresses).updateStatus({ ...ingress, status: { loadBalancer: {} } });
+  }
+  if (classes.some((one) => one.metadata.name === CLASS_NAME && isOwnClass(one))) {
+    await client.resource(ingressclasses).delete('', CLASS_NAME);
+  }
+}

@@ -1,0 +1,92 @@
+import { isNotFound } from '../../../api/errors.ts';
+import { type Ingress, type IngressLoadBalancerIngress, ingresses } from '../../../api/networking/v1.gen.ts';
+import { createEventRecorder, type EventBroadcaster } from '../../../client/recorder.ts';
+import { deepEqual } from '../../../schema/equal.ts';
+import { refKey } from '../model/model.ts';
+import { socketKey } from '../model/sockets.ts';
+import type { NodeReport, SourceContext } from '../model/source.ts';
+import type { Warning } from './annotation-reader.ts';
+import { type MergedIngresses, OWNER } from './merge.ts';
+import { addressesFor, listenerWarnings } from './status.ts';
+import type { TranslatedIngress } from './translate-ingress.ts';
+
+const CONCURRENT_WRITES = 16;
+
+/** Writes the addresses of Ingresses, and records each of their warnings once. */
+export class StatusWriter {
+  readonly #context: SourceContext;
+  readonly #recorder: EventBroadcaster;
+  /** The UID and message of each warning that still holds. */
+  #recorded = new Set<string>();
+  #served: readonly TranslatedIngress[] = [];
+
+  constructor(context: SourceContext) {
+    this.#context = context;
+    this.#recorder = createEventRecorder({ ...context, component: 'skiff-ingress' });
+  }
+
+  async write(served: readonly TranslatedIngress[], merged: MergedIngresses, reports: readonly NodeReport[]): Promise<void> {
+    const { store } = this.#context.informers.informer(ingresses);
+    const keys = merged.listeners.map(socketKey);
+    // A node that serves only Gateways so far has nothing to say about Ingresses.
+    const nodes = reports.filter(
+      ({ sockets, problems }) => keys.some((key) => sockets.includes(key)) || problems.some(({ object }) => object.kind === OWNER.kind),
+    );
+    const common = listenerWarnings(nodes);
+    const refused = Map.groupBy(nodes.flatMap(({ problems }) => problems), ({ object }) => refKey(object));
+    const healthy = addressesFor(nodes, merged.listeners, []);
+    const recorded = new Set<string>();
+    const writes: [Ingress, IngressLoadBalancerIngress[]][] = [];
+    for (const { source, warnings: own, certificates } of served) {
+      const ingress = store.get(source.namespace, source.name);
+      if (!ingress) continue;
+      const refusals = [source, ...certificates.map(({ keyPair }) => keyPair.source)]
+        .flatMap((object) => refused.get(refKey(object)) ?? [])
+        .map(({ object, message }): Warning => ({ reason: object.kind === 'Secret' ? 'InvalidCertificate' : 'InvalidRule', message }));
+      const warnings = [...own, ...(merged.conflicts.get(source) ?? []), ...refusals, ...common];
+      for (const { reason, message } of warnings) {
+        const key = `${ingress.metadata.uid} ${message}`;
+        if (!this.#recorded.has(key) && !recorded.has(key)) this.#recorder.event(ingress, 'Warning', reason, message);
+        recorded.add(key);
+      }
+      const addresses = warnings.length > 0 ? addressesFor(nodes, merged.listeners, warnings) : healthy;
+      if (!deepEqual(ingress.status.loadBalancer.ingress ?? [], addresses)) writes.push([ingress, addresses]);
+    }
+    this.#recorded = recorded;
+    writes.push(...this.#released(served, reports).map((ingress): [Ingress, []] => [ingress, []]));
+    await this.#writeAll(writes.values());
+    this.#served = served;
+  }
+
+  stop(): Promise<void> {
+    return this.#recorder.stop();
+  }
+
+  /** The Ingresses that have moved to another class and still show Skiff's addresses. */
+  #released(served: readonly TranslatedIngress[], reports: readonly NodeReport[]): Ingress[] {
+    const { store } = this.#context.informers.informer(ingresses);
+    const current = new Set(served.map(({ source }) => store.get(source.namespace, source.name)));
+    const isOurs = ({ ip = '' }: IngressLoadBalancerIngress) =>
+      ip !== '' && (reports.length === 0 || reports.some(({ addresses }) => addresses.includes(ip)));
+    return this.#served.flatMap(({ source }) => {
+      const ingress = store.get(source.namespace, source.name);
+      return ingress && !current.has(ingress) && ingress.status.loadBalancer.ingress?.every(isOurs) ? [ingress] : [];
+    });
+  }
+
+  /** One failure does not keep the others from being written. */
+  async #writeAll(writes: Iterable<[Ingress, IngressLoadBalancerIngress[]]>): Promise<void> {
+    const api = this.#context.client.resource(ingresses);
+    const failures: unknown[] = [];
+    const work = async () => {
+      for (const [ingress, addresses] of writes) {
+        const loadBalancer = addresses.length > 0 ? { ingress: addresses } : {};
+        await api.updateStatus({ ...ingress, status: { loadBalancer } }).catch((error: unknown) => {
+          if (!isNotFound(error)) failures.push(error);
+        });
+      }
+    };
+    await Promise.all(Array.from({ length: CONCURRENT_WRITES }, work));
+    if (failures.length > 0) throw failures[0];
+  }
+}

@@ -1,0 +1,37 @@
+import type { IngressLoadBalancerIngress, IngressPortStatus } from '../../../api/networking/v1.gen.ts';
+import { type HttpListener, type Problem, refKey } from '../model/model.ts';
+import type { NodeReport } from '../model/source.ts';
+import type { Warning } from './annotation-reader.ts';
+import { OWNER } from './merge.ts';
+
+/** An Ingress has no conditions, so the reasons of these warnings go into the `error` of its ports. */
+const FAULTS = ['InvalidAnnotation', 'UnsupportedAnnotation', 'InvalidBackend', 'InvalidPath', 'InvalidRule', 'PathConflict'];
+
+const isOwn = ({ object }: Problem) => refKey(object) === refKey(OWNER);
+
+/** What keeps nodes from serving any Ingress on a port. */
+export function listenerWarnings(nodes: readonly NodeReport[]): Warning[] {
+  return nodes.flatMap(({ node, problems }) =>
+    problems.filter(isOwn).map(({ reason, message, listener }) => {
+      const remedy = reason === 'ProxyUnavailable' ? '' : ` Free the port, or set ${listener}-port in ConfigMap kube-system/skiff-ingress.`;
+      return { reason, message: `On node ${node}, ${message}.${remedy}` };
+    }),
+  );
+}
+
+/** The value of status.loadBalancer.ingress. Ports are listed only if one has an error. */
+export function addressesFor(
+  nodes: readonly NodeReport[],
+  listeners: readonly HttpListener[],
+  warnings: readonly Warning[],
+): IngressLoadBalancerIngress[] {
+  return nodes.flatMap(({ addresses, problems }) => {
+    const ports = listeners.map(({ name, port, tls }): IngressPortStatus => {
+      const error =
+        problems.find((problem) => isOwn(problem) && problem.listener === name) ??
+        warnings.find(({ reason }) => FAULTS.includes(reason) || (tls && reason === 'InvalidCertificate'));
+      return { port, protocol: 'TCP', ...(error && { error: error.reason }) };
+    });
+    return addresses.map((ip) => (ports.some(({ error }) => error) ? { ip, ports } : { ip }));
+  });
+}
