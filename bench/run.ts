@@ -389,6 +389,11 @@ if (process.argv[2] === 'proxy') {
   const program = join(import.meta.dirname, 'proxy.ts');
   process.exit(spawnSync(process.execPath, [program, ...process.argv.slice(3)], { stdio: 'inherit' }).status ?? 1);
 }
+// It has options of its own.
+if (process.argv[2] === 'ingress') {
+  const args = [join(import.meta.dirname, 'ingress.ts'), ...process.argv.slice(3)];
+  process.exit(spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1);
+}
 const { positionals, values } = parseArgs({
   allowPositionals: true,
   options: { server: { type: 'string' }, 'token-file': { type: 'string' } },

@@ -83,6 +83,12 @@ export interface NodeServices {
   readonly metrics: Registry;
   /** File with the upstream resolvers; default /etc/resolv.conf. */
   readonly resolvConf?: string;
+  /** For sockets and other files that end with the boot or with `skiff down`. */
+  readonly runDir: string;
+  /** Tells this cluster's kernel objects from those of others on the host; see `kernelNames`. */
+  readonly clusterId: string;
+  /** Returns the path of a log for `skiff logs`, which the agent rotates from then on. */
+  readonly logFile: (name: 'ingress') => string;
   /** Routes the node's cluster DNS traffic to `server`, or stops doing so. */
   readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
 }

@@ -3,6 +3,7 @@ import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { parseCount, UsageError } from '../flags/usage-error.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+import { routeCommand } from './explain-route.ts';
 
 interface DeniedFlags {
   readonly dataDir: string;
@@ -118,8 +119,9 @@ export function explainCommand(): Command {
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(printPod);
   return new Command('explain')
-    .description('Explain scheduling decisions, denied requests and NetworkPolicy verdicts')
+    .description('Explain scheduling decisions, denied requests, NetworkPolicy verdicts and HTTP routing')
     .addCommand(denied.exitOverride())
     .addCommand(trafficCommand().exitOverride())
+    .addCommand(routeCommand((name, flags) => printPod(name, { ...flags, extenders: true })).exitOverride())
     .addCommand(pod.exitOverride(), { isDefault: true });
 }

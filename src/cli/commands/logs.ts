@@ -16,7 +16,11 @@ function parseTail(text: string): number {
 export function logsCommand(): Command {
   return new Command('logs')
     .description('Print Skiff\'s own logs (for pods, use "kubectl logs")')
-    .addArgument(new Argument('[component...]', 'Components to show (default: all)').choices(logSources))
+    .addArgument(
+      new Argument('[component...]', 'Components to show (default: all but "ingress", the access log)').choices(
+        logSources,
+      ),
+    )
     .option('-f, --follow', 'Stream new log lines')
     .option('-n, --tail <lines>', 'Number of recent lines to print from each log (default: all)', parseTail)
     .option('--node <node>', 'Only the agent and containerd of this node (default: all nodes on this machine)')

@@ -6,6 +6,7 @@ import { followAddons } from '../addons/follower.ts';
 import { nodeParts } from '../addons/parts.ts';
 import { checkRange } from '../addressing/ip-range.ts';
 import { checkNode } from '../host/preflight.ts';
+import { addonFiles } from './addon-files.ts';
 import { connectAgent } from './context.ts';
 import { startNodeKubelet } from './node-kubelet.ts';
 import { startNodeNetwork } from './node-network.ts';
@@ -31,6 +32,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
       return network.setDnsServer(server);
     };
     const parts = nodeParts(addons, {
+      ...addonFiles(context),
       nodeName,
       clusterCidr,
       serviceClusterIpRange,

@@ -14,7 +14,9 @@ import type { Clock } from '../../utils/clock.ts';
 import { unlessErrno } from './files.ts';
 import type { ClusterPaths } from './paths.ts';
 
-export const logSources = ['server', 'agent', 'containerd'] as const;
+export const componentLogs = ['server', 'agent', 'containerd'] as const;
+/** "ingress" is the access log. */
+export const logSources = [...componentLogs, 'ingress'] as const;
 export type LogSource = (typeof logSources)[number];
 
 export const MAX_LOG_BYTES = 10 << 20;

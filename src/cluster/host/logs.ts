@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { type LogSource, logFile, logSources } from '../data-dir/log-files.ts';
+import { componentLogs, type LogSource, logFile } from '../data-dir/log-files.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { workersOf } from '../nodes/topology.ts';
 import { findInstallation, type Installation, nodeIdentity } from '../supervisor/installation.ts';
@@ -50,7 +50,7 @@ export async function* readLogs(named: readonly LogSource[], options: LogsOption
   if (!installation) throw new ConfigurationError(`No cluster in ${paths.dataDir}: check --data-dir.`);
   if (options.node !== undefined && named.includes('server'))
     throw new ConfigurationError('The server belongs to no node: omit --node.');
-  const sources = named.length > 0 ? named : logSources;
+  const sources = named.length > 0 ? named : componentLogs;
   const isMissing = (source: LogSource) =>
     !selectLogs(installation, [source], options.node).some(({ file }) => existsSync(file));
   const missing = sources.filter(isMissing);

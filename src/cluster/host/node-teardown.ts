@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { removeDataPlane } from '../../addons/ingress/node/teardown.ts';
 import { kernelNames } from '../../dataplane/names.ts';
 import { run } from '../../dataplane/run.ts';
 import { startContainerd } from '../../kubelet/containerd/containerd.ts';
@@ -38,6 +39,7 @@ export async function tearDownNode(
   ownership: OwnershipRecord | undefined,
   { ownNamespace = false } = {},
 ): Promise<void> {
+  await removeDataPlane(paths, { keepRules: ownNamespace });
   await stopContainers(paths);
   killAll(runtimeProcesses(paths.containerd.socket));
   const busyCgroups = await emptyCgroups(paths);

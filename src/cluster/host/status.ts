@@ -1,4 +1,6 @@
 import { existsSync, statfsSync, statSync } from 'node:fs';
+import { checkIngress } from '../../addons/ingress/explain/health.ts';
+import { getStatus } from '../../addons/ingress/state/status.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { nodes, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
@@ -107,7 +109,12 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
     const checks = others
       .filter(({ metadata }) => !local.includes(metadata.name))
       .map((other) => checkNodeStatus(other));
-    return [...summarizeNodes([...own, ...checks]), await countPods(client, isServer ? undefined : node?.name)];
+    const ingress = isServer ? checkIngress(await getStatus(client)) : [];
+    return [
+      ...summarizeNodes([...own, ...checks]),
+      await countPods(client, isServer ? undefined : node?.name),
+      ...ingress,
+    ];
   };
   try {
     await withClient(kubeconfig, (client) => client.raw('/readyz'));

@@ -21,7 +21,9 @@ export function renderFilter(filter: Filter, id: string, context: FilterContext)
     case 'Redirect':
       return redirectLines(filter, context.path);
     case 'RedirectToUrl':
-      return [`http-request redirect location ${literal(filter.url)}${filter.appendRequest ? '%[pathq]' : ''} code ${filter.status}`];
+      return [
+        `http-request redirect location ${literal(filter.url)}${filter.appendRequest ? '%[pathq]' : ''} code ${filter.status}`,
+      ];
     case 'Rewrite':
       return [
         ...(filter.hostname ? [`http-request set-header host ${word(filter.hostname)}`] : []),

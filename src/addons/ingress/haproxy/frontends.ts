@@ -78,7 +78,7 @@ export function conditionLines(vhost: string, rank: number, match: HttpMatch, id
     `var(txn.path) ${pathTest}`,
     ...(method ? [`method,concat() ${equalTo(method)}`] : []),
     ...headers.map(({ type, name, value }) => `req.fhdr(${argument(name)}) ${compare(type, value)}`),
-    ...query.map(({ type, name, value }) => `urlp(${argument(name)},&),url_dec(1) ${compare(type, value)}`),
+    ...query.map(({ type, name, value }) => `urlp(${argument(name)}),url_dec(1) ${compare(type, value)}`),
   ];
   // Named ACLs, because a line has at most 64 words.
   const names = tests.map((_, index) => `${id}_${index}`);

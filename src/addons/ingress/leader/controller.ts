@@ -10,7 +10,8 @@ import { Translator } from '../state/translator.ts';
 import { GRANT_SELECTION, grantRules, syncGrants } from './grants.ts';
 
 function addressesOf(node: Node): string[] {
-  const ofType = (wanted: string) => (node.status.addresses ?? []).flatMap(({ type, address }) => (type === wanted ? address : []));
+  const ofType = (wanted: string) =>
+    (node.status.addresses ?? []).flatMap(({ type, address }) => (type === wanted ? address : []));
   return ofType('ExternalIP').length > 0 ? ofType('ExternalIP') : ofType('InternalIP');
 }
 
@@ -40,7 +41,9 @@ export function startController(
     const result = await translator.translate(activeSources());
     if (!result) return;
     const serving = [...result.bySource].flatMap(([name, { listeners }]) => (listeners.length > 0 ? name : []));
-    const rules = grantRules(serving.length > 0 ? { secrets: translator.secrets.names, configmaps: translator.configMaps.names } : {});
+    const rules = grantRules(
+      serving.length > 0 ? { secrets: translator.secrets.names, configmaps: translator.configMaps.names } : {},
+    );
     if (!wantedGrants || !deepEqual([...rules], [...wantedGrants])) grants.trigger();
     wantedGrants = rules;
     translations = [...result.bySource.values()];
@@ -52,7 +55,11 @@ export function startController(
     const api = client.resource(configmaps);
     const current = status.get();
     if (!sources) return current && api.delete(STATUS.namespace, STATUS.name);
-    if (!current) return void (await api.create(STATUS.namespace, { metadata: { name: STATUS.name }, data: { [SOURCES_KEY]: sources } }));
+    if (!current)
+      return void (await api.create(STATUS.namespace, {
+        metadata: { name: STATUS.name },
+        data: { [SOURCES_KEY]: sources },
+      }));
     const isGone = (key: string) => key !== SOURCES_KEY && nodeInformer.synced && !nodeInformer.store.get('', key);
     const gone = Object.keys(current.data ?? {}).filter(isGone);
     if (gone.length === 0 && current.data?.[SOURCES_KEY] === sources) return;
@@ -76,7 +83,8 @@ export function startController(
       onAdd: () => statuses.trigger(),
       onDelete: () => main.trigger(),
       onUpdate(before, node) {
-        if (isNodeReady(before) !== isNodeReady(node) || !deepEqual(addressesOf(before), addressesOf(node))) statuses.trigger();
+        if (isNodeReady(before) !== isNodeReady(node) || !deepEqual(addressesOf(before), addressesOf(node)))
+          statuses.trigger();
       },
     }),
   ];

@@ -28,7 +28,10 @@ export function grantRules(namesByResource: Readonly<Record<string, Names>>): Ma
 /** Keeps one Role and RoleBinding in each of the namespaces, and none elsewhere. */
 export async function syncGrants(client: Client, wanted: ReadonlyMap<string, readonly PolicyRule[]>): Promise<void> {
   const [roleApi, bindingApi] = [client.resource(roles), client.resource(rolebindings)];
-  const [ownRoles, ownBindings] = await Promise.all([roleApi.list('', GRANT_SELECTION), bindingApi.list('', GRANT_SELECTION)]);
+  const [ownRoles, ownBindings] = await Promise.all([
+    roleApi.list('', GRANT_SELECTION),
+    bindingApi.list('', GRANT_SELECTION),
+  ]);
   const roleIn = new Map(ownRoles.items.map((role) => [role.metadata.namespace ?? '', role]));
   const bindingIn = new Map(ownBindings.items.map((binding) => [binding.metadata.namespace ?? '', binding]));
   const metadata = { name: NAME, labels: { [LABEL]: 'true' } };
@@ -43,7 +46,8 @@ export async function syncGrants(client: Client, wanted: ReadonlyMap<string, rea
     }
     if (!role) await roleApi.create(namespace, { metadata, rules });
     else if (!deepEqual(role.rules, rules)) await roleApi.update({ ...role, rules });
-    if (!binding) await bindingApi.create(namespace, { metadata, subjects, roleRef: { apiGroup: RBAC, kind: 'Role', name: NAME } });
+    if (!binding)
+      await bindingApi.create(namespace, { metadata, subjects, roleRef: { apiGroup: RBAC, kind: 'Role', name: NAME } });
     else if (!deepEqual(binding.subjects, subjects)) await bindingApi.update({ ...binding, subjects });
   }
 

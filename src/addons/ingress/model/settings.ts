@@ -1,11 +1,13 @@
-import { isIP } from 'node:net';
+import { familyOf } from '../../../utils/ip.ts';
 import type { ObjectRef, Problem } from './model.ts';
 import type { References } from './source.ts';
 
 export const SETTINGS: ObjectRef = { kind: 'ConfigMap', namespace: 'kube-system', name: 'skiff-ingress' };
 
-/** An absent port or address is turned off. */
+/** An absent port or metrics address is turned off. */
 export interface Settings {
+  /** Where Ingresses are served. Default: every address of each node. */
+  readonly address?: string;
   readonly httpPort?: number;
   readonly httpsPort?: number;
   /** The default of the annotation ssl-redirect. */
@@ -22,7 +24,7 @@ const isBoolean = (text: string) => text === 'true' || text === 'false';
 
 function splitAddress(text: string): Settings['metricsAddress'] {
   const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(text) ?? [];
-  return isIP(host) && isPort(port) ? { host, port: Number(port) } : undefined;
+  return familyOf(host) && isPort(port) ? { host, port: Number(port) } : undefined;
 }
 
 /** An invalid value is reported, and its default applies. */
@@ -38,11 +40,13 @@ export function readSettings(references: Pick<References, 'configMap'>): Setting
   };
   const port = (key: string, fallback: string) =>
     Number(take(key, fallback, (text) => text === 'off' || isPort(text), 'a port or "off"')) || undefined;
-  const flag = (key: string, fallback: boolean) => take(key, String(fallback), isBoolean, '"true" or "false"') === 'true';
+  const flag = (key: string, fallback: boolean) =>
+    take(key, String(fallback), isBoolean, '"true" or "false"') === 'true';
   const isAddress = (text: string) => text === 'off' || splitAddress(text) !== undefined;
   const isReference = (text: string) => /^[-a-z\d]+\/[-a-z\d.]+$/.test(text);
   const [namespace, name] = take('default-certificate', '', isReference, 'NAMESPACE/NAME').split('/');
   const settings = {
+    address: take('address', '', (text) => familyOf(text) !== undefined, 'an IP address') || undefined,
     httpPort: port('http-port', '80'),
     httpsPort: port('https-port', '443'),
     sslRedirect: flag('ssl-redirect', false),

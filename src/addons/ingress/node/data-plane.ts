@@ -18,7 +18,8 @@ import { UdpProxy } from './udp.ts';
 /** For what has no events: a port that becomes free, HAProxy being installed, rules lost in a firewall reload. */
 const RECHECK_MS = 5000;
 
-const nodeAddresses = () => new Set(Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)));
+const nodeAddresses = () =>
+  new Set(Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)));
 
 /** Keeps the node's HAProxy and UDP rules in step with the routes. `stop` leaves both serving; `retire` ends that. */
 export function startDataPlane(
@@ -34,7 +35,13 @@ export function startDataPlane(
     log.warn('HAProxy exited, restarting it');
     loop.trigger();
   };
-  const haproxy = new Haproxy({ dir: proxyDirOf(context), accessLogFile: context.logFile('ingress'), clock, log, onExit });
+  const haproxy = new Haproxy({
+    dir: proxyDirOf(context),
+    accessLogFile: context.logFile('ingress'),
+    clock,
+    log,
+    onExit,
+  });
   const udp = new UdpProxy(udpTableOf(context), run);
   const metrics = new MetricsEndpoint(() => haproxy.metrics(), log);
   let verifiedAt = clock.now();
@@ -60,7 +67,9 @@ export function startDataPlane(
     const { settings, bySource } = result;
     const grouped = groupListeners([...bySource.values()].flatMap(({ listeners }) => listeners));
     const free = yieldToLoadBalancers(grouped.sockets, translator.services.store.list(), nodeAddresses);
-    const { tcp = [], datagram = [] } = Object.groupBy(free.sockets, ({ kind }) => (kind === 'UDP' ? 'datagram' : 'tcp'));
+    const { tcp = [], datagram = [] } = Object.groupBy(free.sockets, ({ kind }) =>
+      kind === 'UDP' ? 'datagram' : 'tcp',
+    );
     if (clock.now() - verifiedAt >= RECHECK_MS) {
       verifiedAt = clock.now();
       await udp.verify();
@@ -72,10 +81,15 @@ export function startDataPlane(
     metrics.listen(settings.metricsAddress);
     const sockets = reports.flatMap((report) => report.sockets);
     if (datagram.length > 0 || sockets.length < free.sockets.length) loop.trigger(RECHECK_MS);
-    const report = encodeReport({ sockets, problems: [settings, grouped, free, ...reports].flatMap(({ problems }) => problems) });
+    const report = encodeReport({
+      sockets,
+      problems: [settings, grouped, free, ...reports].flatMap(({ problems }) => problems),
+    });
     const current = status.get();
     if (!current || current.data?.[nodeName] === report) return;
-    await client.resource(configmaps).patch(STATUS.namespace, STATUS.name, { type: 'merge', body: { data: { [nodeName]: report } } });
+    await client
+      .resource(configmaps)
+      .patch(STATUS.namespace, STATUS.name, { type: 'merge', body: { data: { [nodeName]: report } } });
   }
 
   return {

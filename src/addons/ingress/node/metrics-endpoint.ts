@@ -36,7 +36,9 @@ export class MetricsEndpoint {
       );
     });
     server.maxConnections = 16;
-    server.on('error', (error) => this.#log.warn({ error: error.message }, 'cannot serve ingress metrics; change metrics-address'));
+    server.on('error', (error) =>
+      this.#log.warn({ error: error.message }, 'cannot serve ingress metrics; change metrics-address'),
+    );
     this.#server = server.listen(address);
   }
 }

@@ -41,7 +41,8 @@ export function renderUdpTable(table: string, frontends: readonly UdpFrontend[])
     return `    udp dport ${port} ${destination} goto listener-${index}\n`;
   });
   // Before the Service proxy, whose chains masquerade the marked packets.
-  const hook = (name: string) => `  chain ${name} {\n    type nat hook ${name} priority -101;\n${dispatch.join('')}  }\n`;
+  const hook = (name: string) =>
+    `  chain ${name} {\n    type nat hook ${name} priority -101;\n${dispatch.join('')}  }\n`;
   return `${reset}table ${table} {\n${ordered.map(renderListener).join('')}${hook('prerouting')}${hook('output')}}\n`;
 }
 

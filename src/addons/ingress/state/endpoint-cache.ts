@@ -27,15 +27,22 @@ export class EndpointCache {
       this.slices.addHandler({ onAdd: (slice) => onSlices(slice), onUpdate: onSlices, onDelete: onSlices }),
       services.addHandler({ onAdd: onService, onUpdate: onService, onDelete: onService }),
     ];
-    this.slices.hasSynced.then(() => changed(), () => {});
+    this.slices.hasSynced.then(
+      () => changed(),
+      () => {},
+    );
   }
 
   readonly lookup: EndpointLookup = ({ namespace, name, port }, transport) => {
     const key = `${namespace}/${name}`;
-    return getOrCreate(getOrCreate(this.#known, key, () => new Map()), `${transport} ${port}`, () => {
-      const servicePort = findPort(this.#services.store.get(namespace, name), port, transport);
-      return endpointsOf(servicePort, this.slices.store.byIndex(SERVICE_INDEX, key));
-    });
+    return getOrCreate(
+      getOrCreate(this.#known, key, () => new Map()),
+      `${transport} ${port}`,
+      () => {
+        const servicePort = findPort(this.#services.store.get(namespace, name), port, transport);
+        return endpointsOf(servicePort, this.slices.store.byIndex(SERVICE_INDEX, key));
+      },
+    );
   };
 
   stop(): void {

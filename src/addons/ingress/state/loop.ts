@@ -1,5 +1,5 @@
 import { runController } from '../../../client/controller.ts';
-import { ItemExponentialRateLimiter } from '../../../client/rate-limiter.ts';
+import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 
@@ -12,7 +12,7 @@ const MAX_PAUSE_MS = 1000;
 
 /** A controller with one key. Each run covers all routes, so a burst of changes gets at most half of the process's time. */
 export function startLoop({ clock, log }: AddonContext, name: string, reconcile: () => Promise<void>): Loop {
-  const queue = new WorkQueue({ name, clock, rateLimiter: new ItemExponentialRateLimiter(50, 5000) });
+  const queue = new WorkQueue({ name, clock, rateLimiter: new ExponentialLimiter(50, 5000) });
   const controller = runController({
     name,
     queue,

@@ -1,4 +1,4 @@
-import { selfsubjectaccessreviews } from '../../../api/authorization/v1.gen.ts';
+import type { SelfSubjectAccessReview } from '../../../api/authorization/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import { Informer } from '../../../client/informer.ts';
 import type { SourceContext } from '../model/source.ts';
@@ -11,6 +11,14 @@ interface Entry<T extends KubeObject> {
   readonly since: number;
   used: boolean;
 }
+
+const selfsubjectaccessreviews: ResourceType<SelfSubjectAccessReview> = {
+  group: 'authorization.k8s.io',
+  version: 'v1',
+  resource: 'selfsubjectaccessreviews',
+  kind: 'SelfSubjectAccessReview',
+  namespaced: false,
+};
 
 const MAX_RETRY_MS = 2000;
 
@@ -41,7 +49,9 @@ export class NamedObjects<T extends KubeObject> {
 
   /** When the newest watch that has not loaded yet began; 0 if all have. */
   get loadingSince(): number {
-    return this.#entries.values().reduce((latest, { informer, since }) => (informer.synced ? latest : Math.max(latest, since)), 0);
+    return this.#entries
+      .values()
+      .reduce((latest, { informer, since }) => (informer.synced ? latest : Math.max(latest, since)), 0);
   }
 
   /** Ends the watches that `get` has not asked for since the last call. */
@@ -77,7 +87,10 @@ export class NamedObjects<T extends KubeObject> {
     const { client, clock } = this.#context;
     const spec = { resourceAttributes: { verb: 'watch', resource: this.#type.resource, namespace, name } };
     for (let ms = 10; !signal.aborted; ms = Math.min(ms * 1.5, MAX_RETRY_MS)) {
-      const review = await client.resource(selfsubjectaccessreviews).create('', { metadata: {}, spec }).catch(() => undefined);
+      const review = await client
+        .resource(selfsubjectaccessreviews)
+        .create('', { metadata: {}, spec })
+        .catch(() => undefined);
       // Without an answer, the informer's own retries take over.
       if (!review || review.status.allowed) return;
       await clock.sleep(ms, signal);

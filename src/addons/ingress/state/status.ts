@@ -1,6 +1,8 @@
 import { type ConfigMap, configmaps } from '../../../api/core/v1.gen.ts';
-import type { AddonContext } from '../../../component-base/addon.ts';
+import { isNotFound } from '../../../api/errors.ts';
+import type { Client } from '../../../client/client.ts';
 import { Informer } from '../../../client/informer.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
 import { isJsonObject } from '../../../schema/json.ts';
 import type { Problem } from '../model/model.ts';
 import type { NodeReport } from '../model/source.ts';
@@ -23,8 +25,13 @@ const REASONS: readonly Problem['reason'][] = ['ProxyUnavailable', 'PortUnavaila
 export const sourcesIn = (status: ConfigMap | undefined): string[] => status?.data?.[SOURCES_KEY]?.split(',') ?? [];
 
 export function encodeReport({ sockets, problems }: ProxyReport): string {
-  const gravest = problems.toSorted((a, b) => REASONS.indexOf(a.reason) - REASONS.indexOf(b.reason)).slice(0, MAX_PROBLEMS);
-  return JSON.stringify({ sockets, problems: gravest.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE) })) });
+  const gravest = problems
+    .toSorted((a, b) => REASONS.indexOf(a.reason) - REASONS.indexOf(b.reason))
+    .slice(0, MAX_PROBLEMS);
+  return JSON.stringify({
+    sockets,
+    problems: gravest.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE) })),
+  });
 }
 
 /** By node name. Damaged reports are skipped. */
@@ -51,7 +58,14 @@ function decodeProblem(value: unknown): Problem[] {
   const { kind, namespace, name } = value.object;
   const object = { kind: String(kind), namespace: String(namespace), name: String(name) };
   const reason = REASONS.find((known) => known === value.reason) ?? 'Invalid';
-  return [{ object, listener: typeof value.listener === 'string' ? value.listener : undefined, reason, message: String(value.message) }];
+  return [
+    {
+      object,
+      listener: typeof value.listener === 'string' ? value.listener : undefined,
+      reason,
+      message: String(value.message),
+    },
+  ];
 }
 
 export interface StatusWatch {
@@ -73,4 +87,14 @@ export function watchStatus({ client, clock, log }: AddonContext, onChange: () =
     get: () => informer.store.get(STATUS.namespace, STATUS.name),
     stop: () => informer.stop(),
   };
+}
+
+export function getStatus(client: Client): Promise<ConfigMap | undefined> {
+  return client
+    .resource(configmaps)
+    .get(STATUS.namespace, STATUS.name)
+    .catch((error: unknown) => {
+      if (!isNotFound(error)) throw error;
+      return undefined;
+    });
 }

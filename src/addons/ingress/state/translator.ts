@@ -1,4 +1,4 @@
-import { type ConfigMap, configmaps, type Secret, secrets, type Service, services } from '../../../api/core/v1.gen.ts';
+import { type ConfigMap, configmaps, type Secret, type Service, secrets, services } from '../../../api/core/v1.gen.ts';
 import { type Informer, InformerFactory } from '../../../client/informer.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import { readSettings, type Settings } from '../model/settings.ts';
@@ -102,7 +102,11 @@ export class Translator {
   #start({ name, start }: SourceDefinition): void {
     const { client, clock, log, changed } = this.#context;
     const shared = this.#context.informers;
-    const informers = new InformerFactory(client, { clock, log, shared: (type, options) => shared.find(type, options) });
+    const informers = new InformerFactory(client, {
+      clock,
+      log,
+      shared: (type, options) => shared.find(type, options),
+    });
     const slot: Slot = { informers };
     this.#slots.set(name, slot);
     informers.start();
@@ -119,6 +123,8 @@ export class Translator {
         changed();
       });
     };
-    start({ client, clock, log, informers, changed: () => changed() }).then(onStarted).catch(onFailed);
+    start({ client, clock, log, informers, changed: () => changed() })
+      .then(onStarted)
+      .catch(onFailed);
   }
 }

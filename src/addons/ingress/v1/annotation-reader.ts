@@ -3,7 +3,8 @@ import { filterProblem } from '../model/validate.ts';
 
 const NGINX = 'nginx.ingress.kubernetes.io/';
 /** Annotations that configure some ingress controller. */
-const CONTROLLER_ANNOTATION = /^(([\w.-]+\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)|konghq\.com)\//;
+const CONTROLLER_ANNOTATION =
+  /^(([\w.-]+\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)|konghq\.com)\//;
 /** Those that may keep clients out. Serving the route without them would expose it. */
 const RESTRICTS_ACCESS =
   /auth|jwt|snippet|modsecurity|owasp|passthrough|middlewares|plugins|(allow|white|deny|black|block)-?list|source-range|inbound-cidrs|proxy-ssl-(verify|secret)/;
@@ -41,7 +42,9 @@ export class AnnotationReader {
   }
 
   oneOf<const T extends string>(name: string, values: readonly T[]): T | undefined {
-    return this.parsed(name, `one of ${values.join(', ')}`, (text) => values.find((value) => value.toLowerCase() === text.toLowerCase()));
+    return this.parsed(name, `one of ${values.join(', ')}`, (text) =>
+      values.find((value) => value.toLowerCase() === text.toLowerCase()),
+    );
   }
 
   flag(name: string): boolean | undefined {
@@ -50,11 +53,16 @@ export class AnnotationReader {
   }
 
   integer(name: string, max: number): number | undefined {
-    return this.parsed(name, `a whole number up to ${max}`, (text) => (/^\d+$/.test(text) && Number(text) <= max ? Number(text) : undefined));
+    return this.parsed(name, `a whole number up to ${max}`, (text) =>
+      /^\d+$/.test(text) && Number(text) <= max ? Number(text) : undefined,
+    );
   }
 
   list(name: string): string[] | undefined {
-    return this.text(name)?.split(',').map((item) => item.trim()).filter(Boolean);
+    return this.text(name)
+      ?.split(',')
+      .map((item) => item.trim())
+      .filter(Boolean);
   }
 
   /** The filter, if it is valid. */
@@ -78,7 +86,9 @@ export class AnnotationReader {
 
   #refuse(reason: string, key: string, why: string): void {
     const blocks = RESTRICTS_ACCESS.test(key.slice(key.indexOf('/')));
-    const effect = blocks ? 'It may restrict access, so the Ingress answers 503 until it is corrected or removed' : 'It is ignored';
+    const effect = blocks
+      ? 'It may restrict access, so the Ingress answers 503 until it is corrected or removed'
+      : 'It is ignored';
     const message = `Annotation ${key} ${why}. ${effect}.`;
     this.warnings.push({ reason, message });
     if (blocks) this.blockedBy ??= message;

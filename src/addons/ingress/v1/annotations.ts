@@ -74,7 +74,8 @@ function sourceRanges(read: AnnotationReader): Filter[] {
 
 function cors(read: AnnotationReader): Filter[] {
   const origins = read.list('cors-allow-origin') ?? ['*'];
-  const defaultHeaders = 'DNT Keep-Alive User-Agent X-Requested-With If-Modified-Since Cache-Control Content-Type Range Authorization';
+  const defaultHeaders =
+    'DNT Keep-Alive User-Agent X-Requested-With If-Modified-Since Cache-Control Content-Type Range Authorization';
   const filter: Filter = {
     type: 'Cors',
     origins,
@@ -157,7 +158,8 @@ function timeouts(read: AnnotationReader): Timeouts | undefined {
 }
 
 function affinity(read: AnnotationReader): CookieAffinity | undefined {
-  const matching = (name: string, expected: string, pattern: RegExp) => read.parsed(name, expected, (text) => pattern.exec(text)?.[0]);
+  const matching = (name: string, expected: string, pattern: RegExp) =>
+    read.parsed(name, expected, (text) => pattern.exec(text)?.[0]);
   const [maxAge, expires] = ['max-age', 'expires'].map((name) => read.integer(`session-cookie-${name}`, 2 ** 31));
   const cookie = {
     name: matching('session-cookie-name', 'a cookie name', /^[\w.-]{1,256}$/) ?? 'INGRESSCOOKIE',

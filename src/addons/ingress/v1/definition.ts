@@ -3,7 +3,15 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
 import type { SourceDefinition } from '../model/source.ts';
 import { startLoop } from '../state/loop.ts';
-import { CLASS_NAME, CONTROLLER_NAME, DEFAULT_ANNOTATION, isOwnClass, mayBecomeDefault, mustYieldDefault, ownershipTest } from './class.ts';
+import {
+  CLASS_NAME,
+  CONTROLLER_NAME,
+  DEFAULT_ANNOTATION,
+  isOwnClass,
+  mayBecomeDefault,
+  mustYieldDefault,
+  ownershipTest,
+} from './class.ts';
 
 const apiGroups = ['networking.k8s.io'];
 
@@ -35,10 +43,15 @@ function watch(context: AddonContext, setActive: (active: boolean) => void): Run
     setActive(active);
     const own = classInformer.store.get('', CLASS_NAME);
     if (!own) {
-      const annotations = mayBecomeDefault(classes, ingressInformer.store.list()) ? { [DEFAULT_ANNOTATION]: 'true' } : undefined;
+      const annotations = mayBecomeDefault(classes, ingressInformer.store.list())
+        ? { [DEFAULT_ANNOTATION]: 'true' }
+        : undefined;
       await api.create('', { metadata: { name: CLASS_NAME, annotations }, spec: { controller: CONTROLLER_NAME } });
     } else if (mustYieldDefault(own, classes)) {
-      await api.patch('', CLASS_NAME, { type: 'merge', body: { metadata: { annotations: { [DEFAULT_ANNOTATION]: null } } } });
+      await api.patch('', CLASS_NAME, {
+        type: 'merge',
+        body: { metadata: { annotations: { [DEFAULT_ANNOTATION]: null } } },
+      });
     }
   });
   const onClass = () => loop.trigger();
@@ -60,7 +73,8 @@ async function cleanUp({ client }: AddonContext): Promise<void> {
   const classes = (await client.resource(ingressclasses).list('')).items;
   const { items } = await client.resource(ingresses).list('');
   for (const ingress of items.filter(ownershipTest(classes))) {
-    if (ingress.status.loadBalancer.ingress) await client.resource(ingresses).updateStatus({ ...ingress, status: { loadBalancer: {} } });
+    if (ingress.status.loadBalancer.ingress)
+      await client.resource(ingresses).updateStatus({ ...ingress, status: { loadBalancer: {} } });
   }
   if (classes.some((one) => one.metadata.name === CLASS_NAME && isOwnClass(one))) {
     await client.resource(ingressclasses).delete('', CLASS_NAME);

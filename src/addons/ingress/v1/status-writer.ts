@@ -25,15 +25,23 @@ export class StatusWriter {
     this.#recorder = createEventRecorder({ ...context, component: 'skiff-ingress' });
   }
 
-  async write(served: readonly TranslatedIngress[], merged: MergedIngresses, reports: readonly NodeReport[]): Promise<void> {
+  async write(
+    served: readonly TranslatedIngress[],
+    merged: MergedIngresses,
+    reports: readonly NodeReport[],
+  ): Promise<void> {
     const { store } = this.#context.informers.informer(ingresses);
     const keys = merged.listeners.map(socketKey);
     // A node that serves only Gateways so far has nothing to say about Ingresses.
     const nodes = reports.filter(
-      ({ sockets, problems }) => keys.some((key) => sockets.includes(key)) || problems.some(({ object }) => object.kind === OWNER.kind),
+      ({ sockets, problems }) =>
+        keys.some((key) => sockets.includes(key)) || problems.some(({ object }) => object.kind === OWNER.kind),
     );
     const common = listenerWarnings(nodes);
-    const refused = Map.groupBy(nodes.flatMap(({ problems }) => problems), ({ object }) => refKey(object));
+    const refused = Map.groupBy(
+      nodes.flatMap(({ problems }) => problems),
+      ({ object }) => refKey(object),
+    );
     const healthy = addressesFor(nodes, merged.listeners, []);
     const recorded = new Set<string>();
     const writes: [Ingress, IngressLoadBalancerIngress[]][] = [];
@@ -42,7 +50,12 @@ export class StatusWriter {
       if (!ingress) continue;
       const refusals = [source, ...certificates.map(({ keyPair }) => keyPair.source)]
         .flatMap((object) => refused.get(refKey(object)) ?? [])
-        .map(({ object, message }): Warning => ({ reason: object.kind === 'Secret' ? 'InvalidCertificate' : 'InvalidRule', message }));
+        .map(
+          ({ object, message }): Warning => ({
+            reason: object.kind === 'Secret' ? 'InvalidCertificate' : 'InvalidRule',
+            message,
+          }),
+        );
       const warnings = [...own, ...(merged.conflicts.get(source) ?? []), ...refusals, ...common];
       for (const { reason, message } of warnings) {
         const key = `${ingress.metadata.uid} ${message}`;

@@ -5,7 +5,14 @@ import type { Warning } from './annotation-reader.ts';
 import { OWNER } from './merge.ts';
 
 /** An Ingress has no conditions, so the reasons of these warnings go into the `error` of its ports. */
-const FAULTS = ['InvalidAnnotation', 'UnsupportedAnnotation', 'InvalidBackend', 'InvalidPath', 'InvalidRule', 'PathConflict'];
+const FAULTS = [
+  'InvalidAnnotation',
+  'UnsupportedAnnotation',
+  'InvalidBackend',
+  'InvalidPath',
+  'InvalidRule',
+  'PathConflict',
+];
 
 const isOwn = ({ object }: Problem) => refKey(object) === refKey(OWNER);
 
@@ -13,7 +20,10 @@ const isOwn = ({ object }: Problem) => refKey(object) === refKey(OWNER);
 export function listenerWarnings(nodes: readonly NodeReport[]): Warning[] {
   return nodes.flatMap(({ node, problems }) =>
     problems.filter(isOwn).map(({ reason, message, listener }) => {
-      const remedy = reason === 'ProxyUnavailable' ? '' : ` Free the port, or set ${listener}-port in ConfigMap kube-system/skiff-ingress.`;
+      const remedy =
+        reason === 'ProxyUnavailable'
+          ? ''
+          : ` Free the port, or set ${listener}-port in ConfigMap kube-system/skiff-ingress.`;
       return { reason, message: `On node ${node}, ${message}.${remedy}` };
     }),
   );
@@ -32,6 +42,7 @@ export function addressesFor(
         warnings.find(({ reason }) => FAULTS.includes(reason) || (tls && reason === 'InvalidCertificate'));
       return { port, protocol: 'TCP', ...(error && { error: error.reason }) };
     });
-    return addresses.map((ip) => (ports.some(({ error }) => error) ? { ip, ports } : { ip }));
+    const fixed = listeners[0]?.address;
+    return (fixed ? [fixed] : addresses).map((ip) => (ports.some(({ error }) => error) ? { ip, ports } : { ip }));
   });
 }

@@ -64,11 +64,18 @@ export function translateIngress(ingress: Ingress, references: References, setti
   };
   const entries: IngressEntry[] = [];
   const add = (hostname: Hostname | undefined, path: string | undefined, https: HttpRule) => {
-    const hasTls = tls.some(({ hosts }) => !hosts?.length || hosts.some((host) => hostnameCovers(hostnameOf(host), hostname)));
+    const hasTls = tls.some(
+      ({ hosts }) => !hosts?.length || hosts.some((host) => hostnameCovers(hostnameOf(host), hostname)),
+    );
     const redirects = options.forceSslRedirect || (hasTls && (options.sslRedirect ?? settings.sslRedirect));
     const { httpsPort: port } = settings;
     const filters: Filter[] = [{ type: 'Redirect', status: 308, scheme: 'https', port }];
-    entries.push({ hostname, path, https, http: redirects ? { source, match: https.match, filters, backends: NONE } : https });
+    entries.push({
+      hostname,
+      path,
+      https,
+      http: redirects ? { source, match: https.match, filters, backends: NONE } : https,
+    });
   };
 
   for (const { host, http } of rules) {
@@ -90,16 +97,27 @@ export function translateIngress(ingress: Ingress, references: References, setti
   const certificates = tls.flatMap(({ hosts, secretName }): Certificate[] => {
     if (!secretName) return [];
     const secret = references.secret(namespace, secretName);
-    const { value: keyPair, error = `Secret ${namespace}/${secretName} does not exist` } = (secret && readKeyPair(secret)) ?? {};
+    const { value: keyPair, error = `Secret ${namespace}/${secretName} does not exist` } =
+      (secret && readKeyPair(secret)) ?? {};
     if (keyPair) return [{ keyPair, hostnames: hosts?.length ? hosts : rules.flatMap(({ host }) => host || []) }];
     warn('InvalidCertificate', `${error}. The default certificate is served instead.`);
     return [];
   });
-  return { source, entries, certificates: certificates.length > 0 ? certificates : NONE, warnings: warnings.length > 0 ? warnings : NONE };
+  return {
+    source,
+    entries,
+    certificates: certificates.length > 0 ? certificates : NONE,
+    warnings: warnings.length > 0 ? warnings : NONE,
+  };
 }
 
 /** Returns the backend, or why there is none. */
-function toBackend({ service }: IngressBackend, namespace: string, options: RuleOptions, references: References): Backend | string {
+function toBackend(
+  { service }: IngressBackend,
+  namespace: string,
+  options: RuleOptions,
+  references: References,
+): Backend | string {
   if (!service) return 'Resource backends are not supported; use a Service.';
   const { name } = service;
   const port = service.port.name || (service.port.number ?? 0);
@@ -110,7 +128,9 @@ function toBackend({ service }: IngressBackend, namespace: string, options: Rule
   }
   const servicePort = findPort(found, port, 'TCP');
   if (!servicePort) return `Service ${name} has no TCP port ${port}.`;
-  const byAppProtocol: RuleOptions['backend'] = H2_PROTOCOLS.includes(servicePort.appProtocol ?? '') ? { protocol: 'h2' } : {};
+  const byAppProtocol: RuleOptions['backend'] = H2_PROTOCOLS.includes(servicePort.appProtocol ?? '')
+    ? { protocol: 'h2' }
+    : {};
   return { service: { namespace, name, port }, ...(options.backend ?? byAppProtocol) };
 }
 
@@ -123,8 +143,14 @@ function toPathMatch(
   const isRegex = !exact && (useRegex || value !== undefined) && /[\\^$*+?()[\]{}|]/.test(path);
   // As in ingress-nginx, a regular expression matches the beginning of the path and ignores case.
   const pattern = `(?i)(?:${path}).*`;
-  const match: PathMatch = isRegex ? { type: 'Regex', value: pattern } : { type: exact ? 'Exact' : 'Prefix', value: path };
+  const match: PathMatch = isRegex
+    ? { type: 'Regex', value: pattern }
+    : { type: exact ? 'Exact' : 'Prefix', value: path };
   const problem = (isRegex ? regexProblem(path) : undefined) ?? matchProblem({ path: match });
   if (value === undefined) return { match, rewrite: NONE, problem };
-  return { match, rewrite: [{ type: 'Rewrite', path: { type: 'Regex', pattern: isRegex ? pattern : '.*', value } }], problem };
+  return {
+    match,
+    rewrite: [{ type: 'Rewrite', path: { type: 'Regex', pattern: isRegex ? pattern : '.*', value } }],
+    problem,
+  };
 }

@@ -1,0 +1,114 @@
+/**
+ * Compares Skiff's ingress with Traefik: node bench/ingress.ts --traefik PROGRAM [--routes N] [--many N]. Needs root and
+ * h2load. Each serves the same objects in a cluster of its own, in a network namespace with no way out.
+ */
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { proxyProcesses } from '../src/addons/ingress/haproxy/processes.ts';
+import { proxyDirOf } from '../src/addons/ingress/node/names.ts';
+import { clusterPaths } from '../src/cluster/data-dir/paths.ts';
+import { machineParts, usage } from '../test/e2e/machine-parts.ts';
+import { SkiffCluster } from '../test/e2e/skiff-cluster.ts';
+
+const { values } = parseArgs({
+  options: {
+    traefik: { type: 'string' },
+    routes: { type: 'string', default: '1000' },
+    many: { type: 'string', default: '5000' },
+  },
+});
+const { traefik, routes, many } = values;
+if (!traefik) throw new Error('--traefik PROGRAM is required, such as bin/traefik of the conda-forge package');
+
+const TRAEFIK_FLAGS = [
+  '--global.checknewversion=false',
+  '--global.sendanonymoususage=false',
+  '--entrypoints.web.address=:80',
+  '--entrypoints.websecure.address=:443',
+  '--entrypoints.websecure.http.tls=true',
+  '--providers.kubernetesingress',
+];
+const BACKEND =
+  'frontend backend\n  mode http\n  timeout client 60s\n  bind :9000\n  http-request return status 200 content-type text/plain string ';
+const ROUNDS = 3;
+/** Both runtimes return memory to the system with a delay. */
+const REST_MS = 45_000;
+
+const median = (numbers: readonly number[]) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? Number.NaN;
+const megabytes = (pids: readonly number[]) => pids.reduce((sum, pid) => sum + usage(pid).rssKb / 1024, 0);
+
+async function measure(peer: string | undefined) {
+  const cluster = await SkiffCluster.create('bench-ingress');
+  const { namespace } = cluster;
+  const children: ReturnType<typeof namespace.spawn>[] = [];
+  const start = (program: string, args: readonly string[]) => {
+    const child = namespace.spawn(program, args, cluster.env);
+    children.push(child);
+    child.stdout?.resume();
+    child.stderr?.resume();
+    return child.pid ?? 0;
+  };
+  const output = async (program: string, ...args: string[]) => {
+    const { code, stdout, stderr } = await namespace.run(program, args, { timeoutMs: 900_000 });
+    if (code !== 0) throw new Error(`${program} failed: ${stdout}${stderr}`);
+    return stdout;
+  };
+  const paths = clusterPaths(cluster.dataDir);
+  const client = (...args: string[]) =>
+    output(
+      process.execPath,
+      join(import.meta.dirname, 'ingress-client.ts'),
+      paths.adminKubeconfig,
+      namespace.address,
+      ...args,
+    );
+  const throughput = async (...args: string[]) => {
+    const rates: number[] = [];
+    for (let round = 0; round < ROUNDS; round++) {
+      const text = await output('h2load', '-c64', '-D4', '--warm-up-time=1', '-H:authority: r1.example', ...args);
+      if (!/ 0 failed/.test(text) || !/ 0 4xx, 0 5xx/.test(text)) throw new Error(`requests failed: ${text}`);
+      rates.push(Number(/([\d.]+) req\/s/.exec(text)?.[1]));
+    }
+    return median(rates);
+  };
+  try {
+    await cluster.up(...(peer ? ['--disable', 'ingress'] : []));
+    const config = join(cluster.home, 'backend.cfg');
+    writeFileSync(config, `${BACKEND}${'x'.repeat(1000)}\n`);
+    start('haproxy', ['-db', '-f', config]);
+    const peerPid = peer && start(peer, TRAEFIK_FLAGS);
+    await client('create', '0', routes);
+    const newRouteMs = median((await client('time')).trim().split('\n').map(Number));
+    const http1 = await throughput('--h1', 'http://127.0.0.1/');
+    const http2 = await throughput('https://127.0.0.1/');
+    await client('create', routes, many);
+    await sleep(REST_MS);
+    const { server, agent } = machineParts(cluster);
+    const proxyMb = megabytes(peerPid ? [peerPid] : proxyProcesses(proxyDirOf(paths)));
+    return { newRouteMs, http1, http2, proxyMb, serverMb: megabytes([server]), agentMb: megabytes([agent]) };
+  } finally {
+    await Promise.all(children.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
+    await cluster.remove();
+  }
+}
+
+const skiff = await measure(undefined);
+const peer = await measure(traefik);
+const row = (name: string, ours: number, theirs: number) =>
+  [name, { Skiff: Math.round(ours), Traefik: Math.round(theirs), ratio: Number((ours / theirs).toFixed(2)) }] as const;
+// Skiff's controller runs inside these two processes.
+const [serverMb, agentMb] = [skiff.serverMb - peer.serverMb, skiff.agentMb - peer.agentMb];
+console.table(
+  Object.fromEntries([
+    row(`new route among ${routes}, median ms`, skiff.newRouteMs, peer.newRouteMs),
+    row('HTTP/1.1 requests/s', skiff.http1, peer.http1),
+    row('HTTP/2 with TLS requests/s', skiff.http2, peer.http2),
+    row(`memory with ${many} routes, MB`, skiff.proxyMb + serverMb + agentMb, peer.proxyMb),
+  ]),
+);
+console.log(
+  `Skiff's memory: HAProxy ${skiff.proxyMb.toFixed()} MB, agent ${agentMb.toFixed()} MB, server ${serverMb.toFixed()} MB`,
+);

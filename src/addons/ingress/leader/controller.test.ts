@@ -1,0 +1,136 @@
+import { afterEach, expect, test } from 'vitest';
+import { ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
+import { memoryControlPlane } from '../../../../test/support/memory-control-plane.ts';
+import type { SubjectAccessReview } from '../../../api/authorization/v1.gen.ts';
+import { configmaps, events, nodes, services } from '../../../api/core/v1.gen.ts';
+import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
+import { roles } from '../../../api/rbac/v1.gen.ts';
+import type { ResourceType } from '../../../api/resource.ts';
+import { setAddon } from '../../../cluster/addons/commands.ts';
+import { realClock } from '../../../utils/clock.ts';
+import { ingress } from '../addon.ts';
+import { checkIngress } from '../explain/health.ts';
+import type { Problem } from '../model/model.ts';
+import { encodeReport, getStatus, STATUS, sourcesIn } from '../state/status.ts';
+import { DEFAULT_ANNOTATION } from '../v1/class.ts';
+import { OWNER } from '../v1/merge.ts';
+
+const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
+  group: 'authorization.k8s.io',
+  version: 'v1',
+  resource: 'subjectaccessreviews',
+  kind: 'SubjectAccessReview',
+  namespaced: false,
+};
+const stops: (() => Promise<void>)[] = [];
+afterEach(() => Promise.all(stops.splice(0).map((stop) => stop())));
+
+async function start() {
+  const available = [{ ...ingress, enabledByDefault: false }];
+  const { client, stop } = await memoryControlPlane({ available, disabled: [], serviceClusterIpRange: '10.96.0.0/16' });
+  stops.push(stop);
+  await client.resource(services).create('default', serviceOf('web'));
+  const status = {
+    addresses: [{ type: 'InternalIP', address: '192.0.2.1' }],
+    conditions: [{ type: 'Ready', status: 'True' }],
+  } as const;
+  await client.resource(nodes).create('', { metadata: { name: 'node' }, status });
+  return {
+    client,
+    enable: () => setAddon(client, 'ingress', 'enabled', realClock),
+    create: (...args: Parameters<typeof ingressOf>) => client.resource(ingresses).create('default', ingressOf(...args)),
+    addresses: async (name: string) =>
+      (await client.resource(ingresses).get('default', name)).status.loadBalancer.ingress,
+    isDefault: async () =>
+      (await client.resource(ingressclasses).get('', 'skiff')).metadata.annotations?.[DEFAULT_ANNOTATION] === 'true',
+    createClass: (annotations = {}) =>
+      client
+        .resource(ingressclasses)
+        .create('', { metadata: { name: 'nginx', annotations }, spec: { controller: 'k8s.io/ingress-nginx' } }),
+    async report(problems: Problem[] = []) {
+      await expect.poll(async () => sourcesIn(await getStatus(client))).toEqual(['ingress']);
+      const data = { node: encodeReport({ sockets: ['tcp/:443'], problems }) };
+      return client.resource(configmaps).patch(STATUS.namespace, STATUS.name, { type: 'merge', body: { data } });
+    },
+    async nodeMay(verb: string, name?: string) {
+      const resourceAttributes = { verb, resource: 'secrets', namespace: 'default', name };
+      const spec = { user: 'system:skiff:addon:ingress:node', resourceAttributes };
+      return (await client.resource(subjectaccessreviews).create('', { metadata: {}, spec })).status.allowed;
+    },
+  };
+}
+
+test('the class is the default until another controller claims that', async () => {
+  const { enable, isDefault, createClass } = await start();
+  await enable();
+  await expect.poll(isDefault).toBe(true);
+  await createClass({ [DEFAULT_ANNOTATION]: 'true' });
+  await expect.poll(isDefault).toBe(false);
+});
+
+test('a cluster that has a controller keeps it, and nodes run nothing', async () => {
+  const { client, enable, isDefault, createClass, create, report, addresses } = await start();
+  await createClass();
+  await Promise.all([create('unclassed'), create('theirs', { ingressClassName: 'nginx' })]);
+  await enable();
+  await expect.poll(isDefault).toBe(false);
+  expect(await getStatus(client)).toBeUndefined();
+  await create('ours', { annotations: { 'kubernetes.io/ingress.class': 'skiff' } });
+  await report();
+  await expect.poll(() => addresses('ours')).toEqual([{ ip: '192.0.2.1' }]);
+  expect([await addresses('unclassed'), await addresses('theirs')]).toEqual([undefined, undefined]);
+});
+
+test('nodes may read only the Secrets that routes refer to', async () => {
+  const { client, enable, create, nodeMay } = await start();
+  await enable();
+  await create('theirs', { ingressClassName: 'nginx', tls: [{ secretName: 'foreign' }] });
+  await create('web', { tls: [{ secretName: 'certificate' }] });
+  await expect.poll(() => nodeMay('watch', 'certificate')).toBe(true);
+  expect([await nodeMay('watch', 'foreign'), await nodeMay('list'), await nodeMay('update', 'certificate')]).toEqual([
+    false,
+    false,
+    false,
+  ]);
+  await client.resource(ingresses).delete('default', 'web');
+  await expect.poll(() => nodeMay('watch', 'certificate')).toBe(false);
+  await expect.poll(() => getStatus(client)).toBeUndefined();
+});
+
+test('a taken port and a bad certificate are reported on the object', async () => {
+  const { client, enable, create, report, addresses } = await start();
+  await enable();
+  await create('web', { tls: [{ secretName: 'absent' }] });
+  const message = 'port 80 is in use by another program';
+  const status = await report([{ object: OWNER, listener: 'http', reason: 'PortUnavailable', message }]);
+  const ports = [
+    { port: 80, protocol: 'TCP', error: 'PortUnavailable' },
+    { port: 443, protocol: 'TCP', error: 'InvalidCertificate' },
+  ];
+  await expect.poll(() => addresses('web')).toEqual([{ ip: '192.0.2.1', ports }]);
+  const remedy = 'Free the port, or set http-port in ConfigMap kube-system/skiff-ingress.';
+  await expect
+    .poll(async () => (await client.resource(events).list('default')).items.map((event) => event.message).sort())
+    .toEqual([
+      `On node node, ${message}. ${remedy}`,
+      'Secret default/absent does not exist. The default certificate is served instead.',
+    ]);
+  expect(checkIngress(status)).toEqual([{ name: 'ingress', healthy: false, message: `node: ${message}`, remedy }]);
+});
+
+test('an Ingress loses its address when it changes class, or the add-on is disabled', async () => {
+  const { client, enable, create, report, addresses } = await start();
+  await enable();
+  await Promise.all([create('moving'), create('staying')]);
+  await report();
+  await expect.poll(() => addresses('moving')).toHaveLength(1);
+  await client
+    .resource(ingresses)
+    .patch('default', 'moving', { type: 'merge', body: { spec: { ingressClassName: 'nginx' } } });
+  await expect.poll(() => addresses('moving')).toBeUndefined();
+  await setAddon(client, 'ingress', 'disabled', realClock);
+  expect(await addresses('staying')).toBeUndefined();
+  expect((await client.resource(ingressclasses).list('')).items).toEqual([]);
+  expect((await client.resource(roles).list('', { labelSelector: 'skiff.dev/ingress-references' })).items).toEqual([]);
+  expect(await getStatus(client)).toBeUndefined();
+});

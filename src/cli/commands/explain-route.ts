@@ -1,0 +1,86 @@
+import { Command, Option } from 'commander';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { UsageError } from '../flags/usage-error.ts';
+import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
+
+interface RouteFlags {
+  readonly method: string;
+  readonly header?: readonly (readonly [string, string])[];
+  readonly output?: 'json';
+  readonly namespace: string;
+  readonly kubeconfig?: string;
+  readonly dataDir: string;
+}
+
+const HELP = `
+Examples:
+  skiff explain route http://web.localhost/api
+  skiff explain route https://shop.example.com/cart -X POST -H 'X-Version: 2'`;
+
+function addHeader(text: string, headers: RouteFlags['header'] = []): RouteFlags['header'] {
+  const [, name, value = ''] = /^([^:\s]+):(.*)$/.exec(text) ?? [];
+  if (!name) throw new UsageError(`--header "${text}" is not of the form "NAME: VALUE".`);
+  return [...headers, [name, value.trim()]];
+}
+
+function parseUrl(text: string, headers: RouteFlags['header']): URL {
+  const url = URL.parse(text.includes('://') ? text : `http://${text}`);
+  if (!url || !/^https?:$/.test(url.protocol)) throw new UsageError(`"${text}" is not an HTTP or HTTPS URL.`);
+  const host = headers?.find(([name]) => name.toLowerCase() === 'host')?.[1];
+  if (host) url.hostname = host.replace(/:\d+$/, '');
+  return url;
+}
+
+async function printRoute(
+  text: string,
+  { method, header: headers = [], output, kubeconfig, dataDir }: RouteFlags,
+): Promise<void> {
+  const url = parseUrl(text, headers);
+  const [
+    { explainRoute },
+    { formatExplanation },
+    { loadRoutingState },
+    { sources },
+    { connect },
+    { realClock },
+    { silent },
+  ] = await Promise.all([
+    import('../../addons/ingress/explain/explain-route.ts'),
+    import('../../addons/ingress/explain/format.ts'),
+    import('../../addons/ingress/explain/load-state.ts'),
+    import('../../addons/ingress/sources.ts'),
+    import('../../cluster/pki/connect.ts'),
+    import('../../utils/clock.ts'),
+    import('../../utils/log.ts'),
+  ]);
+  const client = connect(kubeconfig ?? (await requireAdminKubeconfig(dataDir)), 'skiff');
+  const state = await loadRoutingState({ client, clock: realClock, log: silent }, sources).finally(() =>
+    client.close(),
+  );
+  const explanations = explainRoute(state, { url, method: method.toUpperCase(), headers });
+  if (output) console.log(JSON.stringify(explanations, null, 2));
+  else if (explanations.length > 0) console.log(explanations.map(formatExplanation).join('\n\n'));
+  else if (state.listeners.length > 0)
+    console.log(`No Ingress or Gateway listens on the scheme and port of ${url.origin}.`);
+  else console.log('There is no Ingress or Gateway of Skiff\'s class, or the add-on "ingress" is disabled.');
+}
+
+/** `explainPod` keeps "skiff explain POD" working for a pod named "route". */
+export function routeCommand(explainPod: (name: string, flags: RouteFlags) => Promise<void>): Command {
+  return new Command('route')
+    .description('Show which Ingress or Gateway rule serves a URL, or why none does')
+    .argument('[url]', 'URL of the request')
+    .option('-X, --method <method>', 'Method of the request', 'GET')
+    .option('-H, --header <header>', 'Header of the request, as "NAME: VALUE"; may be repeated', addHeader)
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['json']))
+    .addOption(new Option('-n, --namespace <name>', 'Namespace of a pod named "route"').default('default').hideHelp())
+    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .addHelpText('after', HELP)
+    .action(async (url: string | undefined, flags: RouteFlags) => {
+      if (url !== undefined) return printRoute(url, flags);
+      await explainPod('route', flags).catch(() =>
+        Promise.reject(new UsageError('"skiff explain route" needs a URL.')),
+      );
+    });
+}
