@@ -1,7 +1,7 @@
 import type { Pod, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { podCondition } from '../../api/pod-status.ts';
-import { formatTime, timeToMs } from '../../schema/time.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import type { NewSlice } from './plan.ts';
 
 export const TRIGGER_TIME = 'endpoints.kubernetes.io/last-change-trigger-time';
@@ -15,38 +15,42 @@ export function withTriggerTime<T extends EndpointSlice | NewSlice>(slice: T, ti
   };
 }
 
-interface Seen {
-  readonly service: number;
-  readonly pods: ReadonlyMap<string, number>;
-}
-
 /**
- * When what a Service's endpoints are about to show happened: the earliest change since the last look. Proxies
- * measure their programming latency from there. Seconds are as exact as the conditions of pods are.
+ * Finds the earliest change that a Service's endpoints are about to show for the first time. Proxies measure their
+ * programming latency from it.
+ *
+ * Stored times are UTC with a fixed width, so they are compared as text, and an unchanged pod costs one look-up.
  */
 export class TriggerTimes {
-  readonly #seen = new Map<string, Seen>();
+  /** By Service key: when each pod's readiness last changed, by pod name, and the Service's creation under "". */
+  readonly #published = new Map<string, Map<string, string>>();
 
-  /** Undefined when nothing that has a time changed; the creation of a Service that is seen for the first time. */
+  /** Undefined if nothing with a time has changed. A Service's first trigger time is its creation. */
   next(key: string, service: Service, pods: readonly Pod[]): string | undefined {
-    const before = this.#seen.get(key);
-    const times = new Map<string, number>();
-    let earliest = Number.POSITIVE_INFINITY;
-    for (const pod of pods) {
-      const changed = podCondition(pod, 'Ready')?.lastTransitionTime;
-      if (!changed) continue;
-      const time = timeToMs(changed);
-      times.set(pod.metadata.name, time);
-      if (time > (before?.pods.get(pod.metadata.name) ?? 0)) earliest = Math.min(earliest, time);
+    const published = getOrCreate(this.#published, key, () => new Map<string, string>());
+    const isFirst = published.size === 0;
+    let earliest: string | undefined;
+    let current = 0;
+    const publish = (name: string, time: string | undefined): void => {
+      if (!time) return;
+      current++;
+      const known = published.get(name) ?? '';
+      if (time === known) return;
+      published.set(name, time);
+      if (time > known && (!earliest || time < earliest)) earliest = time;
+    };
+    publish('', service.metadata.creationTimestamp);
+    for (const pod of pods) publish(pod.metadata.name, readinessChange(pod));
+    if (published.size > current) {
+      const names = new Set(pods.filter(readinessChange).map((pod) => pod.metadata.name)).add('');
+      for (const name of published.keys()) if (!names.has(name)) published.delete(name);
     }
-    const created = timeToMs(service.metadata.creationTimestamp);
-    if (created > (before?.service ?? 0)) earliest = Math.min(earliest, created);
-    this.#seen.set(key, { service: created, pods: times });
-    if (!before) return formatTime(created);
-    return Number.isFinite(earliest) ? formatTime(earliest) : undefined;
+    return isFirst ? service.metadata.creationTimestamp : earliest;
   }
 
   forget(key: string): void {
-    this.#seen.delete(key);
+    this.#published.delete(key);
   }
 }
+
+const readinessChange = (pod: Pod): string | undefined => podCondition(pod, 'Ready')?.lastTransitionTime ?? undefined;
