@@ -14,17 +14,15 @@ export interface BackoffRecord {
 
 export const noFailures: BackoffRecord = { failures: 0, lastFailure: Number.NEGATIVE_INFINITY };
 
-/** The record after these pods have ended. */
+/** The record after these pods have terminated. A success cancels every failure up to its own time. */
 export function updateBackoff(before: BackoffRecord, succeeded: readonly Pod[], failed: readonly Pod[]): BackoffRecord {
-  const failures = failed.map(finishedAt).sort((a, b) => a - b);
-  if (succeeded.length === 0) {
-    const last = failures.at(-1);
-    return last === undefined ? before : { failures: before.failures + failures.length, lastFailure: last };
-  }
-  const success = Math.max(...succeeded.map(finishedAt));
-  const since = failures.filter((time) => time > success);
-  return { failures: since.length, lastFailure: since.at(-1) ?? Number.NEGATIVE_INFINITY };
+  const lastSuccess = latest(succeeded.map(finishedAt));
+  const carried = succeeded.length > 0 ? noFailures : before;
+  const added = failed.map(finishedAt).filter((time) => time > lastSuccess);
+  return added.length > 0 ? { failures: carried.failures + added.length, lastFailure: latest(added) } : carried;
 }
+
+const latest = (times: readonly number[]): number => times.reduce((a, b) => Math.max(a, b), Number.NEGATIVE_INFINITY);
 
 /** Milliseconds until a pod may be created: 10 s after one failure, twice as long after each more, 10 min at most. */
 export function remainingBackoff({ failures, lastFailure }: BackoffRecord, now: number): number {
@@ -33,7 +31,7 @@ export function remainingBackoff({ failures, lastFailure }: BackoffRecord, now: 
   return Math.max(0, lastFailure + backoff - now);
 }
 
-/** When a pod ended, in milliseconds since the epoch, as well as it can be told. */
+/** The best available estimate of when a pod terminated, in milliseconds since the epoch. */
 export function finishedAt(pod: Pod): number {
   const sidecars = new Set(pod.spec.initContainers?.filter(isSidecar).map((c) => c.name));
   const containers = [
