@@ -29,14 +29,14 @@ export function limitRanger(readers: Pick<AdmissionReaders, 'limitRanges'>): Adm
     },
 
     validate(request) {
-      // What is going away only loses things.
+      // An update must not be refused while finalizers are being removed.
       if (request.oldObject?.metadata.deletionTimestamp !== undefined) return;
       for (const range of readers.limitRanges(request.target.namespace)) {
-        const problems =
+        const subjects =
           request.target.resource.data.kind === 'Pod'
-            ? podProblems(objectOf<Pod>(request), range)
-            : claimProblems(objectOf<PersistentVolumeClaim>(request), range);
-        const once = [...new Set(problems)];
+            ? podSubjects(objectOf<Pod>(request))
+            : claimSubjects(objectOf<PersistentVolumeClaim>(request));
+        const once = [...new Set(violations(range, subjects))];
         if (once.length)
           throw admissionForbidden(request, once.length === 1 ? (once[0] ?? '') : `[${once.join(', ')}]`);
       }
@@ -80,20 +80,32 @@ function setDefaults(pod: Mutable<Pod>, range: LimitRange): void {
     };
 }
 
-function podProblems({ spec }: Pod, range: LimitRange): string[] {
-  const problems: string[] = [];
-  for (const item of range.spec.limits ?? []) {
-    if (item.type === 'Container') {
-      for (const { resources } of [...spec.containers, ...(spec.initContainers ?? [])])
-        problems.push(...checkAll(item, resources?.requests ?? {}, resources?.limits ?? {}));
-    } else if (item.type === 'Pod') {
-      problems.push(...checkAll(item, wholePod(spec, 'requests'), wholePod(spec, 'limits')));
-    }
-  }
-  return problems;
+/** Something that LimitRange items of one type apply to. */
+interface Subject {
+  readonly requests: ResourceList;
+  /** Undefined for a claim, whose limits are not checked. */
+  readonly limits?: ResourceList;
 }
 
-/** The pod as the limits of pods see it: without the sandbox, with what is said of cpu and memory of the whole. */
+type Subjects = (type: string) => readonly Subject[];
+
+function podSubjects({ spec }: Pod): Subjects {
+  return (type) => {
+    if (type === 'Pod') return [{ requests: wholePod(spec, 'requests'), limits: wholePod(spec, 'limits') }];
+    if (type !== 'Container') return [];
+    return [...spec.containers, ...(spec.initContainers ?? [])].map(({ resources }) => ({
+      requests: resources?.requests ?? {},
+      limits: resources?.limits ?? {},
+    }));
+  };
+}
+
+const claimSubjects =
+  ({ spec }: PersistentVolumeClaim): Subjects =>
+  (type) =>
+    type === 'PersistentVolumeClaim' ? [{ requests: spec.resources?.requests ?? {} }] : [];
+
+/** The pod's totals without overhead. Pod-level cpu and memory take precedence. */
 function wholePod(spec: Pod['spec'], kind: 'requests' | 'limits'): ResourceList {
   const { cpu, memory } = spec.resources?.[kind] ?? {};
   return {
@@ -103,33 +115,61 @@ function wholePod(spec: Pod['spec'], kind: 'requests' | 'limits'): ResourceList 
   };
 }
 
-function claimProblems({ spec }: PersistentVolumeClaim, range: LimitRange): string[] {
-  const requests = spec.resources?.requests ?? {};
-  return (range.spec.limits ?? [])
-    .filter((item) => item.type === 'PersistentVolumeClaim')
-    .flatMap((item) => [
-      ...each(item.min, (name, bound) => belowMin(item.type, name, bound, quantityOf(requests, name), undefined)),
-      ...each(item.max, (name, bound) => aboveMaxRequest(item.type, name, bound, quantityOf(requests, name))),
-    ]);
+/** Every bound of the range against every subject that it applies to. */
+function* violations(range: LimitRange, subjects: Subjects): Iterable<string> {
+  for (const item of range.spec.limits ?? []) {
+    for (const subject of subjects(item.type)) {
+      for (const { field, title, violation } of boundKinds) {
+        for (const [name, bound] of Object.entries(item[field] ?? {})) {
+          const why = violation(subject, name, bound);
+          if (why) yield `${title(name)} per ${item.type} is ${show(bound)}${why}`;
+        }
+      }
+    }
+  }
 }
 
-function checkAll(item: LimitRangeItem, requests: ResourceList, limits: ResourceList): string[] {
-  const { type } = item;
-  return [
-    ...each(item.min, (name, bound) =>
-      belowMin(type, name, bound, quantityOf(requests, name), quantityOf(limits, name)),
-    ),
-    ...each(item.max, (name, bound) =>
-      aboveMax(type, name, bound, quantityOf(requests, name), quantityOf(limits, name)),
-    ),
-    ...each(item.maxLimitRequestRatio, (name, bound) =>
-      aboveRatio(type, name, bound, quantityOf(requests, name), quantityOf(limits, name)),
-    ),
-  ];
+interface BoundKind {
+  readonly field: keyof Pick<LimitRangeItem, 'min' | 'max' | 'maxLimitRequestRatio'>;
+  title(resource: string): string;
+  /** The end of the message, if the subject violates the bound. */
+  violation(subject: Subject, resource: string, bound: string): string | undefined;
 }
 
-function each(bounds: ResourceList | undefined, check: (name: string, bound: string) => string | undefined): string[] {
-  return Object.entries(bounds ?? {}).flatMap(([name, bound]) => check(name, bound) ?? []);
+const boundKinds: readonly BoundKind[] = [
+  {
+    field: 'min',
+    title: (resource) => `minimum ${resource} usage`,
+    violation: (subject, resource, bound) => outside(valuesOf(subject, resource), (value) => less(value, bound)),
+  },
+  {
+    field: 'max',
+    title: (resource) => `maximum ${resource} usage`,
+    violation: (subject, resource, bound) =>
+      outside(valuesOf(subject, resource).reverse(), (value) => less(bound, value)),
+  },
+  {
+    field: 'maxLimitRequestRatio',
+    title: (resource) => `${resource} max limit to request ratio`,
+    violation: aboveRatio,
+  },
+];
+
+type Labelled = readonly [label: 'request' | 'limit', quantity: string | undefined];
+
+/** A subject's values for a resource, from the lower to the upper end. */
+function valuesOf({ requests, limits }: Subject, resource: string): Labelled[] {
+  const request: Labelled = ['request', quantityOf(requests, resource)];
+  return limits ? [request, ['limit', quantityOf(limits, resource)]] : [request];
+}
+
+/** `values` start at the end that faces the bound. That one must be set, and none may cross the bound. */
+function outside(values: readonly Labelled[], crosses: (quantity: string) => boolean): string | undefined {
+  for (const [i, [label, quantity]] of values.entries()) {
+    if (quantity === undefined && i === 0) return `.  No ${label} is specified`;
+    if (quantity !== undefined && crosses(quantity)) return `, but ${label} is ${show(quantity)}`;
+  }
+  return undefined;
 }
 
 const show = canonicalQuantity;
@@ -150,35 +190,13 @@ const less = (a: string, b: string): boolean => {
   return x < y;
 };
 
-function belowMin(type: string, name: string, bound: string, request: string | undefined, limit: string | undefined) {
-  const what = `minimum ${name} usage per ${type} is ${show(bound)}`;
-  if (request === undefined) return `${what}.  No request is specified`;
-  if (less(request, bound)) return `${what}, but request is ${show(request)}`;
-  if (limit !== undefined && less(limit, bound)) return `${what}, but limit is ${show(limit)}`;
-  return undefined;
-}
-
-function aboveMax(type: string, name: string, bound: string, request: string | undefined, limit: string | undefined) {
-  const what = `maximum ${name} usage per ${type} is ${show(bound)}`;
-  if (limit === undefined) return `${what}.  No limit is specified`;
-  if (less(bound, limit)) return `${what}, but limit is ${show(limit)}`;
-  if (request !== undefined && less(bound, request)) return `${what}, but request is ${show(request)}`;
-  return undefined;
-}
-
-function aboveMaxRequest(type: string, name: string, bound: string, request: string | undefined) {
-  const what = `maximum ${name} usage per ${type} is ${show(bound)}`;
-  if (request === undefined) return `${what}.  No request is specified`;
-  return less(bound, request) ? `${what}, but request is ${show(request)}` : undefined;
-}
-
-function aboveRatio(type: string, name: string, bound: string, request: string | undefined, limit: string | undefined) {
-  const what = `${name} max limit to request ratio per ${type} is ${show(bound)}`;
-  const [asked = 0n, capped = 0n] = amounts(request, limit, bound);
-  if (asked === 0n) return `${what}, but no request is specified or request is 0`;
-  if (capped === 0n) return `${what}, but no limit is specified or limit is 0`;
-  const ratio = Number(capped) / Number(asked);
+function aboveRatio({ requests, limits }: Subject, resource: string, bound: string): string | undefined {
+  if (!limits) return undefined;
+  const [request = 0n, limit = 0n] = amounts(quantityOf(requests, resource), quantityOf(limits, resource), bound);
+  const zero = request === 0n ? 'request' : limit === 0n && 'limit';
+  if (zero) return `, but no ${zero} is specified or ${zero} is 0`;
+  const ratio = Number(limit) / Number(request);
   const units = quantityValue(bound);
-  const most = units <= MAX_MILLI ? Number(quantityMilliValue(bound)) / 1000 : Number(units);
-  return ratio > most ? `${what}, but provided ratio is ${ratio.toFixed(6)}` : undefined;
+  const maximum = units <= MAX_MILLI ? Number(quantityMilliValue(bound)) / 1000 : Number(units);
+  return ratio > maximum ? `, but provided ratio is ${ratio.toFixed(6)}` : undefined;
 }
