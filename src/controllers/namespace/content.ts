@@ -9,7 +9,7 @@ import type { CatalogEntry } from '../shared/resource-catalog.ts';
 import type { RemainingContent } from './conditions.ts';
 import { type ContentClient, extensionContent } from './extension-client.ts';
 
-/** How long to give finalizers, of which nobody says how long they take. */
+/** The assumed duration of finalizers. */
 const FINALIZER_SECONDS = 15;
 
 export interface PassOptions {
@@ -27,47 +27,60 @@ export interface PassResult extends RemainingContent {
   readonly estimate: number;
 }
 
-/** Deletes what is in a namespace: pods first, and nothing else until they are gone, since they may need the rest. */
-export async function deleteContent(options: PassOptions): Promise<PassResult> {
-  const resources: { resource: Resource; count: number }[] = [];
-  const finalizers = new Map<string, number>();
-  const errors: string[] = [];
-  let estimate = 0;
-
-  const { extensions } = options;
-  const empty = async (resource: Resource, content: ContentClient): Promise<void> => {
-    try {
-      const left = await deleteAll(options, resource, content);
-      if (left.items.length === 0) return;
-      resources.push({ resource, count: left.items.length });
-      for (const { metadata } of left.items) {
-        for (const name of metadata.finalizers ?? []) finalizers.set(name, (finalizers.get(name) ?? 0) + 1);
-      }
-      if (left.estimate === 0) {
-        const { group, version, resource: plural } = resource;
-        errors.push(
-          `unexpected items still remain in namespace: ${options.namespace} for gvr: ${group}/${version}, Resource=${plural}`,
-        );
-      }
-      estimate = Math.max(estimate, left.estimate);
-    } catch (error) {
-      errors.push(messageOf(error));
-    }
-  };
-
-  const deletable = options.resources.filter(isDeletable);
-  const own = (resource: CatalogEntry) => empty(resource, ownContent(options.client, resource));
-  for (const resource of deletable.filter(isPods)) await own(resource);
-  if (resources.length === 0 && errors.length === 0) {
-    for (const resource of deletable) if (!isPods(resource)) await own(resource);
-    if (extensions) {
-      for (const resource of extensions.resources().filter(isDeletable)) {
-        if (resource.verbs.includes('list')) await empty(resource, extensionContent(extensions, resource));
-      }
-    }
-  }
-  return { resources, finalizers, errors, estimate, undiscovered: extensions?.unknown() ?? [] };
+/** What is left of one resource after its objects were deleted. */
+interface Leftover {
+  readonly resource: Resource;
+  readonly items: readonly KubeObject[];
+  /** Seconds that the objects may take to terminate gracefully. */
+  readonly grace: number;
+  readonly error?: string;
 }
+
+/** Deletes a namespace's content in waves. A wave starts only if the one before it left nothing. */
+export async function deleteContent(options: PassOptions): Promise<PassResult> {
+  const leftovers: Leftover[] = [];
+  for (const wave of waves(options)) {
+    for (const [resource, content] of wave) {
+      const leftover = await purge(options, resource, content);
+      if (leftover.items.length > 0 || leftover.error !== undefined) leftovers.push(leftover);
+    }
+    if (leftovers.length > 0) break;
+  }
+  return { ...summarize(options.namespace, leftovers), undiscovered: options.extensions?.unknown() ?? [] };
+}
+
+type Target = readonly [Resource, ContentClient];
+
+/** Pods go first, because they may need the other objects until they stop. */
+function* waves({ client, resources, extensions }: PassOptions): Iterable<readonly Target[]> {
+  const builtIn = resources.filter(isDeletable).map((type): Target => [type, ownContent(client, type)]);
+  yield builtIn.filter(([type]) => isPods(type));
+  const aggregated = extensions
+    ?.resources()
+    .filter((type) => isDeletable(type) && type.verbs.includes('list'))
+    .map((type): Target => [type, extensionContent(extensions, type)]);
+  yield [...builtIn.filter(([type]) => !isPods(type)), ...(aggregated ?? [])];
+}
+
+function summarize(namespace: string, leftovers: readonly Leftover[]): Omit<PassResult, 'undiscovered'> {
+  const names = leftovers.flatMap(({ items }) => items.flatMap(({ metadata }) => metadata.finalizers ?? []));
+  const errors = leftovers.flatMap((leftover) => {
+    if (secondsLeft(leftover) > 0) return [];
+    const { group, version, resource } = leftover.resource;
+    const gvr = `${group}/${version}, Resource=${resource}`;
+    return leftover.error ?? `unexpected items still remain in namespace: ${namespace} for gvr: ${gvr}`;
+  });
+  return {
+    resources: leftovers.flatMap(({ resource, items }) => (items.length > 0 ? { resource, count: items.length } : [])),
+    finalizers: new Map([...Map.groupBy(names, (name) => name)].map(([name, { length }]) => [name, length])),
+    errors,
+    estimate: Math.max(0, ...leftovers.map(secondsLeft)),
+  };
+}
+
+/** 0 if nothing explains why the objects still exist. */
+const secondsLeft = ({ items, grace }: Leftover): number =>
+  grace || (items.some(({ metadata }) => metadata.finalizers?.length) ? FINALIZER_SECONDS : 0);
 
 type Resource = Omit<CatalogEntry, 'custom'>;
 
@@ -88,33 +101,23 @@ function ownContent(client: Client, type: CatalogEntry): ContentClient {
 
 const isPods = ({ group, resource }: Resource): boolean => group === '' && resource === 'pods';
 
-interface Remaining {
-  readonly items: readonly KubeObject[];
-  readonly estimate: number;
-}
-
-async function deleteAll(
-  { client, namespace, deletedAt, now }: PassOptions,
-  type: Resource,
-  content: ContentClient,
-): Promise<Remaining> {
+async function purge(options: PassOptions, resource: Resource, content: ContentClient): Promise<Leftover> {
+  const { client, namespace, deletedAt, now } = options;
+  const nothing = { resource, items: [], grace: 0 };
   try {
     const items = await content.list(namespace);
-    if (items.length === 0) return { items, estimate: 0 };
-    const grace = isPods(type) ? await graceLeft(client, namespace, deletedAt, now) : 0;
-    if (type.verbs.includes('deletecollection')) await content.deleteCollection(namespace);
+    if (items.length === 0) return nothing;
+    const grace = isPods(resource) ? await graceLeft(client, namespace, deletedAt, now) : 0;
+    if (resource.verbs.includes('deletecollection')) await content.deleteCollection(namespace);
     else for (const { metadata } of items) await content.delete(namespace, metadata.name);
-    const left = await content.list(namespace);
-    const waits = left.some(({ metadata }) => metadata.finalizers?.length);
-    return { items: left, estimate: grace || (waits ? FINALIZER_SECONDS : 0) };
+    return { resource, items: await content.list(namespace), grace };
   } catch (error) {
-    // The resource went away together with its definition.
-    if (isReason(error, 'NotFound', 'MethodNotAllowed')) return { items: [], estimate: 0 };
-    throw error;
+    // The resource is gone with its CRD.
+    return isReason(error, 'NotFound', 'MethodNotAllowed') ? nothing : { ...nothing, error: messageOf(error) };
   }
 }
 
-/** Seconds that pods may still take to end in their own time. */
+/** The longest grace period of the running pods in seconds, or 0 once it has passed. */
 async function graceLeft(client: Client, namespace: string, deletedAt: number, now: number): Promise<number> {
   const { items } = await client.resource(pods).list(namespace);
   const longest = items
