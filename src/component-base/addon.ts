@@ -26,6 +26,8 @@ export interface Addon {
   /** One line for `skiff addon list`. */
   readonly description: string;
   readonly enabledByDefault: boolean;
+  /** Runs in `skiff addon enable` with the user's credentials, for what the add-on may not create. Returns lines to print. */
+  install?(client: Client, options: InstallOptions): Promise<string[]>;
   /** Acts as the user `system:skiff:addon:NAME`. */
   readonly controlPlane?: {
     readonly permissions: AddonPermissions;
@@ -41,6 +43,14 @@ export interface Addon {
     readonly permissions: AddonPermissions;
     start(context: NodeAddonContext): Promise<NodeAddon>;
   };
+}
+
+export interface InstallOptions {
+  /** Read instead of downloading. */
+  readonly file?: string;
+  /** For the proxy variables. */
+  readonly env: NodeJS.ProcessEnv;
+  readonly clock: Clock;
 }
 
 export interface AddonPermissions {

@@ -12,6 +12,7 @@ interface ClusterFlags {
 }
 
 const TIMEOUT_MS = 40_000;
+const INSTALL_TIMEOUT_MS = 180_000;
 
 export function addonCommand(): Command {
   const addon = new Command('addon').description('List, enable and disable add-ons');
@@ -29,7 +30,11 @@ export function addonCommand(): Command {
       ]);
       console.log(table([['NAME', 'STATE', 'DESCRIPTION'], ...lines]));
     });
-  addSwitch(addon.command('enable').description('Enable an add-on'), 'enabled');
+  const enable = addon
+    .command('enable')
+    .description('Enable an add-on')
+    .option('--from-file <file>', 'For gateway: read the CRDs from standard-install.yaml instead of downloading them');
+  addSwitch(enable, 'enabled');
   addSwitch(addon.command('disable').description('Disable an add-on; no user data is deleted'), 'disabled');
   return addon;
 }
@@ -37,7 +42,14 @@ export function addonCommand(): Command {
 function addSwitch(command: Command, setting: AddonSetting): void {
   withClusterFlags(command)
     .addArgument(new Argument('<name>', 'Name of the add-on').choices(addons.map(({ name }) => name)))
-    .action(async (name: string, flags: ClusterFlags) => {
+    .action(async (name: string, flags: ClusterFlags & { readonly fromFile?: string }) => {
+      const install = setting === 'enabled' ? addons.find((addon) => addon.name === name)?.install : undefined;
+      if (install) {
+        const options = { file: flags.fromFile, env: process.env, clock: realClock };
+        for (const line of await onCluster(flags, (client) => install(client, options), INSTALL_TIMEOUT_MS))
+          console.log(line);
+      } else if (flags.fromFile !== undefined)
+        command.error(`error: the add-on ${name} reads no file; remove --from-file`);
       const { setAddon } = await import('../../cluster/addons/commands.ts');
       await onCluster(flags, (client) => setAddon(client, name, setting, realClock));
       console.log(`Add-on ${name} is ${setting}.`);
@@ -49,7 +61,11 @@ const withClusterFlags = (command: Command): Command =>
     .option('--data-dir <dir>', 'Data directory of the cluster', defaultDataDir)
     .option('--kubeconfig <file>', "Kubeconfig to use instead of the data directory's admin.kubeconfig");
 
-async function onCluster<T>({ dataDir, kubeconfig }: ClusterFlags, work: (client: Client) => Promise<T>): Promise<T> {
+async function onCluster<T>(
+  { dataDir, kubeconfig }: ClusterFlags,
+  work: (client: Client) => Promise<T>,
+  timeoutMs = TIMEOUT_MS,
+): Promise<T> {
   const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
-  return withAdminClient(kubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, TIMEOUT_MS);
+  return withAdminClient(kubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, timeoutMs);
 }

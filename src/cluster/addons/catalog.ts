@@ -1,7 +1,8 @@
 import { dns } from '../../addons/dns/addon.ts';
 import { ingress } from '../../addons/ingress/addon.ts';
+import { gateway } from '../../addons/ingress/gateway/addon.ts';
 import { metricsServer } from '../../addons/metrics-server/addon.ts';
 import type { Addon } from '../../component-base/addon.ts';
 
 /** Every add-on of the package. */
-export const addons: readonly Addon[] = [dns, ingress, metricsServer];
+export const addons: readonly Addon[] = [dns, gateway, ingress, metricsServer];

@@ -1,0 +1,27 @@
+import * as http from 'node:http';
+import * as https from 'node:https';
+
+const MAX_BYTES = 2 * 1024 * 1024;
+const TIMEOUT_MS = 60_000;
+
+/** Follows no redirects. `proxyEnv` holds HTTPS_PROXY and the like, which Node honours from 22.21 and 24.5. */
+export async function download(url: string, proxyEnv: NodeJS.ProcessEnv): Promise<string> {
+  const protocol = url.startsWith('https:') ? https : http;
+  const options = { agent: new protocol.Agent({ proxyEnv }), signal: AbortSignal.timeout(TIMEOUT_MS) };
+  const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+    protocol.get(url, options, resolve).on('error', reject);
+  });
+  try {
+    if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`);
+    const chunks: Buffer[] = [];
+    let size = 0;
+    for await (const chunk of response) {
+      size += chunk.length;
+      if (size > MAX_BYTES) throw new Error(`more than ${MAX_BYTES / 1024 / 1024} MiB`);
+      chunks.push(chunk);
+    }
+    return Buffer.concat(chunks).toString();
+  } finally {
+    response.destroy();
+  }
+}

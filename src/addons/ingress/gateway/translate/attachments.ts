@@ -1,0 +1,118 @@
+import { getOrCreate } from '../../../../utils/get-or-create.ts';
+import { hostnameCovers } from '../../model/hostnames.ts';
+import { type Hostname, refKey } from '../../model/model.ts';
+import type { ParentReference, Route } from '../api/types.ts';
+import type { BackendTlsPolicies } from './backend-tls.ts';
+import { type Failure, failed, type Resolved } from './conditions.ts';
+import { parentKey, type ResolvedGateway } from './gateways.ts';
+import { type Input, namespaceOf, oldestFirst, refOf } from './input.ts';
+import type { ResolvedListener } from './listeners.ts';
+import { allowsNamespace } from './references.ts';
+import type { RouteCache } from './route-cache.ts';
+import { type TranslatedRoute, translateRoute } from './rules.ts';
+
+/** A route on a listener. */
+export interface Attachment {
+  readonly route: TranslatedRoute;
+  /** What both match. `undefined` is every host. */
+  readonly hostnames: readonly (Hostname | undefined)[];
+}
+
+/** What became of one of a route's parentRefs. */
+export interface ParentOutcome extends Pick<TranslatedRoute, 'rejected' | 'partial' | 'unresolved'> {
+  readonly ref: ParentReference;
+}
+
+export interface Attachments {
+  /** Oldest route first. */
+  readonly byListener: ReadonlyMap<ResolvedListener, ReadonlyMap<Route, Attachment>>;
+  /** For the routes with a parent of Skiff's. */
+  readonly outcomes: ReadonlyMap<Route, readonly ParentOutcome[]>;
+}
+
+interface Parent {
+  readonly gateway: ResolvedGateway;
+  readonly listeners: readonly ResolvedListener[];
+  readonly rejected?: Failure;
+}
+
+export function attachRoutes(
+  input: Input,
+  gateways: readonly ResolvedGateway[],
+  policies: BackendTlsPolicies,
+  cache: RouteCache,
+): Attachments {
+  const parents = indexParents(gateways);
+  const byListener = new Map<ResolvedListener, Map<Route, Attachment>>();
+  const outcomes = new Map<Route, ParentOutcome[]>();
+  for (const route of oldestFirst(input.routes)) {
+    for (const ref of route.spec.parentRefs ?? []) {
+      const parent = parents.get(parentKey(ref, namespaceOf(route)));
+      if (!parent) continue;
+      const { gateway } = parent;
+      const translate = (decrypted: boolean) =>
+        cache.reuse(
+          `${route.metadata.uid}/${gateway.object.metadata.uid}/${decrypted}`,
+          translateRoute({ input, route, gateway, policies: decrypted ? policies : undefined, unresolved: [] }),
+        );
+      const { value: matches = [], failure } = selectListeners(input, route, ref, parent);
+      const variants = new Map<boolean, TranslatedRoute>();
+      for (const { listener, hostnames } of matches) {
+        const decrypted = listener.tls !== undefined || listener.spec.protocol.startsWith('HTTP');
+        const translated = getOrCreate(variants, decrypted, () => translate(decrypted));
+        if (translated.rejected) continue;
+        getOrCreate(byListener, listener, () => new Map()).set(route, { route: translated, hostnames });
+      }
+      const [{ rejected, partial, unresolved } = translate(false)] = variants.values();
+      const outcome = failure ? { ref, rejected: failure, unresolved } : { ref, rejected, partial, unresolved };
+      getOrCreate(outcomes, route, () => []).push(outcome);
+    }
+  }
+  return { byListener, outcomes };
+}
+
+function indexParents(gateways: readonly ResolvedGateway[]): Map<string, Parent> {
+  const parents = new Map<string, Parent>();
+  for (const gateway of gateways) {
+    const listeners = Map.groupBy(gateway.listeners, ({ parent }) => parent);
+    for (const { object, rejected } of [gateway, ...gateway.sets]) {
+      parents.set(refKey(refOf(object)), { gateway, rejected, listeners: listeners.get(object) ?? [] });
+    }
+  }
+  return parents;
+}
+
+function selectListeners(
+  input: Input,
+  route: Route,
+  { kind = 'Gateway', name, sectionName, port }: ParentReference,
+  parent: Parent,
+): Resolved<(Pick<Attachment, 'hostnames'> & { readonly listener: ResolvedListener })[]> {
+  if (parent.rejected) return failed('NoMatchingParent', `${kind} ${name} is not accepted: ${parent.rejected.message}`);
+  const named = parent.listeners.filter(
+    ({ spec }) => (sectionName ?? spec.name) === spec.name && (port ?? spec.port) === spec.port,
+  );
+  if (named.length === 0) return failed('NoMatchingParent', `${kind} ${name} has no listener with this name and port`);
+  const allowed = named.filter(({ kinds, parent: owner, spec }) => {
+    const namespaces = { from: 'Same' as const, ...spec.allowedRoutes?.namespaces };
+    return kinds.includes(route.kind) && allowsNamespace(input, owner, namespaces, namespaceOf(route));
+  });
+  if (allowed.length === 0) {
+    const message = `no listener of ${kind} ${name} allows ${route.kind}s from ${namespaceOf(route)}`;
+    return failed('NotAllowedByListeners', `${message}; see its protocol and allowedRoutes`);
+  }
+  const value = allowed
+    .map((listener) => ({ listener, hostnames: intersect(listener.spec.hostname, route.spec.hostnames) }))
+    .filter(({ hostnames }) => hostnames.length > 0);
+  if (value.length > 0) return { value };
+  return failed('NoMatchingListenerHostname', `no listener of ${kind} ${name} matches one of the route's hostnames`);
+}
+
+function intersect(listener: Hostname | undefined, route: readonly Hostname[] | undefined): (Hostname | undefined)[] {
+  if (!route?.length) return [listener];
+  const common = route.flatMap((hostname) => {
+    if (hostnameCovers(listener, hostname)) return [hostname];
+    return hostnameCovers(hostname, listener) ? [listener] : [];
+  });
+  return [...new Set(common)];
+}

@@ -1,0 +1,52 @@
+import { getOrCreate } from '../../../../utils/get-or-create.ts';
+import type { Hostname, Listener, VirtualHost } from '../../model/model.ts';
+import type { Attachment } from './attachments.ts';
+import { namespaceOf, refOf } from './input.ts';
+import type { ResolvedListener } from './listeners.ts';
+import { byPrecedence } from './matches.ts';
+import { bindingsOf, type Placement } from './placement.ts';
+import type { RankedRule } from './rules.ts';
+
+/** The routing model's listeners for one listener of a Gateway: one per socket. `attached` is oldest first. */
+export function modelListeners(
+  placement: Placement,
+  listener: ResolvedListener,
+  attached: readonly Attachment[],
+): Listener[] {
+  const { parent, spec, tls } = listener;
+  const { hostname, protocol } = spec;
+  const gateway = placement.gateway.object;
+  const name = parent === gateway ? spec.name : `${namespaceOf(parent)}/${parent.metadata.name}/${spec.name}`;
+  return bindingsOf(placement, listener).map(({ externalPort, ...socket }): Listener => {
+    const base = { owner: refOf(gateway), name, ...socket };
+    if (protocol === 'TCP' || protocol === 'UDP') return { ...base, protocol, route: attached[0]?.route.stream };
+    if (protocol !== 'TLS') {
+      return { ...base, protocol: 'HTTP', externalPort, hostname, tls, virtualHosts: virtualHosts(attached) };
+    }
+    const routes = attached.flatMap(({ route: { stream }, hostnames }) =>
+      stream ? hostnames.map((one) => ({ ...stream, hostname: one })) : [],
+    );
+    return { ...base, protocol, hostname, tls, routes };
+  });
+}
+
+/** Each host has its own rules first, then those of the wildcards that cover it. */
+function virtualHosts(attached: readonly Attachment[]): VirtualHost[] {
+  const ranked = new Map<Hostname | undefined, RankedRule[]>();
+  for (const { route, hostnames } of attached) {
+    for (const hostname of hostnames) getOrCreate(ranked, hostname, () => []).push(...route.rules);
+  }
+  // The sort is stable, so ties go to the older route and then to the earlier rule.
+  const own = new Map([...ranked].map(([host, rules]) => [host, rules.sort(byPrecedence).map(({ rule }) => rule)]));
+  return [...own.keys()].map((hostname) => ({
+    hostname,
+    rules: [...new Set(coveringHostnames(hostname).flatMap((one) => own.get(one) ?? []))],
+  }));
+}
+
+/** Most specific first: a.b.c, *.b.c, *.c, and no hostname. */
+function coveringHostnames(hostname: Hostname | undefined): (Hostname | undefined)[] {
+  const labels = hostname?.split('.') ?? [];
+  const wildcards = labels.slice(1).map((_, index) => `*.${labels.slice(index + 1).join('.')}`);
+  return [...new Set([hostname, ...wildcards, undefined])];
+}
