@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { searchPath } from '../utils/find-program.ts';
 
-/** A program of the system said no, or is not there. `message` has the program and its first lines of complaint. */
+/** A system program failed or is missing. `message` has its name and the start of its standard error. */
 export class CommandError extends Error {
   /** Exit code; undefined when the program could not be started or was killed. */
   readonly code: number | undefined;
@@ -19,7 +19,7 @@ export class CommandError extends Error {
 export type Run = (command: string, args: readonly string[], input?: string) => Promise<string>;
 
 const OUTPUT_LIMIT = 64 << 20;
-const COMPLAINT_LIMIT = 4096;
+const STDERR_LIMIT = 4096;
 const TIME_LIMIT_MS = 60_000;
 
 /** The environment for system programs: a PATH with the sbin directories, and untranslated messages. */
@@ -34,14 +34,14 @@ export const run: Run = (command, args, input) =>
     });
     const output: Buffer[] = [];
     let size = 0;
-    let complaint = '';
+    let stderr = '';
     child.stdout.on('data', (chunk: Buffer) => {
       size += chunk.length;
       if (size > OUTPUT_LIMIT) child.kill('SIGKILL');
       else output.push(chunk);
     });
     child.stderr.on('data', (chunk: Buffer) => {
-      if (complaint.length < COMPLAINT_LIMIT) complaint += chunk.toString().slice(0, COMPLAINT_LIMIT);
+      if (stderr.length < STDERR_LIMIT) stderr += chunk.toString().slice(0, STDERR_LIMIT);
     });
     child.on('error', (error: NodeJS.ErrnoException) => {
       const missing = error.code === 'ENOENT';
@@ -52,9 +52,9 @@ export const run: Run = (command, args, input) =>
     child.on('close', (code, signal) => {
       if (code === 0) resolve(Buffer.concat(output).toString());
       else
-        reject(new CommandError(`${command}: ${complaint.trim() || signal || `exit code ${code}`}`, code ?? undefined));
+        reject(new CommandError(`${command}: ${stderr.trim() || signal || `exit code ${code}`}`, code ?? undefined));
     });
-    // A program that ends before it read everything says why on its own.
+    // A program that exits without reading its input reports the cause itself.
     child.stdin.on('error', () => {});
     child.stdin.end(input ?? '');
   });

@@ -19,8 +19,8 @@ interface Claim {
 }
 
 /**
- * What an nftables table should hold and, as far as transactions told, does hold. Fragments belong to owners, so a
- * change costs what the change is worth, however large the table. Two owners may want the same map element with
+ * What an nftables table should hold and, as far as transactions told, does hold. Fragments belong to owners, so the
+ * cost of a change does not depend on the table's size. Two owners may want the same map element with
  * different values (two services with one external address): the owner that comes first in the alphabet has it, since
  * a conflict inside a transaction would fail it for everybody.
  *
@@ -150,8 +150,8 @@ class Script {
   readonly #sets: string[] = [];
   readonly #chains: string[] = [];
   readonly #rules: string[] = [];
-  readonly #gone = new Map<string, string[]>();
-  readonly #come = new Map<string, string[]>();
+  readonly #deleted = new Map<string, string[]>();
+  readonly #added = new Map<string, string[]>();
 
   constructor(prefix: string) {
     this.#prefix = prefix;
@@ -177,8 +177,8 @@ class Script {
     if (before === after) return;
     const [set = '', element = ''] = key.split('\0');
     const text = (value: string) => (value === '' ? element : `${element} : ${value}`);
-    if (before !== undefined) push(this.#gone, set, element);
-    if (after !== undefined) push(this.#come, set, text(after));
+    if (before !== undefined) push(this.#deleted, set, element);
+    if (after !== undefined) push(this.#added, set, text(after));
   }
 
   text(): string {
@@ -188,10 +188,10 @@ class Script {
       ...this.#head,
       ...this.#sets,
       ...this.#chains,
-      ...elements('delete', this.#gone),
+      ...elements('delete', this.#deleted),
       ...this.empty.map((chain) => `flush chain ${this.#prefix} ${chain}`),
       ...this.#rules,
-      ...elements('add', this.#come),
+      ...elements('add', this.#added),
     ];
     return lines.map((line) => `${line}\n`).join('');
   }

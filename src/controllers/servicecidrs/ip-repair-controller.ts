@@ -10,7 +10,7 @@ import { startReconciler } from '../shared/start.ts';
 const MANAGED_BY = 'ipaddress.kubernetes.io/managed-by';
 const FAMILY = 'ipaddress.kubernetes.io/ip-family';
 const ALLOCATOR = 'ipallocator.k8s.io';
-/** A write that has taken an address may not be done yet; so long a request takes at most. */
+/** The request timeout: a create that has allocated an address may be in flight this long. */
 const WRITE_MS = 60_000;
 
 const BY_ADDRESS = 'ip-repair.address';
@@ -47,7 +47,7 @@ export function startIpRepairController(context: ControllerContext): ControllerH
     }
   };
 
-  /** What the server has now: the two informers may be a change apart. */
+  /** Reads from the server, since the two informers may be out of step. */
   const live = async <T extends KubeObject>(type: ResourceType<T>, namespace: string, name: string) => {
     try {
       return await client.resource(type).get(namespace, name);
@@ -102,7 +102,7 @@ export function startIpRepairController(context: ControllerContext): ControllerH
     }
   };
 
-  /** How long to wait before the address can be judged; 0 when it was. */
+  /** Returns the delay before the address can be checked; 0 if it was. */
   const repairAddress = async (ip: string): Promise<number> => {
     const address = addresses.store.get('', ip);
     if (!address || address.metadata.labels?.[MANAGED_BY] !== ALLOCATOR) return 0;
@@ -148,7 +148,7 @@ export function startIpRepairController(context: ControllerContext): ControllerH
           onUpdate: (before, service) => {
             const now = addressesOf(service);
             const had = addressesOf(before);
-            // All that matters of a Service are its addresses.
+            // Only a Service's addresses matter here.
             if (now.join() !== had.join()) lookAt(service);
             release(had.filter((ip) => !now.includes(ip)));
           },
@@ -192,7 +192,7 @@ function addressesOf({ spec }: Service): readonly string[] {
 const isLabelled = ({ metadata }: IPAddress, ip: string): boolean =>
   metadata.labels?.[FAMILY] === familyOf(ip) && metadata.labels?.[MANAGED_BY] === ALLOCATOR;
 
-/** The Service that an address says it is of. */
+/** The Service in an IPAddress's parentRef. */
 function holderOf({ spec }: IPAddress): { namespace: string; name: string } | undefined {
   const { group = '', resource, namespace = '', name } = spec.parentRef;
   return group === '' && resource === 'services' ? { namespace, name } : undefined;

@@ -9,7 +9,7 @@ import { withoutFinalizer } from '../storageprotection/finalizers.ts';
 
 const NAME = 'service-cidr-controller';
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
-/** So long all API servers may still give addresses of a range that is being deleted. */
+/** API servers may allocate from a deleted range for this long. */
 const DELETION_GRACE_MS = 10_000;
 const READY = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' };
 const IN_USE = {
@@ -45,7 +45,7 @@ export function startServiceCidrsController(context: ControllerContext): Control
       .patch('', name, { type: 'apply', body }, { subresource: 'status', fieldManager: NAME, force: true });
   };
 
-  /** Merged with those of others, whatever they are by now. */
+  /** A merge patch, which keeps other writers' entries. */
   const addFinalizer = async (name: string): Promise<void> => {
     const body = { metadata: { finalizers: [FINALIZER] } };
     await client.resource(servicecidrs).patch('', name, { type: 'strategic', body });
@@ -72,7 +72,7 @@ export function startServiceCidrsController(context: ControllerContext): Control
     workers: 5,
     waitFor: [cidrs, addresses],
     observe: (queue) => {
-      /** Ranges overlap: what happens to one may set another free. */
+      /** Ranges may overlap, so a change to one can allow another's deletion. */
       const related = (changed: ServiceCIDR): void => {
         queue.add(changed.metadata.name);
         const own = rangesOf(changed);
