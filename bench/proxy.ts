@@ -113,7 +113,7 @@ type Result = Record<keyof typeof rows, number>;
 /** Endpoints that no Service has had yet. */
 let nextEndpoint = (count + 1) * ENDPOINTS_PER_SERVICE;
 
-async function measure(client: Client, logFile: string, program: string, args: readonly string[]): Promise<Result> {
+async function measure(url: string, logFile: string, program: string, args: readonly string[]): Promise<Result> {
   const log = openSync(logFile, 'w');
   const started = performance.now();
   const proxy = spawn(program, args, { stdio: ['ignore', log, log], env: { ...process.env, ...systemEnv() } });
@@ -129,8 +129,12 @@ async function measure(client: Client, logFile: string, program: string, args: r
     let cpu = startCpu;
     for (let i = 0; i < CHANGES; i++) {
       const address = endpointIP(nextEndpoint++);
+      // The server closes idle connections, and the handshake is not to be measured.
+      const client = new Client(url);
+      await client.request('GET', '/livez');
       const written = performance.now();
       const { status } = await client.request('PUT', `${SLICES}/service-${count}`, slice(count, [address]));
+      client.close();
       if (status !== 200) throw new Error(`the EndpointSlice was not updated: ${status}`);
       await until(proxy, 2, async () => (await ask(clusterIP(count))) === address);
       latencies.push((performance.now() - written) / 1000);
@@ -166,14 +170,15 @@ async function main(): Promise<void> {
     await createAll(client, SLICES, count + 1, 32, (i) => slice(i, endpointsOf(i).slice(0, i < count ? undefined : 1)));
     const kubeconfig = ['--kubeconfig', join(server.dataDir, 'admin.kubeconfig')];
     const agent = [...nodeFlags, PROGRAM, 'agent', ...dataDir, ...kubeconfig, '--node-name=bench'];
-    const skiff = await measure(client, join(directory, 'agent.log'), process.execPath, agent).finally(() =>
+    const skiff = await measure(server.url, join(directory, 'agent.log'), process.execPath, agent).finally(() =>
       execFileSync(process.execPath, [PROGRAM, 'reset', '--yes', ...dataDir], {
         env: { ...process.env, HOME: directory },
       }),
     );
+    console.error('Skiff, in seconds:', skiff);
     const peer =
       flags['kube-proxy'] &&
-      (await measure(client, join(directory, 'kube-proxy.log'), flags['kube-proxy'], [
+      (await measure(server.url, join(directory, 'kube-proxy.log'), flags['kube-proxy'], [
         ...kubeconfig,
         '--hostname-override=bench',
         '--proxy-mode=nftables',

@@ -73,6 +73,8 @@ export interface ServerServices {
   readonly serviceClusterIpRange: string;
   /** Default cluster.local. */
   readonly clusterDomain?: string;
+  /** The built-in network components that --disable has turned off: "pod-network", "proxy". */
+  readonly disabledNetworkComponents?: readonly string[];
   /** Returns the text of a kubelet's metrics endpoint. Absent where all nodes are simulated. */
   readonly scrapeKubelet?: (node: string, endpoint: 'resource') => Promise<string>;
   /** Serves metrics.k8s.io from `source` until the returned function is called. */
@@ -104,7 +106,7 @@ export interface NodeServices {
 }
 
 export interface NodeDnsServer {
-  /** Called with the pod gateway's address, and again when that changes. Returns where the server listens. */
+  /** Called with the pod gateway's address (the node's with a third-party pod network), and again when that changes. Returns where the server listens. */
   listenOn(address: string): Promise<{ readonly address: string; readonly port: number } | undefined>;
 }
 

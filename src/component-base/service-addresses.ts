@@ -6,3 +6,9 @@ const inPrimaryRange = (ranges: string, n: number): string => addressInRange(ran
 export const kubernetesServiceIP = (serviceClusterIpRange: string): string => inPrimaryRange(serviceClusterIpRange, 1);
 
 export const dnsServiceIP = (serviceClusterIpRange: string): string => inPrimaryRange(serviceClusterIpRange, 10);
+
+/**
+ * Where a node's DNS server listens, if the port is free. Not 53: a dnsmasq or BIND on the wildcard address would block
+ * it, or fail to start later. A fixed port keeps the rules valid while the agent restarts.
+ */
+export const NODE_DNS_PORT = 10053;

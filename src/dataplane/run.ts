@@ -51,8 +51,7 @@ export const run: Run = (command, args, input) =>
     });
     child.on('close', (code, signal) => {
       if (code === 0) resolve(Buffer.concat(output).toString());
-      else
-        reject(new CommandError(`${command}: ${stderr.trim() || signal || `exit code ${code}`}`, code ?? undefined));
+      else reject(new CommandError(`${command}: ${stderr.trim() || signal || `exit code ${code}`}`, code ?? undefined));
     });
     // A program that exits without reading its input reports the cause itself.
     child.stdin.on('error', () => {});

@@ -4,6 +4,9 @@ import { familyOfRange } from '../utils/ip.ts';
 import { lastAddress } from './host-state.ts';
 import { writeStateFile } from './state-file.ts';
 
+/** Where third-party plugins install themselves. Skiff writes and removes nothing there. */
+export const standardCniDirs = { cniBinDir: '/opt/cni/bin', cniConfDir: '/etc/cni/net.d' } as const;
+
 export interface CniOptions {
   /** Name of the network, and of host-local's lease directory. */
   readonly name: string;

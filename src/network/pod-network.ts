@@ -31,6 +31,8 @@ export interface PodNetworkOptions {
   readonly alwaysEncapsulate?: boolean;
   /** Another CNI plugin connects pods. Only the Service routes are kept then. */
   readonly externalPodNetwork?: boolean;
+  /** For the record. */
+  readonly externalProxy?: boolean;
   readonly run: Run;
   /** A pod's veth is gone: its sandbox was stopped, or another program deleted the link. */
   readonly onPodLinkLost?: (address: string) => void;
@@ -45,7 +47,7 @@ export interface PodNetworkState {
   /** Absent: routes to other nodes stay as they are. */
   readonly peers?: readonly Peer[];
   /** For the record. */
-  readonly disabled?: readonly string[];
+  readonly dnsDisabled?: boolean;
 }
 
 /** The node's links, routes, sysctls and CNI configuration. Each sync compares with what the host has now. */
@@ -110,9 +112,10 @@ export class PodNetwork {
   }
 
   async sync(wanted: PodNetworkState): Promise<void> {
-    const { paths, clusterCIDRs, serviceCIDRs, externalPodNetwork, run } = this.#options;
-    const record = { clusterCIDRs, serviceCIDRs, podCIDRs: this.#podCIDRs, disabled: wanted.disabled ?? [] };
-    await writeNetworkRecord(paths.cniStateDir, record);
+    const { paths, clusterCIDRs, serviceCIDRs, externalPodNetwork, externalProxy, run } = this.#options;
+    const parts = { 'pod-network': externalPodNetwork, proxy: externalProxy, dns: wanted.dnsDisabled };
+    const disabled = Object.entries(parts).flatMap(([name, off]) => (off ? [name] : []));
+    await writeNetworkRecord(paths.cniStateDir, { clusterCIDRs, serviceCIDRs, podCIDRs: this.#podCIDRs, disabled });
     // Before the read, or a link that is newer than `host` would count as lost.
     for (const [address, link] of this.#announced) this.#pods.set(address, link);
     this.#announced.clear();

@@ -50,6 +50,9 @@ export async function readNetworkRecord(stateDir: string): Promise<NetworkRecord
   return isValid ? record : undefined;
 }
 
+export const hasExternalPodNetwork = async (stateDir: string): Promise<boolean> =>
+  (await readNetworkRecord(stateDir))?.disabled.includes('pod-network') ?? false;
+
 export const removeNetworkRecord = (stateDir: string): Promise<void> => rm(join(stateDir, FILE), { force: true });
 
 /** Whether the last agent was of a release that kept no record and used the portmap plugin. */

@@ -103,7 +103,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each([
     const { stdout } = await server.skiff('token', 'create');
     join = [...stdout.matchAll(/(--[\w-]+) '?([^\s']+)/g)].map(([, flag, value]) => `${flag}=${value}`);
     startAgent();
-    for (const goal of ['create', 'condition=Ready']) await server.kubectl(['wait', `--for=${goal}`, 'node/node-b', '--timeout=90s']);
+    for (const goal of ['create', 'condition=Ready'])
+      await server.kubectl(['wait', `--for=${goal}`, 'node/node-b', '--timeout=90s']);
     const image = await busyboxImage();
     expect(await worker.skiff('image', 'load', image)).toMatchObject({ code: 0 });
     rmSync(dirname(image), { recursive: true });

@@ -6,15 +6,18 @@ import { runController } from '../../client/controller.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
-import { dnsServiceIP } from '../../component-base/service-addresses.ts';
-import { addressInRange } from '../../utils/ip.ts';
+import { dnsServiceIP, NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
+import { addressInRange, familyOf } from '../../utils/ip.ts';
 import { ensureDnsService, isDnsService, nodeOfDnsSlice, removeDnsEndpoint } from './dns-service.ts';
 
-const dnsPort = 53;
-
-/** Where a node's name server listens: on the first address of its pod range, which pods and other nodes reach. */
-function dnsAddress(podCIDR: string): string {
-  return addressInRange(podCIDR, 1);
+/**
+ * Where a node's DNS server listens: on its pods' gateway address, which pods and other nodes reach. A third-party pod
+ * network has no such address, so there it is the node's own.
+ */
+function dnsAddress({ spec, status }: Node, clusterIP: string, externalPodNetwork: boolean): string | undefined {
+  if (!externalPodNetwork) return spec.podCIDR && addressInRange(spec.podCIDR, 1);
+  const internal = status.addresses?.filter(({ type }) => type === 'InternalIP');
+  return internal?.find(({ address }) => familyOf(address) === familyOf(clusterIP))?.address;
 }
 
 /** The DNS server runs in the agent, so it is up as long as the agent reports, even NotReady. */
@@ -24,6 +27,10 @@ const isReporting = (node: Node): boolean => readyCondition(node)?.status !== 'U
 export function startDnsEndpointsController(options: ServerAddonContext): Running {
   const { client, clock, log } = options;
   const clusterIP = dnsServiceIP(options.serviceClusterIpRange);
+  const disabled = options.disabledNetworkComponents ?? [];
+  const addressOf = (node: Node) => dnsAddress(node, clusterIP, disabled.includes('pod-network'));
+  // Only Skiff's own rules translate port 53 of the gateway address.
+  const port = disabled.includes('pod-network') || disabled.includes('proxy') ? NODE_DNS_PORT : 53;
   const informer = options.informers.informer(nodes);
   const queue = new WorkQueue({ name: 'dns-endpoints', clock });
   const enqueue = (node: Node) => queue.add(node.metadata.name);
@@ -35,7 +42,7 @@ export function startDnsEndpointsController(options: ServerAddonContext): Runnin
     informer.addHandler({
       onAdd: enqueue,
       onUpdate: (before, node) => {
-        if (before.spec.podCIDR !== node.spec.podCIDR || isReporting(before) !== isReporting(node)) enqueue(node);
+        if (addressOf(before) !== addressOf(node) || isReporting(before) !== isReporting(node)) enqueue(node);
       },
       onDelete: enqueue,
     }),
@@ -54,13 +61,13 @@ export function startDnsEndpointsController(options: ServerAddonContext): Runnin
     async reconcile(name) {
       const node = informer.store.get('', name);
       if (!node) return removeDnsEndpoint(client, name);
-      const { podCIDR } = node.spec;
-      if (!podCIDR || isSimulated(node)) return;
+      const address = addressOf(node);
+      if (!address || isSimulated(node)) return;
       await ensureDnsService(client, {
         clusterIP,
         nodeName: name,
-        address: dnsAddress(podCIDR),
-        port: dnsPort,
+        address,
+        port,
         ready: isReporting(node),
       });
     },

@@ -1,15 +1,9 @@
 import type { NodeAddon, NodeAddonContext } from '../../component-base/addon.ts';
-import { dnsServiceIP } from '../../component-base/service-addresses.ts';
+import { dnsServiceIP, NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { type DnsConfig, emptyConfig, parseDnsConfig } from './config.ts';
 import { watchDnsConfigMap } from './config-map.ts';
 import { type DnsOptions, type DnsServer, startDns } from './dns.ts';
-
-/**
- * Not 53: a dnsmasq or BIND on the wildcard address would block it, or fail to start later. The proxy translates. A
- * fixed port keeps the rules valid while the agent restarts.
- */
-const PREFERRED_PORT = 10053;
 
 export async function startNodeDns(context: NodeAddonContext): Promise<NodeAddon> {
   const {
@@ -57,7 +51,7 @@ class NodeDns {
     if (this.#server?.addresses[0]?.address !== address) await this.#close();
     const start = (port: number) => startDns({ ...this.#options, bind: [{ address, port }] });
     if (!this.#server) {
-      this.#server = await start(PREFERRED_PORT).catch((error: unknown) => {
+      this.#server = await start(NODE_DNS_PORT).catch((error: unknown) => {
         if (!isErrno(error, 'EADDRINUSE')) throw error;
         return start(0);
       });

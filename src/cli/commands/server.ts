@@ -40,7 +40,17 @@ export function serverCommand(): Command {
     .option(...schedulerConfigOption)
     .addOption(booleanOption('disable-scheduler', 'Do not run the scheduler, for use with "skiff scheduler"'))
     .option('--cluster-domain <domain>', 'DNS domain of Services and pods (default: cluster.local)')
-    .addOption(listOption('--disable <names>', 'Comma-separated add-ons to keep disabled (repeatable)'))
+    .addOption(
+      listOption(
+        '--disable <names>',
+        'Add-ons, such as dns, and pod-network, network-policy or proxy to turn off; comma-separated (repeatable)',
+      ),
+    )
+    .option(
+      '--pod-routing <mode>',
+      '"auto" for direct routes on a shared link and VXLAN otherwise, or "vxlan" (default: auto)',
+    )
+    .option('--vxlan-port <port>', 'UDP port of VXLAN between nodes (default: 4789)')
     .option('--node-name <name>', 'Issue credentials for a node with this name on this machine')
     .option('--tls-san <name>', 'Additional name or IP address for the serving certificate (repeatable)', collect, [])
     .addOption(logLevelOption());

@@ -16,6 +16,8 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
     'load-balancer-ip-range',
     'scheduler-config',
     'disable',
+    'pod-routing',
+    'vxlan-port',
     'cluster-domain',
     'tls-san',
     'backup-interval',
@@ -33,10 +35,16 @@ export function addUpFlags(command: Command): Command {
     .option('--name <cluster>', 'Name of a further cluster on this machine, with its own ports, ranges and context')
     .option('--nodes <count>', 'Number of nodes; each further one gets its own network namespace (default: 1)')
     .option('--secure-port <port>', 'Port of the API server (default: 6443, or a free port)')
-    .option('--node-ip <address>', 'Fixed address of this node (default: "auto", which follows the default route)')
+    .option(
+      '--node-ip <address>',
+      'Fixed address of this node, or one per IP family (default: "auto", which follows the default route)',
+    )
     .option('--node-name <name>', 'Name of this node (default: the host name)')
-    .option('--service-cluster-ip-range <cidr>', 'Service CIDR (default: 10.96.0.0/16, or a free range)')
-    .option('--cluster-cidr <cidr>', 'Pod CIDR (default: 10.244.0.0/16, or a free range)')
+    .option(
+      '--service-cluster-ip-range <cidr>',
+      'Service CIDR, or one per IP family (default: 10.96.0.0/16, or a free range)',
+    )
+    .option('--cluster-cidr <cidr>', 'Pod CIDR, or one per IP family (default: 10.244.0.0/16, or a free range)')
     .option('--node-cidr <cidr>', 'Addresses of the nodes on this machine (default: 10.200.0.0/24, or a free range)');
   for (const component of components) {
     for (const option of componentOptions(component).filter((one) => forwardedFlags[component].includes(one.name()))) {

@@ -24,11 +24,11 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     const context = await connectAgent(options, options.log, manager);
     const addonsReady = Promise.withResolvers<void>();
     const network = manager.add('network', await startNodeNetwork({ ...context, addonsReady: addonsReady.promise }));
-    const policy = startNodePolicy(context, manager);
+    const policy = await startNodePolicy(context, manager);
     context.informers.start();
     const { nodeName, clusterCidr, serviceClusterIpRange, clusterDomain, resolvConf, metrics } = context;
     const setDnsServer: typeof network.setDnsServer = (server) => {
-      policy.setDnsServiceIPs(server ? [dnsServiceIP(serviceClusterIpRange)] : []);
+      policy?.setDnsServiceIPs(server ? [dnsServiceIP(serviceClusterIpRange)] : []);
       return network.setDnsServer(server);
     };
     const parts = nodeParts(addons, {

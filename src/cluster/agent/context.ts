@@ -8,6 +8,7 @@ import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { followHostAddress, type HostAddress, offlineAddress } from '../addressing/addresses.ts';
 import { checkClusterRanges, parseNodeIPs, primaryFamily } from '../addressing/ip-range.ts';
+import { type NetworkSettings, parseNetworkSettings } from '../addressing/network-settings.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { hasJoined } from '../join/join.ts';
 import { KnownServers } from '../join/known-servers.ts';
@@ -22,6 +23,7 @@ export interface AgentContext extends AgentOptions {
   readonly nodeName: string;
   readonly address: HostAddress;
   readonly clusterDomain: string;
+  readonly networkSettings: NetworkSettings;
   /** Served with the kubelet's /metrics. */
   readonly metrics: Registry;
   readonly credentials: NodeCredentials;
@@ -78,6 +80,7 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
     clusterCidr,
     serviceClusterIpRange,
     clusterDomain: network['cluster-domain'],
+    networkSettings: parseNetworkSettings(network),
     metrics: new Registry(),
     serverIsLocal,
     knownServers: servers.urls,

@@ -12,7 +12,7 @@ import { STANDARD_ROOT } from '../../kubelet/volumes/csi/paths.ts';
 import { localPathStorage, startLocalPathAgent } from '../../kubelet/volumes/local-path.ts';
 import { systemMounter } from '../../kubelet/volumes/util/mounter.ts';
 import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
-import { findCniBinDir } from '../host/preflight.ts';
+import { cniDirs } from '../host/preflight.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
 
@@ -50,17 +50,21 @@ export async function startNodeKubelet(
   const allocatable = machineResources(paths.dataDir);
   const { serving } = credentials;
   if (!serving) log.warn('this node has no serving certificate: logs, exec, attach and port-forward are unavailable');
+  const externalPodNetwork = context.networkSettings.disabled.includes('pod-network');
   const kubelet = await startKubelet({
     client,
     nodeName,
     nodeIPs: network.firstNodeIPs,
     runtime: context.containerRuntimeEndpoint
-      ? { socket: context.containerRuntimeEndpoint, cniConfDir: paths.cniConfDir, registries: context }
+      ? {
+          socket: context.containerRuntimeEndpoint,
+          cniConfDir: externalPodNetwork ? undefined : paths.cniConfDir,
+          registries: context,
+        }
       : {
           dataDir: paths.containerd.dir,
           runDir: paths.containerd.runDir,
-          cniBinDir: findCniBinDir() ?? '',
-          cniConfDir: paths.cniConfDir,
+          ...cniDirs(paths, externalPodNetwork),
           registries: context,
         },
     rootDir,

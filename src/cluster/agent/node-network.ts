@@ -4,6 +4,7 @@ import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
 import type { NodeDnsServer } from '../../component-base/addon.ts';
+import { NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
 import { CLUSTER_TRAFFIC_MARK, kernelNames } from '../../dataplane/names.ts';
 import { canRewritePackets, supportsNumgenKeys } from '../../dataplane/nft.ts';
@@ -27,7 +28,7 @@ import type { Logger } from '../../utils/log.ts';
 import { poll } from '../../utils/poll.ts';
 import type { HostAddress } from '../addressing/addresses.ts';
 import { splitRanges } from '../addressing/ip-range.ts';
-import { defaultNetworkSettings, type NetworkSettings } from '../addressing/network-settings.ts';
+import type { NetworkSettings } from '../addressing/network-settings.ts';
 import { followNodeIPs } from './node-addresses.ts';
 import { type ProxyFlags, readProxyFlags } from './proxy-flags.ts';
 
@@ -38,7 +39,7 @@ export interface NodeNetworkOptions extends ProxyFlags {
   readonly address: HostAddress;
   readonly nodeIp?: string;
   readonly serviceClusterIpRange: string;
-  readonly network?: NetworkSettings;
+  readonly networkSettings: NetworkSettings;
   /** The first rules and the CNI configuration wait for this, so that they include the DNS server. */
   readonly addonsReady: Promise<void>;
   /** With the node's identity, to read its pods and record events. */
@@ -65,7 +66,7 @@ const CNI_CONFIG_POLL_MS = 5000;
 
 /** Starts the node's routes, Service proxy, host ports, firewall rules and CNI configuration, and keeps them right. */
 export async function startNodeNetwork(options: NodeNetworkOptions): Promise<NodeNetwork> {
-  const { paths, nodeName, client, informers, clock, network: settings = defaultNetworkSettings } = options;
+  const { paths, nodeName, client, informers, clock, networkSettings: settings } = options;
   const log = options.log.child({ component: 'network' });
   const proxyLog = options.log.child({ component: 'kube-proxy' });
   const names = kernelNames(paths.clusterId);
@@ -75,7 +76,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const externalProxy = settings.disabled.includes('proxy');
   const externalPodNetwork = settings.disabled.includes('pod-network');
   const vxlan = vxlanIdentity(clusterCIDRs[0] ?? '', settings.vxlanPort);
-  const common = { informers, nodeName, names, clusterCIDRs, externalPodNetwork, run, clock, log };
+  const common = { informers, nodeName, names, clusterCIDRs, externalPodNetwork, externalProxy, run, clock, log };
   const bindAddresses = readProxyFlags(options);
 
   const addressListeners: ((nodeIPs: readonly string[]) => void)[] = [];
@@ -116,9 +117,9 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     proxy.setNode({ nodeIPs: wantedIPs, zone, serviceCIDRs });
     proxy.setPeers(peers?.flatMap((peer) => peer.addresses) ?? []);
     try {
-      const disabled = [...settings.disabled, ...(listed && !dns ? ['dns'] : [])];
+      const dnsDisabled = listed && !dns;
       // A tunnel must not open before the rules that guard it.
-      await podNetwork.sync({ nodeIPs: wantedIPs, serviceCIDRs, disabled, peers: rulesApplied ? peers : undefined });
+      await podNetwork.sync({ nodeIPs: wantedIPs, serviceCIDRs, dnsDisabled, peers: rulesApplied ? peers : undefined });
     } finally {
       // One unreachable node must not hold up the rest.
       await podServices.sync();
@@ -128,9 +129,13 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const podServices = new SyncLoop('the DNS server and CNI configuration', common, async () => {
     const [dnsAddress] = externalPodNetwork ? addresses.current([]) : podNetwork.gateways;
     if (!listed || !dnsAddress) return;
-    proxy.setNode({ dns: await dns?.listenOn(dnsAddress) });
+    const server = await dns?.listenOn(dnsAddress);
+    proxy.setNode({ dns: server });
     // Last, because it makes the node Ready.
     if (rulesApplied) await podNetwork.syncCniConfig();
+    if (server && server.port !== NODE_DNS_PORT && (externalProxy || externalPodNetwork)) {
+      throw new Error(`cluster DNS is unreachable: free port ${NODE_DNS_PORT} on ${dnsAddress} and restart the agent`);
+    }
   });
   const portmap = new SyncLoop('portmap leftovers', common, async () => {
     await removePortmapLeftovers(run, names.table, true);
@@ -158,7 +163,6 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     hostPortsOnNodeIPs: options.hostPortAddresses === 'node',
     localhostPriority: options.localhostPriority,
     useEndpointMaps,
-    externalProxy,
     recorder,
     inputsReady: Promise.all([options.addonsReady, view.synced, ...lists.map((informer) => informer.hasSynced)]).then(
       () => {

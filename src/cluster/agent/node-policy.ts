@@ -5,11 +5,12 @@ import { kernelNames } from '../../dataplane/names.ts';
 import { run } from '../../dataplane/run.ts';
 import { startConditionReporter } from '../../network-policy/condition.ts';
 import { Enforcer } from '../../network-policy/enforcer.ts';
+import { removePolicyTable } from '../../network-policy/table-writer.ts';
 import { deleteFlows } from '../../proxy/conntrack.ts';
 import type { AgentContext } from './context.ts';
 
-/** Starts NetworkPolicy enforcement, with the node's own credentials. */
-export function startNodePolicy(context: AgentContext, manager: ComponentManager): Enforcer {
+/** Starts NetworkPolicy enforcement, with the node's own credentials. If it is disabled, removes an earlier agent's rules. */
+export async function startNodePolicy(context: AgentContext, manager: ComponentManager): Promise<Enforcer | undefined> {
   const component = 'network-policy';
   const { nodeName, clock } = context;
   const client = context.client.as(component);
@@ -22,9 +23,15 @@ export function startNodePolicy(context: AgentContext, manager: ComponentManager
   };
   const recorder = manager.add('network-policy-events', createEventRecorder({ ...common, component, host: nodeName }));
   const { report } = manager.add('network-policy-condition', startConditionReporter(common));
+  const names = kernelNames(context.paths.clusterId);
+  if (context.networkSettings.disabled.includes(component)) {
+    await removePolicyTable(names, run);
+    report(undefined);
+    return undefined;
+  }
   const enforcer = new Enforcer({
     ...common,
-    names: kernelNames(context.paths.clusterId),
+    names,
     recorder,
     report,
     async deleteFlows(address) {

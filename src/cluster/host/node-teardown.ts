@@ -8,6 +8,7 @@ import { startContainerd } from '../../kubelet/containerd/containerd.ts';
 import { killAll, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
+import { hasExternalPodNetwork } from '../../network/record.ts';
 import { tearDownNetwork } from '../../network/teardown.ts';
 import { removePolicyTable } from '../../network-policy/table-writer.ts';
 import { realClock } from '../../utils/clock.ts';
@@ -23,7 +24,7 @@ import type { ClusterPaths } from '../data-dir/paths.ts';
 import { podProcesses, removeCgroups, removeRuntimeDirs } from '../data-dir/run-dir.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import { unmountPodVolumes } from './pod-mounts.ts';
-import { findCniBinDir } from './preflight.ts';
+import { cniDirs } from './preflight.ts';
 
 /** Between SIGTERM and SIGKILL for containers, whatever their pods' grace periods. */
 const GRACE_SECONDS = 5;
@@ -63,7 +64,7 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
   if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
   const log = createLogger({ name: 'down', level: 'error' });
   try {
-    const cni = { cniBinDir: findCniBinDir() ?? '', cniConfDir: paths.cniConfDir };
+    const cni = cniDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
     const containerd = await startContainerd({ dataDir: dir, runDir, ...cni, clock: realClock, log });
     const cri = new CriClient(socket);
     try {

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { run } from '../../dataplane/run.ts';
+import { standardCniDirs } from '../../network/cni.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { findProgram } from '../../utils/find-program.ts';
@@ -19,6 +20,10 @@ const minimumVersions = { containerd: '1.6.0', runc: '1.0.0', nft: '0.9.2' };
 export function findCniBinDir(exists: (file: string) => boolean = existsSync): string | undefined {
   return cniBinDirs.find((dir) => cniPlugins.every((plugin) => exists(join(dir, plugin))));
 }
+
+/** Where containerd finds its CNI plugins and their configuration. */
+export const cniDirs = ({ cniConfDir }: { readonly cniConfDir: string }, externalPodNetwork: boolean) =>
+  externalPodNetwork ? standardCniDirs : { cniBinDir: findCniBinDir() ?? '', cniConfDir };
 
 /** The packages that this host lacks for running containers, by their Debian names. */
 export function missingPackages(): string[] {

@@ -3,6 +3,7 @@ import { leases } from '../../api/coordination/v1.gen.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import type { Client } from '../../client/client.ts';
+import { hasExternalPodNetwork } from '../../network/record.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
 import { commandFor } from '../data-dir/invocation.ts';
@@ -63,7 +64,7 @@ export async function waitUntilNodeReady(node: NodeTarget, start: Start, detail:
   const probe = async () => {
     if (!node.kubeconfig) return 'the node has no credentials';
     client ??= connect(node.kubeconfig, 'skiff');
-    return untilAborted(whyNodeNotReady(client, node.name, start.time), AbortSignal.timeout(PROBE_TIMEOUT_MS));
+    return untilAborted(whyNodeNotReady(client, node, start.time), AbortSignal.timeout(PROBE_TIMEOUT_MS));
   };
   try {
     await waitFor({ ...node, component: 'agent' }, start, probe, detail);
@@ -103,11 +104,18 @@ async function waitFor(
 }
 
 /** The Ready condition may date from before a restart; the lease shows that this agent is alive. */
-async function whyNodeNotReady(client: Client, name: string, since: number): Promise<string | undefined> {
+async function whyNodeNotReady(
+  client: Client,
+  { name, paths }: NodeTarget,
+  since: number,
+): Promise<string | undefined> {
   const lease = await client.resource(leases).get('kube-node-lease', name);
   if (Date.parse(lease.spec.renewTime ?? '') < since) return 'the node has not renewed its lease yet';
   const node = await client.resource(nodes).get('', name);
   const ready = node.status.conditions?.find((c) => c.type === 'Ready');
+  // The user installs a third-party plugin once the API server is up.
+  const lacksOnlyNetwork = ready?.message?.startsWith('container runtime network not ready');
+  if (lacksOnlyNetwork && (await hasExternalPodNetwork(paths.cniStateDir))) return undefined;
   if (ready?.status !== 'True') return ready?.message ?? 'the node has not posted its status yet';
   const tainted = node.spec.taints?.some((taint) => taint.key === 'node.kubernetes.io/not-ready');
   return tainted ? 'the node still has the not-ready taint' : undefined;

@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ensureDefaultStorageClass } from '../../controllers/localpath/default-class.ts';
+import { standardCniDirs } from '../../network/cni.ts';
+import { hasExternalPodNetwork } from '../../network/record.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { type Progress, silentProgress } from '../../utils/progress.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
@@ -40,6 +42,10 @@ export async function startInstallation(installation: Prepared, progress: Progre
   progress.say(
     `The ${subject} ${started ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
   );
+  if (await hasExternalPodNetwork(paths.cniStateDir)) {
+    const { cniConfDir, cniBinDir } = standardCniDirs;
+    progress.say(`The pod network is disabled: nodes need a CNI plugin in ${cniBinDir} and ${cniConfDir} to be Ready.`);
+  }
   if (!settings) return;
   const flags = new Set([...(settings.serverFlags ?? []), ...(settings.agentFlags ?? [])].map(flagName));
   const extra = flags.size > 0 ? ` Stored flags: ${[...flags].join(', ')}.` : '';

@@ -13,6 +13,9 @@ const published = {
   'cluster-cidr': '10.245.0.0/16',
   'service-cluster-ip-range': '10.97.0.0/16',
   'cluster-domain': 'corp.internal',
+  disable: 'proxy',
+  'pod-routing': 'vxlan',
+  'vxlan-port': '8472',
 };
 let cluster: TestCluster;
 let agentDir: string;

@@ -14,6 +14,7 @@ import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
+import { defaultNetworkFlags } from '../addressing/network-settings.ts';
 import { readStateFile, stateFileText, unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { defaultSettings } from '../data-dir/settings.ts';
@@ -31,6 +32,9 @@ const networkFlags = {
   'cluster-cidr': { fallback: defaultSettings.clusterCidr, normalize: sameRanges },
   'service-cluster-ip-range': { fallback: defaultSettings.serviceClusterIpRange, normalize: sameRanges },
   'cluster-domain': { fallback: DEFAULT_CLUSTER_DOMAIN, normalize: parseClusterDomain },
+  disable: { fallback: defaultNetworkFlags.disable, normalize: String },
+  'pod-routing': { fallback: defaultNetworkFlags['pod-routing'], normalize: String },
+  'vxlan-port': { fallback: defaultNetworkFlags['vxlan-port'], normalize: String },
 };
 
 export type NetworkConfig = Readonly<Record<keyof typeof networkFlags, string>>;
@@ -78,6 +82,9 @@ export function mergeNetworkConfig(flags: Partial<NetworkConfig>, published: Dat
     'cluster-cidr': valueFor('cluster-cidr'),
     'service-cluster-ip-range': valueFor('service-cluster-ip-range'),
     'cluster-domain': valueFor('cluster-domain'),
+    disable: valueFor('disable'),
+    'pod-routing': valueFor('pod-routing'),
+    'vxlan-port': valueFor('vxlan-port'),
   };
 }
 

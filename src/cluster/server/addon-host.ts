@@ -7,17 +7,20 @@ import type { ServerServices } from '../../component-base/addon.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import type { AddonHost } from '../addons/runner.ts';
+import { isNetworkComponent } from '../addressing/network-settings.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { scrapeKubelet } from './scrape-kubelet.ts';
 
 export interface AddonHostConfig extends Pick<ServerServices, 'serviceClusterIpRange' | 'clusterDomain'> {
+  /** The names in --disable. */
+  readonly disabled: readonly string[];
   readonly kubelets?: NodeConnector;
 }
 
 /** A server as the host of add-ons. The kubelet client certificate and the resource table stay on this side. */
 export function addonHost(
   server: Omit<AddonHost, 'clientFor'> & { readonly plane: ControlPlane; readonly registry?: Registry },
-  { serviceClusterIpRange, clusterDomain, kubelets }: AddonHostConfig,
+  { serviceClusterIpRange, clusterDomain, disabled, kubelets }: AddonHostConfig,
 ): AddonHost & { readonly client: Client; readonly services: ServerServices } {
   const { plane, informers, clock, log } = server;
   const client = plane.client('skiff-addon-controller');
@@ -25,6 +28,7 @@ export function addonHost(
   const services: ServerServices = {
     serviceClusterIpRange,
     clusterDomain,
+    disabledNetworkComponents: disabled.filter(isNetworkComponent),
     metrics: server.registry,
     scrapeKubelet: kubelets && (async (node, endpoint) => scrapeKubelet(await kubelets.kubeletFor(node), endpoint)),
     serveResourceMetrics(source) {

@@ -43,7 +43,6 @@ export interface ComponentConfig {
   readonly scheduler?: { readonly configuration: SchedulerConfigurationFile | undefined };
   readonly addons?: AddonHostConfig & {
     readonly available: readonly Addon[];
-    readonly disabled: readonly string[];
   };
   readonly nodePortRepair?: { readonly store: Store; readonly nodePorts: readonly [first: number, last: number] };
   readonly kubernetesService?: KubernetesServiceOptions & { onChange(listener: () => void): void };

@@ -20,6 +20,7 @@ import type { Logger } from '../../utils/log.ts';
 import { addons } from '../addons/catalog.ts';
 import { unknownAddon } from '../addons/state.ts';
 import { checkClusterRanges, primaryFamily, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
+import { isNetworkComponent, networkComponents, parseNetworkSettings } from '../addressing/network-settings.ts';
 import { parsePortRange } from '../addressing/port-range.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import type { Flag } from '../join/shared-flags.ts';
@@ -50,7 +51,9 @@ export interface ServerOptions
   /** File with a KubeSchedulerConfiguration. */
   readonly schedulerConfig?: string;
   readonly disableScheduler?: boolean;
-  /** Names of add-ons that stay off. */
+  readonly podRouting?: string;
+  readonly vxlanPort?: string;
+  /** Names of add-ons and network components that stay off. */
   readonly disable?: readonly string[];
   /** Issue credentials for a node of this name on this machine. */
   readonly nodeName?: string;
@@ -73,8 +76,13 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
       `--advertise-address ${flags.advertiseAddress} must be an IPv6 address, like the first Service range ${serviceClusterIpRange}`,
     );
   }
-  const unknown = flags.disable?.find((name) => !addons.some((addon) => addon.name === name));
-  if (unknown !== undefined) throw new ConfigurationError(`--disable: ${unknownAddon(unknown, addons)}`);
+  const unknown = flags.disable?.find(
+    (name) => !isNetworkComponent(name) && !addons.some((addon) => addon.name === name),
+  );
+  if (unknown !== undefined)
+    throw new ConfigurationError(
+      `--disable: ${unknownAddon(unknown, addons)}. The flag also takes ${networkComponents.join(', ')}`,
+    );
   return {
     flags,
     clusterDomain: parseClusterDomain(flags.clusterDomain),
@@ -85,6 +93,11 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
       loadBalancerIpRange === undefined
         ? undefined
         : readLoadBalancerAddresses(loadBalancerIpRange, [serviceClusterIpRange, clusterCidr]),
+    networkSettings: parseNetworkSettings({
+      disable: flags.disable?.join(),
+      'pod-routing': flags.podRouting,
+      'vxlan-port': flags.vxlanPort,
+    }),
     nodePorts: parsePortRange(flags.serviceNodePortRange),
     authentication: readAuthenticationFlags(flags),
     // Unlike in kube-apiserver, NodeRestriction is on by default.

@@ -5,6 +5,7 @@ import { realClock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { addons } from '../addons/catalog.ts';
+import { formatNetworkSettings } from '../addressing/network-settings.ts';
 import { Membership } from '../ha/membership.ts';
 import { type ReloadableServer, reloadWhenInvalidated } from '../ha/reload.ts';
 import { publishNetworkConfig } from '../join/network-config.ts';
@@ -63,6 +64,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime): Promise<Reload
     'cluster-cidr': flags.clusterCidr,
     'service-cluster-ip-range': flags.serviceClusterIpRange,
     'cluster-domain': config.clusterDomain,
+    ...formatNetworkSettings(config.networkSettings),
   });
   health.serviceCreated = true;
   const components = componentConfig(config, storage, identity, api, membership);
