@@ -52,3 +52,13 @@ test('picked ranges overlap neither the host nor each other', () => {
   });
   fc.assert(property, { seed: 1 });
 });
+
+test('picks the other range in the same families, around IPv6 routes too', () => {
+  const taken = used([makeRoute('::/0', { gateway: 'fe80::1' }), makeRoute('fd00:10:96::/64', { device: 'eth0' })]);
+  expect(pickRanges({ clusterCidr: 'fd00:1::/56,10.244.0.0/16' }, taken).serviceClusterIpRange).toBe(
+    'fd00:10:97::/112,10.96.0.0/16',
+  );
+  expect(() => pickRanges({ clusterCidr: '10.244.0.0/16,fd00:10::/32' }, taken)).toThrow(
+    'overlaps the route to fd00:10:96::/64',
+  );
+});

@@ -120,6 +120,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('third-party network compon
     const clusterIP = await host.sh('kubectl get service echo -o jsonpath={.spec.clusterIP}');
     const ask = () => host.sh(`kubectl exec a -- timeout 2 wget -qO- http://${clusterIP}/cgi-bin/who`);
     await expect.poll(ask, patiently).toMatch(/^[ab] /);
+    expect((await host.attempt('skiff explain traffic a b 8080')).stdout).toContain('--disable network-policy');
     expect(await host.sh('kubectl get services -A; nft list tables')).not.toMatch(/kube-dns|policy/);
   }, 300_000);
 });

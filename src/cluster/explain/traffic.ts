@@ -6,6 +6,7 @@ import type { Client } from '../../client/client.ts';
 import { policyFailureOf } from '../../network-policy/condition.ts';
 import type { TrafficQuery } from '../../network-policy/traffic/query.ts';
 import { explainTraffic, type TrafficReport } from '../../network-policy/traffic/report.ts';
+import { readDisabledComponents } from '../join/network-config.ts';
 
 export interface TrafficExplanation extends TrafficReport {
   /** Reasons why the nodes may behave otherwise. */
@@ -27,5 +28,8 @@ export async function explainClusterTraffic(client: Client, query: TrafficQuery)
     const failure = policyFailureOf(status);
     return failure ? [`NetworkPolicy enforcement fails on node ${metadata.name}: ${failure}`] : [];
   });
+  if ((await readDisabledComponents(client)).includes('network-policy')) {
+    warnings.push('The cluster runs with --disable network-policy, so Skiff enforces no policy.');
+  }
   return { ...explainTraffic(cluster, query), warnings };
 }

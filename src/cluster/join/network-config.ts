@@ -67,6 +67,16 @@ export async function publishNetworkConfig(client: Client, config: NetworkConfig
     });
 }
 
+/** The network components that the servers have turned off; none if the client may not read the ConfigMap. */
+export async function readDisabledComponents(client: Client): Promise<readonly string[]> {
+  try {
+    return (await client.resource(configmaps).get(namespace, name)).data?.disable?.split(',') ?? [];
+  } catch (error) {
+    if (isNotFound(error) || isReason(error, 'Forbidden')) return [];
+    throw error;
+  }
+}
+
 /** The server's values, else the agent's flags, else the defaults. Throws if a flag contradicts the server. */
 export function mergeNetworkConfig(flags: Partial<NetworkConfig>, published: Data): NetworkConfig {
   const valueFor = (flag: keyof NetworkConfig): string => {
