@@ -81,7 +81,8 @@ async function fullSyncSeconds(): Promise<number | undefined> {
 
 async function until<T>(proxy: ChildProcess, pollMs: number, read: () => Promise<T | undefined | false>): Promise<T> {
   for (const deadline = performance.now() + TIME_LIMIT_MS; performance.now() < deadline; await sleep(pollMs)) {
-    if (proxy.exitCode !== null) throw new Error(`the proxy exited with ${proxy.exitCode}`);
+    const exit = proxy.exitCode ?? proxy.signalCode;
+    if (exit !== null) throw new Error(`the proxy exited with ${exit}`);
     const value = await read();
     if (value) return value;
   }

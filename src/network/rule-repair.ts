@@ -39,6 +39,8 @@ export function startRuleRepair(options: {
     log.warn({ table }, 'the nftables table was changed by another program, restoring it');
     proxy.resync();
   });
+  // A large transaction overflows the monitor many times over.
+  const verification = new SyncLoop('the check of the Service rules', options, () => proxy.verify());
   const onFirewallChange = () => {
     nftablesChanged = true;
     firewall.syncSoon();
@@ -47,7 +49,7 @@ export function startRuleRepair(options: {
   const recover = (byOwnRewrite: boolean) => {
     onFirewallChange();
     if (!byOwnRewrite && clock.now() - lastLoss > REWRITE_PAUSE_MS) proxy.resync();
-    else void proxy.verify();
+    else verification.syncSoon();
     lastLoss = clock.now();
   };
   const onEventsLost = () => recover(proxy.rewroteRecently);
@@ -67,7 +69,7 @@ export function startRuleRepair(options: {
     synced: firewall.sync().then(onFirewallChange),
     async stop() {
       legacy.stop();
-      await Promise.all([monitor.stop(), firewall.stop(), rules.stop()]);
+      await Promise.all([monitor.stop(), firewall.stop(), rules.stop(), verification.stop()]);
     },
   };
 }
