@@ -8,6 +8,7 @@ import { SyncLoop } from '../dataplane/sync-loop.ts';
 import { QuantityError, quantityNumber } from '../schema/quantity.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import { messageOf } from '../utils/message-of.ts';
 import { runBatch } from './batch.ts';
 import { podLinks, readHostState } from './host-state.ts';
 import { type Bandwidth, planShaping, readQdiscs, shapingLinks } from './shaping.ts';
@@ -29,7 +30,7 @@ function parseRate(text: string | undefined): number | undefined {
 }
 
 /** Why a pod's bandwidth annotations have no effect. */
-export function bandwidthProblems(pod: Pod): string[] {
+function bandwidthProblems(pod: Pod): string[] {
   if (pod.spec.hostNetwork && isAnnotated(pod)) return ['Bandwidth annotations do not apply to hostNetwork pods'];
   return DIRECTIONS.filter((one) => annotationOf(pod, one) !== undefined && !parseRate(annotationOf(pod, one))).map(
     (one) => `kubernetes.io/${one}-bandwidth must be a quantity from 1k to 1P bits per second, such as "10M"`,
@@ -59,18 +60,34 @@ export function startBandwidthLimits(options: BandwidthOptions): { resync(): voi
     const host = await readHostState(run);
     const links = podLinks(host);
     const wanted = new Map<string, Bandwidth>();
+    const owners = new Map<string, Pod>();
     for (const pod of pods.store.list()) {
       const link = pod.spec.hostNetwork || isPodTerminal(pod) ? undefined : links.get(pod.status.podIP ?? '');
       const [ingress, egress] = DIRECTIONS.map((one) => parseRate(annotationOf(pod, one)));
-      if (link) wanted.set(link, { ingress, egress });
+      if (!link) continue;
+      wanted.set(link, { ingress, egress });
+      owners.set(link, pod);
     }
     const limited = [...wanted.values()].some(({ ingress, egress }) => ingress || egress);
     if (limited || (shaping && wanted.size > 0) || shapingLinks(host, names).length > 0) {
       shaping = true;
       const plan = planShaping(host, await readQdiscs(run), wanted, names);
-      await runBatch(run, 'ip', plan.before);
-      await runBatch(run, 'tc', plan.tc);
-      await runBatch(run, 'ip', plan.after);
+      const failures: string[] = [];
+      for (const [program, commands] of [
+        ['ip', plan.before],
+        ['tc', plan.tc],
+        ['ip', plan.after],
+      ] as const) {
+        await runBatch(run, program, commands).catch((error: unknown) =>
+          failures.push(...messageOf(error).split('\n')),
+        );
+      }
+      for (const [link, pod] of owners) {
+        // A pod's veth and its ifb interface end in the same eight digits.
+        const failure = failures.find((line) => line.includes(link.slice(-8)));
+        if (failure) recorder.event(pod, 'Warning', 'FailedToLimitBandwidth', failure);
+      }
+      if (failures.length > 0) throw new Error(failures.join('; '));
     }
     shaping = limited;
   });

@@ -133,6 +133,12 @@ export class PodNetwork {
       const current = tunnelChanged ? await readHostState(run) : host;
       await runBatch(run, 'ip', planRouting(current, { ...this.#routing(wanted), paths: peerPaths }));
     }
+    const unreachable = [...(peerPaths ?? [])].filter(([, { type }]) => type === 'unreachable').map(([cidr]) => cidr);
+    if (unreachable.length > 0) {
+      throw new Error(
+        `no route to the node of ${unreachable.slice(0, 5).join(', ')}: check the host's network, and --node-ip on both nodes`,
+      );
+    }
   }
 
   #routing({ nodeIPs, serviceCIDRs }: PodNetworkState): Routing {

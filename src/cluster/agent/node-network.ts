@@ -25,6 +25,7 @@ import { startStatusServers } from '../../proxy/status-servers.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { familiesOf, familyOfRange } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
+import { messageOf } from '../../utils/message-of.ts';
 import { poll } from '../../utils/poll.ts';
 import type { HostAddress } from '../addressing/addresses.ts';
 import { splitRanges } from '../addressing/ip-range.ts';
@@ -120,6 +121,10 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
       const dnsDisabled = listed && !dns;
       // A tunnel must not open before the rules that guard it.
       await podNetwork.sync({ nodeIPs: wantedIPs, serviceCIDRs, dnsDisabled, peers: rulesApplied ? peers : undefined });
+    } catch (error) {
+      const node = { apiVersion: 'v1', kind: 'Node', name: nodeName, uid: nodeName };
+      recorder.as('pod-network').event(node, 'Warning', 'FailedToProgramRoutes', messageOf(error));
+      throw error;
     } finally {
       // One unreachable node must not hold up the rest.
       await podServices.sync();
