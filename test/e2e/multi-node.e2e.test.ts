@@ -67,6 +67,10 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
       );
   });
 
+  it("routes a worker's connection to the first node's NodePort back to that worker", async () => {
+    expect(await answers(host, 'http://10.200.1.1:30080/', on('host-2'))).toEqual(from('one'));
+  });
+
   it("lets every pod reach the outside by a name that only the host's stub resolver knows", async () => {
     const fetches = nodes.map((node) => host.sh(`kubectl exec ${podOn(node)} -- wget -qO- http://outside.test.:8000/`));
     expect(await Promise.all(fetches)).toEqual(['outside', 'outside', 'outside']);

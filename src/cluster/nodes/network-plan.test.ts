@@ -15,11 +15,12 @@ const link = (name: string, fields = {}) => ({
   up: true,
   mtu: 1500,
   master: undefined,
+  hairpin: false,
   addresses: [],
   ...fields,
 });
 const bridge = link('skiffbr', { addresses: ['10.200.0.1/24'] });
-const port = link('skiffn2', { master: 'skiffbr' });
+const port = link('skiffn2', { master: 'skiffbr', hairpin: true });
 
 describe('planHostLinks', () => {
   const plan = (links: ReturnType<typeof link>[], partitioned = false, mtu = 1500) =>
@@ -33,6 +34,7 @@ describe('planHostLinks', () => {
       expect.stringMatching(/^link add skiffn2 type veth peer name eth0 address \S+ netns \/run\/skiff-abcdef\/netns$/),
       'link set skiffn2 mtu 1500',
       'link set skiffn2 master skiffbr',
+      'link set skiffn2 type bridge_slave hairpin on',
       'link set skiffn2 up',
     ]);
   });
@@ -40,13 +42,17 @@ describe('planHostLinks', () => {
   it('changes only what differs', () => {
     expect(plan([bridge, port])).toEqual([]);
     expect(plan([bridge, { ...port, up: false }])).toEqual(['link set skiffn2 up']);
+    expect(plan([bridge, { ...port, hairpin: false }])).toEqual(['link set skiffn2 type bridge_slave hairpin on']);
     expect(plan([bridge, port], false, 1420)).toEqual(['link set skiffn2 mtu 1420']);
   });
 
   it('keeps a partitioned node off the bridge until it is healed', () => {
     expect(plan([bridge, port], true)).toEqual(['link set skiffn2 nomaster']);
     expect(plan([bridge, link('skiffn2')], true)).toEqual([]);
-    expect(plan([bridge, link('skiffn2')])).toEqual(['link set skiffn2 master skiffbr']);
+    expect(plan([bridge, link('skiffn2')])).toEqual([
+      'link set skiffn2 master skiffbr',
+      'link set skiffn2 type bridge_slave hairpin on',
+    ]);
   });
 });
 

@@ -11,6 +11,8 @@ export interface LinkState {
   readonly up: boolean;
   readonly mtu: number;
   readonly master: string | undefined;
+  /** Whether the bridge may send a frame back out of this port. */
+  readonly hairpin: boolean;
   /** With prefix lengths. */
   readonly addresses: readonly string[];
 }
@@ -64,6 +66,9 @@ export function planHostLinks(
     // A partitioned node keeps its carrier, and its packets vanish, as in a real partition.
     if (partitioned && link?.master) commands.push(`link set ${veth} nomaster`);
     if (!partitioned && link?.master !== bridge) commands.push(`link set ${veth} master ${bridge}`);
+    // With br_netfilter the host's DNAT runs inside the bridge, and the endpoint can be on the node that sent the packet.
+    if (!partitioned && !(link?.master === bridge && link.hairpin))
+      commands.push(`link set ${veth} type bridge_slave hairpin on`);
     if (!link?.up) commands.push(`link set ${veth} up`);
   }
   return commands;

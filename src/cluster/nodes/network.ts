@@ -21,6 +21,7 @@ interface LinkJson {
   readonly flags: readonly string[];
   readonly mtu: number;
   readonly master?: string;
+  readonly linkinfo?: { readonly info_slave_data?: { readonly hairpin?: boolean } };
   readonly addr_info?: readonly { readonly local: string; readonly prefixlen: number }[];
 }
 
@@ -31,12 +32,13 @@ interface RouteJson {
 }
 
 async function readLinks(execute: Run): Promise<LinkState[]> {
-  const links: LinkJson[] = JSON.parse(await execute('ip', ['-json', 'address', 'show']));
-  return links.map(({ ifname, flags, mtu, master, addr_info = [] }) => ({
+  const links: LinkJson[] = JSON.parse(await execute('ip', ['-json', '-details', 'address', 'show']));
+  return links.map(({ ifname, flags, mtu, master, linkinfo, addr_info = [] }) => ({
     name: ifname,
     up: flags.includes('UP'),
     mtu,
     master,
+    hairpin: linkinfo?.info_slave_data?.hairpin === true,
     addresses: addr_info.map(({ local, prefixlen }) => `${local}/${prefixlen}`),
   }));
 }
