@@ -6,8 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { proxyProcesses } from '../../src/addons/ingress/haproxy/processes.ts';
 import { proxyDirOf } from '../../src/addons/ingress/node/names.ts';
 import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
-import { findProgram } from '../../src/utils/find-program.ts';
-import { tlsSecret } from '../support/haproxy.ts';
+import { hasHaproxy, tlsSecret } from '../support/haproxy.ts';
 import { type IngressOptions, ingressOf } from '../support/ingress-fixtures.ts';
 import { testAuthority } from '../support/x509-testing.ts';
 import type { LoadResult } from './ingress-load.ts';
@@ -16,7 +15,7 @@ import { whyNoContainers, whyNoKubectl } from './requirements.ts';
 import { eventually, SkiffCluster } from './skiff-cluster.ts';
 import { startWeb } from './web.ts';
 
-const reason = whyNoContainers() ?? whyNoKubectl() ?? (findProgram('haproxy') ? undefined : 'missing package: haproxy');
+const reason = whyNoContainers() ?? whyNoKubectl() ?? (hasHaproxy ? undefined : 'missing package: haproxy');
 if (reason) console.log(`end-to-end tests of Ingress are skipped: ${reason}`);
 
 describe.skipIf(reason !== undefined)('Ingress', () => {

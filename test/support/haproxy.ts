@@ -1,3 +1,4 @@
+import { findProgram } from '../../src/utils/find-program.ts';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import * as http from 'node:http';
@@ -17,6 +18,8 @@ import { groupListeners } from '../../src/addons/ingress/model/sockets.ts';
 import type { Secret } from '../../src/api/core/v1.gen.ts';
 import { realClock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
+
+export const hasHaproxy = findProgram('haproxy') !== undefined;
 
 /** Listens on loopback, and returns the port. */
 export async function listen(server: Server): Promise<number> {

@@ -23,6 +23,8 @@ const START_TIMEOUT_MS = 60_000;
 const MAX_THREADS = 8;
 /** Old processes stay until their connections end. Beyond this many, the oldest is stopped. */
 const MAX_OLD_PROCESSES = 64;
+/** Per old process. Reloads slow down so that idle connections time out long before that limit is reached. */
+const RELOAD_INTERVAL_MS = 50;
 /** In blocks of 512 bytes. Bounds the access log while no agent rotates it. */
 const MAX_FILE_BLOCKS = 128 << 11;
 const LAUNCHER = `trap '' XFSZ; ulimit -f ${MAX_FILE_BLOCKS}; exec "$@"`;
@@ -65,6 +67,7 @@ export class HaproxyProcess {
   readonly #options: ProcessOptions;
   /** Oldest first; the last is the current one if `#current` is set. */
   #pids: number[];
+  #replacedAt = 0;
   #current: { readonly pid: number | undefined; readonly socket: string } | undefined;
 
   constructor(options: ProcessOptions) {
@@ -105,6 +108,8 @@ export class HaproxyProcess {
   /** Starts a process, and lets the others finish their connections once it serves. If it fails, they are not touched. */
   async replace(files: ReadonlyMap<string, string>): Promise<void> {
     const { dir, accessLogFile, clock } = this.#options;
+    const interval = this.#pids.length * RELOAD_INTERVAL_MS;
+    await clock.sleep(Math.min(interval, Math.max(0, this.#replacedAt + interval - clock.now())));
     const [path, cwd, previous, older] = [program(), configDirOf(dir), await this.findRunning(), this.#generations()];
     const generation = (older[0] ?? 0) + 1;
     const socket = this.#socketOf(generation);
@@ -139,6 +144,7 @@ export class HaproxyProcess {
       await clock.sleep(5);
     }
     this.#drain();
+    this.#replacedAt = clock.now();
     this.#current = { pid: child.pid, socket };
     if (child.pid !== undefined) this.#pids.push(child.pid);
     while (previous && clock.now() < deadline && (await this.#answers(previous))) await clock.sleep(5);

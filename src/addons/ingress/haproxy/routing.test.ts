@@ -1,11 +1,15 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { Agent } from 'node:http';
+import { WebSocket } from 'ws';
 import * as http2 from 'node:http2';
 import { createServer } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import {
   type EchoBackend,
   freePort,
+  hasHaproxy,
   keyPairOf,
   listen,
   type Reply,
@@ -73,7 +77,7 @@ afterAll(() => {
   for (const backend of Object.values(backends)) backend.stop();
 });
 
-describe('matching', () => {
+describe.skipIf(!hasHaproxy)('matching', () => {
   test('the most specific hostname wins', async () => {
     const hosts = { 'x.example': 'a', '?.example': 'b', '*.example': 'c', '*.deep.example': 'a' };
     const virtualHosts = Object.entries(hosts).map(([hostname, name]) => ({ hostname, rules: [rule('/', name)] }));
@@ -111,7 +115,7 @@ describe('matching', () => {
   });
 });
 
-describe('filters', () => {
+describe.skipIf(!hasHaproxy)('filters', () => {
   const filtered = (path: string, ...filters: Filter[]) => rule(path, 'a', { filters });
 
   test('headers, and the client address', async () => {
@@ -158,6 +162,14 @@ describe('filters', () => {
       '303 http://127.0.0.1/port',
       '301 https://example.org/%20?a#b',
     ]);
+  });
+
+  test('a rewritten HTTP/2 request reaches an HTTP/1.1 backend in origin form', async () => {
+    await serve(filtered('/old', { type: 'Rewrite', hostname: 'inner', path: { type: 'Prefix', value: '/new' } }));
+    const session = http2.connect(`http://127.0.0.1:${port}`);
+    const body = await text(session.request({ ':path': '/old/%61?q' }));
+    session.close();
+    expect(JSON.parse(body)).toMatchObject({ url: '/new/a?q', headers: { host: 'inner' } });
   });
 
   test('CORS', async () => {
@@ -225,7 +237,7 @@ describe('filters', () => {
   });
 });
 
-describe('backends', () => {
+describe.skipIf(!hasHaproxy)('backends', () => {
   test('timeouts and retries', async () => {
     await serve(
       rule('/slow', 'slow', { timeouts: { backend: 50 } }),
@@ -285,7 +297,7 @@ describe('backends', () => {
   });
 });
 
-describe('TLS and TCP', () => {
+describe.skipIf(!hasHaproxy)('TLS and TCP', () => {
   const certificate = (name: string, dns?: string[]) => ({ keyPair: keyPairOf(name, issue(name, dns)) });
   const https = (name: string, hostname: string | undefined, backend: string, tls = {}) =>
     listener({
@@ -345,7 +357,7 @@ describe('TLS and TCP', () => {
   });
 });
 
-describe('operation', () => {
+describe.skipIf(!hasHaproxy)('operation', () => {
   test('routes, weights, endpoints and certificates change without a reload', async () => {
     const site = (certificates: Certificate[], virtualHosts: VirtualHost[]) =>
       listener({ tls: { certificates }, virtualHosts });
@@ -385,6 +397,31 @@ describe('operation', () => {
     function certificate(name: string) {
       return { keyPair: keyPairOf(name, issue(name)) };
     }
+  });
+
+  test('reloads and a restart of the agent fail no request and drop no WebSocket', async () => {
+    const redirecting = (i: number) => rule('/to', 'a', { filters: [{ type: 'RedirectToUrl', status: 302, url: `/${i}` }] });
+    await serve(rule('/', 'a'));
+    const socket = new WebSocket(`ws://127.0.0.1:${port}`);
+    await once(socket, 'open');
+    const results = new Set<unknown>();
+    let running = true;
+    const agent = new Agent({ keepAlive: true });
+    const load = Array.from({ length: 8 }, async (_, i) => {
+      while (running) results.add(await reach('/', { method: 'POST', body: 'x', agent: i % 2 ? agent : false }).catch(String));
+    });
+    for (let i = 0; i < 10; i++) {
+      if (i === 5) proxy.restartAgent();
+      await serve(redirecting(i), rule('/', 'a'));
+      expect((await send(port, '/to')).headers.location).toBe(`/${i}`);
+    }
+    running = false;
+    await Promise.all(load);
+    agent.destroy();
+    expect(results).toEqual(new Set(['a']));
+    socket.send('ping');
+    expect(String((await once(socket, 'message'))[0])).toBe('ping');
+    socket.terminate();
   });
 
   test('a port that another program holds is reported and affects no other', async () => {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { freePort, send, startEchoBackend, startTestProxy } from '../../../../test/support/haproxy.ts';
+import { freePort, hasHaproxy, send, startEchoBackend, startTestProxy } from '../../../../test/support/haproxy.ts';
 import { ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
 import type { Filter, HttpRule, VirtualHost } from '../model/model.ts';
 import { normalizePath } from '../model/paths.ts';
@@ -13,6 +13,7 @@ import { groupListeners } from '../model/sockets.ts';
 import { actionProblem, matchProblem } from '../model/validate.ts';
 import { translateIngress } from '../v1/translate-ingress.ts';
 
+const withProxy = test.skipIf(!hasHaproxy);
 const SEED = Number(process.env.SEED ?? 19);
 const names = ['a', 'b', 'c'];
 const backends = await Promise.all(names.map((name) => startEchoBackend(name)));
@@ -82,7 +83,7 @@ async function expectIntact(problems: readonly { message: string }[]) {
   );
 }
 
-test('text in a match is compared literally', async () => {
+withProxy('text in a match is compared literally', async () => {
   const cases = fc
     .sample(fc.record({ name: token, value: text }), { seed: SEED, numRuns: 150 })
     .map(({ name, value }, i) => {
@@ -128,7 +129,7 @@ test('text in a match is compared literally', async () => {
   }
 });
 
-test('text in a filter arrives unchanged, or the rule answers 500', async () => {
+withProxy('text in a filter arrives unchanged, or the rule answers 500', async () => {
   const cases = fc
     .sample(fc.record({ name: token, value: text }), { seed: SEED, numRuns: 150 })
     .map(({ name, value }, i) => {
@@ -154,7 +155,7 @@ test('text in a filter arrives unchanged, or the rule answers 500', async () => 
   }
 });
 
-test('no host, path, annotation or htpasswd file of an Ingress affects another', async () => {
+withProxy('no host, path, annotation or htpasswd file of an Ingress affects another', async () => {
   const annotationNames =
     `rewrite-target app-root permanent-redirect temporal-redirect upstream-vhost x-forwarded-prefix
     auth-realm whitelist-source-range cors-allow-origin cors-allow-headers cors-allow-methods session-cookie-name
@@ -203,7 +204,7 @@ test('no host, path, annotation or htpasswd file of an Ingress affects another',
   }
 });
 
-test('the proxy selects the rule that "skiff explain route" names', async () => {
+withProxy('the proxy selects the rule that "skiff explain route" names', async () => {
   const path = fc
     .array(fc.constantFrom('a', 'b', 'ab', ''), { maxLength: 3 })
     .map((segments) => `/${segments.join('/')}`);
