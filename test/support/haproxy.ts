@@ -1,4 +1,3 @@
-import { findProgram } from '../../src/utils/find-program.ts';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import * as http from 'node:http';
@@ -17,6 +16,7 @@ import type { KeyPair, Listener } from '../../src/addons/ingress/model/model.ts'
 import { groupListeners } from '../../src/addons/ingress/model/sockets.ts';
 import type { Secret } from '../../src/api/core/v1.gen.ts';
 import { realClock } from '../../src/utils/clock.ts';
+import { findProgram } from '../../src/utils/find-program.ts';
 import { silent } from '../../src/utils/log.ts';
 
 export const hasHaproxy = findProgram('haproxy') !== undefined;

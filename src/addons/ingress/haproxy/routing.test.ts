@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
-import { WebSocket } from 'ws';
 import * as http2 from 'node:http2';
 import { createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { WebSocket } from 'ws';
 import {
   type EchoBackend,
   freePort,
@@ -400,7 +400,8 @@ describe.skipIf(!hasHaproxy)('operation', () => {
   });
 
   test('reloads and a restart of the agent fail no request and drop no WebSocket', async () => {
-    const redirecting = (i: number) => rule('/to', 'a', { filters: [{ type: 'RedirectToUrl', status: 302, url: `/${i}` }] });
+    const redirecting = (i: number) =>
+      rule('/to', 'a', { filters: [{ type: 'RedirectToUrl', status: 302, url: `/${i}` }] });
     await serve(rule('/', 'a'));
     const socket = new WebSocket(`ws://127.0.0.1:${port}`);
     await once(socket, 'open');
@@ -408,7 +409,8 @@ describe.skipIf(!hasHaproxy)('operation', () => {
     let running = true;
     const agent = new Agent({ keepAlive: true });
     const load = Array.from({ length: 8 }, async (_, i) => {
-      while (running) results.add(await reach('/', { method: 'POST', body: 'x', agent: i % 2 ? agent : false }).catch(String));
+      while (running)
+        results.add(await reach('/', { method: 'POST', body: 'x', agent: i % 2 ? agent : false }).catch(String));
     });
     for (let i = 0; i < 10; i++) {
       if (i === 5) proxy.restartAgent();
