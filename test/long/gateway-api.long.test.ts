@@ -22,9 +22,16 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Gateway API on two nodes',
   };
   /** HTTP to `pod`, and UDP to the cluster's DNS. */
   const withRoutes = (name: string, pod: string, spec = {}, metadata = {}) => [
-    gateway(name, [httpListener, { name: 'dns', protocol: 'UDP', port: 5300, allowedRoutes: { namespaces: { from: 'All' } } }], spec, metadata),
+    gateway(
+      name,
+      [httpListener, { name: 'dns', protocol: 'UDP', port: 5300, allowedRoutes: { namespaces: { from: 'All' } } }],
+      spec,
+      metadata,
+    ),
     route('HTTPRoute', name, [toService(pod)], { parentRefs: [{ name }] }),
-    route('UDPRoute', `kube-system/${name}`, [toService('kube-dns', { port: 53 })], { parentRefs: [{ name, namespace: 'default' }] }),
+    route('UDPRoute', `kube-system/${name}`, [toService('kube-dns', { port: 53 })], {
+      parentRefs: [{ name, namespace: 'default' }],
+    }),
   ];
   const resolvesAt = (address: string) =>
     eventually(async () => {
@@ -37,7 +44,10 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Gateway API on two nodes',
   beforeAll(async () => {
     cluster = await SkiffCluster.create('gateway');
     await cluster.up('--nodes', '2', '--load-balancer-ip-range', '192.168.77.240-192.168.77.250');
-    for (const [name, nodeName] of [['one', 'node-a'], ['two', 'node-a-2']] as const) {
+    for (const [name, nodeName] of [
+      ['one', 'node-a'],
+      ['two', 'node-a-2'],
+    ] as const) {
       const containers = [{ name, image: busyboxImageName, command: ['sh', '-c', SERVER] }];
       const metadata = { name, labels: { app: name } };
       await eventually(() =>
@@ -63,7 +73,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Gateway API on two nodes',
   test("the first Gateway has the nodes' addresses, localhost and its Service", async () => {
     await apply(...withRoutes('first', 'one'));
     await addressOf('first');
-    await eventually(async () => expect((await get('gateway/first', '.status.addresses[*].value')).split(' ')).toHaveLength(2));
+    await eventually(async () =>
+      expect((await get('gateway/first', '.status.addresses[*].value')).split(' ')).toHaveLength(2),
+    );
     const addresses = (await get('gateway/first', '.status.addresses[*].value')).split(' ');
     for (const address of [...addresses, await get('service/first-skiff', '.spec.clusterIP')]) {
       await eventuallyAt(address, 'one');

@@ -57,7 +57,7 @@ async function printRoute(
   const state = await loadRoutingState({ client, clock: realClock, log: silent }, sources).finally(() =>
     client.close(),
   );
-  const explanations = explainRoute(state, { url, method: method.toUpperCase(), headers });
+  const explanations = explainRoute(state, { url, method: method.toUpperCase(), headers }, parseUrl(text, []).hostname);
   if (output) console.log(JSON.stringify(explanations, null, 2));
   else if (explanations.length > 0) console.log(explanations.map(formatExplanation).join('\n\n'));
   else if (state.listeners.length > 0)

@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import type { Endpoint, EndpointLookup } from '../model/endpoints.ts';
 import type { Backend, Filter, HttpRule, Listener, ObjectRef, Problem } from '../model/model.ts';
 import { type RouteRequest, routeRequest } from '../model/route-request.ts';
@@ -30,30 +31,44 @@ export interface RouteExplanation {
 }
 
 /**
- * Explains a request for each socket that the URL's port may reach. The result is empty if there is none.
+ * Explains a request for each socket that the URL's port may reach. The result is empty if there is none. `target` is
+ * the host that the client connects to.
  *
  * @example
  * const [explanation] = explainRoute(state, { url: new URL('http://web.localhost/'), method: 'GET', headers: [] });
  */
-export function explainRoute(state: RoutingState, request: RouteRequest): RouteExplanation[] {
+export function explainRoute(
+  state: RoutingState,
+  request: RouteRequest,
+  target = request.url.hostname,
+): RouteExplanation[] {
   const secure = request.url.protocol === 'https:';
   const port = Number(request.url.port) || (secure ? 443 : 80);
-  const isAsked = (listener: Listener) =>
-    ((listener.protocol === 'HTTP' && listener.externalPort) || listener.port) === port;
-  const all = groupListeners(state.listeners)
-    .sockets.filter(
-      ({ kind, listeners }) => (kind === 'TCP' || kind === (secure ? 'TLS' : 'HTTP')) && listeners.some(isAsked),
-    )
-    .flatMap((socket) => explainSocket(socket, state, request));
+  const isAsked = (listener: Listener) => (listener.externalPort ?? listener.port) === port;
+  const sockets = groupListeners(state.listeners).sockets.filter(
+    ({ kind, listeners }) => (kind === 'TCP' || kind === (secure ? 'TLS' : 'HTTP')) && listeners.some(isAsked),
+  );
+  const all = socketsAt(sockets, target).flatMap((socket) => explainSocket(socket, state, request));
   const matching = all.filter(({ status }) => status !== 404);
   return matching.length > 0 ? matching : all;
+}
+
+/** A name may resolve to any address. An IP address that no listener has is taken to be a node's. */
+function socketsAt(sockets: readonly Socket[], target: string): readonly Socket[] {
+  const ip = target.replace(/^\[|\]$/g, '');
+  if (!isIP(ip)) return sockets;
+  const own = sockets.filter(
+    ({ address, listeners }) => address === ip || listeners.some((one) => one.externalAddresses?.includes(ip)),
+  );
+  return own.length > 0 ? own : sockets.filter(({ address, listeners }) => !address && !listeners[0]?.externalPort);
 }
 
 function explainSocket(socket: Socket, state: RoutingState, request: RouteRequest): RouteExplanation[] {
   const { host, rule } = routeRequest(socket, request);
   const listener = host?.listener ?? socket.listeners[0];
   if (!listener) return [];
-  const { owner, name, address } = listener;
+  const { owner, name } = listener;
+  const address = listener.externalPort ? listener.externalAddresses?.at(-1) : listener.address;
   const base = { listener: { owner, name, address }, hostname: host?.hostname?.replace('?', '*'), backends: [] };
   const problem = state.problems.find(
     ({ object, listener }) => listener === name && object.name === owner.name && object.namespace === owner.namespace,

@@ -23,13 +23,15 @@ interface ListenerBase {
   /** An IP address, which need not exist yet. Default: every address of the node. */
   readonly address?: string;
   readonly port: number;
+  /** The port that clients connect to, if it is translated to `port`. Used in redirects and X-Forwarded-Port. */
+  readonly externalPort?: number;
+  /** The addresses of a Service that forwards to this listener. Only `skiff explain route` reads them. */
+  readonly externalAddresses?: readonly string[];
 }
 
 export interface HttpListener extends ListenerBase {
   /** Serves HTTP/1.1 and HTTP/2. */
   readonly protocol: 'HTTP';
-  /** The port that clients connect to, if it is translated to `port`. Used in redirects and X-Forwarded-Port. */
-  readonly externalPort?: number;
   /**
    * Of one owner's listeners on a socket, only the most specific match serves a request. With TLS, a request whose host
    * and server name select different listeners gets 421.

@@ -17,11 +17,11 @@ export function modelListeners(
   const { hostname, protocol } = spec;
   const gateway = placement.gateway.object;
   const name = parent === gateway ? spec.name : `${namespaceOf(parent)}/${parent.metadata.name}/${spec.name}`;
-  return bindingsOf(placement, listener).map(({ externalPort, ...socket }): Listener => {
+  return bindingsOf(placement, listener).map((socket): Listener => {
     const base = { owner: refOf(gateway), name, ...socket };
     if (protocol === 'TCP' || protocol === 'UDP') return { ...base, protocol, route: attached[0]?.route.stream };
     if (protocol !== 'TLS') {
-      return { ...base, protocol: 'HTTP', externalPort, hostname, tls, virtualHosts: virtualHosts(attached) };
+      return { ...base, protocol: 'HTTP', hostname, tls, virtualHosts: virtualHosts(attached) };
     }
     const routes = attached.flatMap(({ route: { stream }, hostnames }) =>
       stream ? hostnames.map((one) => ({ ...stream, hostname: one })) : [],

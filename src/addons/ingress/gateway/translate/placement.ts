@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Service } from '../../../../api/core/v1.gen.ts';
 import { dns1035LabelProblems } from '../../../../api/names.ts';
 import { controllerOf } from '../../../../api/owner-references.ts';
+import type { Listener } from '../../model/model.ts';
 import type { Gateway } from '../api/types.ts';
 import { type Failure, failure } from './conditions.ts';
 import { type ResolvedGateway, SERVICE_TYPE_ANNOTATION } from './gateways.ts';
@@ -147,11 +148,7 @@ function allocatePorts(gateway: ResolvedGateway, targetPorts: Map<number, number
   }
 }
 
-export interface Binding {
-  readonly address?: string;
-  readonly port: number;
-  readonly externalPort?: number;
-}
+export type Binding = Pick<Listener, 'address' | 'port' | 'externalPort' | 'externalAddresses'>;
 
 /** The sockets of a listener on each node. */
 export function bindingsOf(placement: Placement, { spec }: ResolvedListener): Binding[] {
@@ -163,13 +160,14 @@ export function bindingsOf(placement: Placement, { spec }: ResolvedListener): Bi
     const addresses = displaced ? [] : gateway.staticAddresses.filter((address) => confirmed.includes(address));
     return addresses.map((address) => ({ address, port }));
   }
+  const balanced = (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
+  const externalAddresses = [...(service?.spec?.clusterIPs ?? []), ...balanced];
   if (transportOf(spec) === 'UDP') {
     // A packet is translated only once, so the rules for UDP match the Service's addresses themselves.
-    const balanced = (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
-    const own = [...(service?.spec?.clusterIPs ?? []), ...balanced].map((address) => ({ address, port }));
+    const own = externalAddresses.map((address) => ({ address, port }));
     return mode === 'nodes' ? [{ port }, ...own] : own;
   }
-  if (mode === 'nodes') return [{ port }];
+  if (mode === 'nodes') return [{ port, externalAddresses }];
   const target = placement.targetPorts.get(port);
-  return target === undefined ? [] : [{ port: target, externalPort: port }];
+  return target === undefined ? [] : [{ port: target, externalPort: port, externalAddresses }];
 }

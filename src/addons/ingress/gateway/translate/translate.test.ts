@@ -4,6 +4,7 @@ import { gateway, gatewayObject, httpListener, route, toService } from '../../..
 import { run, service } from '../../../../../test/support/gateway-translation.ts';
 import { tlsSecret } from '../../../../../test/support/haproxy.ts';
 import { testAuthority } from '../../../../../test/support/x509-testing.ts';
+import { explainRoute } from '../../explain/explain-route.ts';
 import { socketKey } from '../../model/sockets.ts';
 import { actionProblem, matchProblem } from '../../model/validate.ts';
 import { GROUP } from '../api/resources.ts';
@@ -362,6 +363,23 @@ describe('addresses', () => {
     expect(result.listeners[2]).toMatchObject({ externalPort: 80 });
     expect(String(port)).toMatch(/^2\d{4}$/);
     expect(result.placements.map(desiredService)[2]?.spec.ports).toMatchObject([{ port: 80, targetPort: port }]);
+  });
+
+  test('skiff explain route picks the Gateway by address', () => {
+    const own = service('two-skiff');
+    const ownerReferences = [{ uid: 'Gateway/two', controller: true }];
+    const { listeners } = run([
+      gateway('one'),
+      gateway('two'),
+      { ...own, metadata: { ...own.metadata, ownerReferences }, spec: { clusterIPs: ['10.96.0.7'] } },
+      ...['one', 'two'].map((name) => route('HTTPRoute', name, [toService('a')], { parentRefs: [{ name }] })),
+    ]);
+    const routesAt = (host: string) =>
+      explainRoute(
+        { listeners, endpoints: () => [], problems: [] },
+        { url: new URL(`http://${host}/`), method: 'GET', headers: [] },
+      ).map(({ rule }) => rule?.source.name);
+    expect(['10.96.0.7', '10.0.0.1', 'a.test'].map(routesAt)).toEqual([['two'], ['one'], ['one', 'two']]);
   });
 
   test('editing an older Gateway does not move a newer one', () => {
