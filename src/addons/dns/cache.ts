@@ -12,7 +12,7 @@ interface Entry extends CachedAnswer {
 }
 
 /** As in kubeadm's Corefile ("cache 30"). */
-const LONGEST_SECONDS = 30;
+const MAX_SECONDS = 30;
 
 /** Upstreams' answers for as long as they are good, bounded in number and bytes; the longest unused goes first. */
 export class AnswerCache {
@@ -47,7 +47,7 @@ export class AnswerCache {
   set(key: string, answer: CachedAnswer): void {
     const known = this.#entries.get(key);
     if (known) this.#remove(key, known);
-    const seconds = Math.min(answer.shape.ttl, LONGEST_SECONDS);
+    const seconds = Math.min(answer.shape.ttl, MAX_SECONDS);
     if (seconds <= 0 || answer.message.length > this.#mostBytes) return;
     const now = this.#clock.now();
     this.#add(key, { ...answer, storedAt: now, expiresAt: now + seconds * 1000 });

@@ -22,11 +22,11 @@ export type Forwarded = CachedAnswer & { readonly ageSeconds: number };
 
 /** How long one upstream may take; the C library's resolver gives up after 5 s altogether. */
 const ATTEMPT_MS = 2000;
-const MOST_ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 /** An upstream that did not answer is asked last for this long. */
 const SHUN_MS = 10_000;
 /** CoreDNS' max_concurrent in kubeadm's Corefile. */
-const MOST_IN_FLIGHT = 1000;
+const MAX_IN_FLIGHT = 1000;
 
 /** Asks the servers of the world outside: cached, each question once at a time, the next server when one is silent. */
 export class Forwarder {
@@ -58,7 +58,7 @@ export class Forwarder {
     if (cached) return cached;
     const pending = this.#inFlight.get(key);
     if (pending) return { ...(await pending), ageSeconds: 0 };
-    if (this.#inFlight.size >= MOST_IN_FLIGHT) throw new Error('too many upstream queries in flight');
+    if (this.#inFlight.size >= MAX_IN_FLIGHT) throw new Error('too many upstream queries in flight');
     const asked = this.#ask({ ...query, question });
     this.#inFlight.set(key, asked);
     try {
@@ -103,7 +103,7 @@ export class Forwarder {
     const shunned = (upstream: Upstream) => (this.#shunned.get(upstream) ?? 0) > now;
     const order = [...usable.filter((upstream) => !shunned(upstream)), ...usable.filter(shunned)].slice(
       0,
-      MOST_ATTEMPTS,
+      MAX_ATTEMPTS,
     );
     let failure: CachedAnswer | undefined;
     for (const upstream of order) {

@@ -9,7 +9,7 @@ export interface Upstream {
 }
 
 /** resolv(5) reads no more than this many. */
-const MOST_SERVERS = 3;
+const MAX_SERVERS = 3;
 
 /** The name servers of a resolv.conf, in order. What is no address is skipped, as the C library does. */
 export function parseResolvConf(text: string): Upstream[] {
@@ -18,7 +18,7 @@ export function parseResolvConf(text: string): Upstream[] {
     const [keyword, address = ''] = line.trim().split(/\s+/);
     if (keyword === 'nameserver' && isIP(address.split('%')[0] ?? '') !== 0) found.push({ address, port: 53 });
   }
-  return found.slice(0, MOST_SERVERS);
+  return found.slice(0, MAX_SERVERS);
 }
 
 /** Polled, since inotify misses a file that is bind-mounted or replaced behind a symlink. */

@@ -16,12 +16,12 @@ export interface Listener {
 /** In all, and of one pod: it may keep them for as long as it likes. */
 const limits = { connections: 256, connectionsPerAddress: 32 };
 /** Questions of one connection that wait for their answers; more are not read before. */
-const MOST_PIPELINED = 32;
+const MAX_PIPELINED = 32;
 /** Absorbs bursts; the kernel caps it at net.core.rmem_max. */
 const RECEIVE_BUFFER_BYTES = 1024 * 1024;
 const IDLE_MS = 10_000;
 /** UDP questions that wait for an answer from outside; more are dropped, as a full socket would. */
-const MOST_WAITING = 4000;
+const MAX_WAITING = 4000;
 
 /** Listens on UDP and TCP at the same address and port. Rejects when one of them is taken. */
 export async function listen(resolver: Responder, address: string, port: number, log: Logger): Promise<Listener> {
@@ -34,7 +34,7 @@ export async function listen(resolver: Responder, address: string, port: number,
     tcp.once('error', reject);
     tcp.listen({ host: address, port }, () => resolve());
   });
-  tcp.on('error', (error) => log.warn({ err: error }, 'DNS over TCP'));
+  tcp.on('error', (error) => log.warn({ err: error }, 'DNS TCP listener failed'));
   const bound = tcp.address();
   const actual = typeof bound === 'object' && bound ? bound.port : port;
   const connections = new Set<Socket>();
@@ -77,7 +77,7 @@ async function listenUdp(resolver: Responder, address: string, port: number, log
       resolve();
     });
   });
-  udp.on('error', (error) => log.warn({ err: error }, 'DNS over UDP'));
+  udp.on('error', (error) => log.warn({ err: error }, 'DNS UDP socket failed'));
   let waiting = 0;
   let open = true;
   udp.on('close', () => {
@@ -91,7 +91,7 @@ async function listenUdp(resolver: Responder, address: string, port: number, log
     const send = (bytes: Buffer) => open && udp.send(bytes, from.port, from.address);
     if (Buffer.isBuffer(answer)) {
       send(answer);
-    } else if (waiting < MOST_WAITING) {
+    } else if (waiting < MAX_WAITING) {
       waiting++;
       void answer.then(send).finally(() => waiting--);
     }
@@ -112,7 +112,7 @@ function serveConnection(socket: Socket, resolver: Responder): void {
     socket.write(Buffer.concat([length, answer]));
   };
   const drain = () => {
-    while (pending < MOST_PIPELINED && received.length >= 2) {
+    while (pending < MAX_PIPELINED && received.length >= 2) {
       const length = received.readUInt16BE(0);
       if (received.length < 2 + length) break;
       const message = Buffer.from(received.subarray(2, 2 + length));
@@ -133,7 +133,7 @@ function serveConnection(socket: Socket, resolver: Responder): void {
       });
     }
     // Who does not read answers, or asks faster than they come, is not read from.
-    if (pending >= MOST_PIPELINED || socket.writableNeedDrain) socket.pause();
+    if (pending >= MAX_PIPELINED || socket.writableNeedDrain) socket.pause();
     else socket.resume();
   };
   socket.on('data', (chunk: Buffer) => {

@@ -27,7 +27,7 @@ export interface ZoneAnswer extends Response {
 const TTL = 30;
 const SHORT_TTL = 5;
 const ADDRESS_INDEX = 'address';
-const LONGEST_ALIAS_CHAIN = 8;
+const MAX_ALIAS_CHAIN = 8;
 
 interface EndpointView {
   readonly address: string;
@@ -93,7 +93,7 @@ export class ClusterZone {
     const answers: ResourceRecord[] = [];
     let found = this.#forward(inside, labels.join('.'), type);
     let alias: string | undefined;
-    for (let i = 0; found.alias !== undefined && i < LONGEST_ALIAS_CHAIN; i++) {
+    for (let i = 0; found.alias !== undefined && i < MAX_ALIAS_CHAIN; i++) {
       answers.push(...found.answers);
       alias = found.alias;
       const target = alias.split('.');

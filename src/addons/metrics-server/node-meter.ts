@@ -5,7 +5,7 @@ import { type NodeCount, usageBetween } from './usage.ts';
 /** Who asks again within this time gets the same answer. */
 const FRESH_MS = 10_000;
 /** An average over more than this says little of now. */
-const LONGEST_WINDOW_MS = 60_000;
+const MAX_WINDOW_MS = 60_000;
 /** Between two looks of which the first is of no use by itself. */
 const SHORT_WINDOW_MS = 1_000;
 
@@ -33,7 +33,7 @@ export class NodeMeter {
 
   async #measure(): Promise<NodeUsage> {
     const known = this.#last;
-    const usable = known !== undefined && this.#clock.now() - known.at <= LONGEST_WINDOW_MS;
+    const usable = known !== undefined && this.#clock.now() - known.at <= MAX_WINDOW_MS;
     const before = usable ? known.count : await this.#count();
     if (!usable) await this.#clock.sleep(SHORT_WINDOW_MS);
     return usageBetween(before, await this.#count());
