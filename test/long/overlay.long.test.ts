@@ -189,3 +189,23 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each([
     expect(await shell(worker.namespace, 'ip -6 route; nft list ruleset')).not.toMatch(/fd00:10:|skiff/);
   });
 });
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl())('nodes on one link', () => {
+  test('follow --pod-routing and --vxlan-port, with IPv6 as the primary family', async () => {
+    const cluster = await SkiffCluster.create('overlay-forced');
+    try {
+      await cluster.up('--nodes=2', '--cluster-cidr=fd00:10:244::/56,10.244.0.0/16', '--pod-routing=vxlan', '--vxlan-port=8472');
+      await cluster.apply(list(echoPod('a', 'node-a'), echoPod('b', 'node-a-2'), echoService('echo')));
+      const pods = await echoAddresses(cluster);
+      expect(pods.a).toEqual([expect.stringMatching(/^fd00:/), expect.stringMatching(/^10\.244\./)]);
+      const urls = [...(pods.a ?? []).map((ip) => urlOf(ip, 8080)), urlOf('echo', 80)];
+      await expect
+        .poll(() => askFromPod(cluster, 'b', ...urls), patiently)
+        .toEqual([...(pods.b ?? []).map((ip) => `a ${ip}`), expect.stringMatching(/^[ab] fd00:/)]);
+      expect(await shell(cluster.namespace, 'ip -d link show type vxlan')).toContain('dstport 8472');
+      expect(await shell(cluster.namespace, 'ip -4 route; ip -6 route')).toMatch(/via 10\.244\.\d\.1 dev skiffvx/);
+    } finally {
+      await cluster.remove();
+    }
+  }, 300_000);
+});
