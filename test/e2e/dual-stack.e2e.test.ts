@@ -35,7 +35,10 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a dual-stack cluster of tw
       nft add table inet firewall
       nft add chain inet firewall forward '{ type filter hook forward priority 0; policy drop; }'`,
     );
-    await shell(lan, 'ip link set eth0 up; ip address add fd00:77::1/64 dev eth0 nodad');
+    await shell(
+      lan,
+      'ip link set eth0 up; ip address add fd00:77::1/64 dev eth0 nodad; ip route add fd00:10:200::/64 via fd00:77::2',
+    );
     await cluster.up(
       '--nodes=2',
       '--cluster-cidr=10.244.0.0/16,fd00:10:244::/56',
@@ -108,7 +111,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a dual-stack cluster of tw
       ...['10.200.0.1', 'fd00:10:200::1'].map((ip) => urlOf(ip, 8081)),
     ];
     expect(await askFrom(cluster.namespace, ...urls)).not.toContain('failed');
-    expect(await askFrom(lan, urlOf('fd00:77::2', 8081))).toEqual(['a fd00:77::1']);
+    expect(await askFrom(lan, urlOf('fd00:10:200::1', 8081))).toEqual(['a fd00:77::1']);
   });
 
   test('a neighbour reaches an IPv6 load balancer, and is told when its address moves', async () => {

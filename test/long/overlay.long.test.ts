@@ -194,7 +194,12 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('nodes on one link', () => 
   test('follow --pod-routing and --vxlan-port, with IPv6 as the primary family', async () => {
     const cluster = await SkiffCluster.create('overlay-forced');
     try {
-      await cluster.up('--nodes=2', '--cluster-cidr=fd00:10:244::/56,10.244.0.0/16', '--pod-routing=vxlan', '--vxlan-port=8472');
+      await cluster.up(
+        '--nodes=2',
+        '--cluster-cidr=fd00:10:244::/56,10.244.0.0/16',
+        '--pod-routing=vxlan',
+        '--vxlan-port=8472',
+      );
       await cluster.apply(list(echoPod('a', 'node-a'), echoPod('b', 'node-a-2'), echoService('echo')));
       const pods = await echoAddresses(cluster);
       expect(pods.a).toEqual([expect.stringMatching(/^fd00:/), expect.stringMatching(/^10\.244\./)]);
