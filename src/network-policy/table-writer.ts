@@ -50,7 +50,8 @@ export class TableWriter {
   }
 
   async isPresent(): Promise<boolean> {
-    return (await this.#run('nft', ['list', 'tables', 'inet'])).includes(`table ${this.#table}\n`);
+    // For `list tables`, nft 1.0.6 fetches every rule and set element of the host.
+    return (await this.#run('nft', ['list', 'chains', 'inet'])).includes(`table ${this.#table} {\n`);
   }
 
   /** Bisects with dry runs for the policies that nft refuses. Empty if it refuses even an empty table. */

@@ -56,7 +56,7 @@ export async function checkPrograms(): Promise<void> {
       throw new ConfigurationError(`${program} is too old (${firstLine(output)}): upgrade it to ${minimum} or later.`);
   };
   await Promise.all(Object.entries(minimumVersions).map(checkVersion));
-  await run('nft', ['list', 'tables']).catch((error: unknown) => {
+  await run('nft', ['list', 'chains']).catch((error: unknown) => {
     throw new ConfigurationError(
       `Cannot use nftables (${firstLine(messageOf(error))}). Load the nf_tables kernel module; a container needs --privileged.`,
     );
