@@ -57,12 +57,12 @@ test('pins every kind that the controller reads', () => {
 test('downloads the missing CRDs and keeps the existing ones', async () => {
   await plane.client.resource(customresourcedefinitions).create('', smallCrd(gateways, 'v1.7.0'));
   expect(await install()).toEqual([
-    'Installed 1 CRDs of Gateway API v1.6.3.',
+    'Installed 1 of the 2 CRDs of Gateway API v1.6.3.',
     'Kept the existing CRD gateways.gateway.networking.k8s.io (v1.7.0).',
   ]);
   expect((await plane.client.resource(gatewayclasses).list('')).items).toEqual([]);
   served = {};
-  expect(await install()).toHaveLength(1);
+  expect(await install()).toContain('The Gateway API CRDs exist already.');
 });
 
 test('installs nothing unless every download is intact', async () => {

@@ -47,7 +47,9 @@ export async function installCrds(
   for (const { name } of missing) await waitUntilEstablished(client, name, options);
   const kept = names.filter(({ name }) => versions.has(name) && versions.get(name) !== bundle.version);
   return [
-    ...(missing.length > 0 ? [`Installed ${missing.length} CRDs of Gateway API ${bundle.version}.`] : []),
+    missing.length > 0
+      ? `Installed ${missing.length} of the ${names.length} CRDs of Gateway API ${bundle.version}.`
+      : 'The Gateway API CRDs exist already.',
     ...kept.map(({ name }) => `Kept the existing CRD ${name} (${versions.get(name) ?? 'no version'}).`),
   ];
 }

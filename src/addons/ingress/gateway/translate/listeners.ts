@@ -117,13 +117,19 @@ export function rejectConflicts(
   listeners: readonly ResolvedListener[],
   earlier: readonly ResolvedListener[],
 ): ResolvedListener[] {
+  const remaining = rejectAgainst(listeners, earlier);
+  return rejectAgainst(remaining, remaining);
+}
+
+function rejectAgainst(
+  listeners: readonly ResolvedListener[],
+  others: readonly ResolvedListener[],
+): ResolvedListener[] {
   // A listener with a bad certificate keeps its claim, or a ListenerSet could take over its hostname.
-  const rivals = [...earlier.filter(({ conflict }) => !conflict), ...listeners].filter(({ spec }) =>
-    ROUTE_KINDS.has(spec.protocol),
-  );
+  const hasClaim = ({ spec, conflict }: ResolvedListener) => ROUTE_KINDS.has(spec.protocol) && !conflict;
+  const rivals = others.filter(hasClaim);
   return listeners.map((listener) => {
-    if (!ROUTE_KINDS.has(listener.spec.protocol)) return listener;
-    for (const rival of rivals) {
+    for (const rival of hasClaim(listener) ? rivals : []) {
       const conflict = rival !== listener && conflictBetween(listener.spec, rival.spec);
       if (conflict) return { ...listener, conflict, rejected: conflict, invalid: conflict };
     }

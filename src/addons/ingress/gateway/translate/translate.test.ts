@@ -295,11 +295,16 @@ describe('listeners', () => {
     const allowedListeners = { namespaces: { from: 'Selector', selector: { matchLabels: { name: 'team' } } } };
     const result = run([
       gateway('main', [https('broken', { name: 'missing' }), httpListener], { allowedListeners }),
-      set('team/allowed', [{ ...httpListener, hostname: 'team.test' }, https('thief')]),
+      set('team/allowed', [
+        { ...httpListener, hostname: 'team.test' },
+        https('thief'),
+        { name: 'tcp', protocol: 'TCP', port: 80 },
+      ]),
       set('other/foreign', [{ ...httpListener, hostname: 'other.test' }]),
     ]);
     expect(result.listeners.map(({ name }) => name)).toEqual(['http', 'team/allowed/http']);
     expect(result.listener('allowed', 1).Conflicted).toBe('True HostnameConflict');
+    expect(result.listener('allowed', 2).Conflicted).toBe('True ProtocolConflict');
     expect(result.conditions('foreign')).toEqual({ Accepted: 'False NotAllowed', Programmed: 'False NotAllowed' });
     expect(result.status('main').attachedListenerSets).toBe(1);
   });
