@@ -8,7 +8,8 @@ export const MAX_TUNNEL_MESSAGE_BYTES = 64 * 1024;
 
 /** A connection that a node has opened to this server, through which the server reaches the node and its pods. */
 export interface NodeTunnel {
-  readonly node: string;
+  /** Unique in the process. */
+  readonly id: string;
   /** Opens a TCP connection from the node. The stream emits 'connect' or 'error'. */
   open(host: string, port: number): Duplex;
 }
@@ -34,8 +35,8 @@ export class TunnelAgent extends Agent {
     return super.createConnection(withSocket);
   }
 
-  /** Nodes behind different NATs may have the same address. */
+  /** A pool per tunnel: nodes behind different NATs may have the same address, and a replaced tunnel may be dead. */
   override getName(options: Options = {}): string {
-    return `${super.getName(options)}:${options.tunnel?.node ?? ''}`;
+    return `${super.getName(options)}:${options.tunnel?.id ?? ''}`;
   }
 }

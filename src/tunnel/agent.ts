@@ -31,7 +31,8 @@ export function startTunnelAgent(options: TunnelAgentOptions): Running {
   const tunnels = new Map<string, AbortController>();
   const sync = () => {
     const servers = options.servers();
-    for (const server of servers.filter((one) => !tunnels.has(one))) {
+    for (const server of servers) {
+      if (tunnels.has(server)) continue;
       const abort = new AbortController();
       tunnels.set(server, abort);
       void keepTunnel(options, server, abort.signal);

@@ -8,7 +8,10 @@ export function serveDials(allows: (address: string) => boolean): OnOpen {
     const [host = '', port] = target.split(' ');
     const refuse = (why: string) => void stream.destroy(new Error(`dial tcp ${host}:${port} from the node: ${why}`));
     if (!isIP(host) || !allows(host)) return refuse('address not allowed');
-    const socket = connect({ host, port: Number(port), noDelay: true });
+    // An EndpointSlice may name any port, and an exception here would end the whole tunnel.
+    const number = Number(port);
+    if (!Number.isInteger(number) || number < 1 || number > 65_535) return refuse('invalid port');
+    const socket = connect({ host, port: number, noDelay: true });
     const abandon = () => socket.destroy();
     const failed = ({ code = 'failed' }: NodeJS.ErrnoException) =>
       refuse(code === 'ECONNREFUSED' ? 'connection refused' : code);

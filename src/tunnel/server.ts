@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import type { NodeTunnel } from '../component-base/node-tunnel.ts';
@@ -9,6 +10,7 @@ const DIAL_TIMEOUT_MS = 30_000;
 const MAX_TUNNELS_PER_NODE = 32;
 
 interface Tunnel {
+  readonly id: string;
   readonly socket: WebSocket;
   readonly multiplexer: Multiplexer;
   readonly openedAt: number;
@@ -27,7 +29,7 @@ export class TunnelServer {
 
   /** Takes over a connection whose client has been authenticated as `node`. */
   accept(node: string, socket: WebSocket): void {
-    const tunnel = { socket, multiplexer: new Multiplexer(socket), openedAt: this.#clock.now() };
+    const tunnel = { id: randomUUID(), socket, multiplexer: new Multiplexer(socket), openedAt: this.#clock.now() };
     const tunnels = this.#tunnels.get(node) ?? [];
     this.#tunnels.set(node, tunnels);
     tunnels.push(tunnel);
@@ -50,7 +52,7 @@ export class TunnelServer {
     const isUsable = ({ multiplexer, openedAt }: Tunnel) =>
       multiplexer.isOpen && this.#clock.now() - openedAt < LIFETIME_MS;
     const tunnel = this.#tunnels.get(node)?.findLast(isUsable);
-    return tunnel && { node, open: (host, port) => this.#open(tunnel, node, host, port) };
+    return tunnel && { id: tunnel.id, open: (host, port) => this.#open(tunnel, node, host, port) };
   }
 
   stop(): void {

@@ -1,11 +1,14 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
+import { createServer as createHttpsServer, get } from 'node:https';
 import { createServer, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { listenOnLoopback, TestRelay } from '../../test/support/test-relay.ts';
+import { testServerCertificate } from '../../test/support/x509-testing.ts';
+import { TunnelAgent } from '../component-base/node-tunnel.ts';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { startTunnelAgent } from './agent.ts';
@@ -89,6 +92,52 @@ test('names the cause of a failed dial', async () => {
   await expect(text(open(port, '127.0.0.2'))).rejects.toThrow('address not allowed');
   await expect(text(open(port, 'localhost'))).rejects.toThrow('address not allowed');
   expect(server.find('n2')).toBeUndefined();
+});
+
+// EndpointSlices may have any number as their port.
+test.each([70_000, -1, 0])('port %i fails only its own stream', async (port) => {
+  const { open } = await start();
+  const echo = open((await listen((socket) => socket.pipe(socket))).port);
+  await once(echo, 'connect');
+  await expect(text(open(port))).rejects.toThrow('invalid port');
+  expect(await text(echo.end('still open'))).toBe('still open');
+});
+
+test('a server that is listed twice gets one tunnel', () => {
+  const dialled: string[] = [];
+  const agent = startTunnelAgent({
+    servers: () => ['https://a', 'https://a', 'https://b'],
+    dial: (server) => new Promise(() => dialled.push(server)),
+    nodeAddress: () => '127.0.0.1',
+    clock: new FakeClock(),
+    log: silent,
+  });
+  cleanups.push(agent.stop);
+  expect(dialled).toEqual(['https://a', 'https://b']);
+});
+
+test('keep-alive connections are reused only within their tunnel', async () => {
+  const { server, relay, links, advance } = await start();
+  const { ca, ...pair } = testServerCertificate({ ips: ['127.0.0.1'] });
+  const webhook = createHttpsServer(pair, (_, response) => response.end('allowed'));
+  const port = await listenOnLoopback(webhook);
+  const agent = new TunnelAgent({ keepAlive: true });
+  cleanups.push(
+    () => agent.destroy(),
+    () => webhook.close(),
+  );
+  const call = async () => {
+    const options = { host: '127.0.0.1', port, ca, agent, tunnel: server.find('n1') };
+    const request = get(options);
+    const [response] = await once(request, 'response');
+    return { body: await text(response), reused: request.reusedSocket };
+  };
+  await call();
+  expect(await call()).toEqual({ body: 'allowed', reused: true });
+  relay.partitioned = true;
+  await advance(6000);
+  await expect.poll(() => links).toHaveLength(2);
+  expect(await call()).toEqual({ body: 'allowed', reused: false });
 });
 
 test('replaces a tunnel that stops answering within 6 s', async () => {
