@@ -44,3 +44,9 @@ test('a node without a route is unreachable, and a contested CIDR goes to the fi
     ['10.244.1.0/24', { type: 'unreachable' }],
   ]);
 });
+
+test("a Node's pod CIDR outside the cluster's ranges gets no route", () => {
+  const foreign = ['198.51.100.0/24', '0.0.0.0/1', '10.244.0.0/15', 'fd00:245::/64'];
+  const peer = { podCIDRs: [...foreign, '10.244.1.0/24'], addresses: ['192.0.2.2'] };
+  expect([...choosePaths({ links, routes }, local, [peer]).keys()]).toEqual(['10.244.1.0/24']);
+});

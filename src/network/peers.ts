@@ -1,7 +1,7 @@
 import type { Node } from '../api/core/v1.gen.ts';
 import { isSimulated } from '../api/simulated-usage.ts';
 import { canonicalAddress, familyOf, familyOfRange, rangeContains, rangesContain } from '../utils/ip.ts';
-import { canonicalRange, type HostState, isPodLinkName, prefixLength, type Route } from './host-state.ts';
+import { baseAddress, canonicalRange, type HostState, isPodLinkName, prefixLength, type Route } from './host-state.ts';
 
 /** Another node, as far as routing needs it. */
 export interface Peer {
@@ -67,11 +67,15 @@ export function choosePaths(host: HostState, local: LocalNode, peers: readonly P
     const isRouted = remote && underlay.some((route) => rangeContains(route.cidr, remote));
     return isRouted ? { type: 'vxlan', remote } : { type: 'unreachable' };
   };
-  const families = new Set(local.clusterCIDRs.map(familyOfRange));
+  // A Node may claim any range. A route to one outside the cluster's would divert the host's own traffic.
+  const isInCluster = (cidr: string) =>
+    local.clusterCIDRs.some(
+      (range) => rangeContains(range, baseAddress(cidr)) && prefixLength(cidr) >= prefixLength(range),
+    );
   const paths = new Map<string, PeerPath>();
   for (const peer of peers.filter(({ addresses }) => addresses.length > 0)) {
     for (const cidr of peer.podCIDRs) {
-      if (families.has(familyOfRange(cidr)) && !paths.has(cidr)) paths.set(cidr, pathTo(peer, cidr));
+      if (isInCluster(cidr) && !paths.has(cidr)) paths.set(cidr, pathTo(peer, cidr));
     }
   }
   return paths;
