@@ -90,6 +90,16 @@ test('a deleted binding is restored', async () => {
   await expect.poll(() => bindings.get('', 'skiff:addon:sample')).toMatchObject({ roleRef: { kind: 'ClusterRole' } });
 });
 
+test('a role that has lost its label is restored, and blocks no other change', async () => {
+  const { client, set, roleNames } = await start([sample({ enabledByDefault: true }).addon]);
+  const api = client.resource(clusterroles);
+  const { metadata, rules } = await api.get('', 'skiff:addon:sample');
+  await api.patch('', metadata.name, { type: 'merge', body: { metadata: { labels: null }, rules: [] } });
+  await expect.poll(() => api.get('', metadata.name)).toMatchObject({ metadata: { labels: metadata.labels }, rules });
+  await set('sample', 'disabled');
+  expect(await roleNames()).toEqual([]);
+});
+
 test('--disable wins over the setting and says so', async () => {
   const { addon, events } = sample({ enabledByDefault: true });
   const { set } = await start([addon], ['sample']);

@@ -1,3 +1,4 @@
+import { isAlreadyExists } from '../../api/errors.ts';
 import {
   clusterrolebindings,
   clusterroles,
@@ -105,9 +106,16 @@ export class AddonRbac {
   ): Promise<void> {
     const api = this.#client.resource(type);
     const { items } = await api.list(namespace, { labelSelector: OWNER_LABEL });
+    const labels = { [OWNER_LABEL]: 'true' };
+    const create = (name: string, fields: Draft<T>) =>
+      api.create(namespace, { ...fields, metadata: { name, labels } }).catch((error: unknown) => {
+        if (!isAlreadyExists(error)) throw error;
+        // An edit has removed the label.
+        return api.patch(namespace, name, { type: 'merge', body: { ...fields, metadata: { labels } } });
+      });
     const writes = [...wanted].map(([name, fields]) => {
       const current = items.find(({ metadata }) => metadata.name === name);
-      if (!current) return api.create(namespace, { ...fields, metadata: { name, labels: { [OWNER_LABEL]: 'true' } } });
+      if (!current) return create(name, fields);
       if (deepEqual({ ...current, ...fields }, current)) return undefined;
       return api.patch(namespace, name, { type: 'merge', body: fields });
     });
