@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { namespaces, services } from '../../api/core/v1.gen.ts';
+import { namespaces, nodes, services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import { alwaysAllow } from '../../apiserver/authorization/modes.ts';
@@ -7,13 +7,15 @@ import { createInProcessClient } from '../../apiserver/in-process-client.ts';
 import { buildResourceTable } from '../../apiserver/resources/resource-table.ts';
 import { createCore } from '../../apiserver/server-core.ts';
 import type { Client } from '../../client/client.ts';
+import { InformerFactory } from '../../client/informer.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { servicePorts } from '../../proxy/service-ports.ts';
 import { categorizeEndpoints } from '../../proxy/topology.ts';
 import { MemoryStore } from '../../store/memory.ts';
-import { FakeClock } from '../../utils/clock.ts';
+import { FakeClock, realClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { ensureDnsService, removeDnsEndpoint } from './dns-service.ts';
+import { startDnsEndpointsController } from './endpoints-controller.ts';
 
 let client: Client;
 beforeEach(async () => {
@@ -69,4 +71,30 @@ test('a node that leaves takes only its slice', async () => {
   await removeDnsEndpoint(client, 'a');
   const { items } = await client.resource(endpointslices).list('kube-system');
   expect(items.map(({ metadata }) => metadata.name)).toEqual(['kube-dns-b']);
+});
+
+test('a new leader deletes the slices of nodes that are gone, and no others', async ({ onTestFinished }) => {
+  await client.resource(nodes).create('', { metadata: { name: 'a' }, spec: { podCIDR: '10.244.0.0/24' } });
+  await ensureDnsService(client, of('a', '10.244.0.1'));
+  await ensureDnsService(client, of('gone', '10.244.1.1'));
+  const slices = client.resource(endpointslices);
+  await slices.create('kube-system', { metadata: { name: 'kube-dns-foreign' }, addressType: 'IPv4', endpoints: [] });
+  const identities = async () =>
+    (await slices.list('kube-system')).items.map(({ metadata: m }) => `${m.name} ${m.uid}`);
+  const kept = (await identities()).slice(0, 2);
+  const common = { clock: realClock, log: silent };
+  const informers = new InformerFactory(client, common);
+  const controller = startDnsEndpointsController({
+    ...common,
+    client,
+    informers,
+    serviceClusterIpRange: '10.96.0.0/16',
+    serveResourceMetrics: () => () => {},
+  });
+  onTestFinished(async () => {
+    await controller.stop();
+    informers.stop();
+  });
+  informers.start();
+  await expect.poll(identities).toEqual(kept);
 });

@@ -34,6 +34,8 @@ function dnsSliceName(nodeName: string): string {
 export const isDnsService = ({ metadata }: Service): boolean =>
   metadata.namespace === NAMESPACE && metadata.name === SERVICE;
 
+export const isManagedSlice = ({ metadata }: EndpointSlice): boolean => metadata.labels?.[MANAGED_BY_LABEL] === MANAGER;
+
 /** The node that a slice is named after; undefined for other Services' slices. */
 export function nodeOfDnsSlice({ metadata: { namespace, name } }: EndpointSlice): string | undefined {
   const prefix = dnsSliceName('');

@@ -8,7 +8,8 @@ import type { ServerAddonContext } from '../../component-base/addon.ts';
 import type { Running } from '../../component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import { addressInRange, familyOf } from '../../utils/ip.ts';
-import { ensureDnsService, isDnsService, nodeOfDnsSlice, removeDnsEndpoint } from './dns-service.ts';
+import { untilAborted } from '../../utils/until-aborted.ts';
+import { ensureDnsService, isDnsService, isManagedSlice, nodeOfDnsSlice, removeDnsEndpoint } from './dns-service.ts';
 
 /**
  * Where a node's DNS server listens: on its pods' gateway address, which pods and other nodes reach. A third-party pod
@@ -38,6 +39,11 @@ export function startDnsEndpointsController(options: ServerAddonContext): Runnin
     const node = informer.store.get('', nodeOfDnsSlice(slice) ?? '');
     if (node) enqueue(node);
   };
+  // Its node may have been deleted while no server was leading.
+  const checkSlice = (slice: EndpointSlice) => {
+    const name = nodeOfDnsSlice(slice);
+    if (name && isManagedSlice(slice) && !informer.store.get('', name)) queue.add(name);
+  };
   const removeHandlers = [
     informer.addHandler({
       onAdd: enqueue,
@@ -46,7 +52,9 @@ export function startDnsEndpointsController(options: ServerAddonContext): Runnin
       },
       onDelete: enqueue,
     }),
-    options.informers.informer(endpointslices).addHandler({ onUpdate: repairSlice, onDelete: repairSlice }),
+    options.informers
+      .informer(endpointslices)
+      .addHandler({ onAdd: checkSlice, onUpdate: repairSlice, onDelete: repairSlice }),
     options.informers.informer(services).addHandler({
       onDelete: (service) => {
         if (isDnsService(service)) for (const node of informer.store.list()) enqueue(node);
@@ -58,7 +66,8 @@ export function startDnsEndpointsController(options: ServerAddonContext): Runnin
     queue,
     workers: 1,
     log,
-    async reconcile(name) {
+    async reconcile(name, signal) {
+      await untilAborted(informer.hasSynced, signal);
       const node = informer.store.get('', name);
       if (!node) return removeDnsEndpoint(client, name);
       const address = addressOf(node);
