@@ -41,7 +41,12 @@ export interface Addon {
   /** Acts as the user `system:skiff:addon:NAME:node`, which every node may impersonate. */
   readonly node?: {
     readonly permissions: AddonPermissions;
-    start(context: NodeAddonContext): Promise<NodeAddon>;
+    start(context: NodeAddonContext): Promise<Running>;
+    /**
+     * Removes what the add-on left on the node. Runs after it is disabled, and when an agent starts while it is disabled.
+     * A stopping agent leaves the data plane in place. Must be idempotent.
+     */
+    cleanUp?(services: NodeServices): Promise<void>;
   };
 }
 
@@ -111,8 +116,3 @@ export interface NodeDnsServer {
 }
 
 export interface NodeAddonContext extends AddonContext, NodeServices {}
-
-export interface NodeAddon extends Running {
-  /** Called after `stop` when the add-on is disabled. A stopping agent leaves the data plane in place. */
-  cleanUp?(): Promise<void>;
-}

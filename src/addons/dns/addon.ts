@@ -33,5 +33,6 @@ export const dns: Addon = {
   node: {
     permissions: { cluster: watchServices, kubeSystem: [watchConfig] },
     start: async (context) => (await import('./node-dns.ts')).startNodeDns(context),
+    cleanUp: ({ setDnsServer }) => setDnsServer(undefined),
   },
 };

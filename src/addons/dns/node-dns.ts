@@ -1,11 +1,12 @@
-import type { NodeAddon, NodeAddonContext } from '../../component-base/addon.ts';
+import type { NodeAddonContext } from '../../component-base/addon.ts';
+import type { Running } from '../../component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { type DnsConfig, emptyConfig, parseDnsConfig } from './config.ts';
 import { watchDnsConfigMap } from './config-map.ts';
 import { type DnsOptions, type DnsServer, startDns } from './dns.ts';
 
-export async function startNodeDns(context: NodeAddonContext): Promise<NodeAddon> {
+export async function startNodeDns(context: NodeAddonContext): Promise<Running> {
   const {
     informers,
     clock,
@@ -26,7 +27,7 @@ export async function startNodeDns(context: NodeAddonContext): Promise<NodeAddon
     server.configure(config);
   });
   await setDnsServer(server);
-  return { stop: () => server.stop(), cleanUp: () => setDnsServer(undefined) };
+  return server;
 }
 
 /** The node's DNS server, which moves when the node gets another pod range. */

@@ -41,5 +41,6 @@ export const ingress: Addon = {
       kubeSystem: [{ ...status, verbs: [...watch, 'patch'] }],
     },
     start: async (context) => (await import('./node/activation.ts')).startOnDemand(context, sources),
+    cleanUp: async (services) => (await import('./node/teardown.ts')).removeDataPlane(services),
   },
 };

@@ -22,7 +22,8 @@ export function nodeParts(addons: readonly Addon[], services: NodeServices): Add
   return addons.flatMap((addon): AddonPart[] => {
     const { name, node } = addon;
     if (!node) return [];
-    const { permissions } = node;
-    return [{ name, user: nodeUser(addon), permissions, start: (context) => node.start({ ...services, ...context }) }];
+    const start: AddonPart['start'] = (context) => node.start({ ...services, ...context });
+    const cleanUp = () => node.cleanUp?.(services);
+    return [{ name, user: nodeUser(addon), permissions: node.permissions, start, cleanUp }];
   });
 }

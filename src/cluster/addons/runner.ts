@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import { InformerFactory } from '../../client/informer.ts';
-import type { AddonContext, AddonPermissions, NodeAddon } from '../../component-base/addon.ts';
-import { ComponentManager } from '../../component-base/component.ts';
+import type { AddonContext, AddonPermissions } from '../../component-base/addon.ts';
+import { ComponentManager, type Running } from '../../component-base/component.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -22,7 +22,9 @@ export interface AddonPart {
   readonly name: string;
   readonly user: string;
   readonly permissions: AddonPermissions;
-  start(context: AddonContext): Promise<NodeAddon>;
+  start(context: AddonContext): Promise<Running>;
+  /** Runs while the add-on is disabled, until it has succeeded. */
+  cleanUp?(): Promise<void> | undefined;
 }
 
 /** Creates the client and informers of a part; `manager` closes them. */
@@ -44,7 +46,9 @@ export function openContext(host: AddonHost, part: Omit<AddonPart, 'start'>, man
 export class AddonRunner {
   readonly #host: AddonHost;
   readonly #parts: readonly AddonPart[];
-  readonly #running = new Map<string, { readonly manager: ComponentManager; readonly instance: NodeAddon }>();
+  readonly #running = new Map<string, ComponentManager>();
+  /** Empty at first: an add-on may have been disabled while this process was down. */
+  readonly #cleaned = new Set<string>();
 
   constructor(host: AddonHost, parts: readonly AddonPart[]) {
     this.#host = host;
@@ -62,25 +66,27 @@ export class AddonRunner {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([...this.#running.values()].map(({ manager }) => manager.stop()));
+    await Promise.all([...this.#running.values()].map((manager) => manager.stop()));
     this.#running.clear();
   }
 
   async #start(part: AddonPart): Promise<void> {
     if (this.#running.has(part.name)) return;
+    this.#cleaned.delete(part.name);
     await ComponentManager.run(async (manager) => {
-      const instance = manager.add(part.name, await part.start(openContext(this.#host, part, manager)));
-      this.#running.set(part.name, { manager, instance });
+      manager.add(part.name, await part.start(openContext(this.#host, part, manager)));
+      this.#running.set(part.name, manager);
     });
   }
 
-  async #disable({ name }: AddonPart): Promise<void> {
+  async #disable({ name, cleanUp }: AddonPart): Promise<void> {
+    if (this.#cleaned.has(name)) return;
     const running = this.#running.get(name);
-    if (!running) return;
     this.#running.delete(name);
-    await running.manager.stop();
-    await running.instance.cleanUp?.();
-    this.#host.log.info({ addon: name }, 'add-on stopped');
+    await running?.stop();
+    await cleanUp?.();
+    this.#cleaned.add(name);
+    if (running) this.#host.log.info({ addon: name }, 'add-on stopped');
   }
 }
 

@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
-import type { NodeAddon, NodeAddonContext } from '../../../component-base/addon.ts';
+import type { NodeAddonContext } from '../../../component-base/addon.ts';
+import type { Running } from '../../../component-base/component.ts';
 import type { SourceDefinition } from '../model/source.ts';
 import { type Loop, startLoop } from '../state/loop.ts';
 import { sourcesIn, watchStatus } from '../state/status.ts';
 import { proxyDirOf } from './names.ts';
 
 /** Runs the data plane while the leader lists a source. Until then the add-on costs one watch. */
-export function startOnDemand(context: NodeAddonContext, definitions: readonly SourceDefinition[]): NodeAddon {
+export function startOnDemand(context: NodeAddonContext, definitions: readonly SourceDefinition[]): Running {
   let dataPlane: (Loop & { retire(): Promise<void> }) | undefined;
   const start = async () => (await import('./data-plane.ts')).startDataPlane(context, definitions, status);
   const loop = startLoop(context, 'ingress-activation', async () => {
@@ -29,6 +30,5 @@ export function startOnDemand(context: NodeAddonContext, definitions: readonly S
       status.stop();
       await dataPlane?.stop();
     },
-    cleanUp: async () => (await import('./teardown.ts')).removeDataPlane(context),
   };
 }
