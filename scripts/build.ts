@@ -45,11 +45,10 @@ const common = {
   logLevel: 'warning',
 } satisfies BuildOptions;
 
-// One script, since V8 keeps compiled code by script (src/cli/code-cache.ts). What is imported on demand still runs on demand.
-const program = await build({
+// One script per process, since V8 caches code by script (src/cli/code-cache.ts). Dynamic imports still run on demand.
+const script = {
   ...common,
-  entryPoints: ['src/cli/program.ts'],
-  outfile: 'dist/program.js',
+  outdir: 'dist',
   format: 'cjs',
   // Every process keeps the text in memory. Names stay, for stack traces.
   minifyWhitespace: true,
@@ -58,7 +57,16 @@ const program = await build({
   define: { 'import.meta.url': '__url' },
   banner: { js: '(function (require, __url) { "use strict"; const module = {};' },
   footer: { js: 'return module.exports; })' },
-});
+} satisfies BuildOptions;
+const programs = await Promise.all([
+  build({ ...script, entryPoints: { program: 'src/cli/program.ts', agent: 'src/cli/agent-program.ts' } }),
+  build({
+    ...script,
+    entryPoints: { server: 'src/cli/server-program.ts' },
+    // Most servers never load these, so they are required from node_modules.
+    external: [...common.external, '@grpc/*', 'protobufjs', 'ws', 'dns-packet', 'tar-stream'],
+  }),
+]);
 
 const modules = { ...common, format: 'esm', plugins: [lazyBuiltins] } satisfies BuildOptions;
 const launcher = await build({
@@ -91,5 +99,7 @@ for (const file of readdirSync('dist'))
   if (/^chunk-.*\.mjs(\.map)?$/.test(file) && !made.has(file)) rmSync(`dist/${file}`);
 chmodSync('dist/skiff.mjs', 0o755);
 
-const inputs = [program.metafile, launcher.metafile, metafile].flatMap((bundle) => Object.keys(bundle.inputs));
+const inputs = [...programs.map((one) => one.metafile), launcher.metafile, metafile].flatMap((bundle) =>
+  Object.keys(bundle.inputs),
+);
 writeFileSync('dist/THIRD-PARTY-NOTICES.txt', thirdPartyNotices(inputs));

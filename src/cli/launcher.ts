@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The built command: runs the bundle of program.ts that lies beside it, with the compiled code of an earlier run.
+// The built command: runs one of the bundles beside it, with the code cache of an earlier run.
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,8 +11,10 @@ const SAVE_AFTER_MS = 1000;
 const words = process.argv.slice(2);
 const asksForHelp = words.includes('--help') || words.includes('-h') || words[0] === 'help';
 const component = ['server', 'agent', 'kube-apiserver'].find((name) => words.slice(0, 2).includes(name));
+// A process keeps its bundle's text in memory, so the long-running commands have smaller ones.
+const bundle = ['server', 'agent'].find((name) => name === words[0]) ?? 'program';
 const { script, save } = compileCached(
-  join(import.meta.dirname, 'program.js'),
+  join(import.meta.dirname, `${bundle}.js`),
   join(tmpdir(), `skiff-code-${process.getuid?.()}`),
   component && !asksForHelp ? component : 'command',
 );

@@ -1,5 +1,4 @@
-import { Command, CommanderError, Help } from 'commander';
-import { messageOf } from '../utils/message-of.ts';
+import { Command } from 'commander';
 import { addonCommand } from './commands/addon.ts';
 import { agentCommand } from './commands/agent.ts';
 import { backupCommand, restoreCommand } from './commands/backup.ts';
@@ -20,7 +19,7 @@ import { simulateCommand } from './commands/simulate.ts';
 import { tokenCommand } from './commands/token.ts';
 import { versionCommand, versionLine } from './commands/version.ts';
 import { addClusterNameFlags } from './flags/cluster-name.ts';
-import { UsageError } from './flags/usage-error.ts';
+import { configure, runProgram } from './run-program.ts';
 
 export function createProgram(): Command {
   const program = new Command('skiff')
@@ -71,51 +70,4 @@ First steps:
   return program;
 }
 
-/** Commander does not pass these settings on to added commands. Without the override, it would exit with 1. */
-function configure(command: Command): void {
-  const help = new Help();
-  command.configureHelp({
-    // A boolean flag's preset is an implementation detail, and an empty default says nothing.
-    optionDescription: (option) =>
-      help.optionDescription(option).replace(/, preset: "true"| \((preset: "true"|default: (""|\[\]|false))\)/g, ''),
-  });
-  if (
-    command
-      .createHelp()
-      .visibleOptions(command)
-      .some(({ long }) => long === '--help')
-  ) {
-    command.helpOption('-h, --help', 'Show help');
-  }
-  if (command.commands.length > 0) command.helpCommand('help [command]', 'Show help for a command');
-  command.exitOverride().configureOutput({
-    outputError: (text, write) => write(`${text.trim().replaceAll('\n', ' ')} (see --help)\n`),
-  });
-  command.commands.forEach(configure);
-}
-
-/** Exit codes: 0 done, 1 failed, 2 usage error, 78 permanent configuration error (EX_CONFIG of sysexits.h). */
-export async function run(argv: readonly string[]): Promise<void> {
-  // A closed pipe (`skiff up | head -1`) must not interrupt the command.
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EPIPE') return;
-    console.error(`skiff: cannot write to standard output: ${error.message}`);
-    process.exit(1);
-  });
-  // The clock's timers do not keep a process alive, and a command that ended in one of them would exit with 0.
-  const keepAlive = setInterval(() => {}, 2 ** 30);
-  try {
-    await createProgram().parseAsync([...argv]);
-  } catch (error) {
-    if (error instanceof CommanderError) {
-      process.exitCode = error.exitCode === 0 ? 0 : 2;
-      return;
-    }
-    const message = messageOf(error);
-    console.error(`skiff: ${message}`);
-    if (process.env.SKIFF_DEBUG && error instanceof Error) console.error(error.stack);
-    process.exitCode = error instanceof UsageError ? 2 : 1;
-  } finally {
-    clearInterval(keepAlive);
-  }
-}
+export const run = (argv: readonly string[]): Promise<void> => runProgram(createProgram, argv);

@@ -53,7 +53,7 @@ export function agentCommand(): Command {
     )
     .addOption(logLevelOption())
     .action(async (options: AgentFlags & { readonly logLevel: string }) => {
-      const { runAgent } = await import('../../cluster/run.ts');
+      const { runAgent } = await import('../../cluster/agent/run.ts');
       await runAgent(options);
     });
   for (const option of registryOptions()) command.addOption(option);

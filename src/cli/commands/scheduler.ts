@@ -37,7 +37,7 @@ spec.schedulerName) and a unique leaderElection.resourceName.
 To replace the built-in scheduler, start the server with --disable-scheduler.`,
     )
     .action(async (options: StandaloneSchedulerOptions & { readonly logLevel: string }) => {
-      const { runScheduler } = await import('../../cluster/run.ts');
+      const { runScheduler } = await import('../../cluster/scheduler/run.ts');
       await runScheduler(options);
     });
 }

@@ -70,7 +70,7 @@ export function serverCommand(): Command {
   addBackupFlags(command);
   addJoinFlags(command);
   return command.action(async (options: ServerOptions & { readonly logLevel: string }) => {
-    const { runServer } = await import('../../cluster/run.ts');
+    const { runServer } = await import('../../cluster/server/run.ts');
     await runServer(options);
   });
 }

@@ -1,5 +1,5 @@
 import { kubernetesVersion } from '../../utils/version.ts';
-import { runComponent } from '../run.ts';
+import { runComponent } from '../supervisor/run-component.ts';
 import { knownFlags, parseApiServerFlags } from './flags.ts';
 import { FlagError } from './values.ts';
 

@@ -254,19 +254,19 @@ class Http1Exchange implements Exchange {
       response.uncork();
     } else {
       response.uncork();
-      this.#pour(body);
+      this.#writeBody(body);
     }
   }
 
   /** Sends a long body in pieces, no faster than the client reads it: each is in the memory of the one before. */
-  #pour(body: readonly Uint8Array[]): void {
+  #writeBody(body: readonly Uint8Array[]): void {
     const response = this.#response;
     const own = new ConnectionBudget();
     this.onClose(() => own.end());
     let room = NOTHING;
     let at = 0;
     let offset = 0;
-    const pour = (): void => {
+    const writeMore = (): void => {
       if (at === body.length || this.#closed) {
         this.#end();
         return;
@@ -287,10 +287,10 @@ class Http1Exchange implements Exchange {
       own.begin(size);
       response.write(room.subarray(0, size), () => {
         own.end();
-        pour();
+        writeMore();
       });
     };
-    pour();
+    writeMore();
   }
 
   /** What is still to come of the request is so little that the connection can be used again, as for Go. */

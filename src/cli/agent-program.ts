@@ -1,0 +1,5 @@
+// The entry point of dist/agent.js, which leaves out the code of all other commands.
+import { agentCommand } from './commands/agent.ts';
+import { programWith, runProgram } from './run-program.ts';
+
+export const run = (argv: readonly string[]): Promise<void> => runProgram(() => programWith(agentCommand()), argv);
