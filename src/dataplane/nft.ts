@@ -47,6 +47,27 @@ export async function checkScript(execute: Run, script: string): Promise<string 
   }
 }
 
+/**
+ * Bisects with `check` for the suspects that nft rejects, and returns each one's error. Empty if the check fails even
+ * without any.
+ */
+export async function bisectRejected<T>(
+  suspects: readonly T[],
+  check: (some: readonly T[]) => Promise<string | undefined>,
+): Promise<Map<T, string>> {
+  const rejected = new Map<T, string>();
+  const bisect = async (some: readonly T[]): Promise<void> => {
+    const [first] = some;
+    const error = first && (await check(some));
+    if (!first || !error) return;
+    if (some.length === 1) return void rejected.set(first, error);
+    await bisect(some.slice(0, some.length >> 1));
+    await bisect(some.slice(some.length >> 1));
+  };
+  if (suspects.length > 0 && (await check([])) === undefined) await bisect(suspects);
+  return rejected;
+}
+
 /** Whether nft handles maps whose key includes `numgen`. 1.0.6 is the oldest version that Skiff is tested with. */
 export async function supportsNumgenKeys(execute: Run): Promise<boolean> {
   const version = /v(\d[\d.]*)/.exec(await execute('nft', ['--version']))?.[1] ?? '0';

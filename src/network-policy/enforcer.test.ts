@@ -6,12 +6,13 @@ import type { Client } from '../client/client.ts';
 import { Informer } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { kernelNames } from '../dataplane/names.ts';
+import { CommandError } from '../dataplane/run.ts';
 import { realClock as clock } from '../utils/clock.ts';
 import { silent as log } from '../utils/log.ts';
 import { Enforcer } from './enforcer.ts';
 
 /** An enforcer with a fake nft, whose policy watch delivers its events late. */
-async function setUp() {
+async function setUp(failureOf: (script: string) => Error | undefined = () => undefined) {
   const server = await memoryServer({ clock, namespaces: ['ns'] });
   const watches = new Set<string>();
   const scripts: string[] = [];
@@ -43,8 +44,10 @@ async function setUp() {
     recorder,
     report() {},
     deleteFlows: async (address) => void flushed.push(address),
-    async run(_, __, script) {
-      if (script) scripts.push(script);
+    async run(_, args, script) {
+      const failure = script && failureOf(script);
+      if (failure) throw failure;
+      if (script && !args.includes('--check')) scripts.push(script);
       return '';
     },
     // In place of "nft monitor".
@@ -88,4 +91,30 @@ test("holds a pod back for a policy that the watch has not delivered, and delete
   await node.prepare();
   expect(node.scripts.join()).toMatch(/ingress-v4 \{ 10\.244\.0\.2 : goto isolate-/);
   expect(node.flushed).toEqual(['10.244.0.2']);
+});
+
+const allowPort = (port: number) => ({
+  metadata: { name: `allow-${port}` },
+  spec: { podSelector: {}, ingress: [{ ports: [{ port }] }] },
+});
+
+test('programs the other policies when nft rejects one', async () => {
+  await using node = await setUp((script) =>
+    script.includes('dport 81') ? new CommandError('Error: syntax error', 1) : undefined,
+  );
+  for (const port of [80, 81, 82]) await node.policies.create('ns', allowPort(port));
+  await node.prepare();
+  expect(new Set(node.scripts.join().match(/dport \d+/g))).toEqual(new Set(['dport 80', 'dport 82']));
+});
+
+test('retries a policy on which nft was killed, and holds its pods back meanwhile', async () => {
+  let outOfMemory = true;
+  await using node = await setUp((script) =>
+    outOfMemory && script.includes('dport 80') ? new CommandError('nft was killed', undefined) : undefined,
+  );
+  await node.policies.create('ns', allowPort(80));
+  await expect(node.prepare()).rejects.toThrow('nft was killed');
+  outOfMemory = false;
+  await node.prepare();
+  expect(node.scripts.join()).toContain('dport 80 accept');
 });

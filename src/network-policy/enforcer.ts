@@ -204,7 +204,7 @@ export class Enforcer {
 
   /** Tries again without the allow rules of the policies that nft refuses, if there are any. */
   async #recover(table: NodeTable, error: unknown): Promise<void> {
-    const refused = await this.#writer.findRefused([...table.active], table.families);
+    const refused = await this.#writer.findRefused([...table.active], table.families).catch(this.#rethrow);
     if (refused.size === 0) this.#rethrow(error);
     for (const [policy, cause] of refused) this.#policies.refuse(policy, cause);
     await this.#enforce();

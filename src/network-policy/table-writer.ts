@@ -1,6 +1,6 @@
 import type { Fragment } from '../dataplane/fragment.ts';
 import { type KernelNames, policyTableName, TRANSACTION_MARKER } from '../dataplane/names.ts';
-import { createNft, type Nft } from '../dataplane/nft.ts';
+import { bisectRejected, checkScript, createNft, type Nft } from '../dataplane/nft.ts';
 import type { Run } from '../dataplane/run.ts';
 import { TableModel } from '../dataplane/table.ts';
 import type { IPFamily } from '../utils/ip.ts';
@@ -54,19 +54,9 @@ export class TableWriter {
     return (await this.#run('nft', ['list', 'chains', 'inet'])).includes(`table ${this.#table} {\n`);
   }
 
-  /** Bisects with dry runs for the policies that nft refuses. Empty if it refuses even an empty table. */
-  async findRefused(policies: readonly Policy[], families: readonly IPFamily[]): Promise<Map<Policy, string>> {
-    const refused = new Map<Policy, string>();
-    const search = async (some: readonly Policy[]): Promise<void> => {
-      const [first] = some;
-      const error = first && (await this.#dryRun(some, families));
-      if (!first || !error) return;
-      if (some.length === 1) return void refused.set(first, error);
-      await search(some.slice(0, some.length >> 1));
-      await search(some.slice(some.length >> 1));
-    };
-    if ((await this.#dryRun([], families)) === undefined) await search(policies);
-    return refused;
+  /** The policies that nft refuses. Rejects if nft is killed or cannot start, which is no policy's fault. */
+  findRefused(policies: readonly Policy[], families: readonly IPFamily[]): Promise<Map<Policy, string>> {
+    return bisectRejected(policies, (some) => this.#dryRun(some, families));
   }
 
   async #dryRun(policies: readonly Policy[], families: readonly IPFamily[]): Promise<string | undefined> {
@@ -77,7 +67,7 @@ export class TableWriter {
       for (const set of podSets) fragments.set(set.name, set.fragment);
     }
     const { text } = new TableModel(`${this.#table}-check`).replace(fragments, undefined);
-    return this.#run('nft', ['--check', '-f', '-'], text).then(() => undefined, firstLine);
+    return checkScript(this.#run, text);
   }
 
   /** "add" first, so that "delete" succeeds where the table is gone. */

@@ -1,5 +1,5 @@
 import type { Fragment } from '../dataplane/fragment.ts';
-import { checkScript } from '../dataplane/nft.ts';
+import { bisectRejected, checkScript } from '../dataplane/nft.ts';
 import type { Run } from '../dataplane/run.ts';
 import { TableModel } from '../dataplane/table.ts';
 import type { IPFamily } from '../utils/ip.ts';
@@ -21,19 +21,6 @@ export async function findRejected(
     const model = new TableModel(`${syntaxOf[family].ip} skiff-dry-run`);
     return checkScript(run, model.replace(new Map([...common, ...entries]), undefined).text);
   };
-  const rejected = new Map<string, string>();
-  const bisect = async (entries: readonly Entry[]): Promise<void> => {
-    const [first] = entries;
-    const error = first && (await check(entries));
-    if (!first || error === undefined) return;
-    if (entries.length === 1) {
-      rejected.set(first[0], error);
-      return;
-    }
-    const middle = entries.length >> 1;
-    await bisect(entries.slice(0, middle));
-    await bisect(entries.slice(middle));
-  };
-  if (suspects.length > 0 && (await check([])) === undefined) await bisect(suspects);
-  return rejected;
+  const rejected = await bisectRejected(suspects, check);
+  return new Map([...rejected].map(([[owner], error]) => [owner, error]));
 }
