@@ -137,6 +137,21 @@ describe.skipIf(reason !== undefined)('Ingress', () => {
     await answers(['web.localhost'], /^web-/);
   });
 
+  it('stops HAProxy if the add-on was disabled while the agent was down', async () => {
+    const { agent } = machineParts(cluster);
+    if (!agent) throw new Error('no agent');
+    process.kill(agent, 'SIGSTOP');
+    try {
+      expect((await cluster.skiff('addon', 'disable', 'ingress')).code).toBe(0);
+      expect(processes()).not.toEqual([]);
+    } finally {
+      process.kill(agent, 'SIGKILL');
+    }
+    await eventually(async () => expect(processes()).toEqual([]));
+    expect((await cluster.skiff('addon', 'enable', 'ingress')).code).toBe(0);
+    await answers(['web.localhost'], /^web-/);
+  });
+
   it('leaves nothing after "skiff down"', async () => {
     expect((await cluster.skiff('down')).code).toBe(0);
     expect(processes()).toEqual([]);
