@@ -95,3 +95,6 @@ function parseListing(text: string): TableListing {
   }
   return { chains, sets };
 }
+
+/** Deletes a table ("inet skiff"). It is added first, so that the script also succeeds where it does not exist. */
+export const deleteTableScript = (table: string): string => `add table ${table}\ndelete table ${table}\n`;

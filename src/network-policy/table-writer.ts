@@ -1,6 +1,6 @@
 import type { Fragment } from '../dataplane/fragment.ts';
 import { type KernelNames, policyTableName, TRANSACTION_MARKER } from '../dataplane/names.ts';
-import { bisectRejected, checkScript, createNft, type Nft } from '../dataplane/nft.ts';
+import { bisectRejected, checkScript, createNft, deleteTableScript, type Nft } from '../dataplane/nft.ts';
 import type { Run } from '../dataplane/run.ts';
 import { TableModel } from '../dataplane/table.ts';
 import type { IPFamily } from '../utils/ip.ts';
@@ -40,13 +40,13 @@ export class TableWriter {
       if (!existing) throw error;
       // A set or hook of another type cannot be changed in place.
       plan = this.#model.replace(fragments, undefined);
-      await this.#apply(this.#deletion + plan.text);
+      await this.#apply(deleteTableScript(this.#table) + plan.text);
     }
     plan.commit();
   }
 
   remove(): Promise<void> {
-    return this.#nft.apply(this.#deletion);
+    return this.#nft.apply(deleteTableScript(this.#table));
   }
 
   async isPresent(): Promise<boolean> {
@@ -68,11 +68,6 @@ export class TableWriter {
     }
     const { text } = new TableModel(`${this.#table}-check`).replace(fragments, undefined);
     return checkScript(this.#run, text);
-  }
-
-  /** "add" first, so that "delete" succeeds where the table is gone. */
-  get #deletion(): string {
-    return `add table ${this.#table}\ndelete table ${this.#table}\n`;
   }
 
   #apply(script: string): Promise<void> {

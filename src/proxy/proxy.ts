@@ -6,7 +6,7 @@ import type { EventRecorder } from '../client/recorder.ts';
 import { keyOf } from '../client/store.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
 import { TRANSACTION_MARKER } from '../dataplane/names.ts';
-import { createNft, type Nft } from '../dataplane/nft.ts';
+import { createNft, deleteTableScript, type Nft } from '../dataplane/nft.ts';
 import { type Run, run } from '../dataplane/run.ts';
 import type { Plan } from '../dataplane/table.ts';
 import { deepEqual } from '../schema/equal.ts';
@@ -340,7 +340,7 @@ class ServiceProxy implements RunningProxy {
       if (existing.every((listing) => listing === undefined)) throw error;
       // A table of another version may have chains of the same names on other hooks.
       this.#options.log.info({ err: error }, 'cannot update the existing nftables table, recreating it');
-      const text = this.#tables.map(({ name }) => `add table ${name}\ndelete table ${name}\n`).join('');
+      const text = this.#tables.map(({ name }) => deleteTableScript(name)).join('');
       await this.#apply([{ text, commit() {} }, ...updates.map((update) => update.full(undefined))]);
     }
   }

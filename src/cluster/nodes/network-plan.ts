@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { CLUSTER_TRAFFIC_MARK } from '../../dataplane/names.ts';
+import { deleteTableScript } from '../../dataplane/nft.ts';
 import { addressInRange, familyOf, familyOfRange, rangeContains } from '../../utils/ip.ts';
 import type { NodeNetwork, WorkerNode } from './topology.ts';
 
@@ -99,9 +100,6 @@ export function planNodeLinks(
   return commands;
 }
 
-/** "add" first, so that "delete" succeeds where the table is missing. */
-export const deleteTableScript = (table: string): string => `add table inet ${table}\ndelete table inet ${table}\n`;
-
 /**
  * One transaction that replaces the node network's table. It masquerades what worker nodes send to the outside, and
  * marks their connections for the rule that the first node's agent keeps in the host's firewall.
@@ -130,7 +128,7 @@ export function renderNodeTable(network: Pick<NodeNetwork, 'table' | 'bridge' | 
     '  }',
     '}',
   ];
-  return `${deleteTableScript(table)}${lines.join('\n')}\n`;
+  return `${deleteTableScript(`inet ${table}`)}${lines.join('\n')}\n`;
 }
 
 /** Whether a line of `ip monitor all-nsid` calls for a sync. Most lines are about pods, and do not. */

@@ -1,16 +1,10 @@
 import { existsSync } from 'node:fs';
+import { deleteTableScript } from '../../dataplane/nft.ts';
 import { CommandError, type Run, run } from '../../dataplane/run.ts';
 import { familyOfRange } from '../../utils/ip.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { namespaceId, runOn } from './namespaces.ts';
-import {
-  deleteTableScript,
-  type LinkState,
-  planHostLinks,
-  planNodeLinks,
-  type RouteState,
-  renderNodeTable,
-} from './network-plan.ts';
+import { type LinkState, planHostLinks, planNodeLinks, type RouteState, renderNodeTable } from './network-plan.ts';
 import { bridgeName, type NodeNetwork, nodeTableName, type WorkerNode } from './topology.ts';
 
 const DEFAULT_MTU = 1500;
@@ -104,5 +98,8 @@ export async function deleteLink(name: string): Promise<void> {
 
 /** Goes by the cluster's names only, so that it works when the settings are lost. The agents must be stopped. */
 export async function removeNodeNetwork(paths: ClusterPaths): Promise<void> {
-  await Promise.all([deleteLink(bridgeName(paths)), run('nft', ['-f', '-'], deleteTableScript(nodeTableName(paths)))]);
+  await Promise.all([
+    deleteLink(bridgeName(paths)),
+    run('nft', ['-f', '-'], deleteTableScript(`inet ${nodeTableName(paths)}`)),
+  ]);
 }
