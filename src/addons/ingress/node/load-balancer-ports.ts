@@ -1,4 +1,5 @@
 import type { Service } from '../../../api/core/v1.gen.ts';
+import { LOAD_BALANCER_NODE_ANNOTATION } from '../../../api/load-balancer.ts';
 import { keyOf } from '../../../client/store.ts';
 import type { Problem } from '../model/model.ts';
 import { listenerProblem, type Socket } from '../model/sockets.ts';
@@ -12,7 +13,10 @@ export function yieldToLoadBalancers(
   services: readonly Service[],
   nodeAddresses: () => ReadonlySet<string>,
 ): { sockets: Socket[]; problems: Problem[] } {
-  const balancers = services.filter(({ spec }) => spec.type === 'LoadBalancer');
+  // An address from the load balancer range is on one node's interface too, but only its Service uses it.
+  const balancers = services.filter(
+    ({ metadata, spec }) => spec.type === 'LoadBalancer' && !metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION],
+  );
   const sockets: Socket[] = [];
   const problems: Problem[] = [];
   for (const socket of wanted) {
