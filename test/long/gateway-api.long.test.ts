@@ -7,10 +7,10 @@ import { gateway, httpListener, route, smallCrds, toService } from '../support/g
 /** Answers /cgi-bin/who with the client's address as the proxy saw it. */
 const SERVER = `mkdir -p /www/cgi-bin && cd /www/cgi-bin &&
   printf '#!/bin/sh\\necho; echo "$HOSTNAME $HTTP_X_FORWARDED_FOR"' > who && chmod +x who && exec httpd -f -p 80 -h /www`;
-const NODE = '192.168.77.2';
 
 describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Gateway API on two nodes', () => {
   let cluster: SkiffCluster;
+  let node: string;
   const apply = (...items: object[]) => cluster.apply({ apiVersion: 'v1', kind: 'List', items });
   const get = (object: string, path: string) => cluster.kubectl(['get', object, '-o', `jsonpath={${path}}`]);
   const who = (address: string) => cluster.fetch(`http://${address}/cgi-bin/who`);
@@ -57,15 +57,16 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Gateway API on two nodes',
         ),
       );
     }
+    node = await get('node/node-a', '.status.addresses[0].address');
     await apply(...smallCrds);
     await eventually(async () => expect(await get('gatewayclass/skiff', '.status.conditions[0].status')).toBe('True'));
   });
   afterAll(() => cluster?.remove());
 
   test('a static address works for the only Gateway', async () => {
-    await apply(...withRoutes('static', 'one', { addresses: [{ value: NODE }] }));
-    expect(await addressOf('static')).toBe(NODE);
-    await eventuallyAt(NODE, 'one');
+    await apply(...withRoutes('static', 'one', { addresses: [{ value: node }] }));
+    expect(await addressOf('static')).toBe(node);
+    await eventuallyAt(node, 'one');
     await expect(who('127.0.0.1')).rejects.toThrow();
     await cluster.kubectl(['delete', 'gateway', 'static']);
   });
@@ -91,7 +92,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Gateway API on two nodes',
     await eventuallyAt(address, 'two');
     await resolvesAt(address);
     for (const pod of ['one', 'two']) {
-      const wget = ['exec', pod, '--', 'wget', '-T3', '-qO-', 'http://second-skiff/cgi-bin/who'];
+      const wget = ['exec', pod, '--', 'timeout', '5', 'wget', '-qO-', 'http://second-skiff/cgi-bin/who'];
       expect(await eventually(() => cluster.kubectl(wget))).toBe(`two ${await get(`pod/${pod}`, '.status.podIP')}\n`);
     }
     const { stdout } = await cluster.skiff('explain', 'route', `http://${address}/`);
@@ -106,13 +107,13 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Gateway API on two nodes',
     expect(address).toBe('192.168.77.240');
     await eventuallyAt(address, 'two');
     await resolvesAt(address);
-    await eventuallyAt(NODE, 'one');
+    await eventuallyAt(node, 'one');
   });
 
   test('the second Gateway moves to the nodes when the first is deleted, and keeps its Service', async () => {
     const address = await addressOf('second');
     await cluster.kubectl(['delete', 'gateway', 'first']);
-    await eventuallyAt(NODE, 'two');
+    await eventuallyAt(node, 'two');
     await eventuallyAt(address, 'two');
     await eventually(() => expect(get('service/first-skiff', '.kind')).rejects.toThrow('NotFound'));
   });
