@@ -47,7 +47,7 @@ if (command === 'create') {
     for (const name of queue) await createBackend(name).then(() => createIngress(name));
   };
   await Promise.all(Array.from({ length: WRITERS }, work));
-  for (const name of names) await untilServed(name, 100);
+  for (const name of names.slice(-4 * WRITERS)) await untilServed(name, 100);
 } else {
   const names = Array.from({ length: SAMPLES }, (_, i) => `new${i}`);
   for (const name of names) await createBackend(name);

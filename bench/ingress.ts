@@ -34,6 +34,7 @@ const TRAEFIK_FLAGS = [
 const BACKEND =
   'frontend backend\n  mode http\n  timeout client 60s\n  bind :9000\n  http-request return status 200 content-type text/plain string ';
 const ROUNDS = 3;
+const REQUESTS = 60_000;
 /** Both runtimes return memory to the system with a delay. */
 const REST_MS = 45_000;
 
@@ -65,14 +66,15 @@ async function measure(peer: string | undefined) {
       namespace.address,
       ...args,
     );
-  const throughput = async (...args: string[]) => {
+  const throughput = async (pid: number, ...args: string[]) => {
     const rates: number[] = [];
+    const before = usage(pid).cpuMs;
     for (let round = 0; round < ROUNDS; round++) {
-      const text = await output('h2load', '-c64', '-D4', '--warm-up-time=1', '-H:authority: r1.example', ...args);
+      const text = await output('h2load', '-c64', `-n${REQUESTS}`, '-H:authority: r1.example', ...args);
       if (!/ 0 failed/.test(text) || !/ 0 4xx, 0 5xx/.test(text)) throw new Error(`requests failed: ${text}`);
       rates.push(Number(/([\d.]+) req\/s/.exec(text)?.[1]));
     }
-    return median(rates);
+    return { rate: median(rates), cpuUs: ((usage(pid).cpuMs - before) * 1000) / (ROUNDS * REQUESTS) };
   };
   try {
     await cluster.up(...(peer ? ['--disable', 'ingress'] : []));
@@ -82,12 +84,14 @@ async function measure(peer: string | undefined) {
     const peerPid = peer && start(peer, TRAEFIK_FLAGS);
     await client('create', '0', routes);
     const newRouteMs = median((await client('time')).trim().split('\n').map(Number));
-    const http1 = await throughput('--h1', 'http://127.0.0.1/');
-    const http2 = await throughput('https://127.0.0.1/');
+    const proxyPids = () => (peerPid ? [peerPid] : proxyProcesses(proxyDirOf(paths)));
+    const [pid = 0] = proxyPids();
+    const http1 = await throughput(pid, '--h1', 'http://127.0.0.1/');
+    const http2 = await throughput(pid, 'https://127.0.0.1/');
     await client('create', routes, many);
     await sleep(REST_MS);
     const { server, agent } = machineParts(cluster);
-    const proxyMb = megabytes(peerPid ? [peerPid] : proxyProcesses(proxyDirOf(paths)));
+    const proxyMb = megabytes(proxyPids());
     return { newRouteMs, http1, http2, proxyMb, serverMb: megabytes([server]), agentMb: megabytes([agent]) };
   } finally {
     await Promise.all(children.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
@@ -104,8 +108,10 @@ const [serverMb, agentMb] = [skiff.serverMb - peer.serverMb, skiff.agentMb - pee
 console.table(
   Object.fromEntries([
     row(`new route among ${routes}, median ms`, skiff.newRouteMs, peer.newRouteMs),
-    row('HTTP/1.1 requests/s', skiff.http1, peer.http1),
-    row('HTTP/2 with TLS requests/s', skiff.http2, peer.http2),
+    row('HTTP/1.1 requests/s', skiff.http1.rate, peer.http1.rate),
+    row('HTTP/1.1 CPU per request, µs', skiff.http1.cpuUs, peer.http1.cpuUs),
+    row('HTTP/2 with TLS requests/s', skiff.http2.rate, peer.http2.rate),
+    row('HTTP/2 with TLS CPU per request, µs', skiff.http2.cpuUs, peer.http2.cpuUs),
     row(`memory with ${many} routes, MB`, skiff.proxyMb + serverMb + agentMb, peer.proxyMb),
   ]),
 );

@@ -15,13 +15,29 @@ describe.skipIf(reason !== undefined)('Ingress on two nodes', () => {
   let addresses: string[] = [];
   const kubectl = (line: string) => cluster.kubectl(line.split(' '));
   const statusAt = async (address: string, ...args: string[]) => {
-    const curl = ['-sm15', '--noproxy', '*', '-o', '/dev/null', '-w', '%{http_code}', '-H', 'host: web', ...args, address];
+    const curl = [
+      '-sm15',
+      '--noproxy',
+      '*',
+      '-o',
+      '/dev/null',
+      '-w',
+      '%{http_code}',
+      '-H',
+      'host: web',
+      ...args,
+      address,
+    ];
     return (await cluster.namespace.run('curl', curl)).stdout;
   };
   const everyNodeAnswers = (code: string, ...args: string[]) =>
-    eventually(async () => expect(await Promise.all(addresses.map((one) => statusAt(one, ...args)))).toEqual([code, code]));
+    eventually(async () =>
+      expect(await Promise.all(addresses.map((one) => statusAt(one, ...args)))).toEqual([code, code]),
+    );
   const processCounts = () =>
-    [clusterPaths(cluster.dataDir), ...cluster.workers.map(({ paths }) => paths)].map((paths) => proxyProcesses(proxyDirOf(paths)).length);
+    [clusterPaths(cluster.dataDir), ...cluster.workers.map(({ paths }) => paths)].map(
+      (paths) => proxyProcesses(proxyDirOf(paths)).length,
+    );
 
   beforeAll(async () => {
     cluster = await SkiffCluster.create('ingress-nodes');
@@ -42,7 +58,12 @@ describe.skipIf(reason !== undefined)('Ingress on two nodes', () => {
   it("under a NetworkPolicy, other nodes' proxies need an ipBlock", async () => {
     const [first = '', second = ''] = addresses;
     const policy = (ingress: object[]) =>
-      cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'web' }, spec: { podSelector: {}, ingress } });
+      cluster.apply({
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'NetworkPolicy',
+        metadata: { name: 'web' },
+        spec: { podSelector: {}, ingress },
+      });
     await policy([]);
     await eventually(async () => expect(await statusAt(first)).toBe('503'));
     expect(await statusAt(second)).toBe('200');
@@ -60,10 +81,14 @@ describe.skipIf(reason !== undefined)('Ingress on two nodes', () => {
   });
 
   it('ports follow the settings', async () => {
-    await kubectl('-n kube-system create configmap skiff-ingress --from-literal=http-port=8000 --from-literal=https-prot=1');
+    await kubectl(
+      '-n kube-system create configmap skiff-ingress --from-literal=http-port=8000 --from-literal=https-prot=1',
+    );
     addresses = addresses.map((address) => `${address}:8000`);
     await everyNodeAnswers('401');
-    await eventually(async () => expect((await cluster.skiff('status')).stdout).toContain('https-prot is not a setting'));
+    await eventually(async () =>
+      expect((await cluster.skiff('status')).stdout).toContain('https-prot is not a setting'),
+    );
   });
 
   it('HAProxy ends with the add-on and with the last Ingress', async () => {

@@ -35,8 +35,9 @@ const serverName = (address: string): string => address.replace(/[[\]]/g, '');
 const serverLine = (address: string, { serverOptions }: Profile) =>
   `${serverName(address)} ${address} ${serverOptions}`;
 
+/** A backend takes 10 kB. */
 function spareCount(profile: Profile, used: number): number {
-  if (profile === PLAIN_PROFILE) return 64 + Math.ceil(used / 8);
+  if (profile === PLAIN_PROFILE) return 64 + Math.ceil(used / 32);
   return used < 2 ? 0 : 4 + Math.ceil(used / 8);
 }
 

@@ -134,3 +134,13 @@ test('an Ingress loses its address when it changes class, or the add-on is disab
   expect((await client.resource(roles).list('', { labelSelector: 'skiff.dev/ingress-references' })).items).toEqual([]);
   expect(await getStatus(client)).toBeUndefined();
 });
+
+test('an Ingress recovers when its Service appears', async () => {
+  const { client, enable, create, report, addresses } = await start();
+  await enable();
+  await create('early', { service: 'late' });
+  await report();
+  await expect.poll(async () => (await addresses('early'))?.[0]?.ports?.[0]?.error).toBe('InvalidBackend');
+  await client.resource(services).create('default', serviceOf('late'));
+  await expect.poll(() => addresses('early')).toEqual([{ ip: '192.0.2.1' }]);
+});

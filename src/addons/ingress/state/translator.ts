@@ -1,5 +1,6 @@
 import { type ConfigMap, configmaps, type Secret, type Service, secrets, services } from '../../../api/core/v1.gen.ts';
 import { type Informer, InformerFactory } from '../../../client/informer.ts';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import { readSettings, type Settings } from '../model/settings.ts';
 import type { References, RouteSource, SourceContext, SourceDefinition, Translation } from '../model/source.ts';
@@ -37,6 +38,8 @@ export class Translator {
   readonly #slots = new Map<string, Slot>();
   readonly #removeHandler: () => void;
   readonly #created: number;
+  /** The names that the last translation looked up, by namespace. */
+  readonly #usedServices = new Map<string, Set<string>>();
   #hasTranslated = false;
 
   constructor(context: TranslatorContext, definitions: readonly SourceDefinition[]) {
@@ -47,7 +50,16 @@ export class Translator {
     this.secrets = new NamedObjects(secrets, { ...context, changed });
     this.configMaps = new NamedObjects(configmaps, { ...context, changed });
     this.services = context.informers.informer(services);
-    this.#removeHandler = this.services.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
+    const onService = (service: Service) => {
+      const { namespace = '', name } = service.metadata;
+      // A load balancer may take a listener's port.
+      if (service.spec.type === 'LoadBalancer' || this.#usedServices.get(namespace)?.has(name)) changed();
+    };
+    this.#removeHandler = this.services.addHandler({
+      onAdd: onService,
+      onUpdate: (before, service) => [before, service].forEach(onService),
+      onDelete: onService,
+    });
     this.services.hasSynced.then(changed, () => {});
   }
 
@@ -60,8 +72,12 @@ export class Translator {
     if (!this.services.synced) return undefined;
     if (starting && patience > 0) return void changed(patience);
 
+    this.#usedServices.clear();
     const references: References = {
-      service: (namespace, name) => this.services.store.get(namespace, name),
+      service: (namespace, name) => {
+        getOrCreate(this.#usedServices, namespace, () => new Set()).add(name);
+        return this.services.store.get(namespace, name);
+      },
       secret: (namespace, name) => this.secrets.get(namespace, name),
       configMap: (namespace, name) => this.configMaps.get(namespace, name),
     };
