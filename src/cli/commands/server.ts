@@ -48,7 +48,7 @@ export function serverCommand(): Command {
     )
     .option(
       '--pod-routing <mode>',
-      '"auto" for direct routes on a shared link and VXLAN otherwise, or "vxlan" (default: auto)',
+      'Pod routing: "auto" (direct routes on a shared link, VXLAN otherwise) or "vxlan" (default: auto)',
     )
     .option('--vxlan-port <port>', 'UDP port of VXLAN between nodes (default: 4789)')
     .option('--node-name <name>', 'Issue credentials for a node with this name on this machine')
