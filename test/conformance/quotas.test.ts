@@ -77,6 +77,8 @@ const lives: readonly [what: string, counted: string, type: ResourceType<KubeObj
 test.each(lives)(
   'ResourceQuota should create a ResourceQuota and capture the life of a %s.',
   async (_what, counted, type, draft) => {
+    // It arrives by itself, and would change the count under the test.
+    await cluster.waitFor(async () => (await cluster.client.resource(configmaps).list(namespace)).items.length === 1);
     await limit({ [counted]: '10', resourcequotas: '1' });
     const { status } = await uses({ resourcequotas: '1' });
     const before = Number(status.used?.[counted]);
