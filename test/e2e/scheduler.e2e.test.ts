@@ -26,7 +26,7 @@ describe.skipIf(reason !== undefined)('a plugin in TypeScript, with the built co
 
   it('is found by skiff explain in what skiff up was given', async () => {
     const { stdout } = await cluster.skiff('explain', 'thrifty');
-    expect(stdout).toContain('node-a: no: node(s) were too expensive (NodePrice)');
+    expect(stdout).toContain('node-a: rejected: node(s) were too expensive (NodePrice)');
   });
 
   it("runs in skiff scheduler, in place of the server's, with a port for health and metrics", async () => {
