@@ -21,7 +21,7 @@ export function addonCommand(): Command {
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
     .action(async (flags: ClusterFlags & { readonly output: string }) => {
       const { listAddons } = await import('../../cluster/addons/commands.ts');
-      const rows = await onCluster(flags, (client) => listAddons(client, addons));
+      const rows = await onCluster(flags, (client) => listAddons(client, addons, realClock));
       if (flags.output === 'json') return console.log(JSON.stringify(rows, undefined, 2));
       const lines = rows.map(({ name, enabled, problem, description }) => [
         name,

@@ -49,7 +49,7 @@ async function start(available: Addon[], disabled: string[] = []) {
     (await client.resource(clusterroles).list('')).items
       .map(({ metadata }) => metadata.name)
       .filter((name) => name.startsWith('skiff:'));
-  return { client, set, roleNames, list: () => listAddons(client, available) };
+  return { client, set, roleNames, list: () => listAddons(client, available, realClock) };
 }
 
 test('a disabled add-on is not started and has no permissions', async () => {

@@ -18,14 +18,20 @@ export interface AddonRow extends Pick<AddonStatus, 'enabled' | 'problem'> {
 }
 
 const POLL_MS = 100;
+/** A new cluster is ready a moment before it has a status. */
+const FIRST_STATUS_MS = 3_000;
 const TIMEOUT_MS = 30_000;
 
 async function readStatuses(client: Client): Promise<Map<string, AddonStatus>> {
   return decodeStatuses((await findConfigMap(client, ADDON_STATUS))?.data);
 }
 
-export async function listAddons(client: Client, addons: readonly Addon[]): Promise<AddonRow[]> {
-  const statuses = await readStatuses(client);
+export async function listAddons(client: Client, addons: readonly Addon[], clock: Clock): Promise<AddonRow[]> {
+  let statuses = await readStatuses(client);
+  for (const deadline = clock.now() + FIRST_STATUS_MS; statuses.size === 0 && clock.now() < deadline; ) {
+    await clock.sleep(POLL_MS);
+    statuses = await readStatuses(client);
+  }
   if (statuses.size === 0) {
     throw new Error('the server reports no add-ons. If it is of an older release, run "skiff down" and "skiff up".');
   }

@@ -8,7 +8,7 @@ import { addons } from '../addons/catalog.ts';
 import { formatNetworkSettings } from '../addressing/network-settings.ts';
 import { Membership } from '../ha/membership.ts';
 import { type ReloadableServer, reloadWhenInvalidated } from '../ha/reload.ts';
-import { publishNetworkConfig } from '../join/network-config.ts';
+import { type NetworkConfig, publishNetworkConfig } from '../join/network-config.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
 import { type ComponentConfig, startComponents } from './components.ts';
 import { readServerConfig, type ServerConfig, type ServerOptions } from './config.ts';
@@ -59,13 +59,11 @@ async function startOnce(config: ServerConfig, runtime: Runtime): Promise<Reload
       if (membership) manager.add('membership', membership).start(listener);
     },
   };
-  await ensureKubernetesService(api.plane.client('kube-apiserver'), kubernetesService);
-  await publishNetworkConfig(api.plane.client('kube-apiserver'), {
-    'cluster-cidr': flags.clusterCidr,
-    'service-cluster-ip-range': flags.serviceClusterIpRange,
-    'cluster-domain': config.clusterDomain,
-    ...formatNetworkSettings(config.networkSettings),
-  });
+  const client = api.plane.client('kube-apiserver');
+  await Promise.all([
+    ensureKubernetesService(client, kubernetesService),
+    publishNetworkConfig(client, networkConfig(config)),
+  ]);
   health.serviceCreated = true;
   const components = componentConfig(config, storage, identity, api, membership);
   await startComponents(manager, { ...runtime, ...components, kubernetesService });
@@ -76,6 +74,13 @@ async function startOnce(config: ServerConfig, runtime: Runtime): Promise<Reload
   log.info({ port, ms: Math.round(performance.now() - started) }, 'ready');
   return { url: `https://127.0.0.1:${port}`, invalidated: storage.invalidated, stop: () => manager.stop() };
 }
+
+const networkConfig = ({ flags, clusterDomain, networkSettings }: ServerConfig): NetworkConfig => ({
+  'cluster-cidr': flags.clusterCidr,
+  'service-cluster-ip-range': flags.serviceClusterIpRange,
+  'cluster-domain': clusterDomain,
+  ...formatNetworkSettings(networkSettings),
+});
 
 function componentConfig(
   { flags, features, scheduling, nodePorts, loadBalancerAddresses, clusterDomain }: ServerConfig,
