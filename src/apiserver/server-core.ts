@@ -45,15 +45,13 @@ import type {
 } from './interfaces/core.ts';
 import { managerOf } from './metadata/manager-names.ts';
 import { AdmissionMetrics } from './metrics/admission.ts';
-import { decodeBody, decodeObject, type ExpectedKind, kindOf, parseBody, repeatedBody } from './registry/body.ts';
+import { decodeObject, type ExpectedKind, kindOf, parseBody } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
 import { evictPod } from './registry/eviction.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
 import { patcher } from './registry/patcher.ts';
 import { bindPod } from './registry/pods.ts';
 import { Registry } from './registry/registry.ts';
-import type { RepeatedBody } from './registry/repeated-bodies.ts';
-import { createAgain, createAnew } from './registry/repeated-creates.ts';
 import { checkScales, scaleOf } from './registry/scale.ts';
 import { scalePathsOf, updateScale } from './registry/scale-update.ts';
 import {
@@ -121,7 +119,6 @@ export class Core implements ApiCore {
       clock,
       random,
       hooks: { ...builtinHooks(options, this.#caches, random), ...options.hooks },
-      objects: this.objects,
       refusal: (context, target, asked) =>
         denialReason(options.authorizer, { ...attributesOf(context, target, asked.verb, none), ...asked }),
       gates: options.gates ?? noGates,
@@ -242,20 +239,11 @@ export class Core implements ApiCore {
     const versions = this.#versions(target.resource);
     const expected = kindOf(target.resource);
     const write = this.#write(context, target, options);
-    const repeated = repeatedBody(expected, body);
-    const again = repeated && createAgain(this.#registry, write, repeated);
-    if (again) {
-      context.observer?.decoded(repeated.object);
-      return toServedVersion(versions, await again);
-    }
     const began = performance.now();
-    const object = this.#decode(context, expected, body, options, repeated);
+    const object = this.#decode(context, expected, body, options);
     if (turns.over(began)) await turns.take();
     const written = await this.#forWriting(write, versions, object);
-    const stored = repeated
-      ? createAnew(this.#registry, write, written, repeated)
-      : this.#registry.create(write, written);
-    return toServedVersion(versions, await stored);
+    return toServedVersion(versions, await this.#registry.create(write, written));
   }
 
   /** POST to a pod: binding and eviction. The legacy collection of bindings names its pod in the body. */
@@ -448,15 +436,9 @@ export class Core implements ApiCore {
     return this.#virtual[subresource === '' ? name : `${name}/${subresource}`];
   }
 
-  #decode(
-    context: RequestContext,
-    expected: ExpectedKind,
-    body: Body,
-    options: WriteParameters,
-    repeated?: RepeatedBody,
-  ): Mutable<KubeObject> {
+  #decode(context: RequestContext, expected: ExpectedKind, body: Body, options: WriteParameters): Mutable<KubeObject> {
     const warn = (message: string) => context.warn(message);
-    const object = decodeBody(expected, body, options.fieldValidation, warn, repeated);
+    const object = decodeObject(expected, parseBody(body, expected), options.fieldValidation, warn);
     context.observer?.decoded(object);
     return object;
   }

@@ -24,7 +24,6 @@ function bringsNoImage(request: AdmissionRequest): boolean {
 export function alwaysPullImages(): AdmissionPlugin {
   return {
     name: 'AlwaysPullImages',
-    repeatable: true,
     handles: (operation, group, resource, subresource) =>
       (operation === 'CREATE' || operation === 'UPDATE') && group === '' && resource === 'pods' && subresource === '',
 

@@ -15,7 +15,6 @@ export function defaultTolerationSeconds(notReady = 300, unreachable = 300): Adm
     list.some((t) => (t.key === key || !t.key) && (t.effect === 'NoExecute' || !t.effect));
   return {
     name: 'DefaultTolerationSeconds',
-    repeatable: true,
     handles: (operation, group, resource, subresource) =>
       (operation === 'CREATE' || operation === 'UPDATE') && group === '' && resource === 'pods' && subresource === '',
     admit(request) {

@@ -14,7 +14,6 @@ const annotation = 'kubernetes.io/limit-ranger';
 export function limitRanger(readers: Pick<AdmissionReaders, 'limitRanges'>): AdmissionPlugin {
   return {
     name: 'LimitRanger',
-    repeatable: true,
     handles: (operation, group, resource, subresource) =>
       group === '' &&
       ((resource === 'pods' &&

@@ -17,7 +17,6 @@ const exempt = (group: string, resource: string): boolean =>
 export function namespaceLifecycle(readers: Pick<AdmissionReaders, 'namespace' | 'fresh'>): AdmissionPlugin {
   return {
     name: 'NamespaceLifecycle',
-    repeatable: true,
     handles: (operation, group, resource) =>
       (operation === 'CREATE' && !exempt(group, resource)) ||
       (operation === 'DELETE' && group === '' && resource === 'namespaces'),

@@ -53,7 +53,6 @@ const checks: Readonly<Record<string, Check>> = {
 export function nodeRestriction(options: NodeRestrictionOptions): AdmissionPlugin {
   return {
     name: 'NodeRestriction',
-    repeatable: true,
     handles: (operation, group, resource) => operation !== 'CONNECT' && Object.hasOwn(checks, `${group} ${resource}`),
     idle: (user) => !user.groups.includes(groups.nodes),
     admit(request) {

@@ -86,7 +86,6 @@ export function podNodeSelector(
 
   return {
     name: 'PodNodeSelector',
-    repeatable: true,
     handles: (operation, group, resource, subresource) =>
       operation === 'CREATE' && group === '' && resource === 'pods' && subresource === '',
     admit(request) {

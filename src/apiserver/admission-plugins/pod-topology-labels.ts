@@ -11,7 +11,6 @@ const labels = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
 export function podTopologyLabels(readers: { node(name: string): Node | undefined }): AdmissionPlugin {
   return {
     name: 'PodTopologyLabels',
-    repeatable: true,
     handles: (operation, group, resource, subresource) =>
       operation === 'CREATE' &&
       group === '' &&

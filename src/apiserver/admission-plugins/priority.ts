@@ -16,7 +16,6 @@ export function priority(readers: Pick<AdmissionReaders, 'priorityClass' | 'prio
   };
   return {
     name: 'Priority',
-    repeatable: true,
     handles: (operation, group, resource, subresource) =>
       (operation === 'CREATE' || operation === 'UPDATE') &&
       subresource === '' &&

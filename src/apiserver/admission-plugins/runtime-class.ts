@@ -19,7 +19,6 @@ export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): A
   };
   return {
     name: 'RuntimeClass',
-    repeatable: true,
     handles: (operation, group, resource, subresource) =>
       operation === 'CREATE' && group === '' && resource === 'pods' && subresource === '',
 

@@ -28,7 +28,6 @@ export function serviceAccount(
   const projected = deepFreeze({ sources: tokenSources(), defaultMode: 0o644 });
   return {
     name: 'ServiceAccount',
-    repeatable: true,
     handles: (operation, group, resource, subresource) =>
       group === '' &&
       resource === 'pods' &&

@@ -12,8 +12,6 @@ interface Wanted {
   readonly times: Readonly<Record<AdmissionType, Times>> | undefined;
   /** Those that may have nothing to do; undefined where one always has. */
   readonly maybeIdle: readonly AdmissionPlugin[] | undefined;
-  /** Those that may change an object and must see each. */
-  readonly unrepeatable: readonly AdmissionPlugin[];
 }
 
 interface Times {
@@ -48,7 +46,6 @@ export class AdmissionChain {
   async mutate(request: AdmissionRequest & { readonly object: Mutable<KubeObject> | undefined }): Promise<void> {
     const { mutating, times } = this.#find(request.operation, request.target);
     if (mutating.length === 0) return;
-    const { dependencies } = request;
     const rounds = new Rounds();
     const watch = times && new StopWatch(times.admit);
     let plugin: AdmissionPlugin | undefined;
@@ -59,9 +56,7 @@ export class AdmissionChain {
           plugin = mutating[i];
           if (!plugin || plugin.idle?.(request.context.user)) continue;
           watch?.start(i);
-          const admit = () => plugin?.admit?.(request, rounds);
-          if (dependencies && !plugin.repeatable) dependencies.add(undefined);
-          const pending = dependencies ? dependencies.during(admit) : admit();
+          const pending = plugin.admit?.(request, rounds);
           if (pending) await pending;
         }
       } while (rounds.anotherIsDue());
@@ -73,22 +68,17 @@ export class AdmissionChain {
     }
   }
 
-  /**
-   * Asks the plugins whether the object, now in its final form, may be. `again`: another of the same body was admitted,
-   * and only those are asked that must see each.
-   */
-  async validate(request: AdmissionRequest, again = false): Promise<void> {
+  /** Asks the plugins whether the object, now in its final form, is allowed. */
+  async validate(request: AdmissionRequest): Promise<void> {
     const { validating, times } = this.#find(request.operation, request.target);
-    const { dependencies } = request;
     const watch = times && new StopWatch(times.validate);
     let plugin: AdmissionPlugin | undefined;
     try {
       for (let i = 0; i < validating.length; i++) {
         plugin = validating[i];
-        if (!plugin || (again && plugin.repeatable) || plugin.idle?.(request.context.user)) continue;
+        if (!plugin || plugin.idle?.(request.context.user)) continue;
         watch?.start(i);
-        const validate = () => plugin?.validate?.(request);
-        const pending = dependencies && plugin.repeatable ? dependencies.during(validate) : validate();
+        const pending = plugin.validate?.(request);
         if (pending) await pending;
       }
       watch?.finish(false);
@@ -97,11 +87,6 @@ export class AdmissionChain {
       recordDenial(error, plugin);
       throw error;
     }
-  }
-
-  /** Whether no plugin may change an object in a way of its own, so that what was admitted once is again. */
-  repeats(operation: AdmissionOperation, target: Target, user: UserInfo): boolean {
-    return this.#find(operation, target).unrepeatable.every((plugin) => plugin.idle?.(user) ?? false);
   }
 
   /** Whether no plugin looks at such requests, so that they need not be put together. */
@@ -149,7 +134,6 @@ export class AdmissionChain {
           validate: timesOf('validate', validating, metrics),
         },
         maybeIdle: plugins.every((p) => p.idle) ? plugins : undefined,
-        unrepeatable: mutating.filter((p) => !p.repeatable),
       };
       ofResource.set(key, wanted);
     }

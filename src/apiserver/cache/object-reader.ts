@@ -1,6 +1,5 @@
 import type { KubeObject } from '../../api/resource.ts';
 import type { ServedResource, Stored } from '../interfaces/core.ts';
-import type { Dependencies, TrackingReader } from '../interfaces/dependencies.ts';
 import type { Resources } from '../resources/resource-table.ts';
 import type { WatchCaches } from './caches.ts';
 import type { WatchCache } from './watch-cache.ts';
@@ -19,10 +18,9 @@ export interface ObjectReader {
   stored(resource: ServedResource): readonly Stored[] | Promise<readonly Stored[]>;
 }
 
-export class CachedObjects implements ObjectReader, TrackingReader {
+export class CachedObjects implements ObjectReader {
   readonly resources: Resources;
   readonly #caches: WatchCaches;
-  dependencies: Dependencies | undefined;
 
   constructor(resources: Resources, caches: WatchCaches) {
     this.resources = resources;
@@ -31,9 +29,7 @@ export class CachedObjects implements ObjectReader, TrackingReader {
 
   #cacheOf(group: string, version: string, resource: string): WatchCache | undefined {
     const served = this.resources.find(group, version, resource);
-    const cache = served && this.#caches.peek(served.prefix);
-    this.dependencies?.add(cache);
-    return cache;
+    return served && this.#caches.peek(served.prefix);
   }
 
   get(group: string, version: string, resource: string, namespace: string, name: string): KubeObject | undefined {
@@ -42,7 +38,6 @@ export class CachedObjects implements ObjectReader, TrackingReader {
   }
 
   stored(resource: ServedResource): readonly Stored[] | Promise<readonly Stored[]> {
-    this.dependencies?.add(undefined);
     const cache = this.#caches.of(resource);
     if (!(cache instanceof Promise)) return everything(cache);
     const loaded = cache.then(everything);

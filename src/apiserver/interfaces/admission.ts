@@ -1,7 +1,6 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { DeleteParameters, RequestContext, Target, WriteParameters } from './core.ts';
-import type { Dependencies } from './dependencies.ts';
 
 export type AdmissionOperation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
 
@@ -20,8 +19,6 @@ export interface AdmissionRequest {
    * generated does not have; "" for those of a collection.
    */
   readonly name?: string;
-  /** Takes what the decision depends on, where somebody wants to know. */
-  readonly dependencies?: Dependencies;
 }
 
 /**
@@ -43,11 +40,6 @@ export interface AdmissionPlugin {
   readonly name: string;
   /** Which requests it wants; the rest skip it at no cost. */
   readonly handles: (operation: AdmissionOperation, group: string, resource: string, subresource: string) => boolean;
-  /**
-   * It decides by the request and by what its readers tell, whatever the new object's generated name: as long as that
-   * does not change, it need not be asked again about a body that comes again.
-   */
-  readonly repeatable?: true;
   /** Whether it has nothing to do at present, whatever the user asks: no webhook, no policy. Asked of every request. */
   idle?(user: UserInfo): boolean;
   admit?(

@@ -14,7 +14,6 @@ import { mayHaveDuplicates, strictProblems, withSortedNames } from '../../schema
 import { strictError } from '../../schema/strict-error.ts';
 import type { Body, ServedResource } from '../interfaces/core.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
-import { type DecodedBody, RepeatedBodies, type RepeatedBody } from './repeated-bodies.ts';
 
 /** Warnings that one request's unknown fields may cause. */
 const MAX_WARNINGS = 100;
@@ -89,43 +88,10 @@ export function decodeObject(
   );
 }
 
-/** A body that came before, as those of pods from one template do. */
-export function repeatedBody(expected: ExpectedKind, body: Body): RepeatedBody | undefined {
-  const known = repeatsOf(expected.schema);
-  return 'object' in body ? known.findObject(body.object) : known.find(body.bytes);
-}
-
-/** As `decodeObject`, of a body that is to make an object, which may be one of many; `repeated` where it was. */
-export function decodeBody(
-  expected: ExpectedKind,
-  body: Body,
-  fieldValidation: string | undefined,
-  warn: (message: string) => void,
-  repeated = repeatedBody(expected, body),
-): Mutable<KubeObject> {
-  if (repeated) {
-    return applyFieldValidation(
-      expected,
-      { object: repeated.copy(), problems: repeated.problems },
-      fieldValidation,
-      warn,
-    );
-  }
-  const known = repeatsOf(expected.schema);
-  const decode = () => decodeParsed(expected, parseBody(body, expected), false);
-  const decoded = 'object' in body ? known.decodeObject(body.object, decode) : known.decode(body.bytes, decode);
-  return applyFieldValidation(expected, decoded, fieldValidation, warn);
-}
-
-const repeats = new WeakMap<ObjectSchema, RepeatedBodies>();
-
-function repeatsOf(schema: ObjectSchema): RepeatedBodies {
-  let bodies = repeats.get(schema);
-  if (!bodies) {
-    bodies = new RepeatedBodies(schema);
-    repeats.set(schema, bodies);
-  }
-  return bodies;
+/** An object in canonical form, and what strict decoding found wrong with its body. */
+interface DecodedBody {
+  readonly object: Mutable<KubeObject>;
+  readonly problems: readonly string[];
 }
 
 function decodeParsed(expected: ExpectedKind, parsed: ParsedBody, lenient: boolean): DecodedBody {

@@ -19,7 +19,6 @@ import { inVersion, versionsKnown } from '../conversion/conversion.ts';
 import { toServedVersion } from '../conversion/versions.ts';
 import type { AdmissionOperation, AdmissionRequest } from '../interfaces/admission.ts';
 import type { RequestContext, ServedResource, Stored, Target } from '../interfaces/core.ts';
-import type { TrackingReader } from '../interfaces/dependencies.ts';
 import type { ExtraAuthorization, StrategyContext } from '../interfaces/strategy.ts';
 import {
   createdMetadataProblems,
@@ -52,15 +51,13 @@ export interface RegistryOptions {
   /** What strategies may ask of namespaces. */
   readonly namespaceLabels: StrategyContext['namespaceLabels'];
   readonly gates: FeatureGates;
-  /** What admission and strategies read. */
-  readonly objects: TrackingReader;
 }
 
 /** Gives the object to write from the one that is there (undefined: none); called anew when another writer was first. */
 export type MakeObject = (old: Entry | undefined) => Mutable<KubeObject> | Promise<Mutable<KubeObject>>;
 
 /** Names tried for a generateName. */
-export const NAME_ATTEMPTS = 8;
+const NAME_ATTEMPTS = 8;
 /** How often a write is tried against others who change the same object. */
 const MAX_RACES = 100;
 
@@ -80,7 +77,6 @@ export class Registry {
   readonly #refusal: RegistryOptions['refusal'];
   readonly #namespaceLabels: StrategyContext['namespaceLabels'];
   readonly #gates: FeatureGates;
-  readonly objects: TrackingReader;
 
   constructor(options: RegistryOptions) {
     this.store = options.store;
@@ -92,7 +88,6 @@ export class Registry {
     this.#refusal = options.refusal;
     this.#namespaceLabels = options.namespaceLabels;
     this.#gates = options.gates;
-    this.objects = options.objects;
   }
 
   hooksOf(resource: ServedResource): RegistryHooks | undefined {
@@ -108,7 +103,7 @@ export class Registry {
   }
 
   async #create(write: Write, object: Mutable<KubeObject>): Promise<Entry | Stored> {
-    const { target, dryRun, dependencies } = write;
+    const { target, dryRun } = write;
     if (write.storage.custom?.terminating) {
       const why = 'create not allowed while custom resource definition is terminating';
       throw errors.forbidden(groupResourceOf(target.resource), object.metadata.name ?? '', why);
@@ -126,13 +121,10 @@ export class Registry {
     setNamespace(meta, target);
     const generated = !meta.name && meta.generateName ? meta.generateName : undefined;
     if (generated !== undefined) meta.name = generateName(generated, this.random);
-    const hooks = this.hooksOf(write.storage);
-    if (hooks?.beginCreate) dependencies?.add(undefined);
-    const reservation = await hooks?.beginCreate?.(object, dryRun);
+    const reservation = await this.hooksOf(write.storage)?.beginCreate?.(object, dryRun);
     try {
       const prepared = performance.now();
-      const prepare = () => this.#prepareCreate(write, object);
-      const validated = dependencies ? dependencies.during(prepare) : prepare();
+      const validated = this.#prepareCreate(write, object);
       if (validated) await validated;
       if (turns.over(prepared)) await turns.take();
       if (request) await this.admission.validate(request);
@@ -156,9 +148,9 @@ export class Registry {
     oldObject: KubeObject | undefined,
     name: string,
   ): (AdmissionRequest & { readonly object: T }) | undefined {
-    const { context, target, dryRun, options, dependencies } = write;
+    const { context, target, dryRun, options } = write;
     if (write.admission === false || this.admission.idle(operation, target, context.user)) return undefined;
-    return { operation, context, target, object, oldObject, dryRun, options, name, dependencies };
+    return { operation, context, target, object, oldObject, dryRun, options, name };
   }
 
   /** Notes in managedFields who changed what: before admission and the server add things of their own, which nobody owns. */

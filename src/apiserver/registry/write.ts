@@ -3,7 +3,6 @@ import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { GroupResource, Mutable } from '../../api/resource.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { DeleteParameters, RequestContext, ServedResource, Target, WriteParameters } from '../interfaces/core.ts';
-import type { Dependencies } from '../interfaces/dependencies.ts';
 
 /** A write as the registry sees it: the target names what clients see, `storage` what is stored. */
 export interface Write {
@@ -25,8 +24,6 @@ export interface Write {
   readonly patches?: true;
   /** False where admission saw another object that stands for this write (Scale). */
   readonly admission?: false;
-  /** Takes what the outcome depends on. */
-  readonly dependencies?: Dependencies;
 }
 
 export const groupResourceOf = (resource: ServedResource): GroupResource => ({
