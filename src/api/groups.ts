@@ -18,6 +18,7 @@ import { coreV1 } from './core/v1.ts';
 import { discoveryV1 } from './discovery/v1.ts';
 import { eventsV1 } from './events/v1.ts';
 import { flowcontrolV1 } from './flowcontrol/v1.ts';
+import { historyV1 } from './history/v1.ts';
 import { metaV1 } from './meta/v1.ts';
 import { metricsV1beta1 } from './metrics/v1beta1.ts';
 import { networkingV1 } from './networking/v1.ts';
@@ -59,4 +60,5 @@ export const groupVersions: readonly GroupVersionData[] = [
   apidiscoveryV2,
   metaV1,
   metricsV1beta1,
+  historyV1,
 ];

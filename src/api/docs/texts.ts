@@ -15,6 +15,7 @@ import { coreV1Docs } from './core-v1.ts';
 import { discoveryV1Docs } from './discovery-v1.ts';
 import { eventsV1Docs } from './events-v1.ts';
 import { flowcontrolV1Docs } from './flowcontrol-v1.ts';
+import { historyV1Docs } from './history-v1.ts';
 import { metaV1Docs } from './meta-v1.ts';
 import { metricsV1beta1Docs } from './metrics-v1beta1.ts';
 import { networkingV1Docs } from './networking-v1.ts';
@@ -46,6 +47,7 @@ export const texts: Readonly<Record<string, string>> = {
   'discovery/v1': discoveryV1Docs,
   'events/v1': eventsV1Docs,
   'flowcontrol/v1': flowcontrolV1Docs,
+  'history/v1': historyV1Docs,
   'meta/v1': metaV1Docs,
   'metrics/v1beta1': metricsV1beta1Docs,
   'networking/v1': networkingV1Docs,
