@@ -1,15 +1,15 @@
-import { execFile } from 'node:child_process';
 import { messageOf } from './message-of.ts';
 import { canonicalPath, isWithin, mountsBelow } from './mount-table.ts';
+import { runStorageTool, StorageToolError } from './storage-tool.ts';
 
-const TIMEOUT = 120_000;
+const UNMOUNT_TIMEOUT_MS = 30_000;
 
 /** mount(8). Paths go to the kernel as they are, so that /proc/PID/fd/N is not resolved twice. */
 export const mount = (...args: readonly string[]): Promise<void> => run('mount', args);
 
 /**
- * Unmounts everything below `dir`, and `dir` itself unless `keepSelf`. Symlinks in `dir` are resolved. Busy mounts are
- * detached lazily. Rejects if a mount stays.
+ * Unmounts everything below `dir`, and `dir` itself unless `keepSelf`. Symlinks in `dir` are resolved. Busy mounts, and
+ * those of a file server that does not respond, are detached lazily. Rejects if a mount stays.
  */
 export async function unmountBelow(dir: string, { keepSelf = false } = {}): Promise<void> {
   const base = await canonicalPath(dir);
@@ -40,19 +40,15 @@ async function detachTree(point: string): Promise<void> {
 
 async function unmount(point: string): Promise<void> {
   try {
-    await run('umount', [point]);
+    // umount.nfs contacts the server, and would outlive the timeout.
+    await run('umount', ['--internal-only', point], UNMOUNT_TIMEOUT_MS);
   } catch (error) {
+    if (error instanceof StorageToolError && error.timedOut) return run('umount', ['--internal-only', '--lazy', point]);
     if (!messageOf(error).includes('is busy')) throw error;
     await detachTree(point);
   }
 }
 
-function run(program: string, args: readonly string[]): Promise<void> {
-  const options = { timeout: TIMEOUT, env: { ...process.env, LC_ALL: 'C' } };
-  return new Promise((resolve, reject) => {
-    execFile(program, ['--no-canonicalize', ...args], options, (error, _stdout, stderr) => {
-      if (error) reject(new Error(`${program} ${args.join(' ')} failed: ${stderr.trim() || error.message}`));
-      else resolve();
-    });
-  });
+async function run(program: string, args: readonly string[], timeout?: number): Promise<void> {
+  await runStorageTool(program, ['--no-canonicalize', ...args], { timeout });
 }

@@ -10,7 +10,7 @@ let gate: StartGate;
 beforeEach(() => {
   events = [];
   gate = new StartGate({
-    support: { sysctls: [], appArmor: false, seLinux: false },
+    support: { sysctls: [], whyNoAppArmor: 'disabled', seLinux: false },
     recorder: { event: (_pod, _type, reason) => void events.push(reason) },
     runtimeHandler: async ({ spec }) => spec.runtimeClassName ?? '',
   });

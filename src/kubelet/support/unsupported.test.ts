@@ -4,7 +4,7 @@ import { container, pod } from '../container/fixtures.ts';
 import { sysctlAllowlist } from './sysctls.ts';
 import { checkContainerSupport, checkPodSupport, podWarning } from './unsupported.ts';
 
-const node = { sysctls: sysctlAllowlist(['net/core/*', 'kernel.sem']), appArmor: false, seLinux: false };
+const node = { sysctls: sysctlAllowlist(['net/core/*', 'kernel.sem']), whyNoAppArmor: 'disabled', seLinux: false };
 const sysctl = (name: string) => ({ securityContext: { sysctls: [{ name, value: '1' }] } });
 const localhost = { securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'x' } } } as const;
 const unconfined = { securityContext: { appArmorProfile: { type: 'Unconfined' } } } as const;
@@ -54,11 +54,14 @@ it.each([
   expect(checkPodSupport(pod({}, { annotations: { [key]: value } }), node)?.reason).toBe(reason);
 });
 
-it('runs the default AppArmor profile only on a host with AppArmor', () => {
-  const confined = pod({ securityContext: { appArmorProfile: { type: 'RuntimeDefault' } } });
-  expect(checkPodSupport(confined, node)?.reason).toBe('AppArmor');
-  expect(checkPodSupport(confined, { ...node, appArmor: true })).toBeUndefined();
-});
+it.each([{ type: 'RuntimeDefault' }, { type: 'Localhost', localhostProfile: 'x' }] as const)(
+  'runs the AppArmor profile %j only on a host with AppArmor',
+  (appArmorProfile) => {
+    const confined = pod({ securityContext: { appArmorProfile } });
+    expect(checkPodSupport(confined, node)?.reason).toBe('AppArmor');
+    expect(checkPodSupport(confined, { ...node, whyNoAppArmor: undefined })).toBeUndefined();
+  },
+);
 
 it('warns about an SELinux level on a host without SELinux, and refuses it on others', () => {
   const labelled = pod({ securityContext: { seLinuxOptions: { level: 's0:c0,c1' } } });

@@ -37,13 +37,12 @@ export function checkContainerSupport(
   node: NodeSupport,
 ): AdmissionFailure | undefined {
   const of = (field: string) => `${field} of container ${quote(container.name)}`;
-  const profile = appArmorProfile(pod, container)?.type;
-  if (profile === 'Localhost')
-    return { ...unsupported('AppArmor', of('the Localhost AppArmor profile')), reason: 'AppArmor' };
-  if (profile === 'RuntimeDefault' && !node.appArmor) {
-    const message = `Cannot enforce AppArmor: AppArmor is not enabled on the host; enable it or remove ${of('the profile')}`;
-    return { reason: 'AppArmor', message };
-  }
+  const profile = appArmorProfile(pod, container)?.type ?? 'Unconfined';
+  if (profile !== 'Unconfined' && node.whyNoAppArmor)
+    return {
+      reason: 'AppArmor',
+      message: `Cannot enforce AppArmor: ${node.whyNoAppArmor}, or remove ${of('the profile')}`,
+    };
   if (needsSeLinux(seLinuxOptions(pod, container), node)) return unsupported('SELinux', of('seLinuxOptions'));
   if (container.volumeMounts?.some((mount) => mount.recursiveReadOnly === 'Enabled'))
     return unsupported('RecursiveReadOnly', of('recursiveReadOnly: Enabled'), 'use IfPossible');

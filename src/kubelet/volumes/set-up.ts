@@ -12,6 +12,7 @@ import { NotAttachedError } from './csi/attachment.ts';
 import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import { checkHostPath, type PathAliases, resolveHostPath } from './host-path.ts';
+import { setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import {
   configMapPayload,
   DEFAULT_MODE,
@@ -21,6 +22,7 @@ import {
   secretPayload,
 } from './payload.ts';
 import { boundVolume } from './persistent.ts';
+import { volumeDir } from './pod-mounts.ts';
 import { noPlugin, notAttached, UnresolvedVolumeError, VolumeError } from './util/errors.ts';
 import type { Mounter } from './util/mounter.ts';
 import { applyFsGroup, setGroup } from './util/ownership.ts';
@@ -68,20 +70,25 @@ export class VolumeSetUp {
     const inline = inlineSource(pod, volume);
     if (inline) return this.#csi(pod, volume, inline, signal);
     try {
-      return await this.#plain(pod, volume);
+      return await this.#plain(pod, volume, signal);
     } catch (error) {
       if (error instanceof UnresolvedVolumeError) throw error;
       throw new VolumeError(SET_UP, volume.name, error);
     }
   }
 
-  async #plain(pod: Pod, volume: Volume): Promise<MountedVolume> {
+  async #plain(pod: Pod, volume: Volume, signal: AbortSignal): Promise<MountedVolume> {
     const { objects, allocatable } = this.#options;
     const namespace = pod.metadata.namespace ?? '';
     if (volume.hostPath) {
       const path = resolveHostPath(volume.hostPath.path, this.#options.places);
       await checkHostPath({ ...volume.hostPath, path });
       return mounted(path);
+    }
+    if (volume.nfs) {
+      const { readOnly = false } = volume.nfs;
+      const request = { ...this.#options, pod, name: volume.name, mountOptions: [], readOnly, signal };
+      return { ...mounted(await setUpNfs(request, volume.nfs)), readOnly };
     }
     if (volume.emptyDir) {
       const { medium = '', sizeLimit } = volume.emptyDir;
@@ -126,49 +133,31 @@ export class VolumeSetUp {
   async #persistent(pod: Pod, volume: Volume, signal: AbortSignal, isMounted: boolean): Promise<MountedVolume> {
     const { claim, persistent } = await boundVolume(this.#options.client, pod, volume, isMounted);
     const { name, annotations } = persistent.metadata;
-    const { hostPath, local, mountOptions = [], volumeMode } = persistent.spec;
+    const { local, mountOptions = [], nfs, volumeMode } = persistent.spec;
     const isClaimReadOnly = volume.persistentVolumeClaim?.readOnly ?? false;
     const gid = annotations?.['pv.beta.kubernetes.io/gid'] ?? '';
     const group = /^\d+$/.test(gid) ? Number(gid) : undefined;
     const csi = persistentSource(persistent, claim, isClaimReadOnly);
     if (csi) return { ...(await this.#csi(pod, volume, csi, signal)), group };
-    const readOnly = isClaimReadOnly || mountOptions.includes('ro');
-    const extra = { readOnly, isBlock: volumeMode === 'Block', group };
-    const unsupported = mountOptions.filter((option) => !['ro', 'rw', 'defaults'].includes(option));
-    if ((hostPath ?? local) && unsupported.length > 0) {
-      const why = `mountOptions [${unsupported.join(' ')}] are not supported on local and hostPath volumes; remove them from the PersistentVolume and set them on the host's mount`;
-      throw new VolumeError(SET_UP, name, new Error(why));
-    }
-    if (hostPath) {
-      await checkHostPath(hostPath).catch((error: unknown) => {
-        throw new VolumeError(SET_UP, name, error);
-      });
-      return { ...mounted(hostPath.path), ...extra };
-    }
-    if (!local) throw noPlugin(volume.name);
-    const found = await stat(local.path).catch(() => undefined);
-    if (!found) {
+    if (local && !(await stat(local.path).catch(() => undefined))) {
       throw new Error(
         `MountVolume.NewMounter initialization failed for volume ${quote(name)} : path ${quote(local.path)} does not exist`,
       );
     }
-    if (!extra.isBlock && found.isBlockDevice()) {
-      const why = `${local.path} is a block device, which this node neither formats nor mounts; mount it on the host and use that directory, or set volumeMode: Block`;
-      throw new VolumeError(SET_UP, name, new Error(why));
-    }
-    if (!extra.isBlock && !readOnly) {
-      await applyFsGroup(pod, local.path).catch((error: unknown) => {
-        throw new VolumeError(SET_UP, name, error);
-      });
-    }
-    return { ...mounted(local.path), ...extra };
+    const readOnly = isClaimReadOnly || nfs?.readOnly === true || mountOptions.join().split(',').includes('ro');
+    const request = { ...this.#options, pod, name, mountOptions, readOnly, signal };
+    const path = await setUpHostVolume(request, persistent.spec).catch((error: unknown) => {
+      throw new VolumeError(SET_UP, name, error);
+    });
+    if (path === undefined) throw noPlugin(volume.name);
+    return { ...mounted(path), readOnly, isBlock: volumeMode === 'Block', group };
   }
 
   /** The directory of a volume that lives and dies with its pod. */
   async #directory(pod: Pod, kind: string, name: string, memory: boolean, sizeLimit?: string): Promise<string> {
     const { mounter, podsDir } = this.#options;
     const podDir = join(podsDir, podUid(pod));
-    const dir = join(podDir, 'volumes', `kubernetes.io~${kind}`, name);
+    const dir = volumeDir(podsDir, pod, kind, name);
     const ready = join(
       podDir,
       'plugins',

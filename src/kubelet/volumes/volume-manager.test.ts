@@ -501,16 +501,36 @@ describe('a claim', () => {
     expect((await (await mount(claimed)).mountsFor('main', none)).mounts[0]?.readonly).toBe(true);
   });
 
-  it.each(['local', 'hostPath'])('fails on mount options that a %s volume would ignore', async (kind) => {
-    await create({ [kind]: { path: podsDir }, mountOptions: ['rw', 'noexec'] });
-    await expect(mount(claimed)).rejects.toThrow('mountOptions [noexec] are not supported');
+  it.each(['local', 'hostPath'])('bind-mounts a %s volume with its mount options', async (kind) => {
+    await create({ [kind]: { path: podsDir }, mountOptions: ['rw', 'noexec,noatime'] });
+    await mount(claimed);
+    expect(mounter.log).toEqual([`none ${podsDir} bind,noexec,noatime`]);
   });
 
-  it.runIf(root)('fails on a block device in Filesystem mode', async () => {
+  it.each(['local', 'hostPath'])('fails on mount options that a %s directory would ignore', async (kind) => {
+    await create({ [kind]: { path: podsDir }, mountOptions: ['noexec', 'discard'] });
+    await expect(mount(claimed)).rejects.toThrow('mount option "discard" does not apply to a directory');
+  });
+
+  it.runIf(root)('mounts a block device in Filesystem mode', async () => {
     const path = join(podsDir, 'device');
     execFileSync('mknod', [path, 'b', '0', '0']);
-    await create({ local: { path, fsType: 'ext4' } });
-    await expect(mount(claimed)).rejects.toThrow('neither formats nor mounts');
+    await create({ local: { path, fsType: 'xfs' }, mountOptions: ['discard'] });
+    const { mounts } = await (await mount(claimed)).mountsFor('main', none);
+    expect([mounter.log, mounts[0]?.hostPath]).toEqual([[`xfs ${path} discard`], volumeDir('local-volume', 'pv-1')]);
+  });
+
+  it('mounts NFS once, also across a restart of the agent', async () => {
+    await create({ nfs: { server: 'files', path: '/a', readOnly: true }, mountOptions: ['nfsvers=4.2'] });
+    const both = pod([...(claimed.spec.volumes ?? []), { name: 'inline', nfs: { server: 'files', path: '/b' } }]);
+    await mount(both);
+    await manager.stop();
+    manager = newManager();
+    expect((await (await mount(both)).mountsFor('main', none)).mounts).toMatchObject([
+      { hostPath: volumeDir('nfs', 'pv-1'), readonly: true },
+      { hostPath: volumeDir('nfs', 'inline'), readonly: false },
+    ]);
+    expect(mounter.log).toEqual(['nfs files:/a retry=0,nfsvers=4.2,fg,ro', 'nfs files:/b retry=0,fg']);
   });
 
   it('leads to a device', async () => {
@@ -531,7 +551,7 @@ describe('a claim', () => {
         'error processing PVC default/data: failed to fetch PVC from API server: persistentvolumeclaims "data" not found',
       ),
     );
-    await create({ nfs: { server: 'x', path: '/' } }, 'Pending');
+    await create({ iscsi: { targetPortal: 'x', iqn: 'iqn.2001-04.com.example:a', lun: 0 } }, 'Pending');
     await expect(mount(claimed)).rejects.toThrow(unresolved('error processing PVC default/data: PVC is not bound'));
     const api = fixture.client.resource(persistentvolumeclaims);
     await api.updateStatus({ ...(await api.get('default', 'data')), status: { phase: 'Bound' } });

@@ -27,5 +27,5 @@ export class VolumeError extends Error {
 export const noPlugin = (volume: string): Error =>
   new UnresolvedVolumeError(
     volume,
-    `failed to get Plugin from volumeSpec for volume ${quote(volume)} err=no volume plugin matched`,
+    `failed to get Plugin from volumeSpec for volume ${quote(volume)} err=no volume plugin matched; this node has no in-tree plugin for that type, so use a CSI driver`,
   );

@@ -21,6 +21,11 @@ export function fakeMounter(): FakeMounter {
       points.push(target);
       log.push(`bind ${await readlink(source)}`);
     },
+    async mount({ type, source, options }, target) {
+      points.push(target);
+      log.push(`${type} ${source} ${options.join()}`);
+    },
+    format: async (_device, fsType) => fsType || 'ext4',
     async image({ type, source, options }, target) {
       points.push(target);
       log.push(`${type} ${source} ${options.join()}`);

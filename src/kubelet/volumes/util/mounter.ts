@@ -1,6 +1,16 @@
+import { findProgram } from '../../../utils/find-program.ts';
 import { mount, unmountBelow } from '../../../utils/mount.ts';
 import { canonicalPath, mountsBelow } from '../../../utils/mount-table.ts';
+import { runStorageTool } from '../../../utils/storage-tool.ts';
 import type { SnapshotMount } from '../../cri/types.ts';
+import { ensureFileSystem } from './format.ts';
+
+/** The arguments of mount(8). */
+export interface FileSystem {
+  readonly type: string;
+  readonly source: string;
+  readonly options: readonly string[];
+}
 
 /** The mount operations that volumes need. */
 export interface Mounter {
@@ -9,6 +19,9 @@ export interface Mounter {
   /** `size` in bytes. */
   tmpfs(target: string, size: number): Promise<void>;
   bind(source: string, target: string): Promise<void>;
+  mount(fileSystem: FileSystem, target: string, signal: AbortSignal): Promise<void>;
+  /** Formats a blank device, and returns the type of its file system. */
+  format(device: string, fsType: string, readOnly: boolean): Promise<string>;
   /** Mounts a snapshot of an image's layers, read-only and noexec. */
   image(snapshot: SnapshotMount, target: string): Promise<void>;
   /** Unmounts everything at and below `target`. */
@@ -27,6 +40,15 @@ export const systemMounter: Mounter = {
     await mountWith(`size=${size},noswap`).catch(() => mountWith(`size=${size}`));
   },
   bind: (source, target) => mount('--bind', source, target),
+  async mount({ type, source, options }, target, signal) {
+    const flags = ['-o', options.join(',') || 'defaults'];
+    if (type !== 'nfs') return mount('-t', type, ...flags, '--', source, target);
+    if (!findProgram('mount.nfs'))
+      throw new Error('mount.nfs is not installed on the node: install the package nfs-common (Fedora: nfs-utils)');
+    // Not through mount(8), so that deleting the pod can kill it.
+    await runStorageTool('mount.nfs', [source, target, ...flags], { signal });
+  },
+  format: ensureFileSystem,
   async image({ type, source, options }, target) {
     if (type === 'bind') {
       await mount('--bind', source, target);
