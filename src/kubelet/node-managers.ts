@@ -11,7 +11,6 @@ import { NodeObserver } from './node/node-observer.ts';
 import { nodeReference } from './node/node-status.ts';
 
 const DEFAULT_PORT = 10250;
-const DEFAULT_MAX_PODS = 110;
 
 /** The managers that act on the node as a whole. */
 export interface NodeManagers {
@@ -99,9 +98,9 @@ function createNodeAgent(core: KubeletCore, observer: NodeObserver, port: number
       hostname: options.nodeName,
       addresses: core.nodeIPs,
       labels: options.nodeLabels ?? {},
-      taints: options.nodeTaints ?? [],
+      taints: options.config.registerWithTaints,
       port,
-      maxPods: options.maxPods ?? DEFAULT_MAX_PODS,
+      maxPods: options.config.maxPods,
       machine: core.machine(),
     }),
   });

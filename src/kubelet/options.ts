@@ -1,8 +1,8 @@
-import type { Taint } from '../api/core/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { StartStreamsServer } from './backend/types.ts';
+import type { KubeletConfig } from './config/settings.ts';
 import type { ResolveEnv } from './env/types.ts';
 import type { RuntimeOptions } from './runtime/connect.ts';
 import type { NetworkPolicyHooks } from './runtime/network-policy-hooks.ts';
@@ -17,9 +17,8 @@ export interface KubeletOptions {
   /** Addresses of the node, the first for InternalIP and hostIP. */
   readonly nodeIPs: readonly string[];
   readonly nodeLabels?: Readonly<Record<string, string>>;
-  readonly nodeTaints?: readonly Taint[];
-  /** Default 110. */
-  readonly maxPods?: number;
+  readonly config: KubeletConfig;
+  readonly allowedUnsafeSysctls?: readonly string[];
   readonly runtime: RuntimeOptions;
   /** DATA_DIR/kubelet: `pods/<uid>/...`. */
   readonly rootDir: string;
@@ -36,8 +35,6 @@ export interface KubeletOptions {
   readonly clusterDns: readonly string[];
   /** "cluster.local" */
   readonly clusterDomain: string;
-  /** Sysctls that pods may set beyond the safe ones: names, or prefixes that end in `*`. */
-  readonly allowedUnsafeSysctls?: readonly string[];
   /** The resolvers that pods inherit. Default: /etc/resolv.conf, or the servers behind a loopback stub in it. */
   readonly resolvConf?: string;
   readonly clock: Clock;

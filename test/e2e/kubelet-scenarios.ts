@@ -22,6 +22,7 @@ import { isNotFound } from '../../src/api/errors.ts';
 import type { Draft } from '../../src/api/resource.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
 import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
+import { kubeletConfig } from '../../src/kubelet/config/load.ts';
 import { createEnvResolver } from '../../src/kubelet/env/env.ts';
 import { loadImage } from '../../src/kubelet/images/load.ts';
 import { type Kubelet, type KubeletOptions, startKubelet } from '../../src/kubelet/kubelet.ts';
@@ -94,6 +95,7 @@ const options: KubeletOptions = {
   client: plane.client('kubelet'),
   nodeName: 'node-1',
   nodeIPs: [nodeIP],
+  config: kubeletConfig(),
   runtime,
   rootDir: join(dir, 'kubelet'),
   logDir: join(dir, 'logs'),

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
+import { isForbiddenLabel } from '../../api/node-labels.ts';
 import type { ResourceSlice } from '../../api/resource/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import { groups } from '../../component-base/authentication/users.ts';
@@ -14,21 +15,6 @@ import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.
 import { checkMirrorPod } from './node-restriction-mirror-pods.ts';
 import type { NodeRestrictionOptions } from './node-restriction-options.ts';
 import { checkNodeToken } from './node-restriction-tokens.ts';
-
-/** Labels of the kubernetes.io and k8s.io domains that a kubelet may put on its node. */
-const nodeLabels: ReadonlySet<string> = new Set([
-  'kubernetes.io/hostname',
-  'kubernetes.io/os',
-  'kubernetes.io/arch',
-  'beta.kubernetes.io/os',
-  'beta.kubernetes.io/arch',
-  'beta.kubernetes.io/instance-type',
-  'node.kubernetes.io/instance-type',
-  'failure-domain.beta.kubernetes.io/region',
-  'failure-domain.beta.kubernetes.io/zone',
-  'topology.kubernetes.io/region',
-  'topology.kubernetes.io/zone',
-]);
 
 type Check = (request: AdmissionRequest, node: string, options: NodeRestrictionOptions) => Promise<void> | void;
 
@@ -164,17 +150,6 @@ function changedLabels(object: KubeObject, old: KubeObject | undefined): string[
   return [...new Set([...Object.keys(now), ...Object.keys(before)])]
     .filter((key) => now[key] !== before[key] && isForbiddenLabel(key))
     .sort();
-}
-
-/** Labels by which pods are kept on trusted nodes: a stolen kubelet must not give them to itself. */
-function isForbiddenLabel(key: string): boolean {
-  const slash = key.indexOf('/');
-  if (slash < 0) return false;
-  const domain = key.slice(0, slash);
-  const within = (parent: string) => domain === parent || domain.endsWith(`.${parent}`);
-  if (within('node-restriction.kubernetes.io')) return true;
-  if (nodeLabels.has(key) || within('kubelet.kubernetes.io') || within('node.kubernetes.io')) return false;
-  return within('kubernetes.io') || within('k8s.io');
 }
 
 function checkClaim(request: AdmissionRequest, node: string): void {

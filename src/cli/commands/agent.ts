@@ -2,9 +2,10 @@ import { Command, Option } from 'commander';
 import type { AgentFlags } from '../../cluster/agent/options.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { MAX_ORDINAL } from '../../cluster/data-dir/settings.ts';
+import { kubeletOptions } from '../flags/kubelet.ts';
 import { registryOptions } from '../flags/registries.ts';
 import { UsageError } from '../flags/usage-error.ts';
-import { listOption, logLevelOption } from '../flags/values.ts';
+import { logLevelOption } from '../flags/values.ts';
 
 function parseLocalhostPriority(text: string): number {
   if (/^\d+$/.test(text) && Number(text) <= MAX_ORDINAL) return Number(text);
@@ -22,14 +23,6 @@ export function agentCommand(): Command {
     .option('--kubeconfig <file>', 'Kubeconfig of the node (default: DATA_DIR/node.kubeconfig)')
     .option('--node-name <name>', 'Name of this node (default: the host name)')
     .option('--node-ip <address>', 'IP address of this node, or one per IP family (default: that of the default route)')
-    .option('--container-runtime-endpoint <socket>', 'CRI socket to use instead of starting containerd')
-    .option('--resolv-conf <file>', 'Resolver configuration for pods and cluster DNS (default: that of the host)')
-    .addOption(
-      listOption(
-        '--allowed-unsafe-sysctls <names>',
-        'Unsafe sysctls that pods may set, such as "kernel.msg*,net.core.somaxconn"',
-      ),
-    )
     .option('--cluster-cidr <cidr>', "Pod CIDR; must match the cluster's (default: from the server)")
     .option('--service-cluster-ip-range <cidr>', "Service CIDR; must match the cluster's (default: from the server)")
     .option(
@@ -56,6 +49,6 @@ export function agentCommand(): Command {
       const { runAgent } = await import('../../cluster/agent/run.ts');
       await runAgent(options);
     });
-  for (const option of registryOptions()) command.addOption(option);
+  for (const option of [...kubeletOptions(), ...registryOptions()]) command.addOption(option);
   return command;
 }

@@ -24,7 +24,18 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
     'backup-retention',
     'backup-dir',
   ],
-  agent: ['registry-mirror', 'insecure-registry', 'registry-ca', 'resolv-conf', 'allowed-unsafe-sysctls'],
+  agent: [
+    'registry-mirror',
+    'insecure-registry',
+    'registry-ca',
+    'resolv-conf',
+    'allowed-unsafe-sysctls',
+    'kubelet-config',
+    'node-labels',
+    'register-with-taints',
+    'max-pods',
+    'pod-manifest-path',
+  ],
 };
 
 /** Adds the flags of `skiff up` and `skiff service install`. Their values stay text until `readUpFlags`. */

@@ -1,5 +1,6 @@
 import { ComponentManager, type Running } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
+import { loadKubeletConfig } from '../../kubelet/config/load.ts';
 import type { Logger } from '../../utils/log.ts';
 import { addons } from '../addons/catalog.ts';
 import { followAddons } from '../addons/follower.ts';
@@ -20,8 +21,15 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
   if (options.serviceClusterIpRange !== undefined)
     checkRange(options.serviceClusterIpRange, 'service-cluster-ip-range');
   if (options.clusterCidr !== undefined) checkRange(options.clusterCidr, 'cluster-cidr');
+  const kubelet = loadKubeletConfig(options);
+  for (const warning of kubelet.warnings) options.log.warn(warning);
+  const flags = {
+    ...options,
+    resolvConf: kubelet.config.resolvConf || undefined,
+    containerRuntimeEndpoint: kubelet.config.containerRuntimeEndpoint || undefined,
+  };
   return ComponentManager.run(async (manager) => {
-    const context = await connectAgent(options, options.log, manager);
+    const context = await connectAgent(flags, options.log, manager);
     const addonsReady = Promise.withResolvers<void>();
     const network = manager.add('network', await startNodeNetwork({ ...context, addonsReady: addonsReady.promise }));
     const policy = await startNodePolicy(context, manager);
@@ -43,7 +51,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     });
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);
     manager.add('tunnels', startNodeTunnels(context));
-    await startNodeKubelet(context, network, policy, manager);
+    await startNodeKubelet(context, kubelet, network, policy, manager);
     return manager;
   });
 }

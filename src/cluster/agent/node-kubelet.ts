@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { nodes, services } from '../../api/core/v1.gen.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
+import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
 import { createEnvResolver } from '../../kubelet/env/env.ts';
 import { startKubelet } from '../../kubelet/kubelet.ts';
 import { machineResources } from '../../kubelet/node/machine.ts';
@@ -19,6 +20,7 @@ import type { NodeNetwork } from './node-network.ts';
 /** Starts the kubelet with its CSI and local-path volume plugins. */
 export async function startNodeKubelet(
   context: AgentContext,
+  { config, nodeLabels }: LoadedKubeletConfig,
   network: NodeNetwork,
   networkPolicy: NetworkPolicyHooks | undefined,
   manager: ComponentManager,
@@ -52,6 +54,9 @@ export async function startNodeKubelet(
   if (!serving) log.warn('this node has no serving certificate: logs, exec, attach and port-forward are unavailable');
   const externalPodNetwork = context.networkSettings.disabled.includes('pod-network');
   const kubelet = await startKubelet({
+    config,
+    nodeLabels,
+    allowedUnsafeSysctls: config.allowedUnsafeSysctls,
     client,
     nodeName,
     nodeIPs: network.firstNodeIPs,
@@ -71,7 +76,6 @@ export async function startNodeKubelet(
     logDir,
     nodeReader: proxyClient,
     resolvConf: context.resolvConf,
-    allowedUnsafeSysctls: context.allowedUnsafeSysctls,
     cgroupRoot: `/${paths.instance}`,
     volumes: createVolumeManager({
       client,
@@ -96,8 +100,8 @@ export async function startNodeKubelet(
       }),
     }),
     networkPolicy,
-    clusterDns: [dnsServiceIP(context.serviceClusterIpRange)],
-    clusterDomain: context.clusterDomain,
+    clusterDns: config.clusterDNS.length > 0 ? config.clusterDNS : [dnsServiceIP(context.serviceClusterIpRange)],
+    clusterDomain: config.clusterDomain || context.clusterDomain,
     clock,
     log,
   });

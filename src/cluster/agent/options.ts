@@ -1,7 +1,8 @@
+import type { KubeletFlags } from '../../kubelet/config/flags.ts';
 import type { RegistryFlags } from '../../kubelet/containerd/registry-flags.ts';
 
 /** The flags of `skiff agent`. */
-export interface AgentOptions extends RegistryFlags {
+export interface AgentOptions extends RegistryFlags, KubeletFlags {
   readonly dataDir: string;
   readonly server?: string;
   /** A bootstrap token, with which this machine joins, or a bearer token of a node. */
@@ -12,9 +13,6 @@ export interface AgentOptions extends RegistryFlags {
   readonly kubeconfig?: string;
   readonly nodeName?: string;
   readonly nodeIp?: string;
-  readonly containerRuntimeEndpoint?: string;
-  readonly resolvConf?: string;
-  readonly allowedUnsafeSysctls?: readonly string[];
   readonly proxyHealthzBindAddress?: string;
   readonly proxyMetricsBindAddress?: string;
   readonly hostPortAddresses?: 'all' | 'node';

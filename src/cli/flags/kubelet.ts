@@ -1,0 +1,15 @@
+import { Option } from 'commander';
+import { allFieldFlags } from '../../kubelet/config/flags.ts';
+import { listOption } from './values.ts';
+
+const list = (usage: string, description: string) => listOption(usage, `${description} (repeatable)`);
+
+/** The flags of `KubeletFlags`. */
+export const kubeletOptions = (): Option[] => [
+  new Option('--kubelet-config <file>', 'KubeletConfiguration v1beta1; flags override its fields'),
+  new Option('--kubelet-config-dir <dir>', 'Directory whose *.conf files override --kubelet-config, in name order'),
+  list('--node-labels <labels>', 'Labels of the Node, such as "disk=ssd,topology.kubernetes.io/zone=a"'),
+  ...Object.values(allFieldFlags).map((flag) =>
+    flag.list ? list(flag.usage, flag.description) : new Option(flag.usage, flag.description),
+  ),
+];
