@@ -41,19 +41,6 @@ function definition(plural: string, kind: string): object {
   };
 }
 
-/** An object of the first definition, with all fields; `variant` differs in its texts, not in their length. */
-export function custom(variant: number): object {
-  const text = (i: number) => `text-${i}-${String(variant).padStart(4, '0')}`;
-  return {
-    apiVersion: `${GROUP}/v1`,
-    kind: 'Bench0',
-    metadata: { generateName: 'bench-' },
-    spec: Object.fromEntries(indices.map((i) => [`f${i}`, isText(i) ? text(i) : i])),
-  };
-}
-
-export const customPath = (namespace: string): string => `/apis/${GROUP}/v1/namespaces/${namespace}/bench0`;
-
 /** Installs so many definitions, and waits until discovery and the resources themselves tell that all are served. */
 export async function installDefinitions(client: Client, count: number, inFlight: number): Promise<void> {
   const name = (i: number) => `bench${i}`;

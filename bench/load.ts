@@ -5,36 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TOKEN } from './server.ts';
 
-let token = TOKEN;
-
-/** From here on all requests carry this bearer token. */
-export function useToken(other: string): void {
-  token = other;
-}
-
 /**
  * Sends a request so many times with h2load and tells how many a second were answered. Any answer but 2xx fails.
  * `inFlight` requests are under way at any time, over up to four connections.
  */
 export async function load(url: string, count: number, inFlight: number, body?: object): Promise<number> {
   return count / (await secondsOf(url, count, inFlight, Math.min(4, inFlight), body));
-}
-
-/**
- * The same with bodies that differ, in equal parts: one h2load for each, side by side with a connection of its own,
- * since h2load knows only one body.
- */
-export async function loadEach(
-  url: string,
-  count: number,
-  inFlight: number,
-  bodies: readonly object[],
-): Promise<number> {
-  const share = (n: number, i: number) =>
-    Math.floor((n * (i + 1)) / bodies.length) - Math.floor((n * i) / bodies.length);
-  const start = performance.now();
-  await Promise.all(bodies.map((body, i) => secondsOf(url, share(count, i), share(inFlight, i), 1, body)));
-  return (count * 1000) / (performance.now() - start);
 }
 
 async function secondsOf(
@@ -46,7 +22,7 @@ async function secondsOf(
 ): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), 'skiff-bench-'));
   const args = ['-n', String(count), '-c', String(connections), '-m', String(inFlight / connections)];
-  args.push('-H', `authorization: Bearer ${token}`, '-w', '24', '-W', '24');
+  args.push('-H', `authorization: Bearer ${TOKEN}`, '-w', '24', '-W', '24');
   try {
     if (body) {
       const file = join(directory, 'body.json');
@@ -110,6 +86,11 @@ export class Client {
     });
   }
 
+  async create(path: string, object: object): Promise<void> {
+    const { status, body } = await this.request('POST', path, object);
+    if (status !== 201) throw new Error(`POST ${path}: ${status} ${body.toString().slice(0, 500)}`);
+  }
+
   /** Follows an answer that does not end; resolves when its headers are there. */
   follow(path: string, data: (chunk: Buffer) => void): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -131,7 +112,7 @@ export class Client {
   }
 
   #open(method: string, path: string, body?: object, more: Readonly<Record<string, string>> = {}) {
-    const headers = { ':method': method, ':path': path, authorization: `Bearer ${token}`, ...more };
+    const headers = { ':method': method, ':path': path, authorization: `Bearer ${TOKEN}`, ...more };
     const stream = this.#session.request(body ? { 'content-type': 'application/json', ...headers } : headers);
     stream.end(body && JSON.stringify(body));
     return stream;
@@ -148,10 +129,17 @@ export async function createAll(
 ) {
   let next = 0;
   const worker = async () => {
-    while (next < count) {
-      const { status, body } = await client.request('POST', path, make(next++));
-      if (status !== 201) throw new Error(`POST ${path}: ${status} ${body.toString().slice(0, 500)}`);
-    }
+    while (next < count) await client.create(path, make(next++));
   };
   await Promise.all(Array.from({ length: inFlight }, worker));
+}
+
+/** Waits for the default service account too, which pods need. */
+export async function createNamespace(client: Client, name: string): Promise<void> {
+  await client.create('/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+  const account = `/api/v1/namespaces/${name}/serviceaccounts/default`;
+  for (let i = 0; (await client.request('GET', account)).status !== 200; i++) {
+    if (i === 3000) throw new Error('the default service account was not created');
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
 }

@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Server, TOKEN } from './server.ts';
+import { residentBytes, Server, TOKEN } from './server.ts';
 
 const SECONDS = Number(process.argv[2] ?? 10);
 /** Of each sort of load; together several times what one event loop can answer. */
@@ -25,11 +25,11 @@ const children: ChildProcess[] = [];
 try {
   await prepare();
   const idle = await renewals();
-  const before = server.memory();
+  const before = residentBytes(server.pid);
   const load = overload();
   await new Promise((done) => setTimeout(done, 2000));
   const loaded = await renewals();
-  const after = server.memory();
+  const after = residentBytes(server.pid);
   const answers = await load;
   const afterwards = await renewals(2);
   for (const [what, part] of [

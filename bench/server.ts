@@ -11,10 +11,18 @@ export const TOKEN = 'bench-token';
 export const PROGRAM = resolve(import.meta.dirname, '../dist/skiff.mjs');
 const READY_WITHIN_MS = 60_000;
 
-/** A control plane of its own on a free port, with its data in a directory that goes with it. */
-export class Server {
+/** Skiff or its peer, started by a benchmark. TOKEN belongs to an administrator. */
+export interface ControlPlane {
   readonly url: string;
-  /** From the start of the process to the first 200 of /readyz. */
+  /** From the start of the first process to the first 200 of /readyz. */
+  readonly readyAfterMs: number;
+  readonly pids: readonly number[];
+  stop(): Promise<void>;
+}
+
+/** A control plane of its own on a free port, with its data in a directory that goes with it. */
+export class Server implements ControlPlane {
+  readonly url: string;
   readonly readyAfterMs: number;
   readonly #process: ChildProcess;
   readonly #directory: string;
@@ -30,8 +38,7 @@ export class Server {
   static async start(users = '', flags: readonly string[] = []): Promise<Server> {
     if (!existsSync(PROGRAM)) throw new Error('dist/skiff.mjs is not built; run: npm run build');
     const directory = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'skiff-bench-'));
-    const tokens = join(directory, 'tokens.csv');
-    writeFileSync(tokens, `${TOKEN},bench,bench,"system:masters"\n${users}`, { mode: 0o600 });
+    const tokens = writeTokenFile(directory, users);
     const port = await freePort();
     const url = `https://127.0.0.1:${port}`;
     const logFile = join(directory, 'log');
@@ -53,13 +60,7 @@ export class Server {
       { stdio: ['ignore', log, log] },
     );
     process.once('exit', () => child.kill('SIGKILL'));
-    while (!(await isReady(url))) {
-      if (child.exitCode !== null || performance.now() - started > READY_WITHIN_MS) {
-        child.kill('SIGKILL');
-        throw new Error(`the server did not become ready:\n${readFileSync(logFile, 'utf8').slice(-4000)}`);
-      }
-      await new Promise((done) => setTimeout(done, 5));
-    }
+    await untilReady(url, child, logFile);
     return new Server(url, performance.now() - started, child, directory);
   }
 
@@ -67,29 +68,46 @@ export class Server {
     return this.#process.pid ?? 0;
   }
 
+  get pids(): readonly number[] {
+    return [this.pid];
+  }
+
   get dataDir(): string {
     return join(this.#directory, 'data');
   }
 
-  /** Resident memory of the server and what it has started, in bytes. */
-  memory(): number {
-    const pids = [this.pid];
-    for (const pid of pids) pids.push(...childrenOf(pid));
-    return pids.map(residentBytes).reduce((a, b) => a + b, 0);
-  }
-
   async stop(): Promise<void> {
-    const exited = new Promise((done) => this.#process.once('exit', done));
-    if (this.#process.exitCode === null && this.#process.kill('SIGTERM')) {
-      const impatience = setTimeout(() => this.#process.kill('SIGKILL'), 10_000);
-      await exited;
-      clearTimeout(impatience);
-    }
+    await stopProcess(this.#process, 'SIGTERM');
     rmSync(this.#directory, { recursive: true, force: true });
   }
 }
 
-function freePort(): Promise<number> {
+export function writeTokenFile(directory: string, users = ''): string {
+  const file = join(directory, 'tokens.csv');
+  writeFileSync(file, `${TOKEN},bench,bench,"system:masters"\n${users}`, { mode: 0o600 });
+  return file;
+}
+
+export async function untilReady(url: string, server: ChildProcess, logFile: string): Promise<void> {
+  const deadline = performance.now() + READY_WITHIN_MS;
+  while (!(await isReady(url))) {
+    if (server.exitCode !== null || performance.now() > deadline) {
+      server.kill('SIGKILL');
+      throw new Error(`the server did not become ready:\n${readFileSync(logFile, 'utf8').slice(-4000)}`);
+    }
+    await new Promise((done) => setTimeout(done, 5));
+  }
+}
+
+export async function stopProcess(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+  const exited = new Promise((done) => child.once('exit', done));
+  if (child.exitCode !== null || !child.kill(signal)) return;
+  const timeout = setTimeout(() => child.kill('SIGKILL'), 10_000);
+  await exited;
+  clearTimeout(timeout);
+}
+
+export function freePort(): Promise<number> {
   return new Promise((done, failed) => {
     const server = createServer().once('error', failed);
     server.listen(0, '127.0.0.1', () => {
@@ -139,6 +157,8 @@ const statusBytes = (pid: number, field: string): number =>
   Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1024;
 
 export const residentBytes = (pid: number): number => statusBytes(pid, 'VmRSS');
+
+export const peakResidentBytes = (pid: number): number => statusBytes(pid, 'VmHWM');
 
 /** Resident memory that no file backs, and which the kernel therefore cannot reclaim. */
 export const anonymousBytes = (pid: number): number => statusBytes(pid, 'RssAnon');

@@ -1,0 +1,65 @@
+/** The headline benchmark: CPU and memory of the control plane under a client-go workload. See ../README.md. */
+import { parseArgs } from 'node:util';
+import { Kubernetes, peerVersions } from '../kubernetes.ts';
+import { type ControlPlane, Server } from '../server.ts';
+import { megabytes, printTable, rate } from '../table.ts';
+import { customResources } from './custom-resources.ts';
+import { pods } from './pods.ts';
+import type { Subject } from './subject.ts';
+import { type Cost, type Result, runWorkload, USERS } from './workload.ts';
+
+const subjects: Readonly<Record<string, Subject>> = { pods, custom: customResources };
+
+const { values: flags } = parseArgs({
+  options: {
+    peer: { type: 'string' },
+    kind: { type: 'string', multiple: true, default: Object.keys(subjects) },
+    objects: { type: 'string', default: '5000' },
+  },
+});
+const objects = Number(flags.objects);
+if (!Number.isInteger(objects) || objects < 1 || !flags.kind.every((kind) => Object.hasOwn(subjects, kind))) {
+  console.error('usage: npm run bench -- [--peer DIR] [--kind pods|custom] [--objects COUNT]');
+  process.exit(2);
+}
+
+const milliseconds = ({ cpuMs }: Cost): string => `${Number(cpuMs.toPrecision(3))} ms`;
+
+async function measure(name: string, plane: ControlPlane, subject: Subject): Promise<Result> {
+  try {
+    return await runWorkload(plane, subject, objects, (row, cost, peakBytes) =>
+      console.error(`${name}: ${row}: ${milliseconds(cost)}, ${rate(cost.perSecond)}, ${megabytes(peakBytes)}`),
+    );
+  } finally {
+    await plane.stop();
+  }
+}
+
+function printAlone(title: string, own: Result): void {
+  printTable([
+    [title, 'Skiff CPU', 'Rate'],
+    ...[...own.costs].map(([row, cost]) => [row, milliseconds(cost), rate(cost.perSecond)]),
+    ['Peak memory', megabytes(own.peakBytes), ''],
+  ]);
+}
+
+function printBeside(title: string, own: Result, peer: Result): void {
+  const rows = [...own.costs].map(([row, cost]) => {
+    const other = peer.costs.get(row) ?? cost;
+    const ratios = [other.cpuMs / cost.cpuMs, cost.perSecond / other.perSecond];
+    return [row, milliseconds(cost), milliseconds(other), ...ratios.map((ratio) => ratio.toFixed(1))];
+  });
+  const memory = [megabytes(own.peakBytes), megabytes(peer.peakBytes), (peer.peakBytes / own.peakBytes).toFixed(1)];
+  printTable([[title, 'Skiff', 'Kubernetes', 'Ratio', 'Rate ratio'], ...rows, ['Peak memory', ...memory, '']]);
+}
+
+if (flags.peer !== undefined) console.log(`Beside ${peerVersions(flags.peer)}`);
+for (const [kind, subject] of Object.entries(subjects)) {
+  if (!flags.kind.includes(kind)) continue;
+  const own = await measure('Skiff', await Server.start(USERS), subject);
+  if (flags.peer === undefined) printAlone(subject.title, own);
+  else {
+    const peer = await measure('Kubernetes', await Kubernetes.start(flags.peer, { users: USERS }), subject);
+    printBeside(subject.title, own, peer);
+  }
+}

@@ -1,0 +1,208 @@
+/** The requests of the headline benchmark, and what they cost a control plane. See ../README.md. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isJsonObject, type JsonObject } from '../../src/schema/json.ts';
+import { Client, createNamespace } from '../load.ts';
+import { type ControlPlane, cpuSeconds, peakResidentBytes } from '../server.ts';
+import { type ApiRequest, Connection } from './connection.ts';
+import { appOf, GROUP_SIZE, NAMESPACE, nameOf, type Subject } from './subject.ts';
+
+const USER = 'deployer';
+export const USERS = `${USER},${USER},2\n`;
+const IN_FLIGHT = 32;
+const LISTS_IN_FLIGHT = 4;
+const WATCHERS = 3;
+const GETS_PER_OBJECT = 4;
+const FULL_LISTS = 20;
+const LABEL_LISTS = 500;
+const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
+
+export interface Cost {
+  /** Of all processes of the control plane, per request. */
+  readonly cpuMs: number;
+  readonly perSecond: number;
+}
+
+export interface Result {
+  readonly costs: ReadonlyMap<string, Cost>;
+  readonly peakBytes: number;
+}
+
+export type Report = (row: string, cost: Cost, peakBytes: number) => void;
+
+export async function runWorkload(
+  plane: ControlPlane,
+  subject: Subject,
+  objects: number,
+  report: Report,
+): Promise<Result> {
+  await prepare(plane.url, subject);
+  const run = new Run(plane, subject, report);
+  try {
+    await run.all(objects);
+    return { costs: run.costs, peakBytes: run.peakBytes() };
+  } finally {
+    run.close();
+  }
+}
+
+async function prepare(url: string, subject: Subject): Promise<void> {
+  const admin = new Client(url);
+  try {
+    await createNamespace(admin, NAMESPACE);
+    await subject.install?.(admin);
+    const rbac = `/apis/rbac.authorization.k8s.io/v1/namespaces/${NAMESPACE}`;
+    const resource = subject.collection.split('/').at(-1);
+    const rules = [{ apiGroups: ['*'], resources: [resource, `${resource}/status`], verbs: ['*'] }];
+    await admin.create(`${rbac}/roles`, { metadata: { name: USER }, rules });
+    await admin.create(`${rbac}/rolebindings`, {
+      metadata: { name: USER },
+      subjects: [{ kind: 'User', name: USER }],
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: USER },
+    });
+  } finally {
+    admin.close();
+  }
+}
+
+const json = (value: object): Buffer => Buffer.from(JSON.stringify(value));
+const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i));
+
+/** What a client sends back after a change: the whole object, with its resourceVersion and managedFields. */
+function relabelled(object: JsonObject, i: number): JsonObject {
+  const metadata = isJsonObject(object.metadata) ? object.metadata : {};
+  return { ...object, metadata: { ...metadata, labels: Object.assign({ revision: `r-${i}` }, metadata.labels) } };
+}
+
+class Run {
+  readonly costs = new Map<string, Cost>();
+  readonly #plane: ControlPlane;
+  readonly #subject: Subject;
+  readonly #report: Report;
+  readonly #connection: Connection;
+  readonly #watchers: { readonly connection: Connection; bytes: number }[] = [];
+  #watchFailure: unknown;
+  #closed = false;
+
+  constructor(plane: ControlPlane, subject: Subject, report: Report) {
+    this.#plane = plane;
+    this.#subject = subject;
+    this.#report = report;
+    this.#connection = new Connection(plane.url, USER);
+  }
+
+  async all(objects: number): Promise<void> {
+    const subject = this.#subject;
+    const { collection, mediaType: accept } = subject;
+    const path = (i: number) => `${collection}/${nameOf(i)}`;
+    const write = (method: string, path: string, body: Buffer, contentType = accept): ApiRequest => ({
+      method,
+      path,
+      accept,
+      contentType,
+      body,
+    });
+    const read = (path: string, as = accept): ApiRequest => ({ method: 'GET', path, accept: as });
+
+    await this.#untilIdle();
+    const fromNow = 'sendInitialEvents=false&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';
+    for (let i = 0; i < WATCHERS; i++) this.#watch(read(`${collection}?watch=true&${fromNow}`));
+    await this.#untilIdle();
+
+    const creates = times(objects, (i) => write('POST', collection, subject.encode(subject.object(i))));
+    const created = times(objects, (): Buffer[] => []);
+    await this.#measure('Create', creates, IN_FLIGHT, (i, chunk) => created[i]?.push(Buffer.from(chunk)));
+    const updates = created.map((chunks, i) =>
+      write('PUT', path(i), subject.encode(relabelled(subject.decode(Buffer.concat(chunks)), i))),
+    );
+    await this.#measure('Update', updates);
+    const patches = times(objects, (i) =>
+      write('PATCH', `${path(i)}/status`, json(subject.statusPatch(i)), subject.statusPatchType),
+    );
+    await this.#measure('Patch status', patches);
+    const applies = times(objects, (i) => {
+      const body = json(subject.applyConfiguration(i));
+      return write('PATCH', `${path(i)}?fieldManager=applier&force=true`, body, 'application/apply-patch+yaml');
+    });
+    await this.#measure('Server-side apply', applies);
+    const gets = times(objects * GETS_PER_OBJECT, (i) => read(path(i % objects)));
+    await this.#measure('Get', gets);
+    const lists = times(FULL_LISTS, () => read(collection));
+    await this.#measure('List all', lists, LISTS_IN_FLIGHT);
+    const byLabel = times(LABEL_LISTS, (i) =>
+      read(`${collection}?labelSelector=app%3D${appOf((i * GROUP_SIZE) % objects)}`),
+    );
+    await this.#measure(`List ${GROUP_SIZE} by label`, byLabel, LISTS_IN_FLIGHT);
+    const tables = times(FULL_LISTS, () => read(collection, TABLE));
+    await this.#measure('List as Table', tables, LISTS_IN_FLIGHT);
+    const deletes = times(objects, (i): ApiRequest => ({ method: 'DELETE', path: path(i), accept }));
+    await this.#measure('Delete', deletes);
+  }
+
+  #watch(request: ApiRequest): void {
+    const watcher = { connection: new Connection(this.#plane.url, USER), bytes: 0 };
+    this.#watchers.push(watcher);
+    const count = (chunk: Buffer): void => {
+      watcher.bytes += chunk.length;
+    };
+    const follow = async (): Promise<void> => {
+      for (;;) {
+        await watcher.connection.send(request, count);
+        if (this.#closed) return;
+        // Servers drop watchers that fall behind. The events in between are lost, which favours that server.
+        console.error('The server ended a watch; starting another');
+      }
+    };
+    follow().catch((error: unknown) => {
+      this.#watchFailure ??= error;
+    });
+  }
+
+  async #measure(
+    row: string,
+    requests: readonly ApiRequest[],
+    inFlight = IN_FLIGHT,
+    onData: (i: number, chunk: Buffer) => void = () => {},
+  ): Promise<void> {
+    const queue = requests.entries();
+    const send = async (): Promise<void> => {
+      for (const [i, request] of queue) await this.#connection.send(request, (chunk) => onData(i, chunk));
+    };
+    const watched = this.#watchers.map(({ bytes }) => bytes);
+    const cpu = this.#cpuSeconds();
+    const start = performance.now();
+    await Promise.all(times(inFlight, send));
+    const perSecond = (requests.length * 1000) / (performance.now() - start);
+    // Watch events, informers and garbage collection that follow the last response belong to this row.
+    await this.#untilIdle();
+    if (this.#watchFailure) throw this.#watchFailure;
+    if (requests[0]?.method !== 'GET' && this.#watchers.some(({ bytes }, i) => bytes === watched[i])) {
+      throw new Error(`${row}: a watcher received no events`);
+    }
+    const cost = { cpuMs: ((this.#cpuSeconds() - cpu) * 1000) / requests.length, perSecond };
+    this.costs.set(row, cost);
+    this.#report(row, cost, this.peakBytes());
+  }
+
+  /** Until the control plane uses at most a tenth of a core, for ten seconds at most. */
+  async #untilIdle(): Promise<void> {
+    for (let i = 0; i < 50; i++) {
+      const before = this.#cpuSeconds();
+      await sleep(200);
+      if (this.#cpuSeconds() - before < 0.025) return;
+    }
+  }
+
+  #cpuSeconds(): number {
+    return this.#plane.pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  }
+
+  peakBytes(): number {
+    return this.#plane.pids.reduce((sum, pid) => sum + peakResidentBytes(pid), 0);
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#connection.close();
+    for (const { connection } of this.#watchers) connection.close();
+  }
+}

@@ -1,0 +1,141 @@
+/** The peer: etcd, kube-apiserver, kube-controller-manager and kube-scheduler on loopback, with Kubernetes' defaults. */
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { generateKey, privateKeyPem } from '../src/utils/x509.ts';
+import { type ControlPlane, freePort, stopProcess, TOKEN, untilReady, writeTokenFile } from './server.ts';
+
+const clients = ['kube-controller-manager', 'kube-scheduler'] as const;
+const programs = ['etcd', 'kube-apiserver', ...clients] as const;
+type Program = (typeof programs)[number];
+
+export interface KubernetesOptions {
+  /** Further lines of the token file. */
+  readonly users?: string;
+  /** Further arguments, by program. */
+  readonly flags?: Partial<Record<Program, readonly string[]>>;
+}
+
+export class Kubernetes implements ControlPlane {
+  url = '';
+  readyAfterMs = 0;
+  readonly #binaries: string;
+  readonly #options: KubernetesOptions;
+  readonly #directory = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'skiff-bench-peer-'));
+  readonly #processes: ChildProcess[] = [];
+
+  private constructor(binaries: string, options: KubernetesOptions) {
+    this.#binaries = binaries;
+    this.#options = options;
+  }
+
+  /** `binaries` is a directory with the four programs. */
+  static async start(binaries: string, options: KubernetesOptions = {}): Promise<Kubernetes> {
+    peerVersions(binaries);
+    const peer = new Kubernetes(binaries, options);
+    try {
+      await peer.#startApiServer();
+      peer.#startClients();
+      return peer;
+    } catch (error) {
+      await peer.stop();
+      throw error;
+    }
+  }
+
+  get pids(): readonly number[] {
+    return this.#processes.map(({ pid = 0 }) => pid);
+  }
+
+  async #startApiServer(): Promise<void> {
+    const [port, etcdPort, peerPort] = await Promise.all([freePort(), freePort(), freePort()]);
+    const [etcd, etcdPeer] = [`http://127.0.0.1:${etcdPort}`, `http://127.0.0.1:${peerPort}`];
+    this.url = `https://127.0.0.1:${port}`;
+    const { privateKey, publicKey } = generateKey();
+    const started = performance.now();
+    this.#spawn('etcd', [
+      `--data-dir=${this.#path('etcd')}`,
+      `--listen-client-urls=${etcd}`,
+      `--advertise-client-urls=${etcd}`,
+      `--listen-peer-urls=${etcdPeer}`,
+      `--initial-advertise-peer-urls=${etcdPeer}`,
+      `--initial-cluster=default=${etcdPeer}`,
+      `--quota-backend-bytes=${8 * 2 ** 30}`,
+    ]);
+    const server = this.#spawn('kube-apiserver', [
+      `--etcd-servers=${etcd}`,
+      '--bind-address=127.0.0.1',
+      `--secure-port=${port}`,
+      // The `kubernetes` Service cannot point to loopback, and nothing here uses it.
+      '--advertise-address=127.0.0.1',
+      '--endpoint-reconciler-type=none',
+      `--cert-dir=${this.#path('pki')}`,
+      `--token-auth-file=${writeTokenFile(this.#directory, this.#options.users)}`,
+      '--authorization-mode=Node,RBAC',
+      '--service-cluster-ip-range=10.96.0.0/16',
+      '--service-account-issuer=https://kubernetes.default.svc',
+      `--service-account-key-file=${this.#write('sa.pub', publicKey.export({ type: 'spki', format: 'pem' }))}`,
+      `--service-account-signing-key-file=${this.#write('sa.key', privateKeyPem(privateKey))}`,
+    ]);
+    await untilReady(this.url, server, this.#path('kube-apiserver.log'));
+    this.readyAfterMs = performance.now() - started;
+  }
+
+  #startClients(): void {
+    const kubeconfig = this.#write(
+      'kubeconfig',
+      JSON.stringify({
+        clusters: [{ name: 'peer', cluster: { server: this.url, 'certificate-authority': 'pki/apiserver.crt' } }],
+        users: [{ name: 'peer', user: { token: TOKEN } }],
+        contexts: [{ name: 'peer', context: { cluster: 'peer', user: 'peer' } }],
+        'current-context': 'peer',
+      }),
+    );
+    for (const program of clients) {
+      this.#spawn(program, [`--kubeconfig=${kubeconfig}`, '--secure-port=0', '--leader-elect=false']);
+    }
+  }
+
+  #spawn(program: Program, args: readonly string[]): ChildProcess {
+    const log = openSync(this.#path(`${program}.log`), 'w');
+    const all = [...args, ...(this.#options.flags?.[program] ?? [])];
+    const child = spawn(join(this.#binaries, program), all, { stdio: ['ignore', log, log] });
+    process.once('exit', () => child.kill('SIGKILL'));
+    child.once('exit', (code) => {
+      if (!code || child.killed) return;
+      console.error(`${program} exited with status ${code}:`);
+      console.error(readFileSync(this.#path(`${program}.log`), 'utf8').slice(-2000));
+    });
+    this.#processes.push(child);
+    return child;
+  }
+
+  #path(name: string): string {
+    return join(this.#directory, name);
+  }
+
+  #write(name: string, content: string | Buffer): string {
+    writeFileSync(this.#path(name), content, { mode: 0o600 });
+    return this.#path(name);
+  }
+
+  async stop(): Promise<void> {
+    // The data is thrown away, so there is nothing to shut down gracefully.
+    for (const child of this.#processes.toReversed()) await stopProcess(child, 'SIGKILL');
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+}
+
+/** Such as "Kubernetes v1.34.3 with etcd 3.6.8". Throws if the directory does not hold a fair peer. */
+export function peerVersions(binaries: string): string {
+  const missing = programs.filter((program) => !existsSync(join(binaries, program)));
+  if (missing.length > 0) throw new Error(`${binaries} lacks ${missing.join(', ')}; see bench/README.md`);
+  const version = (program: Program): string =>
+    /\d+\.\d+\.\d+/.exec(execFileSync(join(binaries, program), ['--version'], { encoding: 'utf8' }))?.[0] ?? '';
+  const etcd = version('etcd');
+  if (etcd.localeCompare('3.5.13', 'en', { numeric: true }) < 0) {
+    throw new Error(`etcd ${etcd} keeps kube-apiserver from serving lists from its cache; use 3.5.13 or later`);
+  }
+  return `Kubernetes v${version('kube-apiserver')} with etcd ${etcd}`;
+}
