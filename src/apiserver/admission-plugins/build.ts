@@ -26,7 +26,7 @@ import { allOrderedPlugins, type PluginName } from './names.ts';
 import { namespaceAutoProvision, namespaceExists } from './namespace-existence.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeDeclaredFeatureValidator } from './node-declared-features.ts';
-import { nodeRestriction } from './node-restriction.ts';
+import { nodeRestriction } from './node-restriction/node-restriction.ts';
 import { ownerReferencesPermissionEnforcement } from './owner-references.ts';
 import { podGroupProtection, podGroupWorkloadExists } from './pod-groups.ts';
 import { podNodeSelector } from './pod-node-selector.ts';

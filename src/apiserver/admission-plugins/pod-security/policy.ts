@@ -5,7 +5,7 @@ export const labelPrefix = 'pod-security.kubernetes.io/';
 export const modes = ['enforce', 'audit', 'warn'] as const;
 export type Mode = (typeof modes)[number];
 
-/** What a namespace holds its pods to. */
+/** The standard that each mode applies in a namespace. */
 export type Policy = Readonly<Record<Mode, LevelVersion>>;
 
 /** From the weakest to the strictest. */
@@ -25,53 +25,44 @@ export function parseVersion(text: string): Version | undefined {
 export const describe = ({ level, version }: LevelVersion): string =>
   `${level}:${version === 'latest' ? version : `v1.${version}`}`;
 
-export const isFullyPrivileged = (policy: Policy): boolean =>
-  modes.every((mode) => policy[mode].level === 'privileged');
-
-const equivalent = (a: LevelVersion, b: LevelVersion): boolean =>
-  (a.level === 'privileged' && b.level === 'privileged') || (a.level === b.level && a.version === b.version);
-
-export const samePolicy = (a: Policy, b: Policy): boolean => modes.every((mode) => equivalent(a[mode], b[mode]));
-
-/** Which level is stricter: positive where it is the first. */
+/** Positive if `a` is stricter. */
 export const compareLevels = (a: Level, b: Level): number => levels.indexOf(a) - levels.indexOf(b);
 
+export interface NamespacePolicy {
+  readonly policy: Policy;
+  /** Labels with invalid values. */
+  readonly problems: readonly FieldError[];
+}
+
 /**
- * The policy of a namespace with these labels. Labels that make no sense are held against the strictest where they
- * enforce, and for nothing where they only tell. A namespace that enforces warns of the same, unless it says otherwise.
+ * The policy that a namespace's labels select. An invalid level fails closed for `enforce`, and switches the other
+ * modes off. `warn` follows a stricter `enforce` label unless it has labels of its own.
  */
-export function policyOf(
-  labels: Readonly<Record<string, string>> | undefined,
-  defaults: Policy,
-): { readonly policy: Policy; readonly problems: readonly FieldError[] } {
+export function policyOf(labels: Readonly<Record<string, string>> | undefined, defaults: Policy): NamespacePolicy {
   const problems: FieldError[] = [];
-  const label = (name: string) =>
-    labels && Object.hasOwn(labels, labelPrefix + name) ? labels[labelPrefix + name] : undefined;
-  const report = (name: string, value: string, why: string) =>
-    problems.push(fieldErrors.invalid(Path.of('metadata', 'labels').key(labelPrefix + name), value, why));
-  const read = (mode: Mode): LevelVersion => {
-    let { level, version } = defaults[mode];
-    const [levelText, versionText] = [label(mode), label(`${mode}-version`)];
-    if (levelText !== undefined) {
-      if (isLevel(levelText)) level = levelText;
-      else {
-        report(mode, levelText, levelProblem);
-        level = mode === 'enforce' ? 'restricted' : 'privileged';
-      }
-    }
-    if (versionText !== undefined) {
-      const parsed = parseVersion(versionText);
-      if (parsed === undefined) report(`${mode}-version`, versionText, versionProblem);
-      version = parsed ?? 'latest';
-    }
-    return { level, version };
-  };
-  const enforce = read('enforce');
-  const audit = read('audit');
-  let warn = read('warn');
-  const enforced = isLevel(label('enforce') ?? '');
-  if (label('warn') === undefined && enforced && compareLevels(enforce.level, warn.level) > 0) {
-    warn = { level: enforce.level, version: label('warn-version') === undefined ? enforce.version : warn.version };
+  function read<T>(
+    name: string,
+    parse: (text: string) => T | undefined,
+    expected: string,
+    ifInvalid: T,
+  ): T | undefined {
+    const text = labels?.[labelPrefix + name];
+    if (text === undefined) return undefined;
+    const value = parse(text);
+    if (value === undefined)
+      problems.push(fieldErrors.invalid(Path.of('metadata', 'labels').key(labelPrefix + name), text, expected));
+    return value ?? ifInvalid;
   }
-  return { policy: { enforce, audit, warn }, problems };
+  const parseLevel = (text: string) => levels.find((level) => level === text);
+  const standardOf = (mode: Mode, fallback: LevelVersion): LevelVersion => ({
+    level: read(mode, parseLevel, levelProblem, mode === 'enforce' ? 'restricted' : 'privileged') ?? fallback.level,
+    version: read(`${mode}-version`, parseVersion, versionProblem, 'latest') ?? fallback.version,
+  });
+  const enforce = standardOf('enforce', defaults.enforce);
+  const audit = standardOf('audit', defaults.audit);
+  const follows =
+    labels?.[`${labelPrefix}enforce`] === enforce.level &&
+    labels[`${labelPrefix}warn`] === undefined &&
+    compareLevels(enforce.level, defaults.warn.level) > 0;
+  return { policy: { enforce, audit, warn: standardOf('warn', follows ? enforce : defaults.warn) }, problems };
 }

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ResourceQuota } from '../../../api/core/v1.gen.ts';
 import { errors } from '../../../api/errors.ts';
 import { readersOf, runPlugins, type TestRequest } from '../testing.ts';
+import type { LimitedResource } from './configuration.ts';
 import { resourceQuota } from './resource-quota.ts';
 
 const pod = (requests: object = {}, more: object = {}): TestRequest => ({
@@ -32,7 +33,8 @@ function quota(hard: Record<string, string>, used: Record<string, string> | unde
       return stored;
     },
   };
-  const plugin = () => resourceQuota(readersOf({ resourceQuotas: () => [first] }), writer);
+  const plugin = (limited: LimitedResource[] = []) =>
+    resourceQuota(readersOf({ resourceQuotas: () => [first] }), writer, limited);
   return { plugin, used: () => stored.status.used };
 }
 
@@ -67,6 +69,19 @@ describe('ResourceQuota', () => {
     await expect(runPlugins([quota({ pods: '1' }, undefined).plugin()], pod())).rejects.toThrow(
       'status unknown for quota: q, resources: pods',
     );
+  });
+
+  test('limited resources and scopes need a covering quota', async () => {
+    const q = quota({ 'requests.cpu': '2' }, { 'requests.cpu': '0' });
+    await runPlugins([q.plugin([{ resource: 'pods', matchContains: ['requests.'] }])], pod({ cpu: '1' }));
+    await expect(
+      runPlugins([q.plugin([{ resource: 'pods', matchContains: ['requests.'] }])], pod({ cpu: '1', memory: '1Mi' })),
+    ).rejects.toThrow('insufficient quota to consume: requests.memory');
+    const matchScopes = [{ scopeName: 'PriorityClass', operator: 'In', values: ['high'] }];
+    await expect(
+      runPlugins([q.plugin([{ resource: 'pods', matchScopes }])], pod({ cpu: '1' }, { priorityClassName: 'high' })),
+    ).rejects.toThrow('insufficient quota to match these scopes: [{PriorityClass In [high]}]');
+    expect(q.used()).toEqual({ 'requests.cpu': '1' });
   });
 
   test('scopes, counts and growth', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { Node, Pod } from '../../api/core/v1.gen.ts';
+import type { Node, Pod } from '../../../api/core/v1.gen.ts';
+import { readersOf, runPlugins, type TestRequest } from '../testing.ts';
 import { nodeRestriction } from './node-restriction.ts';
-import { readersOf, runPlugins, type TestRequest } from './testing.ts';
 
 const n1 = { name: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] };
 const podOn = (nodeName: string, more: object = {}): Pod => ({
@@ -117,6 +117,51 @@ describe('NodeRestriction', () => {
       },
       'same name as the requesting node',
     ],
+    [
+      'a mirror pod that references API objects',
+      {
+        resource: 'pods',
+        kind: 'Pod',
+        object: {
+          ...podOn('n1', mirror),
+          spec: { nodeName: 'n1', containers: [{ envFrom: [{ secretRef: { name: 's' } }] }], volumes: [{ csi: {} }] },
+        },
+      },
+      'can not create pods that reference csidrivers, secrets',
+    ],
+    [
+      'a mirror pod with a second owner',
+      {
+        resource: 'pods',
+        kind: 'Pod',
+        object: podOn('n1', { ...mirror, ownerReferences: [...mirror.ownerReferences, { kind: 'ReplicaSet' }] }),
+      },
+      'can only create pods with an owner reference set to itself',
+    ],
+    ['a binding', { resource: 'pods/binding', kind: 'Binding', object: {} }, 'unexpected pod subresource "binding"'],
+    [
+      'labels in a pod status',
+      {
+        resource: 'pods/status',
+        kind: 'Pod',
+        operation: 'UPDATE',
+        object: podOn('n1', { labels: { app: 'db' } }),
+        oldObject: podOn('n1'),
+      },
+      'cannot update labels through pod status',
+    ],
+    [
+      "a claim's phase",
+      {
+        resource: 'persistentvolumeclaims/status',
+        kind: 'PersistentVolumeClaim',
+        operation: 'UPDATE',
+        object: { status: { phase: 'Lost' } },
+        oldObject: { status: { phase: 'Bound' } },
+      },
+      'is not allowed to update fields other than',
+    ],
+    ['an audience that no volume needs', token({ boundObjectRef, audiences: ['vault'] }), 'audience "vault" not found'],
     ['tokens of nothing', token({}), 'not bound to a pod'],
     [
       'tokens of a pod of old',
