@@ -35,47 +35,38 @@ export class ExponentialLimiter implements RateLimiter {
   }
 }
 
-/** A token bucket. Tokens may be taken in advance: the debt is the time to wait. */
+/** A token bucket, kept as the time at which it will be full again (the generic cell rate algorithm). */
 export class TokenBucket {
   readonly #clock: Clock;
-  readonly #perMs: number;
-  readonly #burst: number;
-  #tokens: number;
-  #at: number;
+  /** Milliseconds to earn one token, and a whole burst. */
+  readonly #tokenMs: number;
+  readonly #burstMs: number;
+  #fullAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, perSecond: number, burst: number) {
     this.#clock = clock;
-    this.#perMs = perSecond / 1000;
-    this.#burst = burst;
-    this.#tokens = burst;
-    this.#at = clock.now();
+    this.#tokenMs = 1000 / perSecond;
+    this.#burstMs = burst * this.#tokenMs;
   }
 
-  /** Takes a token and says how many milliseconds from now it is there. */
+  /** Takes a token, in advance if need be, and returns the milliseconds until it is available. */
   reserve(): number {
-    this.#refill();
-    this.#tokens--;
-    return this.#tokens >= 0 ? 0 : -this.#tokens / this.#perMs;
-  }
-
-  /** Takes a token if there is one now. */
-  tryAccept(): boolean {
-    this.#refill();
-    if (this.#tokens < 1) return false;
-    this.#tokens--;
-    return true;
-  }
-
-  #refill(): void {
     const now = this.#clock.now();
-    this.#tokens = Math.min(this.#burst, this.#tokens + Math.max(0, now - this.#at) * this.#perMs);
-    this.#at = now;
+    this.#fullAt = Math.max(this.#fullAt, now) + this.#tokenMs;
+    return Math.max(0, this.#fullAt - this.#burstMs - now);
+  }
+
+  /** Takes a token if one is available now. */
+  tryAccept(): boolean {
+    if (this.#fullAt + this.#tokenMs - this.#burstMs > this.#clock.now()) return false;
+    this.reserve();
+    return true;
   }
 }
 
 /**
- * client-go's DefaultTypedControllerRateLimiter: 5 ms doubling to 1000 s for each key, and 10 retries a second with
- * bursts of 100 for all keys together.
+ * The retry rates that Kubernetes controllers use: 5 ms doubling to 1000 s for each key, and 10 a second with bursts
+ * of 100 for all keys together.
  */
 export function defaultRateLimiter(clock: Clock): RateLimiter {
   const perKey = new ExponentialLimiter(5, 1_000_000);

@@ -8,7 +8,7 @@ import type { AnonymousOptions } from './authenticator.ts';
 import type { JwtSettings } from './jwt/authenticators.ts';
 import { type AnonymousConfig, authenticationConfigurationKind, type JwtAuthenticatorConfig } from './jwt/config.ts';
 import { signingAlgorithms } from './jwt/jws.ts';
-import { checkAuthenticationConfiguration } from './jwt/validation.ts';
+import { authenticationConfigurationProblems } from './jwt/validation.ts';
 import { defaultIssuer, pemBlocks } from './service-account-tokens.ts';
 import type { AuthenticationSettings, ServiceAccountSettings, TokenWebhookSettings } from './settings.ts';
 import { TokenFile } from './token-file.ts';
@@ -136,7 +136,7 @@ function checkJwt(
   serviceAccountIssuers: readonly string[],
   { oidcIssuerUrl }: AuthenticationFlags,
 ): void {
-  const { problems } = checkAuthenticationConfiguration(configuration, serviceAccountIssuers);
+  const problems = authenticationConfigurationProblems(configuration, serviceAccountIssuers);
   if (problems.length === 0) return;
   const where = file ? `--authentication-config: ${file.path}` : `--oidc-issuer-url ${oidcIssuerUrl}`;
   throw new ConfigurationError(`${where}: invalid authentication configuration: ${aggregate(problems)}`);

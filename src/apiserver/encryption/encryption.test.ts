@@ -99,7 +99,7 @@ describe('a configuration', () => {
     [
       'a socket that is none',
       text(entry(['secrets'], { kms: { apiVersion: 'v2', name: 'k', endpoint: 'tcp://h:1' } })),
-      'unsupported scheme "tcp" for KMS provider, only unix is supported',
+      'Invalid value: "tcp://h:1": must be a socket such as unix:///run/kms.sock',
     ],
     [
       'KMS v1',

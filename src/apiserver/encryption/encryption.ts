@@ -13,7 +13,6 @@ import {
   decodeKey,
   type EncryptionConfiguration,
   encryptionConfigurationKind,
-  encryptionConfigurationProblem,
   type KeysConfiguration,
   type KmsConfiguration,
   type ProviderConfiguration,
@@ -21,6 +20,7 @@ import {
 } from './config.ts';
 import { KmsProvider } from './kms.ts';
 import { identity, type Provider, providerChain } from './provider.ts';
+import { encryptionConfigurationProblem } from './validation.ts';
 
 const FLAG = '--encryption-provider-config';
 
@@ -99,7 +99,7 @@ export class Encryption {
     };
   }
 
-  /** Why plugins are not well, or undefined: the health check "kms-providers". */
+  /** Why plugins are unhealthy, or undefined: the health check "kms-providers". */
   async check(): Promise<string | undefined> {
     const problems = await Promise.all(
       this.#rules.plugins.map(async (plugin, i) => {

@@ -96,7 +96,7 @@ const open = async (provider: KmsProvider, data: Buffer) => {
 };
 
 describe('a KMS plugin', () => {
-  it('wraps one seed, and is not asked for values', async () => {
+  it('wraps one seed and never sees values', async () => {
     const provider = await start();
     expect(provider.prefix).toBe('k8s:enc:kms:v2:p:');
     const all = Array.from({ length: 20 }, () => provider.encrypt(value, at));
@@ -108,7 +108,7 @@ describe('a KMS plugin', () => {
     expect(plugin.calls).toEqual(['Status', 'Encrypt']);
   });
 
-  it('unwraps the seed of another time once, for all that ask at a time', async () => {
+  it('unwraps an earlier seed once for concurrent readers', async () => {
     const data = (await start()).encrypt(value, at);
     const registry = new Registry();
     const next = await start(registry);
@@ -128,7 +128,7 @@ describe('a KMS plugin', () => {
     );
   });
 
-  it('that has a new key gives a new seed, and makes what was before stale', async () => {
+  it('that rotates its key makes older values stale', async () => {
     const provider = await start();
     const old = provider.encrypt(value, at);
     plugin.keyId = 'two';
@@ -138,30 +138,28 @@ describe('a KMS plugin', () => {
     expect(await open(provider, provider.encrypt(value, at))).toEqual(['a secret', false]);
   });
 
-  it('that is away holds up no reading, and writing after three minutes', async () => {
+  it('that is down blocks writes after three minutes, and no reads', async () => {
     const provider = await start();
     const old = provider.encrypt(value, at);
     plugin.healthz = 'sealed';
     await clock.advance(20_001);
-    expect(await provider.check()).toBe(
-      'kmsv2 Provider p is not healthy, error: got unexpected healthz status: sealed',
-    );
+    expect(await provider.check()).toBe('KMS plugin p is unhealthy: its status is "sealed"');
     plugin.version = 'v9';
     plugin.keyId = '';
     await clock.advance(170_000);
-    expect(await provider.check()).toContain('expected KMSv2 API version v2, got v9');
+    expect(await provider.check()).toContain('it speaks KMS API v9, expected v2');
     await clock.advance(60_000);
     expect(() => provider.encrypt(value, at)).toThrow(
-      /^encryptedDEKSource with keyID hash "sha256:.*" expired at 2026-/,
+      'KMS plugin p has not confirmed its key since 2026-01-01T00:00:20.001Z',
     );
     expect(await open(provider, old)).toEqual(['a secret', false]);
   });
 
-  it('that encrypts with another key than it names is not well', async () => {
+  it('that encrypts with another key than it reports is unhealthy', async () => {
     plugin.encryptsWith = 'other';
     const provider = await start();
-    expect(await provider.check()).toContain('failed to rotate DEK');
-    expect(() => provider.encrypt(value, at)).toThrow('got unexpected nil transformer');
+    expect(await provider.check()).toMatch(/it reports key ID sha256:\w+ but encrypted with sha256:/);
+    expect(() => provider.encrypt(value, at)).toThrow('KMS plugin p has not provided a key yet');
   });
 
   it('that comes up after the server is found', async () => {
@@ -169,9 +167,7 @@ describe('a KMS plugin', () => {
     const provider = new KmsProvider({ name: 'p', endpoint, timeoutMs: 50, clock, log: silent });
     providers.push(provider);
     await provider.start();
-    expect(await provider.check()).toContain(
-      'failed to perform status section of the healthz check for KMS Provider p',
-    );
+    expect(await provider.check()).toContain('KMS plugin p is unhealthy: ');
     rmSync(join(dir, 'kms.sock'), { force: true });
     plugin = new Plugin();
     await plugin.listen(endpoint);
@@ -182,7 +178,7 @@ describe('a KMS plugin', () => {
     expect(provider.decrypt(provider.encrypt(value, at), at)).toEqual({ value, stale: false });
   });
 
-  it('that knows the key of keys no more fails what needs it, and is asked again', async () => {
+  it('that is unreachable fails reads of unknown seeds', async () => {
     const data = (await start()).encrypt(value, at);
     const next = await start();
     plugin.close();

@@ -2,16 +2,15 @@ import type { UserInfo } from '../../../component-base/authentication/user.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
-import { type DistributedClaim, distributedClaim, userOfClaims } from './claims.ts';
 import type { JwtAuthenticatorConfig } from './config.ts';
+import { type DistributedClaim, distributedClaim } from './distributed-claims.ts';
 import { HttpsClient } from './https.ts';
 import { type Jws, parseJws } from './jws.ts';
-import type { Rules } from './validation.ts';
+import { type UserMapping, userMapping } from './user-mapping.ts';
 import { Verifier } from './verifier.ts';
 
 export interface JwtAuthenticatorOptions {
   readonly config: JwtAuthenticatorConfig;
-  readonly rules: Rules;
   readonly algorithms: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -26,6 +25,7 @@ const MAX_SOURCES = 16;
 export class JwtAuthenticator {
   readonly issuer: string;
   readonly #options: JwtAuthenticatorOptions;
+  readonly #toUser: UserMapping;
   readonly #client: HttpsClient;
   readonly #verifier: Verifier;
   readonly #sources = new Map<string, Verifier>();
@@ -34,6 +34,7 @@ export class JwtAuthenticator {
     const { issuer } = options.config;
     this.issuer = issuer.url ?? '';
     this.#options = options;
+    this.#toUser = userMapping(options.config);
     this.#client = new HttpsClient(issuer.certificateAuthority || undefined);
     this.#verifier = this.#verifierOf(this.issuer, issuer.discoveryURL, options.fetchedKeys);
   }
@@ -64,12 +65,11 @@ export class JwtAuthenticator {
   }
 
   #userOf({ claims }: Jws): UserInfo | Promise<UserInfo> {
-    const { config, rules } = this.#options;
-    const claim = config.claimMappings.groups.claim ?? '';
+    const claim = this.#options.config.claimMappings.groups.claim ?? '';
     const elsewhere = claim === '' ? undefined : distributed(() => distributedClaim(claims, claim));
-    if (!elsewhere) return userOfClaims(claims, config, rules);
+    if (!elsewhere) return this.#toUser(claims);
     return this.#resolve(claim, elsewhere).then(
-      (value) => userOfClaims({ ...claims, [claim]: value }, config, rules),
+      (value) => this.#toUser({ ...claims, [claim]: value }),
       (error) => {
         throw notExpanded(error);
       },

@@ -18,7 +18,7 @@ import {
 import { JwtAuthenticator } from './authenticator.ts';
 import { type AuthenticationConfiguration, authenticationConfigurationKind } from './config.ts';
 import { parseJws, signingAlgorithms } from './jws.ts';
-import { checkAuthenticationConfiguration } from './validation.ts';
+import { authenticationConfigurationProblems } from './validation.ts';
 
 export interface JwtSettings {
   readonly configuration: AuthenticationConfiguration;
@@ -154,14 +154,11 @@ export class JwtAuthenticators implements TokenAuthenticator {
     more: readonly FieldError[] = [],
   ): ReadonlyMap<string, JwtAuthenticator> {
     const { algorithms = signingAlgorithms, serviceAccountIssuers, clock, log, registry } = this.#options;
-    const { problems, rules } = checkAuthenticationConfiguration(configuration, serviceAccountIssuers);
-    const all = [...problems, ...more];
+    const all = [...authenticationConfigurationProblems(configuration, serviceAccountIssuers), ...more];
     if (all.length > 0) throw new ConfigurationError(`invalid authentication configuration: ${aggregate(all)}`);
-    const authenticators = (configuration.jwt ?? []).flatMap((config, i) => {
-      const compiled = rules[i];
-      if (!compiled) return [];
+    const authenticators = (configuration.jwt ?? []).map((config) => {
       const fetchedKeys = registry && keyFetches(registry, config.issuer.url ?? '', clock);
-      return [new JwtAuthenticator({ config, rules: compiled, algorithms, clock, log, fetchedKeys })];
+      return new JwtAuthenticator({ config, algorithms, clock, log, fetchedKeys });
     });
     return new Map(authenticators.map((authenticator) => [authenticator.issuer, authenticator]));
   }

@@ -11,7 +11,7 @@ import { Registry } from '../../../utils/metrics.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 import { JwtAuthenticators, type JwtSettings } from './authenticators.ts';
 import { type AuthenticationConfiguration, authenticationConfigurationKind } from './config.ts';
-import { checkAuthenticationConfiguration } from './validation.ts';
+import { authenticationConfigurationProblems } from './validation.ts';
 
 const file = (configuration: object) =>
   JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'AuthenticationConfiguration', ...configuration });
@@ -197,13 +197,10 @@ describe('with an issuer', () => {
     });
 
     it.each([
-      [{}, 'oidc: parse username claims "email": claim not present'],
-      [{ email: 5 }, 'oidc: parse username claims "email": json: cannot unmarshal number into Go value of type string'],
+      [{}, 'oidc: username claim "email" is missing'],
+      [{ email: 5 }, 'oidc: username claim "email" must be a string'],
       [{ email: 'a', email_verified: false }, 'oidc: email not verified'],
-      [
-        { email: 'a', email_verified: 'true' },
-        "oidc: parse 'email_verified' claim: json: cannot unmarshal string into Go value of type bool",
-      ],
+      [{ email: 'a', email_verified: 'true' }, 'oidc: email not verified'],
     ])('and refuses %j', async (given, words) => {
       expect(await mapped(mail, given)).toBe(words);
     });
@@ -244,16 +241,16 @@ describe('with an issuer', () => {
         extra: { 'x.test/deep': ['v'] },
       });
       const refusal = (change: object) => ask(issuer.token(claims({ ...given, ...change })));
-      expect(await refusal({ hd: 'y' })).toBe('oidc: required claim hd value does not match. Got = y, want = x.test');
+      expect(await refusal({ hd: 'y' })).toBe('oidc: required claim hd is "y", expected "x.test"');
       expect(await refusal({ hd: undefined })).toBe('oidc: required claim hd not present in ID token');
       expect(await refusal({ nbf: 5 })).toBe(
-        "oidc: error evaluating claim validation expression: validation expression 'claims.exp - claims.nbf <= 86400' failed: lives too long",
+        "oidc: claim validation rule: expression 'claims.exp - claims.nbf <= 86400' failed: lives too long",
       );
       expect(await refusal({ user: 'system' })).toBe(
-        `oidc: error evaluating user info validation rule: validation expression '!user.username.startsWith("system:")' failed: is reserved`,
+        `oidc: user validation rule: expression '!user.username.startsWith("system:")' failed: is reserved`,
       );
       expect(await refusal({ roles: undefined })).toBe(
-        `oidc: error evaluating group claim expression: expression 'claims.roles.split(",")' resulted in error: no such key: roles`,
+        `oidc: groups mapping: expression 'claims.roles.split(",")' resulted in error: no such key: roles`,
       );
     });
 
@@ -303,7 +300,7 @@ describe('what is wrong with a configuration', () => {
     claimMappings: { username: { claim: 'sub', prefix: '' } },
   };
   const problems = (configuration: object) =>
-    aggregate(checkAuthenticationConfiguration(decoded(configuration), ['https://own.test']).problems);
+    aggregate(authenticationConfigurationProblems(decoded(configuration), ['https://own.test']));
 
   it.each([
     [{ issuer: { audiences: ['a'] } }, 'jwt[0].issuer.url: Required value'],
@@ -373,6 +370,6 @@ describe('what is wrong with a configuration', () => {
     expect(problems({ anonymous: { conditions: [{ path: '/x' }] } })).toBe(
       'anonymous.conditions: Invalid value: [{"Path":"/x"}]: enabled should be set to true when conditions are defined',
     );
-    expect(checkAuthenticationConfiguration(decoded({ jwt: [good] }), []).problems).toEqual([]);
+    expect(authenticationConfigurationProblems(decoded({ jwt: [good] }), [])).toEqual([]);
   });
 });
