@@ -13,28 +13,25 @@ const deprecated: ReadonlyMap<string, string> = new Map([
 /** Undefined where the label is in use. */
 export const deprecatedNodeLabel = (label: string): string | undefined => deprecated.get(label);
 
-/** Labels of the kubernetes.io and k8s.io domains that a kubelet may put on its node. */
-const nodeLabels: ReadonlySet<string> = new Set([
+const standardKubeletLabels: ReadonlySet<string> = new Set([
   'kubernetes.io/hostname',
   'kubernetes.io/os',
   'kubernetes.io/arch',
   'beta.kubernetes.io/os',
   'beta.kubernetes.io/arch',
   'beta.kubernetes.io/instance-type',
-  'node.kubernetes.io/instance-type',
   'failure-domain.beta.kubernetes.io/region',
   'failure-domain.beta.kubernetes.io/zone',
   'topology.kubernetes.io/region',
   'topology.kubernetes.io/zone',
 ]);
 
-/** Labels by which pods are kept on trusted nodes: a stolen kubelet must not give them to itself. */
-export function isForbiddenLabel(key: string): boolean {
-  const slash = key.indexOf('/');
-  if (slash < 0) return false;
-  const domain = key.slice(0, slash);
-  const within = (parent: string) => domain === parent || domain.endsWith(`.${parent}`);
-  if (within('node-restriction.kubernetes.io')) return true;
-  if (nodeLabels.has(key) || within('kubelet.kubernetes.io') || within('node.kubernetes.io')) return false;
-  return within('kubernetes.io') || within('k8s.io');
-}
+const reservedDomain = /^([^/]*\.)?(kubernetes|k8s)\.io\//;
+const kubeletDomain = /^([^/]*\.)?(kubelet|node)\.kubernetes\.io\//;
+
+/**
+ * Whether a kubelet may not set the label on its own Node. Most of the kubernetes.io and k8s.io domains steers
+ * workloads to trusted nodes, so a compromised kubelet must not be able to use it.
+ */
+export const isForbiddenLabel = (key: string): boolean =>
+  reservedDomain.test(key) && !kubeletDomain.test(key) && !standardKubeletLabels.has(key);

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CertificateSigningRequest } from '../../../api/certificates/v1.gen.ts';
 import type { Node, Pod } from '../../../api/core/v1.gen.ts';
-import { isKubeletLabel } from '../../../api/kubelet-labels.ts';
+import { isForbiddenLabel } from '../../../api/node-labels.ts';
 import type { ResourceSlice } from '../../../api/resource/v1.gen.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { isJsonObject } from '../../../schema/json.ts';
@@ -100,7 +100,7 @@ function nodeContentProblem({ request, node }: NodeWrite): string | undefined {
   if (spec?.configSource && !isDeepStrictEqual(spec.configSource, old?.spec?.configSource))
     return `node ${quote(node)} is not allowed to set spec.configSource`;
   const reserved = Object.keys({ ...old?.metadata.labels, ...metadata.labels })
-    .filter((key) => !isKubeletLabel(key) && metadata.labels?.[key] !== old?.metadata.labels?.[key])
+    .filter((key) => isForbiddenLabel(key) && metadata.labels?.[key] !== old?.metadata.labels?.[key])
     .sort()
     .join(', ');
   if (reserved === '') return undefined;
