@@ -9,7 +9,8 @@ import type { Clock } from '../utils/clock.ts';
 import { familyOf } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
 import { messageOf } from '../utils/message-of.ts';
-import { PodCgroups } from './cgroups/pod-cgroups.ts';
+import { openPodCgroups, podSlice } from './cgroups/open.ts';
+import type { PodCgroups } from './cgroups/pod-cgroups.ts';
 import type { RuntimePod } from './container/state.ts';
 import type { CriClient } from './cri/client.ts';
 import { followMachineResources, type MachineResources } from './node/machine.ts';
@@ -60,7 +61,11 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     log.warn(`mount propagation is unavailable: ${messageOf(error)}`),
   );
 
-  const runtime = await connectRuntime(options.runtime, clock, log);
+  const { cgroupRoot } = options;
+  const cgroupDriver = options.config.cgroupDriver || undefined;
+  const runtimeOptions =
+    'dataDir' in options.runtime ? { ...options.runtime, slice: podSlice(cgroupRoot, cgroupDriver) } : options.runtime;
+  const runtime = await connectRuntime(runtimeOptions, clock, log);
   manager.defer('container runtime', () => runtime.close());
   const recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log, random });
   manager.add('event recorder', recorder);
@@ -88,7 +93,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
       onChange: (uid) => workers.wake(uid),
       isOwn,
     }),
-    cgroups: new PodCgroups(options.cgroupRoot, log),
+    cgroups: openPodCgroups(cgroupRoot, cgroupDriver, runtime, log),
     podInformer: new Informer(client.resource(pods), { fieldSelector: `spec.nodeName=${nodeName}` }, dependencies),
     nodeInformer: new Informer(client.resource(nodes), { fieldSelector: `metadata.name=${nodeName}` }, dependencies),
     workers,

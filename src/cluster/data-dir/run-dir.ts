@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { slicePath, TransientUnits } from '../../dataplane/systemd.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { CNI_CACHE_DIR } from './cni-cache.ts';
@@ -94,13 +95,26 @@ export function removeCgroups(paths: RunPaths, cgroupMount = CGROUP_MOUNT): stri
   });
 }
 
+/** The pods' cgroup with the systemd driver. */
+const podsSliceDir = ({ instance }: RunPaths) => join(CGROUP_MOUNT, slicePath(`/${instance}/kubepods`));
+
+/** Stops the pods' slices, and their parent unless something else is in it. */
+export async function stopSlices(paths: RunPaths): Promise<void> {
+  const pods = podsSliceDir(paths);
+  const units = new TransientUnits();
+  if (existsSync(pods)) await units.stop(basename(pods));
+  if (existsSync(dirname(pods)) && subdirectories(dirname(pods)).length === 0)
+    await units.stop(basename(dirname(pods)));
+}
+
 /** Processes in the pods' cgroups. */
 export function podProcesses(paths: RunPaths): number[] {
   const below = (dir: string): string[] => [
     ...(unlessErrno(['ENODEV', 'ENOTSUP'], () => readIfPresent(join(dir, 'cgroup.procs'))) ?? '').split('\n'),
     ...subdirectories(dir).flatMap(below),
   ];
-  const pids = instanceCgroups(paths, CGROUP_MOUNT).flatMap((dir) => below(join(dir, 'kubepods')));
+  const dirs = instanceCgroups(paths, CGROUP_MOUNT).map((dir) => join(dir, 'kubepods'));
+  const pids = [...dirs, podsSliceDir(paths)].flatMap(below);
   // Processes of another pid namespace are listed as 0.
   return [...new Set(pids.map(Number))].filter((pid) => pid > 1);
 }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { removeDataPlane } from '../../addons/ingress/node/teardown.ts';
 import { kernelNames } from '../../dataplane/names.ts';
 import { run } from '../../dataplane/run.ts';
+import { podSlice } from '../../kubelet/cgroups/open.ts';
 import { startContainerd } from '../../kubelet/containerd/containerd.ts';
 import { killAll, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
@@ -21,7 +22,7 @@ import { removeCniCacheEntries } from '../data-dir/cni-cache.ts';
 import { readIfPresent, resolveSymlinks } from '../data-dir/files.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { podProcesses, removeCgroups, removeRuntimeDirs } from '../data-dir/run-dir.ts';
+import { podProcesses, removeCgroups, removeRuntimeDirs, stopSlices } from '../data-dir/run-dir.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import { unmountPodVolumes } from './pod-mounts.ts';
 import { cniDirs } from './preflight.ts';
@@ -65,7 +66,8 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
   const log = createLogger({ name: 'down', level: 'error' });
   try {
     const cni = cniDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
-    const containerd = await startContainerd({ dataDir: dir, runDir, ...cni, clock: realClock, log });
+    const slice = podSlice(`/${paths.instance}`);
+    const containerd = await startContainerd({ dataDir: dir, runDir, slice, ...cni, clock: realClock, log });
     const cri = new CriClient(socket);
     try {
       await untilAborted(drainRuntime(cri, realClock, GRACE_SECONDS, log), AbortSignal.timeout(DRAIN_TIMEOUT_MS));
@@ -93,7 +95,10 @@ async function emptyCgroups(paths: ClusterPaths): Promise<string[]> {
   for (;;) {
     // Without a run directory this cluster has not started since the boot, so the processes are not its own.
     const started = existsSync(paths.runDir);
-    if (started) killAll(podProcesses(paths));
+    if (started) {
+      killAll(podProcesses(paths));
+      await stopSlices(paths);
+    }
     const busy = removeCgroups(paths);
     if (!started) return [];
     if (busy.length === 0 || performance.now() > deadline) return busy;

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { isSystemdRunning } from '../../dataplane/systemd.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { findProgram } from '../../utils/find-program.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
@@ -9,15 +10,7 @@ import { clusterPaths } from '../data-dir/paths.ts';
 import { workersOf } from '../nodes/topology.ts';
 import { findInstallation, launchOf } from '../supervisor/installation.ts';
 import { componentState, stopComponent } from '../supervisor/supervision.ts';
-import {
-  hasUnit,
-  isSystemdRunning,
-  removeUnits,
-  requireUnitName,
-  systemctl,
-  unitFile,
-  writeUnit,
-} from '../supervisor/systemd.ts';
+import { hasUnit, removeUnits, requireUnitName, systemctl, unitFile, writeUnit } from '../supervisor/systemd.ts';
 import { unitName } from '../supervisor/systemd-unit.ts';
 import type { StopOptions } from './down.ts';
 import { type UpOptions, withPrepared } from './prepare.ts';

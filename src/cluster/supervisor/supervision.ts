@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isSystemdRunning } from '../../dataplane/systemd.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { componentProcesses } from './component-processes.ts';
 import { commandLine, type Launch } from './launch-record.ts';
 import { readRecord, startSupervised, stopProcess, stopSupervised, supervisedCommand } from './process.ts';
-import { hasUnit, isSystemdRunning, systemctl, writeUnit } from './systemd.ts';
+import { hasUnit, systemctl, writeUnit } from './systemd.ts';
 import { unitName } from './systemd-unit.ts';
 
 /** Between SIGTERM and SIGKILL. */

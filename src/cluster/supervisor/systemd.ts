@@ -1,6 +1,7 @@
-import { chmodSync, existsSync, lstatSync, rmSync } from 'node:fs';
+import { chmodSync, lstatSync, rmSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { run } from '../../dataplane/run.ts';
+import { isSystemdRunning } from '../../dataplane/systemd.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { findProgram, SYSTEM_PATHS } from '../../utils/find-program.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
@@ -10,9 +11,6 @@ import type { ClusterPaths } from '../data-dir/paths.ts';
 import { commandLine, type Launch, skiffCommandLine } from './launch-record.ts';
 import { requiredPrograms } from './packages.ts';
 import { renderUnit, unitHeader, unitName } from './systemd-unit.ts';
-
-/** sd_booted(3). */
-export const isSystemdRunning = (): boolean => existsSync('/run/systemd/system');
 
 export const systemctl = (...args: readonly string[]): Promise<string> => run('systemctl', args);
 

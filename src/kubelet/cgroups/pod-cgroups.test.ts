@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Pod, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import { silent } from '../../utils/log.ts';
 import { container, pod } from '../container/fixtures.ts';
+import { CgroupFs } from './cgroup-fs.ts';
 import { PodCgroups } from './pod-cgroups.ts';
 
 const of = (uid: string, resources: ResourceRequirements): Pod =>
@@ -26,7 +27,7 @@ const read = (file: string) => readFile(join(mount, file), 'utf8');
 
 describe('version 1', () => {
   it('has a tree in each hierarchy that the kubelet uses', async () => {
-    const cgroups = new PodCgroups('/skiff', silent, mount);
+    const cgroups = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     await cgroups.setUp(2000);
     await cgroups.create(guaranteed);
     await cgroups.create(burstable);
@@ -42,21 +43,21 @@ describe('version 1', () => {
   });
 
   it('changes what a group has, and reads it again after a restart', async () => {
-    const cgroups = new PodCgroups('/skiff', silent, mount);
+    const cgroups = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     await cgroups.create(burstable);
     await cgroups.set(burstable, { shares: 1024, quota: 100_000, memory: MIB });
     const now = { shares: 1024, quota: 100_000, memory: MIB };
-    const later = new PodCgroups('/skiff', silent, mount);
+    const later = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     expect([await cgroups.current(burstable), await later.current(burstable)]).toEqual([now, now]);
     // A group that is there keeps what it has, whatever its pod asks for by now.
     await later.create(burstable);
     expect(await later.current(burstable)).toEqual(now);
     await writeFile(join(mount, 'memory/skiff/kubepods/burstable/podb/memory.limit_in_bytes'), '9223372036854771712\n');
-    expect((await new PodCgroups('/skiff', silent, mount).current(burstable)).memory).toBeUndefined();
+    expect((await new PodCgroups('/skiff', new CgroupFs(silent, mount)).current(burstable)).memory).toBeUndefined();
   });
 
   it('reports a missing hierarchy without creating it, and recovers', async () => {
-    const cgroups = new PodCgroups('/skiff', silent, mount);
+    const cgroups = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     expect(await cgroups.check(2000)).toContain('cgroup setup failed: missing controllers: cpu, memory');
     expect(await readdir(mount)).toEqual([]);
     for (const name of ['cpu', 'memory']) await mkdir(join(mount, name, 'cgroup.procs'), { recursive: true });
@@ -67,7 +68,7 @@ describe('version 1', () => {
   });
 
   it('tells the memory in use', async () => {
-    const cgroups = new PodCgroups('/skiff', silent, mount);
+    const cgroups = new PodCgroups('/skiff', new CgroupFs(silent, mount));
     await cgroups.create(guaranteed);
     await writeFile(join(mount, 'memory/skiff/kubepods/podg/memory.usage_in_bytes'), '4096\n');
     expect([await cgroups.memoryUsage(guaranteed), await cgroups.memoryUsage(guaranteed, 'none')]).toEqual([
@@ -93,16 +94,16 @@ describe('version 2', () => {
       await mkdir(join(mount, dir), { recursive: true });
       await writeFile(join(mount, dir, 'cgroup.controllers'), `${controllers}\n`);
     }
-    return new PodCgroups('/skiff', silent, mount);
+    return new PodCgroups('/skiff', new CgroupFs(silent, mount));
   }
 
   it('has one tree, in which every group hands controllers down', async () => {
     const cgroups = await kernel();
     await cgroups.setUp(2000);
-    await cgroups.create(burstable);
+    await new CgroupFs(silent, mount).create('skiff/kubepods/burstable/podb');
     expect(existsSync(join(mount, 'cpu'))).toBe(false);
     for (const dir of ['', 'skiff', 'skiff/kubepods', 'skiff/kubepods/burstable', 'skiff/kubepods/burstable/podb']) {
-      expect(await read(join(dir, 'cgroup.subtree_control'))).toBe('+cpu +cpuset +memory +pids +io');
+      expect(await read(join(dir, 'cgroup.subtree_control'))).toBe('+cpu +cpuset +memory +pids +io +hugetlb');
     }
     expect(await read('skiff/kubepods/cpu.weight')).toBe('79');
     expect(await read('skiff/kubepods/besteffort/cpu.weight')).toBe('1');
@@ -135,7 +136,7 @@ describe('version 2', () => {
     expect(await read('skiff/kubepods/burstable/podb/memory.max')).toBe('max');
     const later = await kernel();
     expect(await later.current(burstable)).toEqual({ shares: 2, quota: undefined, memory: undefined });
-    expect(await later.current(guaranteed)).toMatchObject({ quota: 50_000, memory: 64 * MIB });
+    expect(await later.current(guaranteed)).toEqual({ shares: 512, quota: 50_000, memory: 64 * MIB });
     await writeFile(join(mount, 'skiff/kubepods/podg/memory.current'), '8192\n');
     expect(await later.memoryUsage(guaranteed)).toBe(8192);
   });

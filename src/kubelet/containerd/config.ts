@@ -18,6 +18,7 @@ export interface ContainerdConfig {
   readonly registryDirs: readonly string[];
   /** Needs CAP_SYS_RESOURCE, which containers usually lack. */
   readonly mayLowerOomScores: boolean;
+  readonly systemdCgroup: boolean;
 }
 
 const unusedPlugins = [
@@ -89,7 +90,7 @@ export function containerdConfig(config: ContainerdConfig): string {
       tomlTable(`${runtime}.containerd.runtimes.${handler}.options`, {
         BinaryName: path,
         Root: `${config.state}/${handler}`,
-        SystemdCgroup: false,
+        SystemdCgroup: config.systemdCgroup,
       }),
     ]),
     tomlTable(`${runtime}.cni`, {

@@ -25,6 +25,7 @@ import { killAll, leakedShims } from './processes.ts';
 import { requireProgram, versionOf } from './programs.ts';
 import { setUpRegistries } from './registries.ts';
 import type { RegistryFlags } from './registry-flags.ts';
+import { moveToScope } from './scope.ts';
 import { chooseSnapshotter } from './snapshotter.ts';
 
 export interface ContainerdOptions {
@@ -35,6 +36,8 @@ export interface ContainerdOptions {
   readonly cniBinDir: string;
   readonly cniConfDir: string;
   readonly registries?: RegistryFlags;
+  /** The slice that holds the pods, with the systemd cgroup driver: "skiff.slice". */
+  readonly slice?: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -100,6 +103,7 @@ class Supervisor implements Containerd {
       snapshotter,
       registryDirs: await setUpRegistries(registries, this.#options),
       mayLowerOomScores: hasSysResourceCapability(),
+      systemdCgroup: this.#options.slice !== undefined,
       root: join(dataDir, 'root'),
       state: join(runDir, 'state'),
       socket: this.socket,
@@ -211,6 +215,8 @@ class Supervisor implements Containerd {
       if (this.#pid && this.#pid === child.pid) this.#onExit(ended);
     });
     child.unref();
+    const { slice } = this.#options;
+    if (slice && child.pid !== undefined) await moveToScope(child.pid, slice, log);
     // A process that starts is waited for in real time, whatever the clock says.
     let waited = 0;
     while (!(await answers(this.socket))) {

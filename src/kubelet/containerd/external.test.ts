@@ -10,10 +10,12 @@ test('an endpoint is a path or a unix URL', () => {
   expect(() => socketPath('tcp://runtime.example:1')).toThrow('expected unix:///PATH');
 });
 
-test('the systemd cgroup driver is refused, however the runtime reports it', () => {
+test('the cgroup driver is read, however the runtime reports it', () => {
   const containerd = { defaultRuntimeName: 'crun', runtimes: { crun: { options: { SystemdCgroup: true } } } };
-  expect(() => externalSettings({ containerd }, undefined)).toThrow('SystemdCgroup = false');
-  expect(() => externalSettings({}, 'SYSTEMD')).toThrow('SystemdCgroup = false');
+  expect(externalSettings({ containerd }, undefined).cgroupDriver).toBe('systemd');
+  expect(externalSettings({ containerd: {} }, undefined).cgroupDriver).toBe('cgroupfs');
+  expect(externalSettings({}, undefined).cgroupDriver).toBeUndefined();
+  expect(externalSettings({}, 'SYSTEMD').cgroupDriver).toBe('systemd');
   expect(externalSettings({ cni: { confDir: '/net.d' } }, 'CGROUPFS').cniConfDir).toBe('/net.d');
 });
 

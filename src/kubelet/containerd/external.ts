@@ -4,6 +4,7 @@ import { isJsonObject } from '../../schema/json.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { loadProto } from '../../utils/proto.ts';
+import type { CgroupDriverName } from '../cgroups/driver.ts';
 import { callUnary, methods, openChannel, RpcError } from '../util/grpc.ts';
 
 const proto = `
@@ -25,6 +26,8 @@ export interface ExternalSettings {
   /** Undefined where the runtime does not report it. */
   readonly cniConfDir: string | undefined;
   readonly snapshotter: string;
+  /** Undefined where the runtime does not report it. */
+  readonly cgroupDriver: CgroupDriverName | undefined;
 }
 
 export function socketPath(endpoint: string): string {
@@ -59,12 +62,15 @@ export function externalSettings(config: unknown, cgroupDriver: string | undefin
     path.reduce<unknown>((value, key) => (isJsonObject(value) ? value[key] : undefined), config);
   const text = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
   const handler = text(at('containerd', 'defaultRuntimeName')) ?? 'runc';
-  if (cgroupDriver === 'SYSTEMD' || at('containerd', 'runtimes', handler, 'options', 'SystemdCgroup') === true) {
-    throw new ConfigurationError(
-      'The container runtime uses the systemd cgroup driver, and Skiff needs cgroupfs: set SystemdCgroup = false (CRI-O: cgroup_manager = "cgroupfs"), or leave out --container-runtime-endpoint.',
-    );
-  }
-  return { cniConfDir: text(at('cni', 'confDir')), snapshotter: text(at('containerd', 'snapshotter')) ?? 'overlayfs' };
+  const isSystemd = cgroupDriver
+    ? cgroupDriver === 'SYSTEMD'
+    : at('containerd', 'runtimes', handler, 'options', 'SystemdCgroup') === true;
+  const isReported = cgroupDriver !== undefined || at('containerd') !== undefined;
+  return {
+    cniConfDir: text(at('cni', 'confDir')),
+    snapshotter: text(at('containerd', 'snapshotter')) ?? 'overlayfs',
+    cgroupDriver: isSystemd ? 'systemd' : isReported ? 'cgroupfs' : undefined,
+  };
 }
 
 /** Sorts last, so any network that the runtime's owner installs later takes precedence. */

@@ -2,6 +2,7 @@ import { Readable } from 'node:stream';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
+import type { CgroupDriverName } from '../cgroups/driver.ts';
 import { type Containerd, type ContainerdOptions, startContainerd } from '../containerd/containerd.ts';
 import { inspectRuntime, shareCniConfig, socketPath } from '../containerd/external.ts';
 import { ImageStore } from '../containerd/image-store.ts';
@@ -29,6 +30,8 @@ export interface RuntimeConnection {
   /** "containerd://1.6.20" */
   readonly version: string;
   readonly snapshotter: string;
+  /** As reported by an external runtime. */
+  readonly cgroupDriver?: CgroupDriverName;
   /** Imports Skiff's pause image if it is missing: no registry has it. Absent for an external runtime. */
   readonly ensureSandboxImage?: () => Promise<void>;
   /** The runtime and its containers keep running. */
@@ -74,13 +77,13 @@ async function connectExternal(options: ExternalOptions, clock: Clock, log: Logg
     );
   }
   const clients = await openClients(socketPath(options.socket), clock);
-  const { cniConfDir, snapshotter } = await inspectRuntime(clients.socket);
+  const { cniConfDir, snapshotter, cgroupDriver } = await inspectRuntime(clients.socket);
   const unshare = options.cniConfDir ? shareCniConfig(options.cniConfDir, cniConfDir, log) : undefined;
   const close = () => {
     unshare?.();
     clients.close();
   };
-  return { ...clients, containerd: undefined, snapshotter, close };
+  return { ...clients, containerd: undefined, snapshotter, cgroupDriver, close };
 }
 
 async function openClients(socket: string, clock: Clock) {
