@@ -1,7 +1,5 @@
 import { join } from 'node:path';
-import { nodes, type Pod } from '../api/core/v1.gen.ts';
-import type { AdmissionFailure } from './allocation/admission.ts';
-import type { AllocationManager } from './allocation/manager.ts';
+import { milliseconds } from './config/setting.ts';
 import type { KubeletCore } from './core.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
@@ -18,7 +16,6 @@ import { KeyedBackoff } from './util/backoff.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
 
 const INITIAL_CRASH_BACKOFF_MS = 10_000;
-const MAX_CRASH_BACKOFF_MS = 300_000;
 
 /** Builds the managers that pod workers use to run pods. */
 export async function createWorkerContext(core: KubeletCore, managers: NodeManagers): Promise<WorkerContext> {
@@ -30,6 +27,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
   const { snapshotter } = core.runtime;
   const imageVolumes = new ImageVolumes({ cri, images, mounter: systemMounter, snapshotter, podsDir });
   const terminator = new Terminator({ cri, recorder, clock, hostIPs });
+  const maxBackoff = milliseconds(options.config.crashLoopBackOff.maxContainerRestartPeriod);
   return {
     clock,
     log,
@@ -44,9 +42,9 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     statuses: core.statuses,
     executor: createExecutor(core, images, terminator),
     probes: new ProbeManager({ run: runProbe(cri), recorder, clock, random, onChange: (uid) => workers.wake(uid) }),
-    crashes: new KeyedBackoff(clock, INITIAL_CRASH_BACKOFF_MS, MAX_CRASH_BACKOFF_MS),
+    crashes: new KeyedBackoff(clock, Math.min(INITIAL_CRASH_BACKOFF_MS, maxBackoff), maxBackoff),
     runtimeHandler: (pod) => runtimeHandler(client, pod),
-    admit: (pod, isRunning) => admit(core, allocation, pod, isRunning),
+    admit: (pod, isRunning) => managers.admission.admit(pod, isRunning),
     networkPolicy: options.networkPolicy,
     networkError: () => observer.networkError(),
     cgroupError: () => cgroups.check(core.machine().milliCpu),
@@ -74,6 +72,7 @@ async function createImageManager({ options, cri, runtime, recorder, clock, log 
     recorder,
     clock,
     pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, log }),
+    parallel: options.config.serializeImagePulls ? 1 : options.config.maxParallelImagePulls,
     pullSecrets: (pod) => pullSecrets(options.client, recorder, pod),
   });
 }
@@ -97,18 +96,4 @@ function createExecutor(core: KubeletCore, images: ImageManager, terminator: Ter
     memoryCapacity: core.machine().memoryBytes,
     cgroupPath: (pod) => core.cgroups.path(pod),
   });
-}
-
-async function admit(
-  { options, nodeInformer }: KubeletCore,
-  allocation: AllocationManager,
-  pod: Pod,
-  isRunning: boolean,
-): Promise<AdmissionFailure | undefined> {
-  await nodeInformer.hasSynced;
-  if (isRunning) allocation.adopt(pod);
-  const refusal = allocation.admit(pod);
-  if (refusal?.reason !== 'NodeAffinity' && refusal?.reason !== 'InvalidNodeInfo') return refusal;
-  // The informer's copy of the Node may have stale labels.
-  return allocation.admit(pod, await options.client.resource(nodes).get('', options.nodeName));
 }

@@ -2,12 +2,14 @@ import { tmpdir } from 'node:os';
 import { expect, test, vi } from 'vitest';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
+import { kubeletConfig } from './config/load.ts';
+import type { KubeletConfig } from './config/settings.ts';
 import { GarbageCollector } from './gc.ts';
 import { criImage, loadedRecord } from './images/fixtures.ts';
 import { STAGING_REPOSITORY } from './images/loaded.ts';
 import { pauseImage } from './pause/image.ts';
 
-test('disk pressure removes every unused image except the loaded ones', async () => {
+function setUp(fields: Partial<KubeletConfig> = {}) {
   const images = [
     criImage('pause', pauseImage),
     criImage('loaded by an earlier release', 'r.example:5000/a:1'),
@@ -32,6 +34,7 @@ test('disk pressure removes every unused image except the loaded ones', async ()
     reopenContainerLog: vi.fn(),
   };
   const collector = new GarbageCollector({
+    config: kubeletConfig(fields),
     cri: { ...unused, listImages: async () => images, removeImage },
     imageStore: { list: async () => records },
     cache: { pods: () => [], refresh: vi.fn() },
@@ -42,6 +45,22 @@ test('disk pressure removes every unused image except the loaded ones', async ()
     imageDir: tmpdir(),
     imageVolumes: () => [],
   });
+  return { collector, clock, removeImage };
+}
+
+test('images unused for imageMaximumGCAge are removed from a disk with room', async () => {
+  const { collector, clock, removeImage } = setUp({ imageMaximumGCAge: '1h', imageGCHighThresholdPercent: 100 });
+  await collector.collectImages();
+  await clock.advance(3_600_000);
+  await collector.collectImages();
+  expect(removeImage).not.toHaveBeenCalled();
+  await clock.advance(1);
+  await collector.collectImages();
+  expect(removeImage).toHaveBeenCalledTimes(4);
+});
+
+test('disk pressure removes every unused image except the loaded ones', async () => {
+  const { collector, clock, removeImage } = setUp();
   await collector.reclaim();
   await clock.advance(120_000);
   await collector.reclaim();

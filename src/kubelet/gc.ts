@@ -1,14 +1,18 @@
 import { readdir, rename, rm, stat, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { EventRecorder } from '../client/recorder.ts';
+import { quantityNumber } from '../schema/quantity.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import { milliseconds } from './config/setting.ts';
+import type { KubeletConfig } from './config/settings.ts';
 import type { ImageStore } from './containerd/image-store.ts';
 import type { CriClient } from './cri/client.ts';
 import { isLoaded } from './images/loaded.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
 
 export interface GarbageOptions {
+  readonly config: KubeletConfig;
   readonly cri: Pick<
     CriClient,
     'imageStatus' | 'listImages' | 'removeImage' | 'removeContainer' | 'removePodSandbox' | 'reopenContainerLog'
@@ -27,13 +31,6 @@ export interface GarbageOptions {
 
 const CONTAINER_GC_INTERVAL_MS = 60_000;
 const IMAGE_GC_INTERVAL_MS = 300_000;
-const LOG_ROTATION_INTERVAL_MS = 10_000;
-/** Above this share of the disk images are removed until it is below the other. */
-const HIGH_PERCENT = 85;
-const LOW_PERCENT = 80;
-const MIN_IMAGE_AGE_MS = 120_000;
-const LOG_SIZE = 10 * 1024 * 1024;
-const LOG_FILES = 5;
 
 /** Takes away what nobody needs: old instances of containers, old sandboxes, unused images, old logs. */
 export class GarbageCollector {
@@ -46,7 +43,7 @@ export class GarbageCollector {
   }
 
   start(): void {
-    const { clock, log } = this.#options;
+    const { clock, config, log } = this.#options;
     const every = (ms: number, what: string, work: () => Promise<void>) => {
       clock.after(ms, () => {
         if (this.#stopped) return;
@@ -57,7 +54,7 @@ export class GarbageCollector {
     };
     every(CONTAINER_GC_INTERVAL_MS, 'remove old containers', () => this.collectContainers());
     every(IMAGE_GC_INTERVAL_MS, 'remove unused images', () => this.collectImages());
-    every(LOG_ROTATION_INTERVAL_MS, 'rotate logs', () => this.rotateLogs());
+    every(milliseconds(config.containerLogMonitorInterval), 'rotate logs', () => this.rotateLogs());
   }
 
   stop(): void {
@@ -97,9 +94,9 @@ export class GarbageCollector {
     await this.collectImages(true);
   }
 
-  /** Removes unused images, least recently used first, once the disk is nearly full, or `all`. Loaded images stay. */
+  /** Removes unused images, least recently used first, while the disk is too full, past their maximum age, or `all`. Loaded images stay. */
   async collectImages(all = false): Promise<void> {
-    const { cri, cache, clock, imageDir, imageVolumes, log, node, recorder } = this.#options;
+    const { cri, cache, clock, config, imageVolumes, node, recorder } = this.#options;
     const now = clock.now();
     const used = new Set(cache.pods().flatMap((pod) => pod.containers.map((c) => c.imageId)));
     for (const name of imageVolumes()) {
@@ -114,19 +111,18 @@ export class GarbageCollector {
       if (isUsed(image, used)) seen.lastUsed = now;
       this.#imagesSeen.set(image.id, seen);
     }
-    const disk = await statfs(imageDir);
-    const percent = 100 - Math.floor((100 * disk.bavail) / disk.blocks);
-    if (percent < HIGH_PERCENT && !all) return;
-    let toFree = all ? Number.MAX_SAFE_INTEGER : ((percent - LOW_PERCENT) * disk.blocks * disk.bsize) / 100;
-    log.info({ percent, toFree }, 'the disk is nearly full, removing unused images');
+    let toFree = all ? Number.MAX_SAFE_INTEGER : await this.#excessBytes();
+    const maxAge = milliseconds(config.imageMaximumGCAge) || Number.POSITIVE_INFINITY;
     const age = (id: string) => this.#imagesSeen.get(id) ?? { since: now, lastUsed: now };
+    const isExpired = (id: string) => now - Math.max(age(id).since, age(id).lastUsed) > maxAge;
+    if (toFree <= 0 && !images.some(({ id }) => isExpired(id))) return;
     const records = await this.#options.imageStore.list();
     const candidates = images
       .filter((i) => !i.pinned && !isUsed(i, used) && !isLoaded(i, records))
-      .filter((i) => now - age(i.id).since >= MIN_IMAGE_AGE_MS)
+      .filter((i) => now - age(i.id).since >= milliseconds(config.imageMinimumGCAge))
       .sort((a, b) => age(a.id).lastUsed - age(b.id).lastUsed || age(a.id).since - age(b.id).since);
     for (const image of candidates) {
-      if (toFree <= 0) return;
+      if (toFree <= 0 && !isExpired(image.id)) continue;
       await cri.removeImage(image.id);
       toFree -= Number(image.size);
     }
@@ -136,18 +132,30 @@ export class GarbageCollector {
     }
   }
 
+  /** What the image filesystem holds above the low threshold, once it has reached the high one. */
+  async #excessBytes(): Promise<number> {
+    const { config, imageDir, log } = this.#options;
+    const disk = await statfs(imageDir);
+    const percent = 100 - Math.floor((100 * disk.bavail) / disk.blocks);
+    // A threshold of 100 disables image garbage collection.
+    if (percent < config.imageGCHighThresholdPercent || config.imageGCHighThresholdPercent === 100) return 0;
+    log.info({ percent }, 'the disk is nearly full, removing unused images');
+    return ((percent - config.imageGCLowThresholdPercent) * disk.blocks * disk.bsize) / 100;
+  }
+
   /** A log that has grown too large is set aside, and the runtime begins a new one. */
   async rotateLogs(): Promise<void> {
-    const { cache, clock, cri } = this.#options;
+    const { cache, clock, config, cri } = this.#options;
     for (const container of cache.pods().flatMap((pod) => pod.containers)) {
       if (container.state !== 'running' || !container.logPath) continue;
       const size = await stat(container.logPath).then(
         (s) => s.size,
         () => 0,
       );
-      if (size < LOG_SIZE) continue;
+      if (size < quantityNumber(config.containerLogMaxSize)) continue;
       const rotated = (await rotatedLogs(container.logPath)).sort();
-      for (const old of rotated.slice(0, Math.max(0, rotated.length - (LOG_FILES - 2)))) await rm(old, { force: true });
+      for (const old of rotated.slice(0, Math.max(0, rotated.length - (config.containerLogMaxFiles - 2))))
+        await rm(old, { force: true });
       const time = new Date(clock.now()).toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-');
       const aside = `${container.logPath}.${time}`;
       await rename(container.logPath, aside);

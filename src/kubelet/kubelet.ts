@@ -6,6 +6,9 @@ import { createBackend } from './create-backend.ts';
 import { createWorkerContext } from './create-worker-context.ts';
 import { CriClient } from './cri/client.ts';
 import { drainRuntime } from './drain.ts';
+import { checkReservations } from './node/allocatable.ts';
+import { checkHost } from './node/host-checks.ts';
+import { pidCapacity } from './node/machine.ts';
 import { createNodeManagers, type NodeManagers } from './node-managers.ts';
 import type { KubeletOptions } from './options.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
@@ -37,7 +40,9 @@ export interface Kubelet {
  */
 export function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   return ComponentManager.run(async (manager) => {
+    checkHost(options.config);
     const core = await createCore(options, manager);
+    checkReservations(core.machine(), pidCapacity(), options.config);
     manager.add('volume manager', options.volumes);
     const backend = createBackend({ ...options, ...core, informer: core.podInformer });
     const server = await options.startServer?.(backend);
@@ -78,6 +83,7 @@ async function startLoops(
   });
   manager.add('probe manager', context.probes);
   manager.add('allocation manager', node.allocation);
+  manager.add('pod admission', node.admission);
   await manager.add('runtime cache', cache).start();
   manager.add('node status', node.agent).start();
   manager.add('node informer', nodeInformer).start();

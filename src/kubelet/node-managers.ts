@@ -1,5 +1,7 @@
+import { nodes, type Pod } from '../api/core/v1.gen.ts';
 import { Checkpoints } from './allocation/checkpoints.ts';
 import { AllocationManager } from './allocation/manager.ts';
+import { PodAdmission } from './allocation/pod-admission.ts';
 import { podUid } from './container/pod.ts';
 import type { KubeletCore } from './core.ts';
 import { EvictionManager } from './eviction/manager.ts';
@@ -15,6 +17,7 @@ const DEFAULT_PORT = 10250;
 /** The managers that act on the node as a whole. */
 export interface NodeManagers {
   readonly allocation: AllocationManager;
+  readonly admission: PodAdmission;
   readonly garbage: GarbageCollector;
   readonly eviction: EvictionManager;
   readonly observer: NodeObserver;
@@ -45,12 +48,29 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     cgroupError: () => core.cgroups.check(core.machine().milliCpu),
     onNetworkChange: () => workers.wakeAll(),
   });
-  return { allocation, garbage, eviction, observer, agent: createNodeAgent(core, observer, port) };
+  const admission = createAdmission(core, allocation);
+  return { allocation, admission, garbage, eviction, observer, agent: createNodeAgent(core, observer, port) };
+}
+
+function createAdmission(core: KubeletCore, allocation: AllocationManager): PodAdmission {
+  const { options, nodeInformer, workers, recorder, clock } = core;
+  return new PodAdmission({
+    allocation,
+    recorder,
+    clock,
+    async node() {
+      await nodeInformer.hasSynced;
+      return nodeInformer.store.get('', options.nodeName);
+    },
+    freshNode: () => options.client.resource(nodes).get('', options.nodeName),
+    worker: (uid) => workers.get(uid),
+  });
 }
 
 function createGarbageCollector(core: KubeletCore): GarbageCollector {
   const { cri, cache, clock, log, recorder, imageDir, workers } = core;
   return new GarbageCollector({
+    config: core.options.config,
     cri,
     cache,
     clock,
@@ -65,19 +85,26 @@ function createGarbageCollector(core: KubeletCore): GarbageCollector {
 }
 
 function createEvictionManager(
-  { options, clock, log, recorder, cri, podsDir, imageDir, workers }: KubeletCore,
+  { options, clock, log, recorder, cri, podsDir, imageDir, workers, cgroups }: KubeletCore,
   allocation: AllocationManager,
   garbage: GarbageCollector,
 ): EvictionManager {
+  const usage = (pod?: Pod) => cgroups.usage(() => clock.now(), pod);
+  const processes = async (pod: Pod) => (await usage(pod))?.processes ?? 0;
   return new EvictionManager({
+    config: options.config,
+    async podsMemory() {
+      const { limitBytes, workingSetBytes = 0 } = (await usage())?.memory ?? {};
+      return limitBytes ? { capacity: limitBytes, available: Math.max(0, limitBytes - workingSetBytes) } : undefined;
+    },
     clock,
     log,
     recorder,
     node: nodeReference(options.nodeName),
     observe: () => observations(options.rootDir, imageDir),
-    measure: (pods, disk) => measurePods({ cri, podsDir, logDir: options.logDir }, pods, disk),
+    measure: (pods, disk) => measurePods({ cri, processes, podsDir, logDir: options.logDir }, pods, disk),
     pods: () => workers.list().flatMap((worker) => (worker.evictable ? allocation.allocated(worker.pod) : [])),
-    evict: (pod, message, disruption) => workers.get(podUid(pod))?.evict(message, disruption),
+    evict: (pod, why) => workers.get(podUid(pod))?.terminate(why),
     isPresent: (uid) => workers.get(uid)?.active ?? false,
     reclaimDisk: () => garbage.reclaim(),
   });
@@ -86,6 +113,7 @@ function createEvictionManager(
 function createNodeAgent(core: KubeletCore, observer: NodeObserver, port: number): NodeAgent {
   const { options, recorder, clock, log } = core;
   return new NodeAgent({
+    config: options.config,
     client: options.client,
     nodeReader: options.nodeReader ?? options.client,
     informer: core.nodeInformer,
@@ -98,9 +126,8 @@ function createNodeAgent(core: KubeletCore, observer: NodeObserver, port: number
       hostname: options.nodeName,
       addresses: core.nodeIPs,
       labels: options.nodeLabels ?? {},
-      taints: options.config.registerWithTaints,
       port,
-      maxPods: options.config.maxPods,
+      config: options.config,
       machine: core.machine(),
     }),
   });

@@ -5,6 +5,8 @@ import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
 import { createEnvResolver } from '../../kubelet/env/env.ts';
 import { startKubelet } from '../../kubelet/kubelet.ts';
+import { allocatableResources } from '../../kubelet/node/allocatable.ts';
+import { protectFromOomKiller } from '../../kubelet/node/host-checks.ts';
 import { machineResources } from '../../kubelet/node/machine.ts';
 import type { NetworkPolicyHooks } from '../../kubelet/runtime/network-policy-hooks.ts';
 import { createStreamsServer } from '../../kubelet/server/server.ts';
@@ -49,7 +51,8 @@ export async function startNodeKubelet(
     log: volumesLog,
   });
   manager.add('csi', csi);
-  const allocatable = machineResources(paths.dataDir);
+  const allocatable = allocatableResources(machineResources(paths.dataDir), config);
+  await protectFromOomKiller(config, log);
   const { serving } = credentials;
   if (!serving) log.warn('this node has no serving certificate: logs, exec, attach and port-forward are unavailable');
   const externalPodNetwork = context.networkSettings.disabled.includes('pod-network');

@@ -28,13 +28,9 @@ export function checkNode(pod: Pod, others: readonly Pod[], node: Node): Admissi
     return { reason: 'PodOSNotSupported', message };
   }
   const requested = noResources();
-  const ports = new HostPortSet();
-  for (const other of others) {
-    addTo(requested, podRequests(withActual(other)));
-    ports.add(hostPortsOf(other));
-  }
+  for (const other of others) addTo(requested, podRequests(withActual(other)));
   return (
-    checkResources(podRequests(pod), node, { requested, pods: others.length }) ?? checkPredicates(pod, ports, node)
+    checkResources(podRequests(pod), node, { requested, pods: others.length }) ?? checkPredicates(pod, others, node)
   );
 }
 
@@ -56,6 +52,8 @@ export function checkResources(
     ['memory', requests.memory, requested.memory, allocatable.memory],
     ['ephemeral-storage', requests.ephemeralStorage, requested.ephemeralStorage, allocatable.ephemeralStorage],
   ] as const) {
+    // A node without localStorageCapacityIsolation does not report its storage.
+    if (name === 'ephemeral-storage' && status.allocatable?.[name] === undefined) continue;
     if (want > 0 && want > all - used) return short(name, want, used, all);
   }
   for (const [name, want] of requests.scalar ?? []) {
@@ -75,7 +73,10 @@ const failed = (predicate: string, why: string): AdmissionFailure => ({
 
 export const hostPortConflict = failed('NodePorts', "node(s) didn't have free ports for the requested pod ports");
 
-function checkPredicates(pod: Pod, ports: HostPortSet, node: Node): AdmissionFailure | undefined {
+/** The part of it that is about node affinity, host ports and taints. */
+export function checkPredicates(pod: Pod, others: readonly Pod[], node: Node): AdmissionFailure | undefined {
+  const ports = new HostPortSet();
+  for (const other of others) ports.add(hostPortsOf(other));
   const matches = requiredNodes(pod.spec);
   if (matches && !matches(node)) return failed('NodeAffinity', "node(s) didn't match Pod's node affinity/selector");
   if (pod.spec.nodeName !== node.metadata.name) {

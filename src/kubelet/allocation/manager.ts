@@ -85,6 +85,14 @@ export class AllocationManager {
     return known ? withAllocation(pod, known.allocated) : pod;
   }
 
+  /** The other pods that hold resources of the node, as granted. */
+  admittedBeside(pod: Pod): Pod[] {
+    return this.#options
+      .activePods()
+      .filter((other) => podUid(other) !== podUid(pod) && this.#pods.has(podUid(other)))
+      .map((other) => this.allocated(other));
+  }
+
   /** The pod asks for something; grants it if there is room. */
   update(pod: Pod): void {
     const uid = podUid(pod);
@@ -200,11 +208,7 @@ export class AllocationManager {
   }
 
   #check(pod: Pod, node: Node): AdmissionFailure | undefined {
-    const others = this.#options
-      .activePods()
-      .filter((other) => podUid(other) !== podUid(pod) && this.#pods.has(podUid(other)))
-      .map((other) => this.allocated(other));
-    return this.#options.pressure(pod) ?? checkNode(pod, others, node);
+    return this.#options.pressure(pod) ?? checkNode(pod, this.admittedBeside(pod), node);
   }
 
   /** Whether the pod's resize has been granted just now; where it has not, the condition says why. */

@@ -5,10 +5,12 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Pod, PodSpec } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
+import { kubeletConfig } from '../config/load.ts';
+import type { KubeletConfig } from '../config/settings.ts';
 import { container, pod } from '../container/fixtures.ts';
 import { EvictionManager } from './manager.ts';
 import { evictionMessage, exceededStorageLimit, rank } from './ranking.ts';
-import { metThresholds, type Observations } from './thresholds.ts';
+import { configuredThresholds, metThresholds, type Observations } from './thresholds.ts';
 import { diskUsage, type MeasuredPod } from './usage.ts';
 
 const MIB = 1024 ** 2;
@@ -20,11 +22,14 @@ const uses = (memory: number, disk = 0): MeasuredPod => ({
   memory,
   disk,
   inodes: 1,
+  processes: 1,
   containers: [{ name: 'c', memory, disk }],
   emptyDirs: new Map(),
 });
 const low: Observations = { 'memory.available': { available: 50 * MIB, capacity: 4 * GIB } };
-const [memory] = metThresholds(low);
+const met = (seen: Observations, config = {}) =>
+  metThresholds(configuredThresholds(kubeletConfig(config)), seen, [], 0);
+const [memory] = met(low);
 
 describe('what the node is short of', () => {
   it.each<[string, Observations, string]>([
@@ -37,7 +42,7 @@ describe('what the node is short of', () => {
     ['processes', { 'pid.available': { available: 1, capacity: 100 } }, 'PIDPressure'],
   ])('%s', (_, seen, expected) =>
     expect(
-      metThresholds(seen)
+      met(seen)
         .map((s) => s.condition)
         .join(),
     ).toBe(expected),
@@ -65,6 +70,15 @@ describe('who goes first', () => {
 
   it('those of which nothing is known', () => {
     expect(order([one('a'), one('b')], { a: uses(GIB) })).toEqual(['b', 'a']);
+  });
+
+  it('for PIDs, those of the lowest priority with the most processes', () => {
+    const [pids = memory] = met({ 'pid.available': { available: 1, capacity: 100 } });
+    const usage = new Map(
+      Object.entries({ few: 2, many: 50, high: 90 }).map(([uid, processes]) => [uid, { ...uses(0), processes }]),
+    );
+    const ranked = rank([one('high', {}, { priority: 1 }), one('few'), one('many')], usage, pids);
+    expect(ranked.map((p) => p.metadata.name)).toEqual(['many', 'few', 'high']);
   });
 
   it('and why', () => {
@@ -123,12 +137,18 @@ describe('the manager', () => {
   let log: string[];
   let present: Set<string>;
   let manager: EvictionManager;
-  const pods = [one('calm', { memory: '1Gi' }), one('greedy'), one('critical', {}, { priority: 2_000_000_000 })];
+  const pods = [
+    one('calm', { memory: '1Gi' }),
+    one('greedy', {}, { terminationGracePeriodSeconds: 90 }),
+    one('critical', {}, { priority: 2_000_000_000 }),
+  ];
 
-  beforeEach(() => {
+  function configure(fields: Partial<KubeletConfig>) {
     clock = new FakeClock();
     [seen, log, present] = [{}, [], new Set(['greedy'])];
     manager = new EvictionManager({
+      config: kubeletConfig(fields),
+      podsMemory: async () => seen['allocatableMemory.available'],
       clock,
       log: silent,
       recorder: {
@@ -141,7 +161,7 @@ describe('the manager', () => {
       observe: () => seen,
       measure: async () => new Map(pods.map((p) => [p.metadata.uid ?? '', uses(500 * MIB)])),
       pods: () => pods.filter((p) => p.metadata.name !== 'greedy' || present.has('greedy')),
-      evict: (p, _message, disruption) => void log.push(`evict ${p.metadata.name} ${disruption}`),
+      evict: (p, why) => void log.push(`evict ${p.metadata.name} in ${why.maxGraceSeconds} s`),
       isPresent: (uid) => present.has(uid),
       reclaimDisk: async () => {
         log.push('reclaim');
@@ -149,7 +169,8 @@ describe('the manager', () => {
       },
     });
     manager.start();
-  });
+  }
+  beforeEach(() => configure({}));
   afterEach(() => manager.stop());
 
   it('evicts one, waits until it is gone, and takes the next', async () => {
@@ -157,10 +178,66 @@ describe('the manager', () => {
     expect(log).toEqual([]);
     seen = low;
     await clock.advance(20_000);
-    expect(log).toEqual(['EvictionThresholdMet', 'Evicted', 'evict greedy true']);
+    expect(log).toEqual(['EvictionThresholdMet', 'Evicted', 'evict greedy in 1 s']);
     present.clear();
     await clock.advance(10_000);
-    expect(log.at(-1)).toBe('evict calm true');
+    expect(log.at(-1)).toBe('evict calm in 1 s');
+  });
+
+  const available = (bytes: number) => ({ 'memory.available': { available: bytes, capacity: 4 * GIB } });
+  const evictions = () => log.filter((line) => line.startsWith('evict '));
+  const soft = { evictionSoft: { 'memory.available': '25%' }, evictionSoftGracePeriod: { 'memory.available': '30s' } };
+
+  it('reports a soft threshold at once, and evicts only if it is met throughout its grace period', async () => {
+    configure({ ...soft, evictionMaxPodGracePeriod: 60 });
+    for (const bytes of [900 * MIB, 900 * MIB, 2 * GIB, 900 * MIB, 900 * MIB, 900 * MIB]) {
+      seen = available(bytes);
+      await clock.advance(10_000);
+      expect([manager.has('MemoryPressure'), evictions()]).toEqual([true, []]);
+    }
+    await clock.advance(70_000);
+    expect(evictions()).toEqual(['evict greedy in 60 s']);
+    seen = low;
+    await clock.advance(10_000);
+    expect(evictions()).toEqual(['evict greedy in 60 s', 'evict greedy in 1 s']);
+  });
+
+  it.each([
+    [0, 1],
+    [-1, 90],
+    [600, 90],
+  ])('with evictionMaxPodGracePeriod %i, a soft eviction takes %i s', async (evictionMaxPodGracePeriod, seconds) => {
+    configure({ ...soft, evictionMaxPodGracePeriod });
+    seen = available(900 * MIB);
+    await clock.advance(40_000);
+    expect(evictions()).toEqual([`evict greedy in ${seconds} s`]);
+  });
+
+  it('evicts until the minimum reclaim is reached', async () => {
+    configure({ evictionMinimumReclaim: { 'memory.available': '400Mi' } });
+    for (const bytes of [200 * MIB, 50 * MIB, 200 * MIB, 500 * MIB]) {
+      seen = available(bytes);
+      await clock.advance(10_000);
+      if (evictions().length > 0) present.clear();
+    }
+    expect(evictions()).toEqual(['evict greedy in 1 s', 'evict calm in 1 s']);
+  });
+
+  it('evicts when pods near their common limit, although the host has memory', async () => {
+    seen = { ...available(3 * GIB), 'allocatableMemory.available': { available: MIB, capacity: GIB } };
+    await clock.advance(10_000);
+    expect(evictions()).toEqual(['evict greedy in 1 s']);
+  });
+
+  it.each([
+    [{}, true, 0],
+    [{ 'pid.available': '10%' }, true, 1],
+    [{ 'pid.available': '100%' }, false, 0],
+  ])('with 1 %% of PIDs left and evictionHard %j', async (evictionHard, hasPressure, count) => {
+    configure({ evictionHard });
+    seen = { 'pid.available': { available: 1, capacity: 100 } };
+    await clock.advance(10_000);
+    expect([manager.has('PIDPressure'), evictions().length]).toEqual([hasPressure, count]);
   });
 
   it('makes room on disks without pods if it can', async () => {

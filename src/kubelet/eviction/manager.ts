@@ -5,22 +5,35 @@ import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
+import { milliseconds } from '../config/setting.ts';
+import type { KubeletConfig } from '../config/settings.ts';
 import { isCritical, podDescription, podUid } from '../container/pod.ts';
+import type { Termination } from '../container/termination.ts';
 import { evictionMessage, exceededStorageLimit, hasStorageLimits, rank } from './ranking.ts';
-import { type MetThreshold, metThresholds, type NodeCondition, type Observations } from './thresholds.ts';
+import {
+  configuredThresholds,
+  type MetThreshold,
+  metThresholds,
+  type NodeCondition,
+  type Observation,
+  type Observations,
+  type Threshold,
+} from './thresholds.ts';
 import type { MeasuredPod } from './usage.ts';
 
 export interface EvictionOptions {
+  readonly config: KubeletConfig;
   readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
   readonly node: { readonly kind: string; readonly name: string; readonly uid: string };
   readonly observe: () => Observations;
+  /** Of all pods together; undefined unless they have a common limit. */
+  readonly podsMemory: () => Promise<Observation | undefined>;
   readonly measure: (pods: readonly Pod[], disk: boolean) => Promise<ReadonlyMap<string, MeasuredPod>>;
   /** Pods that run, as they have been granted. */
   readonly pods: () => readonly Pod[];
-  /** Ends a pod at once and reports why. `disruption`: the node needs what it has, the pod did nothing wrong. */
-  readonly evict: (pod: Pod, message: string, disruption: boolean) => void;
+  readonly evict: (pod: Pod, why: Termination) => void;
   /** Whether an evicted pod still takes something of the node. */
   readonly isPresent: (uid: string) => boolean;
   /** Takes away what nobody needs on the node's disks. */
@@ -28,23 +41,27 @@ export interface EvictionOptions {
 }
 
 const POLL_INTERVAL_MS = 10_000;
-/** A condition stays so long after it was last seen, lest it flap. */
-const TRANSITION = 300_000;
-const CLEANUP_TIMEOUT = 30_000;
+/** How long after its grace period an evicted pod may hold up the next eviction. */
+const CLEANUP_TIMEOUT_MS = 30_000;
+const HARD_GRACE_SECONDS = 1;
 
 /**
- * Ends pods before the node runs out of memory or disk, one at a time, and keeps others away while it is short.
+ * Ends pods before the node runs out of memory, disk or PIDs, one at a time, and keeps others away while it is short.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/
  */
 export class EvictionManager {
   readonly #options: EvictionOptions;
   readonly #lastSeen = new Map<NodeCondition, number>();
+  readonly #thresholds: readonly Threshold[];
+  #met: readonly MetThreshold[] = [];
+  #podsMemory: Observation | undefined;
   #timer: Timer | undefined;
   #stopped = false;
-  #evicted: { readonly uid: string; readonly at: number } | undefined;
+  #evicted: { readonly uid: string; readonly waitUntil: number; readonly isSoft: boolean } | undefined;
 
   constructor(options: EvictionOptions) {
     this.#options = options;
+    this.#thresholds = configuredThresholds(options.config);
   }
 
   start(): void {
@@ -77,28 +94,29 @@ export class EvictionManager {
     return { reason: 'Evicted', message: `The node had condition: [${[...this.#lastSeen.keys()].join(' ')}]. ` };
   }
 
-  /** Keeps the conditions current; cheap, and done before each report of the node too. */
+  /** Updates the node conditions. Returns the thresholds for which a pod is due to be evicted. */
   observe(): MetThreshold[] {
-    const now = this.#options.clock.now();
-    const found = metThresholds(this.#options.observe());
-    for (const { condition } of found) this.#lastSeen.set(condition, now);
-    for (const [condition, at] of this.#lastSeen) if (now - at >= TRANSITION) this.#lastSeen.delete(condition);
-    return found;
+    const { clock, config, observe } = this.#options;
+    const now = clock.now();
+    const seen = { ...observe(), 'allocatableMemory.available': this.#podsMemory };
+    this.#met = metThresholds(this.#thresholds, seen, this.#met, now);
+    const transition = milliseconds(config.evictionPressureTransitionPeriod);
+    for (const [condition, at] of this.#lastSeen) if (now - at >= transition) this.#lastSeen.delete(condition);
+    for (const { condition } of this.#met) this.#lastSeen.set(condition, now);
+    const due = this.#met.filter(({ kind, since, graceMs }) => kind !== 'condition' && now - since >= graceMs);
+    return due.sort((a, b) => Number(a.kind === 'soft') - Number(b.kind === 'soft'));
   }
 
-  /** One look, and at most one pod evicted for the node's sake. */
+  /** One check, which evicts at most one pod for node pressure. */
   async synchronize(): Promise<void> {
-    const { clock, isPresent, log, node, pods, recorder, reclaimDisk } = this.#options;
-    let found = this.observe().filter(({ resource }) => resource !== 'pids');
-    if (await this.#enforceStorageLimits()) return;
-    const [first] = found;
-    if (!first) return;
-    if (this.#evicted && isPresent(this.#evicted.uid) && clock.now() - this.#evicted.at < CLEANUP_TIMEOUT) return;
+    const { log, node, pods, podsMemory, recorder, reclaimDisk } = this.#options;
+    this.#podsMemory = await podsMemory();
+    const [first] = this.observe();
+    if ((await this.#enforceStorageLimits()) || !first || this.#awaitsLastVictim(first)) return;
     recorder.event(node, 'Warning', 'EvictionThresholdMet', `Attempting to reclaim ${first.resource}`);
     if (first.condition === 'DiskPressure') {
       await reclaimDisk();
-      found = this.observe().filter(({ signal }) => signal === first.signal);
-      if (found.length === 0) return;
+      if (!this.observe().some(({ signal }) => signal === first.signal)) return;
     }
     const candidates = pods().filter((pod) => !isCritical(pod));
     const usage = await this.#options.measure(candidates, first.condition === 'DiskPressure');
@@ -107,11 +125,20 @@ export class EvictionManager {
       log.warn({ resource: first.resource }, 'eviction threshold met, but no pod can be evicted');
       return;
     }
-    this.#evict(victim, evictionMessage(victim, usage.get(podUid(victim)), first), true);
+    const message = evictionMessage(victim, usage.get(podUid(victim)), first);
+    this.#evict(victim, { message, disruption: message }, first.kind === 'soft');
+  }
+
+  /** A hard threshold does not wait out the grace period of a soft eviction. */
+  #awaitsLastVictim({ kind }: MetThreshold): boolean {
+    const last = this.#evicted;
+    if (!last || (last.isSoft && kind === 'hard')) return false;
+    return this.#options.isPresent(last.uid) && this.#options.clock.now() < last.waitUntil;
   }
 
   /** Evicts pods that take more of the disk than their own limits allow. */
   async #enforceStorageLimits(): Promise<boolean> {
+    if (!this.#options.config.localStorageCapacityIsolation) return false;
     const limited = this.#options.pods().filter((pod) => hasStorageLimits(pod) && !isCritical(pod));
     if (limited.length === 0) return false;
     const usage = await this.#options.measure(limited, true);
@@ -120,17 +147,20 @@ export class EvictionManager {
       const used = usage.get(podUid(pod));
       const why = used && exceededStorageLimit(pod, used, used.emptyDirs);
       if (!why) continue;
-      this.#evict(pod, why, false);
+      this.#evict(pod, { message: why }, false);
       evicted = true;
     }
     return evicted;
   }
 
-  #evict(pod: Pod, message: string, disruption: boolean): void {
-    const { clock, evict, log, recorder } = this.#options;
-    log.warn({ pod: podDescription(pod), message }, 'evicting a pod');
-    recorder.event(pod, 'Warning', 'Evicted', message);
-    this.#evicted = { uid: podUid(pod), at: clock.now() };
-    evict(pod, message, disruption);
+  #evict(pod: Pod, why: Pick<Termination, 'message' | 'disruption'>, isSoft: boolean): void {
+    const { clock, config, evict, log, recorder } = this.#options;
+    const own = pod.spec.terminationGracePeriodSeconds ?? 0;
+    const softGrace = config.evictionMaxPodGracePeriod < 0 ? own : Math.min(own, config.evictionMaxPodGracePeriod);
+    const maxGraceSeconds = Math.max(HARD_GRACE_SECONDS, isSoft ? softGrace : 0);
+    log.warn({ pod: podDescription(pod), message: why.message }, 'evicting a pod');
+    recorder.event(pod, 'Warning', 'Evicted', why.message);
+    this.#evicted = { uid: podUid(pod), isSoft, waitUntil: clock.now() + 1000 * maxGraceSeconds + CLEANUP_TIMEOUT_MS };
+    evict(pod, { ...why, reason: 'Evicted', maxGraceSeconds });
   }
 }

@@ -8,6 +8,7 @@ export interface PodUsage {
   readonly memory: number;
   readonly disk: number;
   readonly inodes: number;
+  readonly processes: number;
   readonly containers: readonly ContainerUsage[];
 }
 
@@ -34,6 +35,7 @@ export function rank(pods: readonly Pod[], usage: ReadonlyMap<string, PodUsage>,
     if (!used) return [0, 0, 0];
     const priority = pod.spec.priority ?? 0;
     if (shortage.resource === 'inodes') return [1, priority, -used.inodes];
+    if (shortage.resource === 'pids') return [1, priority, -used.processes];
     const [amountUsed, asked] =
       shortage.resource === 'memory'
         ? [used.memory, request(pod, 'memory')]

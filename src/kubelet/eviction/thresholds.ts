@@ -1,13 +1,12 @@
-import { formatQuantity, newQuantity } from '../../schema/quantity.ts';
+import { formatQuantity, newQuantity, quantityNumber } from '../../schema/quantity.ts';
+import { milliseconds } from '../config/setting.ts';
+import { evictionSignals, type KubeletConfig } from '../config/settings.ts';
 
-/** What a node can run short of. https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/ */
-export type Signal =
-  | 'memory.available'
-  | 'nodefs.available'
-  | 'nodefs.inodesFree'
-  | 'imagefs.available'
-  | 'imagefs.inodesFree'
-  | 'pid.available';
+/**
+ * https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/
+ * allocatableMemory.available is what pods have left below their common limit.
+ */
+export type Signal = (typeof evictionSignals)[number] | 'allocatableMemory.available';
 
 export type NodeCondition = 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
 
@@ -18,59 +17,72 @@ export interface Observation {
 
 export type Observations = Partial<Readonly<Record<Signal, Observation>>>;
 
-interface Threshold {
+export interface Threshold {
   readonly signal: Signal;
   readonly condition: NodeCondition;
   /** As events and messages name it. */
-  readonly resource: string;
-  /** The least that must be left: bytes or pieces, or a share of what there is. */
-  readonly least: (capacity: number) => number;
+  readonly resource: 'memory' | 'ephemeral-storage' | 'inodes' | 'pids';
+  /** A quantity or a percentage. */
+  readonly value: string;
+  readonly minimumReclaim: string | undefined;
+  /** A soft threshold evicts after `graceMs`. The third kind only sets the node condition. */
+  readonly kind: 'hard' | 'soft' | 'condition';
+  readonly graceMs: number;
 }
 
-const share = (of: number) => (capacity: number) => Math.trunc(capacity * of);
-const disk = (signal: Signal, resource: string, of: number): Threshold => ({
-  signal,
-  condition: 'DiskPressure',
-  resource,
-  least: share(of),
-});
+/** Zero for a missing threshold, and for 100%, which disables one as 0% does. */
+export function thresholdAmount(value: string | undefined, capacity: number): number {
+  if (value === undefined || value === '100%') return 0;
+  return Math.trunc(value.endsWith('%') ? (capacity * Number.parseFloat(value)) / 100 : quantityNumber(value));
+}
 
-/**
- * The kubelet's hard thresholds on Linux, memory first, since that is the order in which they are met; but for space on
- * disks k3s' share, not a tenth and more: laptops and machines of CI are fuller than that, and work.
- */
-const thresholds: readonly Threshold[] = [
-  {
-    signal: 'memory.available',
-    condition: 'MemoryPressure',
-    resource: 'memory',
-    least: () => 100 * 1024 * 1024,
-  },
-  disk('nodefs.available', 'ephemeral-storage', 0.05),
-  disk('imagefs.available', 'ephemeral-storage', 0.05),
-  disk('nodefs.inodesFree', 'inodes', 0.05),
-  disk('imagefs.inodesFree', 'inodes', 0.05),
-  // Not evicted for by default; the condition keeps new pods away.
-  { signal: 'pid.available', condition: 'PIDPressure', resource: 'pids', least: share(0.02) },
-];
+function subjectOf(signal: Signal): Pick<Threshold, 'signal' | 'condition' | 'resource'> {
+  if (signal === 'pid.available') return { signal, condition: 'PIDPressure', resource: 'pids' };
+  if (!signal.includes('fs.')) return { signal, condition: 'MemoryPressure', resource: 'memory' };
+  return { signal, condition: 'DiskPressure', resource: signal.endsWith('Free') ? 'inodes' : 'ephemeral-storage' };
+}
 
-/** A threshold that has been met. */
-export interface MetThreshold {
-  readonly signal: Signal;
-  readonly condition: NodeCondition;
-  readonly resource: string;
+/** In the order in which they are acted on: memory first, and hard before soft. */
+export function configuredThresholds(config: KubeletConfig): Threshold[] {
+  return evictionSignals.flatMap((signal) => {
+    const [hard, soft] = [config.evictionHard[signal], config.evictionSoft[signal]];
+    const base = { ...subjectOf(signal), minimumReclaim: config.evictionMinimumReclaim[signal], graceMs: 0 };
+    const found: Threshold[] = [];
+    if (hard !== undefined) found.push({ ...base, kind: 'hard', value: hard });
+    if (soft !== undefined) {
+      const graceMs = milliseconds(config.evictionSoftGracePeriod[signal] ?? '0s');
+      found.push({ ...base, kind: 'soft', value: soft, graceMs });
+    }
+    if (signal === 'pid.available' && found.length === 0) return [{ ...base, kind: 'condition', value: '2%' }];
+    if (signal === 'memory.available' && hard !== undefined)
+      found.push({ ...base, signal: 'allocatableMemory.available', kind: 'hard', value: hard });
+    return found;
+  });
+}
+
+export interface MetThreshold extends Threshold {
   readonly least: number;
   readonly available: number;
+  /** When it was first seen to be met. */
+  readonly since: number;
 }
 
-/** What the node is short of; the first is what is to be had again first. */
-export function metThresholds(seen: Observations): MetThreshold[] {
-  return thresholds.flatMap(({ signal, condition, resource, least }) => {
-    const observed = seen[signal];
+/** A threshold in `before` stays met until its minimum reclaim is available on top of it. */
+export function metThresholds(
+  thresholds: readonly Threshold[],
+  seen: Observations,
+  before: readonly MetThreshold[],
+  now: number,
+): MetThreshold[] {
+  return thresholds.flatMap((threshold) => {
+    const observed = seen[threshold.signal];
     if (!observed) return [];
-    const needed = least(observed.capacity);
-    if (observed.available >= needed) return [];
-    return [{ signal, condition, resource, least: needed, available: observed.available }];
+    const { available, capacity } = observed;
+    const least = thresholdAmount(threshold.value, capacity);
+    const since = before.find(({ signal, kind }) => signal === threshold.signal && kind === threshold.kind)?.since;
+    const isDue = since !== undefined && now - since >= threshold.graceMs;
+    const needed = least + (isDue ? thresholdAmount(threshold.minimumReclaim, capacity) : 0);
+    return available < needed ? [{ ...threshold, least, available, since: since ?? now }] : [];
   });
 }
 

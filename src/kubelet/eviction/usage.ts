@@ -9,6 +9,7 @@ import type { ContainerUsage, PodUsage } from './ranking.ts';
 
 export interface UsageOptions {
   readonly cri: Pick<CriClient, 'listContainerStats'>;
+  readonly processes: (pod: Pod) => Promise<number>;
   readonly podsDir: string;
   readonly logDir: string;
 }
@@ -20,7 +21,7 @@ export interface MeasuredPod extends PodUsage {
 
 /** What pods use. Directories are walked only where `disk` is asked for. */
 export async function measurePods(
-  { cri, podsDir, logDir }: UsageOptions,
+  { cri, processes, podsDir, logDir }: UsageOptions,
   pods: readonly Pod[],
   disk: boolean,
 ): Promise<Map<string, MeasuredPod>> {
@@ -57,6 +58,7 @@ export async function measurePods(
       memory: total((c) => c.memory),
       disk: total((c) => c.disk) + volumes,
       inodes,
+      processes: await processes(pod),
       emptyDirs,
     });
   }

@@ -14,7 +14,8 @@ export interface MachineResources {
   readonly milliCpu: number;
 }
 
-const read = (file: string): string => {
+/** Trimmed; empty if the file cannot be read. */
+export const readHostFile = (file: string): string => {
   try {
     return readFileSync(file, 'utf8').trim();
   } catch {
@@ -48,7 +49,7 @@ export function followMachineResources(dataDir: string): () => MachineResources 
 }
 
 /** The host's memory in bytes or, in a container with a lower limit, that of the root cgroup, which holds the pods. */
-export function nodeMemory(readFile = read): Observation | undefined {
+export function nodeMemory(readFile = readHostFile): Observation | undefined {
   const field = (text: string, name: string) => Number(new RegExp(`^${name}:?\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0);
   const cgroup = (file: string) => readFile(`/sys/fs/cgroup/${file}`);
   const info = readFile('/proc/meminfo');
@@ -70,12 +71,14 @@ export const architecture = (): string => architectures[process.arch] ?? process
 
 /** `runtime` is as in "containerd://1.6.20". */
 export function nodeInfo(runtime: string): NodeSystemInfo {
-  const machineId = read('/etc/machine-id') || read('/var/lib/dbus/machine-id');
-  const pretty = /^PRETTY_NAME="?([^"\n]*)"?/m.exec(read('/etc/os-release') || read('/usr/lib/os-release'))?.[1];
+  const machineId = readHostFile('/etc/machine-id') || readHostFile('/var/lib/dbus/machine-id');
+  const pretty = /^PRETTY_NAME="?([^"\n]*)"?/m.exec(
+    readHostFile('/etc/os-release') || readHostFile('/usr/lib/os-release'),
+  )?.[1];
   return {
     machineID: machineId,
-    systemUUID: read('/sys/class/dmi/id/product_uuid') || machineId,
-    bootID: read('/proc/sys/kernel/random/boot_id'),
+    systemUUID: readHostFile('/sys/class/dmi/id/product_uuid') || machineId,
+    bootID: readHostFile('/proc/sys/kernel/random/boot_id'),
     kernelVersion: release(),
     osImage: pretty ?? 'Unknown',
     containerRuntimeVersion: runtime,
@@ -86,21 +89,28 @@ export function nodeInfo(runtime: string): NodeSystemInfo {
   };
 }
 
+/** How many processes and threads the kernel allows. */
+export function pidCapacity(): number {
+  const limit = (name: string) => Number(readHostFile(`/proc/sys/kernel/${name}`)) || Number.POSITIVE_INFINITY;
+  return Math.min(limit('pid_max'), limit('threads-max'));
+}
+
 /** What is left of what can run short. `dataDir` is on the file system of pods' data, `imageDir` on that of images. */
 export function observations(dataDir: string, imageDir: string): Observations {
   const memory = nodeMemory();
   const [node, images] = [statfsSync(dataDir), statfsSync(imageDir)];
   const space = (disk: StatsFs) => ({ available: disk.bavail * disk.bsize, capacity: disk.blocks * disk.bsize });
   const inodes = (disk: StatsFs) => (disk.files > 0 ? { available: disk.ffree, capacity: disk.files } : undefined);
-  const most = Number(read('/proc/sys/kernel/pid_max') || 0);
-  const running = Number(/\/(\d+)/.exec(read('/proc/loadavg'))?.[1] ?? 0);
+  const most = pidCapacity();
+  const running = Number(/\/(\d+)/.exec(readHostFile('/proc/loadavg'))?.[1] ?? 0);
   const [nodeInodes, imageInodes] = [inodes(node), inodes(images)];
   return {
     ...(memory && { 'memory.available': memory }),
     'nodefs.available': space(node),
     'imagefs.available': space(images),
+    'containerfs.available': space(images),
     ...(nodeInodes && { 'nodefs.inodesFree': nodeInodes }),
-    ...(imageInodes && { 'imagefs.inodesFree': imageInodes }),
-    ...(most > 0 && { 'pid.available': { available: most - running, capacity: most } }),
+    ...(imageInodes && { 'imagefs.inodesFree': imageInodes, 'containerfs.inodesFree': imageInodes }),
+    ...(Number.isFinite(most) && { 'pid.available': { available: most - running, capacity: most } }),
   };
 }

@@ -5,6 +5,7 @@ import { nodes } from '../../api/core/v1.gen.ts';
 import { strategies } from '../../apiserver/strategies/index.ts';
 import { Informer } from '../../client/informer.ts';
 import { silent as log } from '../../utils/log.ts';
+import { kubeletConfig } from '../config/load.ts';
 import { NodeAgent } from './node-agent.ts';
 
 let fixture: CoreFixture;
@@ -33,14 +34,16 @@ beforeEach(async () => {
   const informer = new Informer(api(), { fieldSelector: 'metadata.name=n' }, { clock, log });
   const machine = { cpu: '2', memory: '1048576Ki', ephemeralStorage: '1024Ki', memoryBytes: 2 ** 30, milliCpu: 2000 };
   const runtime = ['RuntimeReady', 'NetworkReady'].map((type) => ({ type, status: true, reason: '', message: '' }));
+  const config = kubeletConfig({ maxPods: 9 });
   const agent = new NodeAgent({
+    config,
     client,
     nodeReader: client,
     informer,
     clock,
     log,
     recorder: { event() {} },
-    node: () => ({ nodeName: 'n', hostname: 'n', labels: {}, taints: [], port: 1, maxPods: 9, machine, ...host }),
+    node: () => ({ nodeName: 'n', hostname: 'n', labels: {}, port: 1, config, machine, ...host }),
     observe: async () => ({
       now: clock.now(),
       pressure: () => false,

@@ -5,6 +5,8 @@ import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { milliseconds } from '../config/setting.ts';
+import type { KubeletConfig } from '../config/settings.ts';
 import { SyncLoop } from '../util/sync-loop.ts';
 import { conditionEvents } from './condition-events.ts';
 import { renewLease } from './node-lease.ts';
@@ -27,17 +29,15 @@ export interface NodeAgentOptions {
   readonly recorder: Pick<EventRecorder, 'event'>;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly config: KubeletConfig;
   readonly node: () => NodeInput;
   readonly observe: () => Promise<NodeObservation>;
 }
 
-const STATUS_INTERVAL_MS = 5_000;
 /** A node that is not Ready is checked this often at first, since start-up waits for it. */
 const UNREADY_STATUS_INTERVAL_MS = 250;
 const FAST_CHECKS = 120;
-/** An unchanged status is written again after this time. */
-const REPORT_INTERVAL_MS = 300_000;
-const RENEW_INTERVAL_MS = 8_000;
+const RENEWALS_PER_LEASE = 5;
 
 /**
  * Keeps the Node and its Lease in the API server equal to the state of this machine, whoever changes or deletes them.
@@ -56,8 +56,9 @@ export class NodeAgent {
     this.#options = options;
     this.#status = new SyncLoop(options, 'cannot update the node status', () => this.#syncStatus());
     this.#lease = new SyncLoop(options, 'cannot renew the node lease', async () => {
-      if (this.#node) await renewLease(options.client, this.#node, options.clock.now());
-      return RENEW_INTERVAL_MS;
+      const seconds = options.config.nodeLeaseDurationSeconds;
+      if (this.#node) await renewLease(options.client, this.#node, options.clock.now(), seconds);
+      return (1000 * seconds) / RENEWALS_PER_LEASE;
     });
   }
 
@@ -97,11 +98,13 @@ export class NodeAgent {
     if (this.#node.metadata.uid !== uid) this.#lease.wake();
     const isReady = status.conditions?.some((c) => c.type === 'Ready' && c.status === 'True');
     this.#unreadyChecks = isReady ? 0 : this.#unreadyChecks + 1;
-    return isReady || this.#unreadyChecks > FAST_CHECKS ? STATUS_INTERVAL_MS : UNREADY_STATUS_INTERVAL_MS;
+    if (!isReady && this.#unreadyChecks <= FAST_CHECKS) return UNREADY_STATUS_INTERVAL_MS;
+    return milliseconds(this.#options.config.nodeStatusUpdateFrequency);
   }
 
   #isStale(node: Node, status: NodeStatus): boolean {
-    const isDue = Math.abs(this.#options.clock.now() - this.#reportedAt) >= REPORT_INTERVAL_MS;
+    const { clock, config } = this.#options;
+    const isDue = Math.abs(clock.now() - this.#reportedAt) >= milliseconds(config.nodeStatusReportFrequency);
     return isDue || nodeStatusChanged(status, node.status);
   }
 
@@ -110,9 +113,14 @@ export class NodeAgent {
     const existing = await api.get('', input.nodeName).catch((error: unknown) => {
       if (!isNotFound(error)) throw error;
     });
+    if (!existing && !input.config.registerNode)
+      throw new Error(`registerNode is false: waiting for Node ${input.nodeName} to be created`);
     if (!existing) return this.#register(input, nodeStatus(input, seen, undefined));
     const metadata = missingMetadata(input, existing);
     if (metadata) await api.patch('', input.nodeName, { type: 'merge', body: { metadata } });
+    const { providerID } = input.config;
+    if (providerID && !existing.spec.providerID)
+      await api.patch('', input.nodeName, { type: 'merge', body: { spec: { providerID } } });
     const status = nodeStatus(input, seen, existing.status);
     if (!this.#isStale(existing, status)) return existing;
     const body = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } };

@@ -4,14 +4,18 @@ import { isNotFound } from '../../api/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { formatMicroTime } from '../../schema/time.ts';
 
-const LEASE_SECONDS = 40;
 const NAMESPACE = 'kube-node-lease';
 
 /** One heartbeat. It sets every field, so a Lease that was edited or deleted is restored as well. */
-export async function renewLease(client: Client, { metadata: { name, uid } }: Node, now: number): Promise<void> {
+export async function renewLease(
+  client: Client,
+  { metadata: { name, uid } }: Node,
+  now: number,
+  leaseDurationSeconds: number,
+): Promise<void> {
   const body = {
     metadata: { name, ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name, uid }] },
-    spec: { holderIdentity: name, leaseDurationSeconds: LEASE_SECONDS, renewTime: formatMicroTime(now) },
+    spec: { holderIdentity: name, leaseDurationSeconds, renewTime: formatMicroTime(now) },
   };
   try {
     await client.resource(leases).patch(NAMESPACE, name, { type: 'merge', body });

@@ -1,10 +1,12 @@
-import type { Node, NodeCondition, NodeStatus, Taint } from '../../api/core/v1.gen.ts';
+import type { Node, NodeCondition, NodeStatus } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 import { formatTime } from '../../schema/time.ts';
+import type { KubeletConfig } from '../config/settings.ts';
 import type { Image, RuntimeCondition } from '../cri/types.ts';
 import type { NodeCondition as PressureCondition } from '../eviction/thresholds.ts';
+import { allocatableResources, maxPods } from './allocatable.ts';
 import { architecture, type MachineResources, nodeInfo } from './machine.ts';
 
 export interface NodeInput {
@@ -12,15 +14,15 @@ export interface NodeInput {
   readonly hostname: string;
   readonly addresses: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
-  readonly taints: readonly Taint[];
   readonly port: number;
-  readonly maxPods: number;
+  readonly config: KubeletConfig;
   readonly machine: MachineResources;
 }
 
 /** The Node object that a kubelet registers. */
 export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
   const arch = architecture();
+  const { registerWithTaints: taints, providerID } = input.config;
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -36,7 +38,7 @@ export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
       },
       annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' },
     },
-    ...(input.taints.length && { spec: { taints: input.taints } }),
+    spec: { ...(taints.length > 0 && { taints }), ...(providerID && { providerID }) },
     status,
   };
 }
@@ -78,23 +80,22 @@ const declaredFeatures = [
   'RestartAllContainersOnContainerExits',
 ];
 
-const MAX_IMAGES = 50;
 const MAX_NAMES_PER_IMAGE = 5;
 
 /** The node's status; times of transitions are taken over from `old` where nothing changed. Pure but for nodeInfo. */
 export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeStatus | undefined): NodeStatus {
-  const { machine } = input;
-  const amounts = {
-    cpu: machine.cpu,
-    'ephemeral-storage': machine.ephemeralStorage,
+  const { machine, config } = input;
+  const amounts = ({ cpu, memory, ephemeralStorage }: MachineResources) => ({
+    cpu,
+    ...(config.localStorageCapacityIsolation && { 'ephemeral-storage': ephemeralStorage }),
     'hugepages-1Gi': '0',
     'hugepages-2Mi': '0',
-    memory: machine.memory,
-    pods: String(input.maxPods),
-  };
+    memory,
+    pods: String(maxPods(machine, config)),
+  });
   return {
-    capacity: amounts,
-    allocatable: amounts,
+    capacity: amounts(machine),
+    allocatable: amounts(allocatableResources(machine, config)),
     conditions: nodeConditions(seen, old?.conditions ?? []),
     addresses: [
       ...input.addresses.map((address) => ({ type: 'InternalIP' as const, address })),
@@ -105,7 +106,7 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
     declaredFeatures,
     images: [...seen.images]
       .sort((a, b) => Number(b.size) - Number(a.size) || a.id.localeCompare(b.id))
-      .slice(0, MAX_IMAGES)
+      .slice(0, config.nodeStatusMaxImages < 0 ? undefined : config.nodeStatusMaxImages)
       .map((image) => ({
         names: [...image.repoDigests, ...image.repoTags].slice(0, MAX_NAMES_PER_IMAGE),
         sizeBytes: Number(image.size),

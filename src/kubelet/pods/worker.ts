@@ -12,6 +12,7 @@ import { computePodActions } from '../container/actions.ts';
 import { containerSpec, podDescription, podUid } from '../container/pod.ts';
 import { planRestartAll, type RestartAllPlan } from '../container/restart-all.ts';
 import { findContainer, isStopped, type RuntimePod } from '../container/state.ts';
+import type { Termination } from '../container/termination.ts';
 import { ImageError } from '../images/manager.ts';
 import { StartGate } from '../support/start-gate.ts';
 import { RpcError } from '../util/grpc.ts';
@@ -22,8 +23,6 @@ import type { WorkerContext } from './worker-context.ts';
 
 const INITIAL_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 8_000;
-/** Grace period of an evicted pod, in seconds. */
-const EVICTION_GRACE = 1;
 
 /**
  * Reconciles one pod: runs it, terminates it and cleans up after it, one sync at a time.
@@ -57,8 +56,8 @@ export class PodWorker {
   /** The kill in progress and its grace period in seconds. */
   #killing: { readonly done: Promise<void>; grace: number } | undefined;
   #cleaned = false;
-  /** Set once evicted. `disruption` is the DisruptionTarget message, unless the pod exceeded its own limits. */
-  #evicted: { readonly disruption: string | undefined } | undefined;
+  /** Set once the node has decided to end the pod. */
+  #evicted: Termination | undefined;
 
   constructor(context: WorkerContext, pod: Pod) {
     this.#context = context;
@@ -76,15 +75,21 @@ export class PodWorker {
     return this.#stage !== 'terminated' && !this.#rejected && !isPodTerminal(this.#pod);
   }
 
-  /** The pod is running and not already terminating. */
-  get evictable(): boolean {
-    return this.active && this.#admitted && this.#stage === 'running' && !this.#failed;
+  /** The pod is terminating, or about to. */
+  get ending(): boolean {
+    return this.#stage !== 'running' || this.#failed !== undefined;
   }
 
-  /** Terminates the pod with a minimal grace period. */
-  evict(message: string, disruption: boolean): void {
-    this.#failed ??= { reason: 'Evicted', message };
-    this.#evicted ??= { disruption: disruption ? message : undefined };
+  /** The pod is running and not already terminating. */
+  get evictable(): boolean {
+    return this.active && this.#admitted && !this.ending;
+  }
+
+  /** Ends the pod for the node's sake. A later call can only shorten the grace period. */
+  terminate(why: Termination): void {
+    this.#failed ??= { reason: why.reason, message: why.message };
+    const first = this.#evicted ?? why;
+    this.#evicted = { ...first, maxGraceSeconds: Math.min(first.maxGraceSeconds, why.maxGraceSeconds) };
     this.#step.abort(new Error('the pod is evicted'));
     this.wake();
   }
@@ -397,9 +402,9 @@ export class PodWorker {
   }
 
   #grace(pod: Pod, runtime: RuntimePod): number {
-    if (this.#evicted) return EVICTION_GRACE;
     const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds;
-    return asked ?? Math.max(2, ...runtime.containers.map((c) => c.graceSeconds ?? 0));
+    const own = asked ?? Math.max(2, ...runtime.containers.map((c) => c.graceSeconds ?? 0));
+    return Math.min(own, this.#evicted?.maxGraceSeconds ?? own);
   }
 
   /** All containers have stopped: reports the final status and cleans up. */
