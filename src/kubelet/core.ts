@@ -13,6 +13,7 @@ import { openPodCgroups, podSlice } from './cgroups/open.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
 import type { RuntimePod } from './container/state.ts';
 import type { CriClient } from './cri/client.ts';
+import { KubeletMetrics } from './metrics/kubelet-metrics.ts';
 import { followMachineResources, type MachineResources } from './node/machine.ts';
 import type { KubeletOptions } from './options.ts';
 import { StatusManager } from './pods/status-manager.ts';
@@ -30,6 +31,7 @@ export interface KubeletCore {
   readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
+  readonly metrics: KubeletMetrics;
   readonly support: NodeSupport;
   readonly podsDir: string;
   /** A directory on the filesystem that holds images. */
@@ -70,6 +72,8 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
   const recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log, random });
   manager.add('event recorder', recorder);
 
+  const metrics = new KubeletMetrics(clock);
+  runtime.cri.onCall = (method, ms, failed) => metrics.runtimeCall(method, ms, failed);
   const workers = new PodWorkers();
   // A runtime that Skiff did not start may also hold another kubelet's pods.
   const isOwn = (pod: RuntimePod) =>
@@ -80,6 +84,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     clock,
     log,
     recorder,
+    metrics,
     support,
     podsDir,
     imageDir: 'dataDir' in options.runtime ? options.runtime.dataDir : rootDir,
@@ -91,6 +96,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
       clock,
       log,
       onChange: (uid) => workers.wake(uid),
+      onRelist: (startedAt) => metrics.relisted(startedAt),
       isOwn,
     }),
     cgroups: openPodCgroups(cgroupRoot, cgroupDriver, runtime, log),

@@ -8,13 +8,15 @@ import type { RuntimePod } from './container/state.ts';
 import type { StatusManager } from './pods/status-manager.ts';
 import type { PodWorkers } from './pods/workers.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
+import type { VolumeManager } from './volumes/types.ts';
 
-interface BackendOptions extends Pick<KubeletBackend, 'nodeName' | 'cri' | 'logDir' | 'podsDir'> {
+interface BackendOptions extends Pick<KubeletBackend, 'nodeName' | 'cri' | 'logDir' | 'podsDir' | 'metrics'> {
   readonly workers: PodWorkers;
   readonly informer: Informer<Pod>;
   readonly statuses: StatusManager;
   readonly cache: RuntimeCache;
   readonly cgroups: PodCgroups;
+  readonly volumes: Pick<VolumeManager, 'usage'>;
   readonly clock: Clock;
 }
 
@@ -26,6 +28,7 @@ export function createBackend(options: BackendOptions): KubeletBackend {
     cri,
     logDir,
     podsDir,
+    metrics: options.metrics,
     pods: () => workers.list().map((w) => statuses.current(w.pod)),
     pod: (namespace, name) => {
       const pod = informer.store.get(namespace, name);
@@ -34,6 +37,7 @@ export function createBackend(options: BackendOptions): KubeletBackend {
     container: (pod, name, previous) => containerRef(pod, cache.get(podUid(pod)), name, previous ?? false),
     sandbox: (pod) => cache.get(podUid(pod))?.sandboxes.find((s) => s.ready)?.id,
     usage: (pod, container) => cgroups.usage(() => clock.now(), pod, container),
+    volumeUsage: (pod, volume) => options.volumes.usage(pod, volume),
     processOf: (pod, container) => cgroups.processOf(pod, container),
     onPodChange: (uid, changed) => workers.onChange(uid, changed),
   };

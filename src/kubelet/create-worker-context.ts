@@ -38,10 +38,18 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     allocation,
     terminator,
     cache: core.cache,
+    metrics: core.metrics,
     support: core.support,
     statuses: core.statuses,
     executor: createExecutor(core, images, terminator),
-    probes: new ProbeManager({ run: runProbe(cri), recorder, clock, random, onChange: (uid) => workers.wake(uid) }),
+    probes: new ProbeManager({
+      run: runProbe(cri),
+      recorder,
+      clock,
+      random,
+      metrics: core.metrics.probes,
+      onChange: (uid) => workers.wake(uid),
+    }),
     crashes: new KeyedBackoff(clock, Math.min(INITIAL_CRASH_BACKOFF_MS, maxBackoff), maxBackoff),
     runtimeHandler: (pod) => runtimeHandler(client, pod),
     admit: (pod, isRunning) => managers.admission.admit(pod, isRunning),
@@ -60,6 +68,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     },
     onGone(uid) {
       images.forget(uid);
+      core.metrics.forget(uid);
       workers.forget(uid);
     },
   };

@@ -2,7 +2,7 @@ import type { RequestListener, ServerResponse } from 'node:http';
 import type { Clock } from '../utils/clock.ts';
 import { joinHostPort } from '../utils/ip.ts';
 import type { Logger } from '../utils/log.ts';
-import { METRICS_TYPE } from '../utils/metrics.ts';
+import { METRICS_TYPE, metricsText } from '../utils/metrics.ts';
 import { type ListenAddress, listenHttp } from './http-listener.ts';
 import type { ProxyMetrics } from './metrics.ts';
 
@@ -37,9 +37,7 @@ export function startStatusServers(proxy: ProxyMetrics, options: StatusServerOpt
     if (path === '/proxyMode') return send(response, 200, TEXT, 'nftables');
     if (path === '/healthz') return send(response, 200, TEXT, 'ok');
     if (path !== '/metrics') return notFound(response);
-    const lines: string[] = [];
-    proxy.registry.render(lines);
-    send(response, 200, METRICS_TYPE, `${lines.join('\n')}\n`);
+    send(response, 200, METRICS_TYPE, metricsText(proxy.registry));
   };
   const listen = (name: 'healthz' | 'metrics', handler: RequestListener) => {
     const address = options[name];

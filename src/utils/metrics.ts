@@ -11,6 +11,13 @@ export interface Family {
   render(lines: string[]): void;
 }
 
+/** The body of a /metrics response. */
+export function metricsText(...families: readonly (Family | undefined)[]): string {
+  const lines: string[] = [];
+  for (const family of families) family?.render(lines);
+  return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
+}
+
 /** `a="x",b="y"` with the values quoted as the format wants it. */
 export function labelText(labels: Labels): string {
   return Object.entries(labels)

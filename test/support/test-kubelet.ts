@@ -8,6 +8,7 @@ import type { Pod } from '../../src/api/core/v1.gen.ts';
 import type { Client } from '../../src/client/client.ts';
 import { type ControlPlane, createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import type { ContainerRef, ServerBackend, StreamsServer } from '../../src/kubelet/backend/types.ts';
+import { KubeletMetrics } from '../../src/kubelet/metrics/kubelet-metrics.ts';
 import { type FakeRuntime, type FakeSession, fakeRuntime } from '../../src/kubelet/server/fake-runtime.ts';
 import type { ServerLimits } from '../../src/kubelet/server/limits.ts';
 import { createStreamsServer } from '../../src/kubelet/server/server.ts';
@@ -137,6 +138,7 @@ export async function testKubelet(
     },
     usage: async () => ({
       time: 1767225600000,
+      cgroup: { path: '/kubepods/pod-1', unified: true, read: () => '' },
       cpuNanoseconds: 2_500_000_000,
       memory: {
         usageBytes: 2_097_152,
@@ -150,6 +152,8 @@ export async function testKubelet(
       processes: 3,
       pressure: {},
     }),
+    metrics: new KubeletMetrics(realClock),
+    volumeUsage: async () => undefined,
     processOf: async () => process.pid,
     pods: () => [kubelet.pod],
     pod: (namespace, name) => (namespace === 'default' && name === 'web' ? kubelet.pod : undefined),

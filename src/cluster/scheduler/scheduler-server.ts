@@ -8,7 +8,7 @@ import { createLimitedServer, defaultServerLimits } from '../../kubelet/server/l
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { type Family, METRICS_TYPE } from '../../utils/metrics.ts';
+import { type Family, METRICS_TYPE, metricsText } from '../../utils/metrics.ts';
 import { createCertificate, generateKey, type KeyPair, privateKeyPem } from '../../utils/x509.ts';
 
 export interface SchedulerServerOptions {
@@ -34,9 +34,7 @@ export async function startSchedulerServer(options: SchedulerServerOptions): Pro
     if (path === '/healthz' || path === '/livez' || path === '/readyz') return 'ok';
     if (path !== '/metrics') throw new HttpError(404, '404 page not found\n');
     await auth.check(request, path);
-    const lines: string[] = [];
-    options.metrics().render(lines);
-    return `${lines.join('\n')}\n`;
+    return metricsText(options.metrics());
   }
 
   const server = createLimitedServer(

@@ -1,6 +1,8 @@
-import type { Pod } from '../../api/core/v1.gen.ts';
+import type { Pod, Volume } from '../../api/core/v1.gen.ts';
+import type { Family } from '../../utils/metrics.ts';
 import type { GroupUsage } from '../cgroups/usage.ts';
 import type { CriClient } from '../cri/client.ts';
+import type { VolumeUsage } from '../volumes/util/volume-usage.ts';
 
 /** A container as the servers of logs and streams find it. */
 export interface ContainerRef {
@@ -22,6 +24,8 @@ export interface KubeletBackend {
   readonly logDir: string;
   /** Of the volumes and other files of pods, by their uids. */
   readonly podsDir: string;
+  /** What /metrics and /metrics/probes have counted. */
+  readonly metrics: { readonly kubelet: Family; readonly probes: Family };
   /** Pods bound to this node, with their newest status. */
   pods(): readonly Pod[];
   pod(namespace: string, name: string): Pod | undefined;
@@ -31,6 +35,8 @@ export interface KubeletBackend {
   sandbox(pod: Pod): string | undefined;
   /** What a container uses, by the runtime's id, a pod, or all of them together; undefined: it is not there. */
   usage(pod?: Pod, container?: string): Promise<GroupUsage | undefined>;
+  /** Of a claim or CSI volume. */
+  volumeUsage(pod: Pod, volume: Volume): Promise<VolumeUsage | undefined>;
   /** One of the processes of a container, by the runtime's id. */
   processOf(pod: Pod, container: string): Promise<number | undefined>;
   /** Calls back whenever something about the pod's containers has changed; returns the function that stops it. */

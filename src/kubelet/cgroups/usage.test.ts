@@ -2,7 +2,6 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { parseInterfaces } from '../stats/machine-usage.ts';
 import { readGroupUsage } from './usage.ts';
 
 let mount: string;
@@ -30,6 +29,7 @@ it('reads groups of version 1', async () => {
   });
   expect(await readGroupUsage(mount, 'pods/a', false, () => 5)).toEqual({
     time: 5,
+    cgroup: { path: 'pods/a', unified: false, read: expect.any(Function) },
     cpuNanoseconds: 1.5e9,
     memory: {
       usageBytes: 5000,
@@ -62,15 +62,4 @@ it('reads groups of version 2, with the time that was lost waiting', async () =>
     swap: undefined,
     pressure: { cpu: { some: { total: 70_000, avg10: 1.5, avg60: 2, avg300: 0.1 }, full: { total: 0 } } },
   });
-});
-
-it('reads what went through networks', () => {
-  const text = `Inter-|   Receive                                                |  Transmit
- face |bytes    packets errs drop fifo frame compressed multicast|bytes    packets errs drop fifo colls carrier compressed
-    lo: 5 1 0 0 0 0 0 0 5 1 0 0 0 0 0 0
-  eth0: 439187924   16550    3    0    0     0          0         0  1229021   11596    4    0    0     0       0          0
-`;
-  expect(parseInterfaces(text)).toEqual([
-    { name: 'eth0', rxBytes: 439187924, rxErrors: 3, txBytes: 1229021, txErrors: 4 },
-  ]);
 });

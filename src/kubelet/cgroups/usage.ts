@@ -1,10 +1,19 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readKernelFile } from '../util/kernel-file.ts';
+
+export interface CgroupFiles {
+  readonly path: string;
+  /** cgroup v2. */
+  readonly unified: boolean;
+  /** Returns "" if the file does not exist. `controller` names the v1 hierarchy. */
+  readonly read: (controller: string, file: string) => string;
+}
 
 /** What the kernel has counted of a control group and all below it. */
 export interface GroupUsage {
   /** Milliseconds since the epoch. */
   readonly time: number;
+  /** For the counters that few callers need. */
+  readonly cgroup: CgroupFiles;
   readonly cpuNanoseconds: number;
   readonly memory: {
     readonly usageBytes: number;
@@ -40,10 +49,8 @@ interface PressureShares {
 /** Limits that are none are about this much in cgroups v1, less a page. */
 const UNLIMITED = 2 ** 62;
 
-type Read = (controller: string, file: string) => Promise<string>;
-
 /**
- * Reads a group of cgroups v1 or v2 (`unified`). `path` is below `mount`. Undefined where there is no such group.
+ * Reads a cgroup of v1 or v2 (`unified`). `path` is below `mount`. Undefined where there is no such cgroup.
  * https://docs.kernel.org/admin-guide/cgroup-v2.html
  */
 export async function readGroupUsage(
@@ -52,39 +59,25 @@ export async function readGroupUsage(
   unified: boolean,
   now: () => number,
 ): Promise<GroupUsage | undefined> {
-  const read: Read = async (controller, file) =>
-    (await readFile(join(mount, unified ? '' : controller, path, file), 'utf8')).trim();
-  try {
-    return await (unified ? readUnified(read, now) : readSplit(read, now));
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    // ENODEV: it went while it was read.
-    if (code === 'ENOENT' || code === 'ENODEV') return undefined;
-    throw error;
-  }
+  const read = (controller: string, file: string) =>
+    readKernelFile(`${mount}/${unified ? '' : controller}/${path}/${file}`)?.trim() ?? '';
+  const cgroup = { path, unified, read };
+  const time = now();
+  const counted = unified ? readUnified(cgroup) : readSplit(cgroup);
+  return counted && { time, cgroup, ...counted };
 }
 
-async function readUnified(read: Read, now: () => number): Promise<GroupUsage> {
-  const [cpu, usage, stat, limit, processes] = await Promise.all([
-    read('', 'cpu.stat'),
-    read('', 'memory.current'),
-    read('', 'memory.stat'),
-    read('', 'memory.max'),
-    read('', 'pids.current'),
-  ]);
-  const time = now();
-  const maybe = (file: string) => read('', file).catch(() => '');
-  const [swap, swapLimit, ...pressure] = await Promise.all([
-    maybe('memory.swap.current'),
-    maybe('memory.swap.max'),
-    maybe('cpu.pressure'),
-    maybe('memory.pressure'),
-    maybe('io.pressure'),
-  ]);
-  const [onCpu, onMemory, onIo] = pressure.map(pressureOf);
+type Counted = Omit<GroupUsage, 'time' | 'cgroup'>;
+
+function readUnified({ read }: CgroupFiles): Counted | undefined {
+  const cpu = read('cpu', 'cpu.stat');
+  const usage = read('memory', 'memory.current');
+  const stat = read('memory', 'memory.stat');
+  if (!cpu || !usage || !stat) return undefined;
+  const swap = read('memory', 'memory.swap.current');
+  const [onCpu, onMemory, onIo] = ['cpu', 'memory', 'io'].map((name) => pressureOf(read(name, `${name}.pressure`)));
   const of = fieldsOf(stat);
   return {
-    time,
     cpuNanoseconds: fieldsOf(cpu)('usage_usec') * 1000,
     memory: {
       usageBytes: Number(usage),
@@ -92,30 +85,25 @@ async function readUnified(read: Read, now: () => number): Promise<GroupUsage> {
       rssBytes: of('anon'),
       pageFaults: of('pgfault'),
       majorPageFaults: of('pgmajfault'),
-      limitBytes: limitOf(limit),
+      limitBytes: limitOf(read('memory', 'memory.max')),
     },
-    swap: swap === '' ? undefined : { usageBytes: Number(swap), limitBytes: limitOf(swapLimit) },
-    processes: Number(processes),
+    swap: swap ? { usageBytes: Number(swap), limitBytes: limitOf(read('memory', 'memory.swap.max')) } : undefined,
+    processes: Number(read('pids', 'pids.current')),
     pressure: { ...(onCpu && { cpu: onCpu }), ...(onMemory && { memory: onMemory }), ...(onIo && { io: onIo }) },
   };
 }
 
-async function readSplit(read: Read, now: () => number): Promise<GroupUsage> {
-  const [cpu, usage, stat, limit, processes] = await Promise.all([
-    read('cpuacct', 'cpuacct.usage'),
-    read('memory', 'memory.usage_in_bytes'),
-    read('memory', 'memory.stat'),
-    read('memory', 'memory.limit_in_bytes'),
-    read('pids', 'pids.current').catch(() => '0'),
-  ]);
-  const time = now();
-  const both = await read('memory', 'memory.memsw.limit_in_bytes').catch(() => '');
+function readSplit({ read }: CgroupFiles): Counted | undefined {
+  const cpu = read('cpuacct', 'cpuacct.usage');
+  const usage = read('memory', 'memory.usage_in_bytes');
+  const stat = read('memory', 'memory.stat');
+  if (!cpu || !usage || !stat) return undefined;
+  const both = read('memory', 'memory.memsw.limit_in_bytes');
   const of = fieldsOf(stat);
-  const limitBytes = limitOf(limit);
+  const limitBytes = limitOf(read('memory', 'memory.limit_in_bytes'));
   const withSwap = limitOf(both);
   const swapLimit = limitBytes === undefined || withSwap === undefined ? undefined : withSwap - limitBytes;
   return {
-    time,
     cpuNanoseconds: Number(cpu),
     memory: {
       usageBytes: Number(usage),
@@ -126,15 +114,18 @@ async function readSplit(read: Read, now: () => number): Promise<GroupUsage> {
       limitBytes,
     },
     swap: both === '' ? undefined : { usageBytes: of('total_swap'), limitBytes: swapLimit },
-    processes: Number(processes),
+    processes: Number(read('pids', 'pids.current')),
     pressure: {},
   };
 }
 
-/** Of lines "name number". */
-function fieldsOf(text: string): (name: string) => number {
-  const fields = new Map(text.split('\n').map((line) => line.split(' ') as [string, string]));
-  return (name) => Number(fields.get(name) ?? 0);
+/** Looks up lines of the form "name number". A missing one is 0. */
+export function fieldsOf(text: string): (name: string) => number {
+  const lines = `\n${text}`;
+  return (name) => {
+    const at = lines.indexOf(`\n${name} `);
+    return at < 0 ? 0 : Number.parseInt(lines.slice(at + name.length + 2), 10);
+  };
 }
 
 const limitOf = (text: string): number | undefined => {

@@ -36,6 +36,8 @@ const PULL_TIMEOUT = 3_600_000;
 /** A container runtime, asked over gRPC (CRI v1) on a UNIX socket. Connects lazily and again after a loss. */
 export class CriClient {
   readonly endpoint: string;
+  /** Called after each call, with its duration. */
+  onCall: ((method: string, ms: number, failed: boolean) => void) | undefined;
   readonly #channel: Client;
   readonly #runtime = methods(loadProto('runtime.v1', criProto), 'runtime.v1.RuntimeService');
   readonly #image = methods(loadProto('runtime.v1', criProto), 'runtime.v1.ImageService');
@@ -282,6 +284,10 @@ export class CriClient {
     timeoutMs = CALL_TIMEOUT,
     metadata = new Metadata(),
   ): Promise<R> {
-    return callUnary(this.#channel, service, name, request, timeoutMs, metadata);
+    const started = performance.now();
+    const finished = (failed: boolean) => () => this.onCall?.(name, performance.now() - started, failed);
+    const call = callUnary<R>(this.#channel, service, name, request, timeoutMs, metadata);
+    if (service !== this.#snapshots) call.then(finished(false), finished(true));
+    return call;
   }
 }

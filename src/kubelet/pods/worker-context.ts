@@ -6,6 +6,7 @@ import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { AllocationManager } from '../allocation/manager.ts';
 import type { ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodCgroups } from '../cgroups/pod-cgroups.ts';
+import type { KubeletMetrics } from '../metrics/kubelet-metrics.ts';
 import type { ProbeManager } from '../probes/manager.ts';
 import type { RuntimeCache } from '../runtime/cache.ts';
 import type { Executor } from '../runtime/executor.ts';
@@ -18,6 +19,7 @@ import type { StatusManager } from './status-manager.ts';
 
 /** What all pods' workers share. */
 export interface WorkerContext extends StartGateOptions {
+  readonly metrics: KubeletMetrics;
   readonly cache: RuntimeCache;
   readonly executor: Executor;
   readonly terminator: Terminator;

@@ -130,6 +130,8 @@ export class PodWorker {
       this.#timer?.stop();
       this.#step = new AbortController();
       let next: number | undefined;
+      const startedAt = this.#context.clock.now();
+      const wasAdmitted = this.#admitted;
       try {
         this.#failing = false;
         next = await this.#advance();
@@ -141,6 +143,8 @@ export class PodWorker {
           this.#retry = Math.min(2 * this.#retry, MAX_RETRY_MS);
         }
       }
+      const operation = this.#stage !== 'running' ? 'kill' : wasAdmitted ? 'sync' : 'create';
+      this.#context.metrics.podSynced(operation, startedAt);
       if (next !== undefined && !this.#gone) this.#timer = this.#context.clock.after(next, () => this.wake());
     }
   }
@@ -459,6 +463,7 @@ export class PodWorker {
       resize: allocation.conditions(this.#uid),
       now: clock.now(),
     });
+    this.#context.metrics.statusChanged(statuses.current(this.#pod), status);
     statuses.set(this.#pod, status);
     const ends = status.phase === 'Failed' || status.phase === 'Succeeded';
     if (ends && this.#stage === 'running') {

@@ -6,6 +6,7 @@ import type { ProbeResults } from '../container/actions.ts';
 import { containerReference, podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
 import type { CriClient } from '../cri/client.ts';
+import type { ProbeMetrics } from '../metrics/probe-metrics.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import { type ProbeOutcome, probeGrpc, probeHttp, probeTcp } from './handlers.ts';
 
@@ -28,6 +29,7 @@ export interface ProbeManagerOptions {
   readonly recorder: EventRecorder;
   readonly clock: Clock;
   readonly random: () => number;
+  readonly metrics?: ProbeMetrics;
   /** A result that matters has changed. */
   readonly onChange: (uid: string) => void;
 }
@@ -196,8 +198,12 @@ class ProbeWorker {
   }
 
   async #ask(): Promise<void> {
+    const { clock, metrics } = this.#options;
+    const askedAt = clock.now();
     const outcome = await this.#options.run(this.#probe, this.#target);
     if (this.#stopped) return;
+    const { pod, container } = this.#target;
+    metrics?.observe(pod, container.name, this.#type, outcome.result, clock.now() - askedAt);
     this.#recordEvent(outcome);
     const good = outcome.result === 'success' || outcome.result === 'warning';
     // A probe that could not be run (the runtime is restarting) says nothing about the container.

@@ -30,6 +30,7 @@ export interface RuntimeCacheOptions {
   readonly log: Logger;
   /** Something about a pod has changed; `uid` may be of a pod that is nobody's any more. */
   readonly onChange: (uid: string) => void;
+  readonly onRelist?: (startedAt: number) => void;
   /** Which pods `pods()` returns, and so may be removed. Default: all. */
   readonly isOwn?: (pod: RuntimePod) => boolean;
 }
@@ -124,6 +125,7 @@ export class RuntimeCache {
   /** Looks at everything; tells of pods that have changed since the last look. */
   async relist(): Promise<void> {
     const { cri, clock, onChange, log } = this.#options;
+    const startedAt = clock.now();
     const [sandboxes, containers] = await Promise.all([cri.listPodSandbox(), cri.listContainers()]);
     const byPod = new Map<string, { sandboxes: PodSandbox[]; containers: Container[] }>();
     const of = (uid: string | undefined) => {
@@ -150,6 +152,7 @@ export class RuntimeCache {
     const alive = new Set(containers.map((c) => c.id));
     for (const id of this.#exited.keys()) if (!alive.has(id)) this.#exited.delete(id);
     this.#relisted = clock.now();
+    this.#options.onRelist?.(startedAt);
   }
 
   #differs(uid: string, now: { sandboxes: PodSandbox[]; containers: Container[] } | undefined): boolean {

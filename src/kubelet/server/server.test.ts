@@ -246,7 +246,9 @@ describe('the rest', () => {
     const brief = JSON.parse((await get('/stats/summary?only_cpu_and_memory=true')).slice(4));
     expect(brief.node.fs).toBeUndefined();
     expect(brief.pods[0].cpu).toMatchObject({ usageCoreNanoSeconds: 2500000000 });
-    for (const path of ['cadvisor', 'probes', 'slis']) expect(await get(`/metrics/${path}`)).toMatch(/^404 /);
+    expect(await get('/metrics/cadvisor')).toMatch(/^container_memory_rss\{container="main",.*pod="web"\} 524288$/m);
+    expect(await get('/metrics/probes')).toContain('# TYPE prober_probe_total counter');
+    expect(await get('/metrics/slis')).toMatch(/^404 /);
     expect(await get('/metrics')).toContain('kubelet_running_pods 1\n');
   });
 

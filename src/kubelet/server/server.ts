@@ -7,11 +7,9 @@ import { ClientCertificates } from '../../component-base/authentication/client-c
 import { secureOptions } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { type Family, METRICS_TYPE } from '../../utils/metrics.ts';
+import type { Family } from '../../utils/metrics.ts';
 import type { ServerBackend, StartStreamsServer } from '../backend/types.ts';
-import { family } from '../stats/prometheus.ts';
-import { resourceMetrics } from '../stats/resource-metrics.ts';
-import { StatsSummary } from '../stats/summary.ts';
+import { statsEndpoints } from '../stats/endpoints.ts';
 import { RpcError } from '../util/grpc.ts';
 import { ServerAuth } from './auth.ts';
 import { HttpError } from './http-error.ts';
@@ -53,7 +51,7 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
     const clients = new CaBundle(tls?.clientCa ?? '');
     const certificates = new ClientCertificates({ clock, clients });
     const auth = new ServerAuth({ certificates, client: options.client, nodeName: backend.nodeName, clock });
-    const summary = new StatsSummary(backend, clock);
+    const stats = statsEndpoints(backend, clock, options.metrics);
     const stop = new AbortController();
     setMaxListeners(0, stop.signal);
     const sessions = new Set<Promise<void>>();
@@ -83,12 +81,11 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
         case 'pods':
           return send('application/json', podList(backend));
         case 'metrics':
-          if (rest.join('/') === 'resource') return send(METRICS_TYPE, await resourceMetrics(backend, clock.now()));
-          if (rest.length > 0) throw new HttpError(404, 'this kubelet serves only /metrics and /metrics/resource\n');
-          return send(METRICS_TYPE, ownMetrics(backend) + textOf(options.metrics));
-        case 'stats':
-          if (rest[0] !== 'summary') break;
-          return send('application/json', JSON.stringify(await summary.read(isOn(searchParams, ONLY_USAGE))));
+        case 'stats': {
+          const endpoint = stats.get([verb, ...rest].join('/'));
+          if (!endpoint) break;
+          return send(endpoint.type, await endpoint.read(searchParams));
+        }
         case 'containerLogs':
           if (request.method !== 'GET') break;
           response.setTimeout(limits.streamIdleMs);
@@ -158,9 +155,6 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
 }
 
 const contextOf = ({ clientCa, ...pair }: ServerTls) => secureOptions({ ...pair, ca: clientCa });
-
-const ONLY_USAGE = 'only_cpu_and_memory';
-const isOn = (query: URLSearchParams, name: string): boolean => /^(1|t|true)$/i.test(query.get(name) ?? '');
 
 const streamed = new Set(['exec', 'attach', 'portForward']);
 
@@ -233,37 +227,3 @@ async function sendLog(
 
 const podList = (backend: ServerBackend): string =>
   JSON.stringify({ kind: 'PodList', apiVersion: 'v1', metadata: {}, items: backend.pods() });
-
-function textOf(metrics: Family | undefined): string {
-  const lines: string[] = [];
-  metrics?.render(lines);
-  return lines.map((line) => `${line}\n`).join('');
-}
-
-function ownMetrics(backend: ServerBackend): string {
-  const pods = backend.pods();
-  const running = pods.filter((pod) => pod.status?.phase === 'Running').length;
-  const states = new Map<string, number>();
-  for (const pod of pods) {
-    for (const { state } of pod.status?.containerStatuses ?? []) {
-      const name = state.running ? 'running' : state.terminated ? 'exited' : 'created';
-      states.set(name, (states.get(name) ?? 0) + 1);
-    }
-  }
-  const gauge = (name: string, help: string, samples: Parameters<typeof family>[3]) =>
-    family(name, 'gauge', help, samples, 'ALPHA');
-  return [
-    gauge('kubelet_node_name', "The node's name. The count is always 1.", [
-      { labels: { node: backend.nodeName }, value: 1 },
-    ]),
-    gauge('kubelet_running_pods', 'Number of pods that have a running pod sandbox', [{ labels: {}, value: running }]),
-    gauge(
-      'kubelet_running_containers',
-      'Number of containers currently running',
-      [...states].map(([state, value]) => ({ labels: { container_state: state }, value })),
-    ),
-    gauge('process_resident_memory_bytes', 'Resident memory size in bytes.', [
-      { labels: {}, value: process.memoryUsage.rss() },
-    ]),
-  ].join('');
-}

@@ -1,36 +1,9 @@
-/** What the kernel tells of the machine and its networks. */
-import { readFile } from 'node:fs/promises';
-import { cpus } from 'node:os';
+import { readKernelFile } from '../util/kernel-file.ts';
 
-export interface NetworkInterface {
-  readonly name: string;
-  readonly rxBytes: number;
-  readonly rxErrors: number;
-  readonly txBytes: number;
-  readonly txErrors: number;
-}
-
-/** Of pods' own ends and the loopback nobody wants to know. */
-const IGNORED = /^(lo|veth|cni|ifb)/;
-
-/** Reads /proc/PID/net/dev: the networks that a process sees. Empty where it is gone. */
-export async function networkOf(pid: number | 'self'): Promise<readonly NetworkInterface[]> {
-  return parseInterfaces(await readFile(`/proc/${pid}/net/dev`, 'utf8').catch(() => ''));
-}
-
-export function parseInterfaces(text: string): NetworkInterface[] {
-  return text
-    .split('\n')
-    .slice(2)
-    .flatMap((line) => {
-      const [, name = '', numbers = ''] = /^\s*(\S+):\s*(.*)$/.exec(line) ?? [];
-      if (name === '' || IGNORED.test(name)) return [];
-      const [rxBytes = 0, , rxErrors = 0, , , , , , txBytes = 0, , txErrors = 0] = numbers.split(/\s+/).map(Number);
-      return [{ name, rxBytes, rxErrors, txBytes, txErrors }];
-    });
-}
+const NANOSECONDS_PER_TICK = 1e7;
 
 export interface MachineUsage {
+  readonly cpus: number;
   readonly cpuNanoseconds: number;
   readonly startedAt: number;
   /** Bytes. */
@@ -42,15 +15,18 @@ export interface MachineUsage {
 }
 
 /** `now`: milliseconds since the epoch. */
-export async function machineUsage(now: number): Promise<MachineUsage> {
-  const [memory, uptime, load, most, counters] = await Promise.all(
-    ['meminfo', 'uptime', 'loadavg', 'sys/kernel/pid_max', 'vmstat'].map((file) => readFile(`/proc/${file}`, 'utf8')),
-  );
+export function machineUsage(now: number): MachineUsage {
+  const files = ['meminfo', 'uptime', 'loadavg', 'sys/kernel/pid_max', 'vmstat', 'stat'];
+  const [memory, uptime, load, most, counters, stat] = files.map((file) => readKernelFile(`/proc/${file}`));
   const bytes = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(memory ?? '')?.[1] ?? 0) * 1024;
   const count = (name: string) => Number(new RegExp(`^${name} (\\d+)`, 'm').exec(counters ?? '')?.[1] ?? 0);
-  const busy = cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
+  // os.cpus() also reads /proc/cpuinfo and each CPU's frequency, which can take milliseconds.
+  const [user = 0, nice = 0, system = 0, , , irq = 0, softIrq = 0] = (/^cpu +(.*)/.exec(stat ?? '')?.[1] ?? '')
+    .split(' ')
+    .map(Number);
   return {
-    cpuNanoseconds: busy * 1e6,
+    cpus: stat?.match(/^cpu\d/gm)?.length ?? 0,
+    cpuNanoseconds: (user + nice + system + irq + softIrq) * NANOSECONDS_PER_TICK,
     startedAt: now - Math.round(Number.parseFloat(uptime ?? '0') * 1000),
     memory: { total: bytes('MemTotal'), available: bytes('MemAvailable'), anonymous: bytes('AnonPages') },
     swap: { total: bytes('SwapTotal'), free: bytes('SwapFree') },

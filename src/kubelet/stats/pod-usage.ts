@@ -1,4 +1,5 @@
-import type { Pod } from '../../api/core/v1.gen.ts';
+import { setImmediate } from 'node:timers/promises';
+import type { ContainerStatus, Pod, PodStatus } from '../../api/core/v1.gen.ts';
 import { allContainers } from '../../api/pod-containers.ts';
 import { timeToMs } from '../../schema/time.ts';
 import type { ServerBackend } from '../backend/types.ts';
@@ -20,29 +21,51 @@ export interface PodUsage {
   readonly usage: GroupUsage;
 }
 
-/** What the pods use that run, from their control groups. */
-export async function usageOfPods(backend: Pick<ServerBackend, 'pods' | 'container' | 'usage'>): Promise<PodUsage[]> {
-  const all = await Promise.all(
-    backend.pods().map(async (pod): Promise<PodUsage[]> => {
-      const measured = await Promise.all(
-        allContainers(pod).map(async ({ name }) => {
-          const found = backend.container(pod, name);
-          if (found?.state !== 'CONTAINER_RUNNING') return [];
-          const usage = await backend.usage(pod, found.id);
-          return usage ? [{ name, id: found.id, startedAt: startOf(pod, name), usage }] : [];
-        }),
-      );
-      const running = measured.flat();
-      const usage = running.length > 0 ? await backend.usage(pod) : undefined;
-      return usage ? [{ pod, containers: running, usage }] : [];
-    }),
-  );
-  return all.flat();
+const PODS_PER_TURN = 20;
+
+/** Maps pods in order and drops undefined results. Cgroup reads are synchronous, so this yields to the event loop. */
+export async function measurePods<T>(
+  pods: readonly Pod[],
+  measure: (pod: Pod) => Promise<T | undefined>,
+): Promise<T[]> {
+  const results: T[] = [];
+  for (const [i, pod] of pods.entries()) {
+    if (i % PODS_PER_TURN === PODS_PER_TURN - 1) await setImmediate();
+    const result = await measure(pod);
+    if (result !== undefined) results.push(result);
+  }
+  return results;
 }
 
+export async function runningContainers(
+  backend: Pick<ServerBackend, 'container' | 'usage'>,
+  pod: Pod,
+): Promise<ContainerUsage[]> {
+  const containers: ContainerUsage[] = [];
+  for (const { name } of allContainers(pod)) {
+    const found = backend.container(pod, name);
+    const usage = found?.state === 'CONTAINER_RUNNING' ? await backend.usage(pod, found.id) : undefined;
+    if (found && usage) containers.push({ name, id: found.id, startedAt: startOf(pod, name), usage });
+  }
+  return containers;
+}
+
+/** The usage of the pods that have a running container. */
+export function usageOfPods(backend: Pick<ServerBackend, 'pods' | 'container' | 'usage'>): Promise<PodUsage[]> {
+  return measurePods(backend.pods(), async (pod) => {
+    const containers = await runningContainers(backend, pod);
+    const usage = containers.length > 0 ? await backend.usage(pod) : undefined;
+    return usage && { pod, containers, usage };
+  });
+}
+
+export const containerStatuses = (status: PodStatus | undefined): ContainerStatus[] => [
+  ...(status?.initContainerStatuses ?? []),
+  ...(status?.containerStatuses ?? []),
+  ...(status?.ephemeralContainerStatuses ?? []),
+];
+
 function startOf({ status }: Pod, name: string): number | undefined {
-  const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = status ?? {};
-  const all = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses];
-  const started = all.find((one) => one.name === name)?.state.running?.startedAt;
+  const started = containerStatuses(status).find((one) => one.name === name)?.state.running?.startedAt;
   return started ? timeToMs(started) : undefined;
 }

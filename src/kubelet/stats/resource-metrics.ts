@@ -6,7 +6,8 @@ import { family, type Sample } from './prometheus.ts';
 
 /** The answer of /metrics/resource. https://kubernetes.io/docs/reference/instrumentation/node-metrics/ */
 export async function resourceMetrics(backend: ServerBackend, now: number): Promise<string> {
-  const [machine, pods] = await Promise.all([machineUsage(now), usageOfPods(backend)]);
+  const machine = machineUsage(now);
+  const pods = await usageOfPods(backend);
   const ofPods = pods.map(({ pod: { metadata }, usage }) => ({
     labels: { namespace: metadata.namespace ?? '', pod: metadata.name },
     usage,

@@ -8,12 +8,10 @@ import { podUid } from '../container/pod.ts';
 import type { FilesystemUsage } from '../cri/types.ts';
 import { diskUsage } from '../eviction/usage.ts';
 import { podLogDir } from '../runtime/sandbox-config.ts';
-import { type DiskUsage, type FsStats, fsStats, PodVolumes } from './disks.ts';
-import { type MachineUsage, machineUsage, type NetworkInterface, networkOf } from './machine-usage.ts';
-import { type ContainerUsage, type PodUsage, usageOfPods } from './pod-usage.ts';
-
-/** The interface that is told of first. */
-const MAIN_INTERFACE = 'eth0';
+import { type DiskUsage, type FsStats, fsStats, type PodVolumes } from './disks.ts';
+import { type MachineUsage, machineUsage } from './machine-usage.ts';
+import { nodeNetworkStats, type PodNetworks, podNetworkStats } from './network.ts';
+import { type PodUsage, usageOfPods } from './pod-usage.ts';
 
 interface StatsSnapshot {
   readonly time: number;
@@ -30,19 +28,22 @@ export class StatsSummary {
   readonly #backend: ServerBackend;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #volumes: PodVolumes;
+  readonly #networks: PodNetworks;
   #last = new Map<string, StatsSnapshot>();
 
-  constructor(backend: ServerBackend, clock: Pick<Clock, 'now'>) {
+  constructor(backend: ServerBackend, clock: Pick<Clock, 'now'>, networks: PodNetworks, volumes: PodVolumes) {
     this.#backend = backend;
     this.#clock = clock;
-    this.#volumes = new PodVolumes(backend.podsDir, clock);
+    this.#volumes = volumes;
+    this.#networks = networks;
   }
 
   /** `onlyUsage`: CPU and memory, without a look at disks and networks. */
   async read(onlyUsage: boolean): Promise<object> {
     const backend = this.#backend;
     const now = this.#clock.now();
-    const [machine, pods, all] = await Promise.all([machineUsage(now), usageOfPods(backend), backend.usage()]);
+    const machine = machineUsage(now);
+    const [pods, all] = await Promise.all([usageOfPods(backend), backend.usage()]);
     const before = this.#last;
     this.#last = new Map();
     const used = (key: string, usage: GroupUsage) => ({ cpu: this.#cpu(before, key, usage), ...memoryOf(usage) });
@@ -78,11 +79,10 @@ export class StatsSummary {
     now: number,
   ): Promise<object> {
     const { cri, podsDir, logDir } = this.#backend;
-    const [nodeFs, images, layers, interfaces, volumes] = await Promise.all([
+    const [nodeFs, images, layers, volumes] = await Promise.all([
       fsStats(podsDir, now),
       cri.imageFsInfo(),
       cri.listContainerStats(),
-      networkOf('self'),
       this.#volumes.of(pods.map(({ pod }) => pod)),
     ]);
     const byContainer = new Map(layers.map(({ attributes, writableLayer }) => [attributes.id, usedOf(writableLayer)]));
@@ -93,7 +93,7 @@ export class StatsSummary {
     return {
       node: {
         ...node,
-        ...networkStats(interfaces, now),
+        network: nodeNetworkStats(formatTime(now)),
         fs: nodeFs,
         ...(imageFs && { runtime: { imageFs, containerFs: imageFs } }),
         rlimit: { time: formatTime(now), maxpid: most, curproc: running },
@@ -124,19 +124,13 @@ export class StatsSummary {
               rootfs: part(disks[j]?.rootfs ?? none),
               logs: part(disks[j]?.logs ?? none),
             })),
-            ...(pod.spec.hostNetwork ? {} : networkStats(await this.#networkOf(pod, containers), now)),
+            network: podNetworkStats(await this.#networks.read(pod), formatTime(now)),
             ...(own.length > 0 && { volume: own }),
             'ephemeral-storage': part(total),
           };
         }),
       ),
     };
-  }
-
-  /** As any process of the pod sees it. */
-  async #networkOf(pod: Pod, containers: readonly ContainerUsage[]): Promise<readonly NetworkInterface[]> {
-    const pid = await this.#backend.processOf(pod, containers[0]?.id ?? '');
-    return pid === undefined ? [] : networkOf(pid);
   }
 
   #cpu(
@@ -209,10 +203,4 @@ function memoryOfMachine({ memory, swap, pageFaults, majorPageFaults }: MachineU
     },
     swap: { time, swapAvailableBytes: swap.free, swapUsageBytes: swap.total - swap.free },
   };
-}
-
-function networkStats(interfaces: readonly NetworkInterface[], now: number): object {
-  if (interfaces.length === 0) return {};
-  const main = interfaces.find(({ name }) => name === MAIN_INTERFACE);
-  return { network: { time: formatTime(now), ...(main ?? { name: '' }), interfaces } };
 }

@@ -1,4 +1,5 @@
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
+import type { VolumeUsage } from './util/volume-usage.ts';
 
 /** One bind mount of a container, in the runtime's terms. */
 export interface ContainerMount {
@@ -56,6 +57,8 @@ export interface VolumeManager {
   unmount(podUid: string): Promise<void>;
   /** The uids of pods that have something left on disk (for cleaning up after a restart). */
   mountedPods(): Promise<readonly string[]>;
+  /** Of a mounted claim or CSI volume. Undefined where it cannot be known. */
+  usage(pod: Pod, volume: Volume): Promise<VolumeUsage | undefined>;
   /** Stops live updates; leaves mounts as they are. */
   stop(): Promise<void>;
 }

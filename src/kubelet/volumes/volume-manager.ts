@@ -16,8 +16,10 @@ import { mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './refere
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
 import type { MountImage, PodVolumes, VolumeManager } from './types.ts';
+import { volumeUsage } from './usage.ts';
 import { type Mounter, systemMounter } from './util/mounter.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
+import type { VolumeUsage } from './util/volume-usage.ts';
 
 export interface VolumeManagerOptions {
   /** Speaks for the node. */
@@ -59,6 +61,7 @@ export function createVolumeManager(options: VolumeManagerOptions): VolumeManage
 }
 
 class NodeVolumes implements VolumeManager {
+  readonly #client: Client;
   readonly #podsDir: string;
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -81,6 +84,7 @@ class NodeVolumes implements VolumeManager {
       csi,
       places = {},
     } = options;
+    this.#client = client;
     this.#podsDir = podsDir;
     this.#clock = clock;
     this.#log = options.log.child({ component: 'volumes' });
@@ -163,6 +167,10 @@ class NodeVolumes implements VolumeManager {
 
   refresh(): void {
     for (const uid of this.#pods.keys()) this.#refreshSoon(uid);
+  }
+
+  usage(pod: Pod, volume: Volume): Promise<VolumeUsage | undefined> {
+    return volumeUsage(this.#client, this.#csi, pod, volume);
   }
 
   mountedPods(): Promise<readonly string[]> {

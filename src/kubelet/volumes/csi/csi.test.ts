@@ -125,6 +125,40 @@ const mount = async (of: Pod) => {
 };
 const mountDir = (uid: string, name = 'pv') => join(root, 'pods', uid, 'volumes', 'kubernetes.io~csi', name, 'mount');
 
+describe('usage', () => {
+  const usage = [
+    { unit: 'INODES', available: 90, total: 100, used: 10 },
+    { unit: 'BYTES', available: 2 ** 40, total: 2 ** 41, used: 2 ** 39 },
+  ];
+  const usageOf = (of: Pod) => manager.usage(of, of.spec.volumes?.[0] ?? { name: '' });
+
+  it('comes from NodeGetVolumeStats once the volume is published', async () => {
+    const driver = await register({ capabilities: ['GET_VOLUME_STATS'], usage });
+    await announce({ attachRequired: false });
+    await persistent();
+    expect(await usageOf(pod('a'))).toBeUndefined();
+    await mount(pod('a'));
+    expect(await usageOf(pod('a'))).toEqual({
+      availableBytes: 2 ** 40,
+      capacityBytes: 2 ** 41,
+      usedBytes: 2 ** 39,
+      inodesFree: 90,
+      inodes: 100,
+      inodesUsed: 10,
+    });
+    expect(driver.calls.at(-1)).toMatchObject({ request: { volumeId: 'disk-1', volumePath: mountDir('a') } });
+  });
+
+  it('is not requested from a driver without the capability', async () => {
+    const driver = await register({ usage });
+    await announce({ attachRequired: false });
+    await persistent();
+    await mount(pod('a'));
+    expect(await usageOf(pod('a'))).toBeUndefined();
+    expect(driver.take()).toEqual(['publish']);
+  });
+});
+
 describe('registration', () => {
   it('tells the cluster of a driver as long as its socket is there', async () => {
     await eventually(async () => expect(await driversOfNode()).toEqual([]));

@@ -1,12 +1,14 @@
 import type { Client } from '@grpc/grpc-js';
 import { loadProto } from '../../../utils/proto.ts';
 import { callUnary, methods, openChannel } from '../../util/grpc.ts';
+import type { VolumeUsage } from '../util/volume-usage.ts';
 import { csiProto } from './schema.ts';
 
 /** What a driver's node service can do beside mounting. */
 export type Capability =
   | 'STAGE_UNSTAGE_VOLUME'
   | 'EXPAND_VOLUME'
+  | 'GET_VOLUME_STATS'
   | 'VOLUME_MOUNT_GROUP'
   | 'SINGLE_NODE_MULTI_WRITER_CAPABILITY';
 
@@ -119,6 +121,17 @@ export class CsiDriver {
       stagingTargetPath: this.#seen(request.stagingTargetPath),
       volumePath: this.#seen(request.volumePath),
     });
+  }
+
+  async usage(volumeId: string, volumePath: string): Promise<VolumeUsage> {
+    const request = { volumeId, volumePath: this.#seen(volumePath) };
+    type Amounts = Readonly<Record<'available' | 'total' | 'used' | 'unit', string>>;
+    const { usage } = await this.#call<{ usage: Amounts[] }>('NodeGetVolumeStats', request);
+    const [bytes, inodes] = ['BYTES', 'INODES'].map((name) => usage.find(({ unit }) => unit === name));
+    return {
+      ...(bytes && { availableBytes: +bytes.available, capacityBytes: +bytes.total, usedBytes: +bytes.used }),
+      ...(inodes && { inodesFree: +inodes.available, inodes: +inodes.total, inodesUsed: +inodes.used }),
+    };
   }
 
   #call<R>(name: string, request: object): Promise<R> {

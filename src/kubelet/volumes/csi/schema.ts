@@ -10,6 +10,7 @@ service Node {
   rpc NodePublishVolume(NodePublishVolumeRequest) returns (Empty);
   rpc NodeUnpublishVolume(NodeUnpublishVolumeRequest) returns (Empty);
   rpc NodeExpandVolume(NodeExpandVolumeRequest) returns (NodeExpandVolumeResponse);
+  rpc NodeGetVolumeStats(NodeGetVolumeStatsRequest) returns (NodeGetVolumeStatsResponse);
   rpc NodeGetCapabilities(Empty) returns (NodeGetCapabilitiesResponse);
   rpc NodeGetInfo(Empty) returns (NodeGetInfoResponse);
 }
@@ -40,6 +41,10 @@ message NodeExpandVolumeRequest {
   VolumeCapability volume_capability = 5; map<string, string> secrets = 6;
 }
 message NodeExpandVolumeResponse { int64 capacity_bytes = 1; }
+message NodeGetVolumeStatsRequest { string volume_id = 1; string volume_path = 2; string staging_target_path = 3; }
+enum Unit { UNKNOWN_UNIT = 0; BYTES = 1; INODES = 2; }
+message VolumeUsage { int64 available = 1; int64 total = 2; int64 used = 3; Unit unit = 4; }
+message NodeGetVolumeStatsResponse { repeated VolumeUsage usage = 1; }
 enum CapabilityName {
   UNKNOWN_CAPABILITY = 0; STAGE_UNSTAGE_VOLUME = 1; GET_VOLUME_STATS = 2; EXPAND_VOLUME = 3; VOLUME_CONDITION = 4;
   SINGLE_NODE_MULTI_WRITER_CAPABILITY = 5; VOLUME_MOUNT_GROUP = 6;

@@ -11,6 +11,8 @@ export interface TestDriverOptions {
   readonly name: string;
   readonly capabilities?: readonly Capability[];
   readonly info?: Partial<NodeInfo>;
+  /** The answer to NodeGetVolumeStats. */
+  readonly usage?: readonly Request[];
   /** Where the driver says it can be asked; "" is its socket. */
   readonly endpoint?: string;
   /** Called for each request to mount, unmount or grow; what it throws is the driver's answer. */
@@ -47,6 +49,7 @@ export class TestDriver {
       NodePublishVolume: work('publish'),
       NodeUnpublishVolume: work('unpublish'),
       NodeExpandVolume: work('expand'),
+      NodeGetVolumeStats: (request) => ({ ...work('stats')(request), usage: options.usage }),
     });
   }
 

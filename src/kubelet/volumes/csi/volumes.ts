@@ -12,6 +12,7 @@ import { VolumeError } from '../util/errors.ts';
 import type { Mounter } from '../util/mounter.ts';
 import { applyFsGroup } from '../util/ownership.ts';
 import { ServiceAccountTokens } from '../util/tokens.ts';
+import type { VolumeUsage } from '../util/volume-usage.ts';
 import type { Attachments } from './attachment.ts';
 import type { CsiDriver } from './driver.ts';
 import { expandVolume, needsExpansion } from './expansion.ts';
@@ -71,6 +72,14 @@ export class CsiVolumes {
     const canGrow = !!source.persistent && (await this.#driver(source.driver).capabilities()).has('EXPAND_VOLUME');
     if (canGrow && needsExpansion(source)) await this.#serialize(source, () => this.#grow(pod, source, path));
     return { path, refreshAt: canGrow || this.#published.get(path) ? clock.now() + REFRESH : undefined };
+  }
+
+  /** Undefined if the volume is not published, or its driver reports no statistics. */
+  async usage(pod: Pod, { driver: name, handle, name: volume, isBlock }: CsiSource): Promise<VolumeUsage | undefined> {
+    const path = this.#options.paths.target(podUid(pod), volume, isBlock);
+    if (!this.#published.has(path)) return undefined;
+    const driver = this.#driver(name);
+    return (await driver.capabilities()).has('GET_VOLUME_STATS') ? driver.usage(handle, path) : undefined;
   }
 
   /** Takes a pod's volumes down. Nothing of the pod may use them. */
