@@ -17,8 +17,8 @@ import type { Metered, Usage } from '../component-base/resource-usage.ts';
 import { formatDuration } from '../schema/duration.ts';
 import { formatQuantity } from '../schema/quantity.ts';
 import { formatTime } from '../schema/time.ts';
-import { compileSelection } from './cache/selection.ts';
-import type { ListParameters, ServedResource } from './interfaces/core.ts';
+import { selectComputed } from './cache/select-computed.ts';
+import type { ServedResource } from './interfaces/core.ts';
 
 /** The two resources. Whatever is not known is left out. */
 export function meteredResources(metered: Metered): ServedResource[] {
@@ -72,13 +72,6 @@ function served<M extends NodeMetrics | PodMetrics, T extends KubeObject>(
   const data = metricsV1beta1.resources.find((one) => one.resource === resource);
   const schema = model.kind(group, version, kind);
   if (!data || !schema) throw new Error(`the model has no ${kind}`);
-  const choose = (namespace: string, parameters: ListParameters): T[] => {
-    const selection = compileSelection(own, namespace, '', parameters);
-    return of.store.list(namespace).filter(({ metadata: { labels = {}, ...meta } }) => {
-      const path = meta.namespace ? `${meta.namespace}/${meta.name}` : meta.name;
-      return selection.matches({ key: `${own.prefix}${path}`, labels, fields: () => ({}) });
-    });
-  };
   const own: ServedResource = {
     group,
     version,
@@ -94,7 +87,8 @@ function served<M extends NodeMetrics | PodMetrics, T extends KubeObject>(
       },
     },
     virtual: {
-      list: (_context, { namespace }, parameters) => measure(choose(namespace, parameters).sort(byName)),
+      list: (_context, { namespace }, parameters) =>
+        measure(selectComputed(own, namespace, parameters, of.store.list(namespace))),
       async get(_context, { namespace, name }) {
         const object = of.store.get(namespace, name);
         if (!object) throw errors.notFound(of.type, name);
@@ -117,9 +111,6 @@ async function known<T>(
 }
 
 const kindOf = (type: ResourceType) => ({ kind: type.kind, apiVersion: apiVersionOf(type) });
-
-const nameOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`;
-const byName = (a: KubeObject, b: KubeObject): number => (nameOf(a) < nameOf(b) ? -1 : 1);
 
 /** Of several measurements the one that ended first. */
 function timesOf(all: readonly Usage[]): { readonly timestamp: string; readonly window: string } {

@@ -6,6 +6,7 @@ import type { Logger } from '../utils/log.ts';
 import type { Registry } from '../utils/metrics.ts';
 import type { Running } from './component.ts';
 import type { Metered } from './resource-usage.ts';
+import type { HistorySource } from './usage-history.ts';
 
 /**
  * Describes an add-on. Every process loads this, so the functions import their implementation dynamically.
@@ -80,12 +81,18 @@ export interface ServerServices {
   readonly clusterDomain?: string;
   /** The built-in network components that --disable has turned off: "pod-network", "proxy". */
   readonly disabledNetworkComponents?: readonly string[];
-  /** Returns the text of a kubelet's metrics endpoint. Absent where all nodes are simulated. */
-  readonly scrapeKubelet?: (node: string, endpoint: 'resource') => Promise<string>;
+  /** Returns the text of a kubelet's metrics or stats endpoint. Absent where all nodes are simulated. */
+  readonly scrapeKubelet?: ScrapeKubelet;
   /** Serves metrics.k8s.io from `source` until the returned function is called. */
   readonly serveResourceMetrics: (source: Metered) => () => void;
+  /** Serves history.skiff.dev from `source` until the returned function is called. */
+  readonly serveHistory: (source: HistorySource) => () => void;
+  /** Where this server keeps the metrics history. Absent without a data directory. */
+  readonly historyFile?: string;
   readonly metrics?: Registry;
 }
+
+export type ScrapeKubelet = (node: string, path: `/${'metrics' | 'stats'}/${string}`) => Promise<string>;
 
 export interface ServerAddonContext extends AddonContext, ServerServices {}
 

@@ -4,11 +4,11 @@ import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { ComponentManager } from '../../src/component-base/component.ts';
 import { defaultFeatures } from '../../src/component-base/features.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
-import { realClock as clock } from '../../src/utils/clock.ts';
+import { type Clock, realClock } from '../../src/utils/clock.ts';
 import { silent as log } from '../../src/utils/log.ts';
 
 /** An in-process API server with RBAC and the given add-ons, without controllers or nodes. */
-export function memoryControlPlane(addons: NonNullable<ComponentConfig['addons']>) {
+export function memoryControlPlane(addons: NonNullable<ComponentConfig['addons']>, clock: Clock = realClock) {
   return ComponentManager.run(async (manager) => {
     const store = new MemoryStore({ clock, log });
     manager.defer('store', () => store.close());
@@ -25,6 +25,6 @@ export function memoryControlPlane(addons: NonNullable<ComponentConfig['addons']
     const config = { plane, features: defaultFeatures, clock, log, controllers: { only: [] }, addons };
     const { informers, synced } = await startComponents(manager, config);
     await synced;
-    return { client: plane.client('test'), informers, stop: () => manager.stop() };
+    return { plane, client: plane.client('test'), informers, stop: () => manager.stop() };
   });
 }

@@ -90,6 +90,7 @@ test('a new leader deletes the slices of nodes that are gone, and no others', as
     informers,
     serviceClusterIpRange: '10.96.0.0/16',
     serveResourceMetrics: () => () => {},
+    serveHistory: () => () => {},
   });
   onTestFinished(async () => {
     await controller.stop();

@@ -28,7 +28,8 @@ export function startMetrics(options: ServerAddonContext): Running {
 
   const meterOf = (name: string, scrape: NonNullable<typeof scrapeKubelet>): NodeMeter => {
     const meter =
-      meters.get(name) ?? new NodeMeter(async () => parseCounts(await scrape(name, 'resource'), clock.now()), clock);
+      meters.get(name) ??
+      new NodeMeter(async () => parseCounts(await scrape(name, '/metrics/resource'), clock.now()), clock);
     meters.set(name, meter);
     return meter;
   };

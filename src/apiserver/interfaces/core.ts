@@ -90,6 +90,8 @@ export interface RequestContext {
   readonly userAgent: string;
   /** Aborts when the client went away. */
   readonly signal?: AbortSignal;
+  /** The URL's query, for virtual resources with parameters of their own. Absent in process. */
+  readonly query?: URLSearchParams;
   /** Adds a Warning header to the answer. */
   warn(message: string): void;
   /** Takes what admission wants the audit event to say; absent where nobody keeps it. */

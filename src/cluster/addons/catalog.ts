@@ -1,8 +1,9 @@
 import { dns } from '../../addons/dns/addon.ts';
 import { ingress } from '../../addons/ingress/addon.ts';
 import { gateway } from '../../addons/ingress/gateway/addon.ts';
+import { metricsHistory } from '../../addons/metrics-history/addon.ts';
 import { metricsServer } from '../../addons/metrics-server/addon.ts';
 import type { Addon } from '../../component-base/addon.ts';
 
 /** Every add-on of the package. */
-export const addons: readonly Addon[] = [dns, gateway, ingress, metricsServer];
+export const addons: readonly Addon[] = [dns, gateway, ingress, metricsHistory, metricsServer];

@@ -49,6 +49,7 @@ const layout: readonly LayoutEntry[] = [
     file(/(controller-manager|scheduler|kube-proxy|node-.+-(client|serving))\.(crt|key)/, 'server'),
   ),
   directory('audit', 'server', file(/refused(-\d{4}-[\dT.-]+)?\.log/, 'server')),
+  directory('metrics', 'server', file(/history\.bin(\.damaged)?/, 'server')),
   directory('logs', 'up', file(/(server|agent)\.log(\.[12])?/, 'up'), file(/ingress\.log(\.[12])?/, 'agent')),
   tree(/rollback|join/, 'server'),
   // Without children: backups outlive the cluster.

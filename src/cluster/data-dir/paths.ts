@@ -48,6 +48,8 @@ export interface ClusterPaths {
   readonly logs: string;
   /** Log of denied requests. */
   readonly refusals: string;
+  /** The server's metrics history. */
+  readonly history: string;
   readonly agentDir: string;
   /** Local-path persistent volumes. */
   readonly localVolumes: string;
@@ -95,6 +97,7 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
     kubeletKubeconfig: join(agentDir, 'kubelet.kubeconfig'),
     logs: join(dataDir, 'logs'),
     refusals: join(dataDir, 'audit', 'refused.log'),
+    history: join(dataDir, 'metrics', 'history.bin'),
     agentDir,
     localVolumes: resolveSymlinks(join(dataDir, 'volumes')),
     containerd: {

@@ -8,11 +8,11 @@ const MAX_BYTES = 32 * 1024 * 1024;
 
 const agent = new TunnelAgent({ keepAlive: true, timeout: 30_000 });
 
-/** Returns the body of a kubelet's /metrics/ENDPOINT. */
-export function scrapeKubelet({ tls, ...destination }: KubeletAddress, endpoint: string): Promise<string> {
+/** Returns the body of a GET to a kubelet. */
+export function scrapeKubelet({ tls, ...destination }: KubeletAddress, path: string): Promise<string> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   return new Promise((resolve, reject) => {
-    const sent = request({ ...destination, ...tls, path: `/metrics/${endpoint}`, agent, signal }, (response) => {
+    const sent = request({ ...destination, ...tls, path, agent, signal }, (response) => {
       const chunks: Buffer[] = [];
       let size = 0;
       response.on('data', (chunk: Buffer) => {

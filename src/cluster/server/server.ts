@@ -83,7 +83,7 @@ const networkConfig = ({ flags, clusterDomain, networkSettings }: ServerConfig):
 });
 
 function componentConfig(
-  { flags, features, scheduling, nodePorts, loadBalancerAddresses, clusterDomain }: ServerConfig,
+  { flags, paths, features, scheduling, nodePorts, loadBalancerAddresses, clusterDomain }: ServerConfig,
   { store, shared }: Storage,
   { keeper, names, rootCA }: ServerIdentity,
   { plane, kubelets }: ApiServer,
@@ -107,7 +107,7 @@ function componentConfig(
       },
     },
     scheduler: flags.disableScheduler ? undefined : { configuration: scheduling },
-    addons: { available: addons, disabled, serviceClusterIpRange, clusterDomain, kubelets },
+    addons: { available: addons, disabled, serviceClusterIpRange, clusterDomain, kubelets, historyFile: paths.history },
     nodePortRepair: { store, nodePorts },
   };
 }
