@@ -1,0 +1,207 @@
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse, stringify } from 'yaml';
+import type { PodHistory } from '../../src/api/history/v1.gen.ts';
+import { busyboxImageName as image } from '../e2e/busybox-image.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
+
+const reason = whyNoContainers() ?? whyNoKubectl();
+if (reason) console.log(`the Prometheus tests are skipped: ${reason}`);
+
+const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+const job = (job_name: string, role: string, more: object = {}) => ({
+  job_name,
+  kubernetes_sd_configs: [{ role }],
+  scheme: 'https',
+  tls_config: { ca_file: `${ACCOUNT}/ca.crt` },
+  authorization: { credentials_file: `${ACCOUNT}/token` },
+  ...more,
+});
+
+/** $PROMETHEUS_CONFIG names a file to use instead, such as Prometheus' own example for Kubernetes. */
+function scrapeConfigs(): object[] {
+  if (process.env.PROMETHEUS_CONFIG) return parse(readFileSync(process.env.PROMETHEUS_CONFIG, 'utf8')).scrape_configs;
+  const keep = { source_labels: ['__meta_kubernetes_service_name'], action: 'keep', regex: 'kubernetes' };
+  return [
+    job('kubernetes-apiservers', 'endpoints', { relabel_configs: [keep] }),
+    job('kubernetes-nodes', 'node'),
+    job('kubernetes-cadvisor', 'node', { metrics_path: '/metrics/cadvisor' }),
+  ];
+}
+
+/** Unpacks Debian's package without installing it. Returns a command that runs it in a container with `dir` at /p. */
+function unpackPrometheus(dir: string): string[] {
+  const run = (program: string, ...args: string[]) => execFileSync(program, args, { cwd: dir, stdio: 'pipe' });
+  mkdirSync(dir);
+  run('apt-get', 'download', 'prometheus');
+  for (const name of readdirSync(dir)) run('dpkg', '-x', name, '.');
+  const libraries = String(run('ldd', 'usr/bin/prometheus')).match(/\/\S+/g) ?? [];
+  for (const library of libraries) copyFileSync(library, join(dir, basename(library)));
+  const loader = libraries.map((path) => basename(path)).find((name) => name.startsWith('ld-'));
+  return [`/p/${loader}`, '--library-path', '/p', '/p/usr/bin/prometheus'];
+}
+
+const metadata = (name: string) => ({ name, namespace: 'default' });
+const pod = (name: string, container: object, spec: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: metadata(name),
+  spec: { terminationGracePeriodSeconds: 1, containers: [{ name: 'main', image, ...container }], ...spec },
+});
+
+/** Holds 20 MB, downloads from Prometheus in a loop and is throttled at its CPU limit. */
+const load = {
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: metadata('load'),
+  spec: {
+    replicas: 2,
+    selector: { matchLabels: { app: 'load' } },
+    template: {
+      metadata: { labels: { app: 'load' } },
+      spec: pod(
+        '',
+        {
+          command: [
+            'sh',
+            '-c',
+            'head -c 20000000 /dev/zero >/dev/shm/x; while :; do wget -qO /dev/null prometheus:9090/-/ready; done',
+          ],
+          resources: { limits: { cpu: '50m', memory: '100Mi' } },
+          readinessProbe: { exec: { command: ['true'] }, periodSeconds: 30, timeoutSeconds: 20 },
+          volumeMounts: [{ name: 'data', mountPath: '/data' }],
+        },
+        { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
+      ).spec,
+    },
+  },
+};
+
+describe.skipIf(reason !== undefined)('Prometheus in the cluster', () => {
+  let cluster: SkiffCluster;
+  let url: string;
+  const kubectl = (line: string) => cluster.kubectl(line.split(' '));
+  const history = async (path: string): Promise<PodHistory> =>
+    JSON.parse(await kubectl(`get --raw /apis/history.skiff.dev/v1/${path}`));
+  async function query(expression: string, time = new Date().toISOString()): Promise<number> {
+    const answer = await cluster.fetch(`${url}/api/v1/query?${new URLSearchParams({ query: expression, time })}`);
+    const { result } = JSON.parse(answer).data;
+    expect(result, expression).toHaveLength(1);
+    return Number(result[0].value[1]);
+  }
+
+  beforeAll(async () => {
+    cluster = await SkiffCluster.create('prometheus');
+    const dir = join(cluster.home, 'prometheus');
+    const command = [...unpackPrometheus(dir), '--config.file=/p/config.yml', '--storage.tsdb.path=/tmp/tsdb'];
+    const probes = job('kubernetes-probes', 'node', { metrics_path: '/metrics/probes' });
+    const config = { global: { scrape_interval: '2s' }, scrape_configs: [...scrapeConfigs(), probes] };
+    writeFileSync(join(dir, 'config.yml'), stringify(config));
+    await cluster.up();
+    const documented = /```yaml\n(.*?)```/s.exec(
+      readFileSync(join(import.meta.dirname, '../../docs/monitoring.md'), 'utf8'),
+    );
+    await cluster.kubectl(['apply', '-f', '-'], documented?.[1]);
+    await kubectl('create serviceaccount prometheus');
+    await kubectl('create clusterrolebinding prometheus --clusterrole=prometheus --serviceaccount=default:prometheus');
+    const spec = { serviceAccountName: 'prometheus', volumes: [{ name: 'p', hostPath: { path: dir } }] };
+    await cluster.apply(pod('prometheus', { command, volumeMounts: [{ name: 'p', mountPath: '/p' }] }, spec));
+    await kubectl('label pod prometheus app=prometheus');
+    await kubectl('expose pod prometheus --port=9090');
+    url = `http://${await kubectl('get service prometheus -o jsonpath={.spec.clusterIP}')}:9090`;
+    const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
+    await cluster.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: metadata('data'), spec: claim });
+    await cluster.apply(load);
+    await cluster.apply(pod('crash', { command: ['sh', '-c', 'exit 3'] }));
+    await kubectl('rollout status deployment/load --timeout=180s');
+  });
+  afterAll(() => cluster?.remove());
+
+  it('discovers and scrapes the API server and the kubelet', async () => {
+    for (const name of ['apiservers', 'nodes', 'cadvisor', 'probes'])
+      await eventually(async () => expect(await query(`up{job="kubernetes-${name}"}`)).toBe(1));
+  });
+
+  it.each([
+    'kubelet_terminated_containers_total{container_type="container",exit_code="3",reason="Error"}',
+    'kubelet_pod_start_duration_seconds_count',
+    'kubelet_pleg_relist_duration_seconds_count',
+    'kubelet_runtime_operations_total{operation_type="run_podsandbox"}',
+    'kubelet_volume_stats_capacity_bytes{namespace="default",persistentvolumeclaim="data"}',
+    'sum(prober_probe_total{pod=~"load-.*",probe_type="Readiness",result="successful"})',
+    'sum(container_cpu_cfs_throttled_periods_total{container="main",pod=~"load-.*"})',
+    'max(container_spec_memory_limit_bytes{container="main"}) == 104857600',
+    'max(container_spec_cpu_quota / container_spec_cpu_period) == 0.05',
+  ])('has %s', async (expression) => {
+    await eventually(async () => expect(await query(expression)).toBeGreaterThan(0), { withinMs: 90_000 });
+  });
+
+  it('agrees with the history within 5 %', async () => {
+    const since = Date.now() + 60_000;
+    const workload = 'namespaces/default/workloadhistories/deployment.load';
+    const end = await eventually(
+      async () => {
+        const { time } = (await history(workload)).summary;
+        expect(Date.parse(time)).toBeGreaterThan(since);
+        return time;
+      },
+      { withinMs: 120_000 },
+    );
+    const name = await kubectl('get pod -l app=load -o jsonpath={.items[0].metadata.name}');
+    const ratios: Record<string, number> = {};
+    for (const [path, selector] of [
+      [`namespaces/default/podhistories/${name}`, `pod="${name}"`],
+      [workload, 'pod=~"load-.*"'],
+      ['namespaces/default/namespacehistories/default', 'namespace="default"'],
+      ['nodehistories/node-a', 'id="/"'],
+    ] as const) {
+      const points = (await history(path)).points?.filter(({ time }) => time <= end).slice(-4) ?? [];
+      expect(points).toHaveLength(4);
+      const rate = (metric: string, more: string) => query(`sum(rate(${metric}{${selector}${more}}[1m]))`, end);
+      // The history samples the working set every 15 seconds, so compare it at those times.
+      const workingSet = `sum(container_memory_working_set_bytes{${selector},image=""})`;
+      const expected = {
+        cpuNanoCores: 1e9 * (await rate('container_cpu_usage_seconds_total', ',image=""')),
+        memoryBytes: await query(`avg_over_time(${workingSet}[59s:15s])`, end),
+        // The node's uplink carries no traffic here.
+        ...(path.startsWith('namespaces') && {
+          receiveBytesPerSecond: await rate('container_network_receive_bytes_total', ''),
+          transmitBytesPerSecond: await rate('container_network_transmit_bytes_total', ''),
+        }),
+      };
+      for (const [field, value] of Object.entries(expected)) {
+        const mean = points.reduce((sum, point) => sum + Reflect.get(point, field), 0) / points.length;
+        ratios[`${path} ${field}`] = mean / value;
+      }
+    }
+    console.table(ratios);
+    for (const [what, ratio] of Object.entries(ratios)) expect(Math.abs(ratio - 1), what).toBeLessThan(0.05);
+  });
+
+  it('serves restarts, markers and tables, and rejects an invalid range', async () => {
+    const crash = await history('namespaces/default/podhistories/crash?range=24h');
+    expect(crash.stepSeconds).toBe(300);
+    expect(crash.summary.restarts).toBeGreaterThan(0);
+    expect(crash.markers).toContainEqual(expect.objectContaining({ type: 'Warning', reason: 'BackOff' }));
+    expect(await kubectl('get workloadhistories')).toMatch(/^deployment\.load +\d+m +\d+Mi +\d+Mi +0 /m);
+    expect(await kubectl('explain podhistory.points')).toContain('cpuNanoCores');
+    for (const range of ['25h', '1d', '-1h', ''])
+      await expect(history(`nodehistories/node-a?range=${range}`)).rejects.toThrow('must be a duration from 1s to 24h');
+  });
+
+  it('keeps the history of deleted pods across a restart, and while the add-on is disabled', async () => {
+    const read = () => history('namespaces/default/workloadhistories/deployment.load');
+    const before = (await read()).points ?? [];
+    await kubectl('delete deployment load');
+    await cluster.skiff('down');
+    await cluster.up();
+    expect((await eventually(read)).points?.slice(0, before.length)).toEqual(before);
+    await cluster.skiff('addon', 'disable', 'metrics-history');
+    await eventually(() => expect(read()).rejects.toThrow('NotFound'));
+    await cluster.skiff('addon', 'enable', 'metrics-history');
+    expect((await eventually(read)).points?.slice(0, before.length)).toEqual(before);
+  });
+});
