@@ -23,6 +23,7 @@ import { connectRuntime, type RuntimeConnection } from './runtime/connect.ts';
 import { checkResolvConf } from './runtime/host-resolvers.ts';
 import { podLogDir } from './runtime/sandbox-config.ts';
 import { detectNodeSupport, type NodeSupport } from './support/node-support.ts';
+import { sysctlAllowlist } from './support/sysctls.ts';
 import { ensureSharedMount } from './volumes/shared-mount.ts';
 
 /** The connections, caches and directories that all parts of the kubelet share. */
@@ -55,7 +56,7 @@ export interface KubeletCore {
 export async function createCore(options: KubeletOptions, manager: ComponentManager): Promise<KubeletCore> {
   const { client, clock, nodeName, rootDir, logDir, random } = options;
   const log = options.log.child({ component: 'kubelet' });
-  const support = await detectNodeSupport(options.allowedUnsafeSysctls ?? []);
+  const sysctls = sysctlAllowlist(options.config.allowedUnsafeSysctls);
   if (options.resolvConf) checkResolvConf(options.resolvConf);
   const podsDir = join(rootDir, 'pods');
   for (const dir of [podsDir, logDir]) await mkdir(dir, { recursive: true, mode: 0o750 });
@@ -85,7 +86,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     log,
     recorder,
     metrics,
-    support,
+    support: await detectNodeSupport(sysctls, runtime),
     podsDir,
     imageDir: 'dataDir' in options.runtime ? options.runtime.dataDir : rootDir,
     runtime,
@@ -99,7 +100,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
       onRelist: (startedAt) => metrics.relisted(startedAt),
       isOwn,
     }),
-    cgroups: openPodCgroups(cgroupRoot, cgroupDriver, runtime, log),
+    cgroups: openPodCgroups(cgroupRoot, cgroupDriver, runtime, log, options.config.memorySwap.swapBehavior),
     podInformer: new Informer(client.resource(pods), { fieldSelector: `spec.nodeName=${nodeName}` }, dependencies),
     nodeInformer: new Informer(client.resource(nodes), { fieldSelector: `metadata.name=${nodeName}` }, dependencies),
     workers,

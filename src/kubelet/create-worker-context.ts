@@ -5,13 +5,17 @@ import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
 import { PullRecords } from './images/pull-records.ts';
 import { pullSecrets } from './images/pull-secrets.ts';
+import { verificationPolicy } from './images/verification-policy.ts';
 import type { NodeManagers } from './node-managers.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { ProbeManager, runProbe } from './probes/manager.ts';
+import type { NodeMemory } from './runtime/container-resources.ts';
 import { Executor } from './runtime/executor.ts';
+import { podIsolation } from './runtime/isolation.ts';
 import { resizePod } from './runtime/resizer.ts';
 import { runtimeHandler } from './runtime/runtime-class.ts';
 import { Terminator } from './runtime/terminator.ts';
+import { hostIdPool, UserNamespaces } from './runtime/user-namespaces.ts';
 import { KeyedBackoff } from './util/backoff.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
 
@@ -64,7 +68,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     },
     resize(pod, plan) {
       const onActuated = allocation.setActuated.bind(allocation);
-      return resizePod({ cri, cgroups, memoryCapacity: core.machine().memoryBytes, onActuated }, pod, plan);
+      return resizePod({ cri, cgroups, memory: nodeMemory(core), onActuated }, pod, plan);
     },
     onGone(uid) {
       images.forget(uid);
@@ -76,11 +80,12 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
 
 async function createImageManager({ options, cri, runtime, recorder, clock, log }: KubeletCore): Promise<ImageManager> {
   const file = join(options.rootDir, 'image-pulls.json');
+  const policy = verificationPolicy(options.config);
   return new ImageManager({
     cri,
     recorder,
     clock,
-    pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, log }),
+    pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, policy, log }),
     parallel: options.config.serializeImagePulls ? 1 : options.config.maxParallelImagePulls,
     pullSecrets: (pod) => pullSecrets(options.client, recorder, pod),
   });
@@ -88,6 +93,12 @@ async function createImageManager({ options, cri, runtime, recorder, clock, log 
 
 function createExecutor(core: KubeletCore, images: ImageManager, terminator: Terminator): Executor {
   const { options, cri, recorder, clock, podsDir } = core;
+  const isolation = {
+    support: core.support,
+    seccompDir: join(options.rootDir, 'seccomp'),
+    seccompDefault: options.config.seccompDefault,
+    userNamespaces: new UserNamespaces(podsDir, hostIdPool, options.config.userNamespaces.idsPerPod),
+  };
   return new Executor({
     cri,
     images,
@@ -99,10 +110,16 @@ function createExecutor(core: KubeletCore, images: ImageManager, terminator: Ter
     settings: options,
     resolveEnv: options.resolveEnv,
     ensureSandboxImage: core.runtime.ensureSandboxImage,
-    seccompDir: join(options.rootDir, 'seccomp'),
+    isolation: (pod, handler) => podIsolation(isolation, pod, handler),
     runtimeHandler: (pod) => runtimeHandler(options.client, pod),
     hostIPs: () => core.nodeIPs,
-    memoryCapacity: core.machine().memoryBytes,
+    memory: () => nodeMemory(core),
     cgroupPath: (pod) => core.cgroups.path(pod),
   });
+}
+
+function nodeMemory({ machine, options }: KubeletCore): NodeMemory {
+  const { memoryBytes, swapBytes, hugePages } = machine();
+  const maySwap = options.config.memorySwap.swapBehavior === 'LimitedSwap';
+  return { capacity: memoryBytes, swap: maySwap ? swapBytes : undefined, hugePages };
 }

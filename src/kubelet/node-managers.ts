@@ -129,6 +129,7 @@ function createNodeAgent(core: KubeletCore, observer: NodeObserver, port: number
       port,
       config: options.config,
       machine: core.machine(),
+      runtime: core.runtime.features,
     }),
   });
 }

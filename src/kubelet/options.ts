@@ -18,7 +18,6 @@ export interface KubeletOptions {
   readonly nodeIPs: readonly string[];
   readonly nodeLabels?: Readonly<Record<string, string>>;
   readonly config: KubeletConfig;
-  readonly allowedUnsafeSysctls?: readonly string[];
   readonly runtime: RuntimeOptions;
   /** DATA_DIR/kubelet: `pods/<uid>/...`. */
   readonly rootDir: string;

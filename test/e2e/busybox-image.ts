@@ -11,9 +11,9 @@ export const busyboxImageName = 'docker.io/library/busybox:1.36';
 /**
  * Makes an image of the installed static busybox (Debian: busybox-static), for machines that reach no registry.
  * Answers with the path of an OCI archive in a new directory under /tmp; the caller removes that directory.
- * `marker` becomes the environment variable MARKER, and so changes the image ID.
+ * `marker` becomes the environment variable MARKER, and so changes the image ID. `groups` are lines for /etc/group.
  */
-export async function busyboxImage(name = busyboxImageName, marker?: string): Promise<string> {
+export async function busyboxImage(name = busyboxImageName, marker?: string, groups = ''): Promise<string> {
   const program = '/bin/busybox';
   const applets = execFileSync(program, ['--list'], { encoding: 'utf8' }).trim().split('\n');
   const text = (data: string) => Buffer.from(data);
@@ -32,7 +32,7 @@ export async function busyboxImage(name = busyboxImageName, marker?: string): Pr
       mode: 0o644,
       data: text('root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/home:/bin/false\n'),
     },
-    { path: 'etc/group', type: 'file', mode: 0o644, data: text('root:x:0:\nnogroup:x:65534:\n') },
+    { path: 'etc/group', type: 'file', mode: 0o644, data: text(`root:x:0:\nnogroup:x:65534:\n${groups}`) },
   ];
   const image = packImage({
     name,

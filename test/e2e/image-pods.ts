@@ -1,7 +1,7 @@
 import { eventually, type SkiffCluster } from './skiff-cluster.ts';
 
 /** Creates a pod with one container that sleeps, unless `container` has another command. */
-function createPod(cluster: SkiffCluster, name: string, container: object, spec: object = {}): Promise<string> {
+export function createPod(cluster: SkiffCluster, name: string, container: object, spec: object = {}): Promise<string> {
   const containers = [{ name: 'main', command: ['sleep', '9999'], ...container }];
   const pod = {
     apiVersion: 'v1',

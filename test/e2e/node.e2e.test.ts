@@ -67,23 +67,48 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node', { timeout: 240_00
     await expect(sh('confined', 'ln -s a /b')).rejects.toThrow('Operation not permitted');
   });
 
+  it('reads variables from a file, shapes traffic and reports handlers and mounts', async () => {
+    const volumeMounts = [{ name: 'v', mountPath: '/v' }];
+    const [writer] = spec(
+      {},
+      { name: 'init', command: ['sh', '-c', `echo "K='a b'" >/v/env`], volumeMounts },
+    ).containers;
+    const env = [{ name: 'X', valueFrom: { fileKeyRef: { volumeName: 'v', path: 'env', key: 'K' } } }];
+    await cluster.apply({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'env', annotations: { 'kubernetes.io/egress-bandwidth': '1M' } },
+      spec: spec(
+        { initContainers: [writer], volumes: [{ name: 'v', emptyDir: {} }], securityContext: { runAsGroup: 7 } },
+        { env },
+      ),
+    });
+    await ready('pod/env');
+    expect(await sh('env', 'echo $X $(id -g)')).toBe('a b 7\n');
+    expect(await get('node/node-a', '.status.runtimeHandlers[*].name')).toContain('runc');
+    expect(await get('pod/confined', '.status..volumeMounts[0].recursiveReadOnly')).toMatch(/^(En|Dis)abled$/);
+    expect(await kubectl('get --raw /api/v1/nodes/node-a/proxy/logs/pods/')).toContain('>default_env_');
+    await kubectl('delete pod/env --wait=false');
+  });
+
   it('refuses the rest, without making a Deployment loop', async () => {
-    const labels = { app: 'userns' };
+    const labels = { app: 'tape' };
+    const volumes = [{ name: 'v', emptyDir: { medium: 'Tape' } }];
     await cluster.apply({
       apiVersion: 'apps/v1',
       kind: 'Deployment',
-      metadata: { name: 'userns' },
-      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: spec({ hostUsers: false }) } },
+      metadata: { name: 'tape' },
+      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: spec({ volumes }) } },
     });
     await runtimeClass('absent');
     await run('sandboxed', { runtimeClassName: 'absent' });
     await run('sysctl', { securityContext: { sysctls: [{ name: 'net.core.somaxconn', value: '9' }] } });
     await becomes(() => get('pod/sysctl', ".status['phase','reason']"), 'Failed SysctlForbidden');
     await becomes(() => kubectl('events --for pod/sandboxed'), /FailedCreatePodSandBox.*"absent"/);
-    await becomes(() => kubectl('events --types=Warning'), /UserNamespacesNotSupported.*hostUsers/);
-    await becomes(() => get('pods -l app=userns', '..waiting.reason'), 'UserNamespacesNotSupported');
-    expect(await get('pods -l app=userns', '..phase')).toBe('Pending');
-    await kubectl('delete deployment/userns pod/sandboxed pod/sysctl --cascade=foreground');
+    await becomes(() => kubectl('events --types=Warning'), /EmptyDirMediumNotSupported.*Tape/);
+    await becomes(() => get('pods -l app=tape', '..waiting.reason'), 'EmptyDirMediumNotSupported');
+    expect(await get('pods -l app=tape', '..phase')).toBe('Pending');
+    await kubectl('delete deployment/tape pod/sandboxed pod/sysctl --cascade=foreground');
   });
 
   it("updates a running pod's resolv.conf unless the pod has edited it", async () => {

@@ -59,7 +59,6 @@ export async function startNodeKubelet(
   const kubelet = await startKubelet({
     config,
     nodeLabels,
-    allowedUnsafeSysctls: config.allowedUnsafeSysctls,
     client,
     nodeName,
     nodeIPs: network.firstNodeIPs,
@@ -68,12 +67,14 @@ export async function startNodeKubelet(
           socket: context.containerRuntimeEndpoint,
           cniConfDir: externalPodNetwork ? undefined : paths.cniConfDir,
           registries: context,
+          seLinux: context.selinux,
         }
       : {
           dataDir: paths.containerd.dir,
           runDir: paths.containerd.runDir,
           ...cniDirs(paths, externalPodNetwork),
           registries: context,
+          seLinux: context.selinux,
         },
     rootDir,
     logDir,
@@ -94,6 +95,7 @@ export async function startNodeKubelet(
       startServer: createStreamsServer({
         client,
         metrics: context.metrics,
+        hostLogDir: config.enableSystemLogHandler ? '/var/log' : undefined,
         tls: serving.current(),
         onTlsChange: serving.onChange,
         address: nodeIP,

@@ -19,6 +19,7 @@ export function openPodCgroups(
   configured: CgroupDriverName | undefined,
   runtime: { readonly version: string; readonly cgroupDriver?: CgroupDriverName },
   log: Logger,
+  swapBehavior: string,
 ): PodCgroups {
   const reported = runtime.cgroupDriver;
   if (configured && reported && configured !== reported)
@@ -33,5 +34,6 @@ export function openPodCgroups(
     root,
     fs,
     driver === 'systemd' ? systemdDriver(fs, new TransientUnits(), runtimeName) : cgroupfsDriver(fs),
+    swapBehavior,
   );
 }

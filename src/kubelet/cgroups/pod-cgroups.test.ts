@@ -118,11 +118,13 @@ describe('version 2', () => {
     expect(await cgroups.check(2000)).toContain('missing controllers: memory');
   });
 
-  it('keeps pods out of swap', async () => {
+  it('keeps pods out of swap, except under LimitedSwap', async () => {
     const cgroups = await kernel();
     await writeFile(join(mount, 'skiff/kubepods/memory.swap.max'), 'max');
     await cgroups.check(2000);
     expect(await read('skiff/kubepods/memory.swap.max')).toBe('0');
+    await new PodCgroups('/skiff', new CgroupFs(silent, mount), undefined, 'LimitedSwap').check(2000);
+    expect(await read('skiff/kubepods/memory.swap.max')).toBe('max');
   });
 
   it('writes limits as v2 has them, and reads them again', async () => {

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { qosClass } from '../../api/pod-qos.ts';
+import { podTotals } from '../../api/pod-resources.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { podUid } from '../container/pod.ts';
 import type { CgroupFs } from './cgroup-fs.ts';
 import { type CgroupDriver, cgroupfsDriver } from './driver.ts';
+import { hasHugetlbController, hugePageLimits, hugePagePools } from './huge-pages.ts';
 import { cpuQuota, cpuShares, podResources } from './resources.ts';
 import type { GroupUsage } from './usage.ts';
 import { weightOfShares } from './values.ts';
@@ -38,6 +40,8 @@ export class PodCgroups {
   readonly #kubepods: string;
   readonly #fs: CgroupFs;
   readonly #driver: CgroupDriver;
+  /** Under LimitedSwap only containers have a swap limit. */
+  readonly #swap: 0 | undefined;
   /** CPU requests of burstable pods, in thousandths. */
   readonly #burstable = new Map<string, number>();
   readonly #limits = new Map<string, PodLimits>();
@@ -46,7 +50,8 @@ export class PodCgroups {
   #checking: Promise<string | undefined> | undefined;
 
   /** `root` is the node's own cgroup: "/skiff". */
-  constructor(root: string, fs: CgroupFs, driver = cgroupfsDriver(fs)) {
+  constructor(root: string, fs: CgroupFs, driver = cgroupfsDriver(fs), swapBehavior = 'NoSwap') {
+    this.#swap = swapBehavior === 'LimitedSwap' ? undefined : 0;
     this.#root = root;
     this.#kubepods = join(root, 'kubepods');
     this.#fs = fs;
@@ -80,7 +85,7 @@ export class PodCgroups {
 
   /** Creates the cgroups above the pods'. `milliCpu` is what pods may use of the node. */
   async setUp(milliCpu: number): Promise<void> {
-    await this.#driver.create(this.#kubepods, { shares: cpuShares(milliCpu), swap: 0 });
+    await this.#driver.create(this.#kubepods, { shares: cpuShares(milliCpu), swap: this.#swap });
     await this.#driver.create(join(this.#kubepods, 'burstable'), { shares: this.#burstableShares() });
     await this.#driver.create(join(this.#kubepods, 'besteffort'), { shares: cpuShares(0) });
     this.#milliCpu = milliCpu;
@@ -90,8 +95,12 @@ export class PodCgroups {
   async create(pod: Pod): Promise<void> {
     if (!this.#fs.exists(this.path(pod))) {
       const limits = podLimits(pod);
+      const hugePages = hugePageLimits(
+        hasHugetlbController(this.#fs.mount) ? hugePagePools() : [],
+        podTotals(pod.spec, 'limits'),
+      );
       try {
-        await this.#driver.create(this.#name(pod), { ...limits, swap: 0 });
+        await this.#driver.create(this.#name(pod), { ...limits, swap: this.#swap, hugePages });
       } catch (error) {
         // The next attempt would take a half-made cgroup for one that has its limits.
         await this.#driver.remove(this.#name(pod));

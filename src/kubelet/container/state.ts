@@ -1,3 +1,5 @@
+import type { ContainerUser } from '../../api/core/v1.gen.ts';
+
 /**
  * What the runtime has of a pod: the kubelet's own picture, from which decisions and statuses are made. Times are
  * milliseconds since the epoch, 0 where it has not happened.
@@ -46,6 +48,10 @@ export interface RuntimeContainer {
   readonly logPath: string;
   /** Seconds, as the pod asked when the container was made. */
   readonly graceSeconds: number | undefined;
+  /** The user and groups of its first process, if the runtime reports them. */
+  readonly user?: ContainerUser;
+  /** Container paths of its recursive read-only mounts. */
+  readonly recursiveReadOnly?: readonly string[];
   /** What the runtime has set for it; undefined: it does not tell. CPU in thousandths, memory in bytes. */
   readonly resources?: {
     readonly cpuRequest: number | undefined;

@@ -1,3 +1,4 @@
+import type { RuntimeHandler } from './handlers.ts';
 import { isAtLeast, type Version } from './programs.ts';
 import type { Snapshotter } from './snapshotter.ts';
 
@@ -8,8 +9,9 @@ export interface ContainerdConfig {
   /** What is lost at a reboot. */
   readonly state: string;
   readonly socket: string;
-  /** Paths of runc-compatible OCI runtimes by RuntimeClass handler. `runc` is the default. */
-  readonly runtimes: Readonly<Record<string, string>>;
+  /** By RuntimeClass handler. `runc` is the default. */
+  readonly runtimes: Readonly<Record<string, RuntimeHandler>>;
+  readonly seLinux: boolean;
   readonly cniBinDir: string;
   readonly cniConfDir: string;
   readonly sandboxImage: string;
@@ -57,7 +59,8 @@ export function containerdConfig(config: ContainerdConfig): string {
     max_container_log_line_size: 16384,
     netns_mounts_under_state_dir: true,
     tolerate_missing_hugetlb_controller: true,
-    disable_hugetlb_controller: true,
+    disable_hugetlb_controller: false,
+    enable_selinux: config.seLinux,
     enable_unprivileged_ports: true,
     enable_unprivileged_icmp: true,
     restrict_oom_score_adj: !mayLowerOomScores,
@@ -85,18 +88,19 @@ export function containerdConfig(config: ContainerdConfig): string {
     ...plugins,
     tomlTable(`${images}.registry`, { config_path: config.registryDirs.join(':') }),
     tomlTable(`${runtime}.containerd`, { default_runtime_name: 'runc', ...(!split && layers) }),
-    ...Object.entries(config.runtimes).flatMap(([handler, path]) => [
-      tomlTable(`${runtime}.containerd.runtimes.${handler}`, { runtime_type: 'io.containerd.runc.v2' }),
-      tomlTable(`${runtime}.containerd.runtimes.${handler}.options`, {
-        BinaryName: path,
-        Root: `${config.state}/${handler}`,
-        SystemdCgroup: config.systemdCgroup,
-      }),
-    ]),
+    ...Object.entries(config.runtimes).map(([name, handler]) =>
+      handlerTables(`${runtime}.containerd.runtimes.${name}`, name, handler, config),
+    ),
     tomlTable(`${runtime}.cni`, {
       ...(isAtLeast(version, 2, 1) ? { bin_dirs: [cniBinDir] } : { bin_dir: cniBinDir }),
       conf_dir: config.cniConfDir,
       max_conf_num: 1,
     }),
   ].join('');
+}
+
+function handlerTables(table: string, name: string, handler: RuntimeHandler, config: ContainerdConfig): string {
+  if ('runtimeType' in handler) return tomlTable(table, { runtime_type: handler.runtimeType });
+  const options = { BinaryName: handler.binary, Root: `${config.state}/${name}`, SystemdCgroup: config.systemdCgroup };
+  return tomlTable(table, { runtime_type: 'io.containerd.runc.v2' }) + tomlTable(`${table}.options`, options);
 }

@@ -11,16 +11,18 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { chmod, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../../utils/clock.ts';
 import { allowCoreDumps } from '../../utils/core-dumps.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
-import { findProgram, searchPath } from '../../utils/find-program.ts';
+import { searchPath } from '../../utils/find-program.ts';
 import type { Logger } from '../../utils/log.ts';
 import { pauseImage } from '../pause/image.ts';
 import { containerdConfig } from './config.ts';
+import { installedHandlers, type RuntimeHandler } from './handlers.ts';
 import { killAll, leakedShims } from './processes.ts';
 import { requireProgram, versionOf } from './programs.ts';
 import { setUpRegistries } from './registries.ts';
@@ -36,6 +38,8 @@ export interface ContainerdOptions {
   readonly cniBinDir: string;
   readonly cniConfDir: string;
   readonly registries?: RegistryFlags;
+  /** Label containers; see --selinux. */
+  readonly seLinux?: boolean;
   /** The slice that holds the pods, with the systemd cgroup driver: "skiff.slice". */
   readonly slice?: string;
   readonly clock: Clock;
@@ -45,6 +49,8 @@ export interface ContainerdOptions {
 /** A containerd of the cluster's own. */
 export interface Containerd {
   readonly socket: string;
+  /** Names of its runtime handlers. */
+  readonly handlers: readonly string[];
   /** Lets it run on but watches it no longer (the agent stops, containers go on). */
   detach(): void;
   /** Ends containerd; the containers' shims, and so the containers, go on. */
@@ -56,7 +62,7 @@ const INITIAL_BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 30_000;
 /** One that has lived this long starts again at the first backoff. */
 const STABLE = 60_000;
-const POLL_INTERVAL_MS = 1_000;
+const RECONNECT_MS = 1_000;
 
 /**
  * Starts the installed containerd with directories of its own, or adopts the one that an earlier agent left running
@@ -75,9 +81,11 @@ class Supervisor implements Containerd {
   readonly #options: ContainerdOptions;
   readonly #program: string;
   readonly #config: string;
+  readonly #handlers: Readonly<Record<string, RuntimeHandler>>;
   readonly #pidFile: string;
   #pid = 0;
   #socketWatcher: FSWatcher | undefined;
+  #idleSession: ClientHttp2Session | undefined;
   #watched = true;
   #startedAt = 0;
   #backoff = INITIAL_BACKOFF_MS;
@@ -87,14 +95,17 @@ class Supervisor implements Containerd {
     this.socket = join(options.runDir, 'containerd.sock');
     if (Buffer.byteLength(this.socket) > 100) throw new Error(`the socket path is too long: ${this.socket}`);
     this.#program = requireProgram('containerd', 'containerd');
+    this.#handlers = installedHandlers();
     this.#pidFile = join(options.runDir, 'containerd.pid');
     this.#config = join(options.dataDir, 'config.toml');
   }
 
+  get handlers(): string[] {
+    return Object.keys(this.#handlers);
+  }
+
   async start(): Promise<void> {
     const { dataDir, runDir, cniBinDir, cniConfDir, registries = {}, log } = this.#options;
-    const crun = findProgram('crun');
-    const runc = requireProgram('runc', 'runc');
     for (const dir of [dataDir, runDir]) await mkdir(dir, { recursive: true, mode: 0o711 });
     await mkdir(cniConfDir, { recursive: true, mode: 0o755 });
     const [version, snapshotter] = await Promise.all([versionOf(this.#program), chooseSnapshotter(dataDir, log)]);
@@ -107,7 +118,8 @@ class Supervisor implements Containerd {
       root: join(dataDir, 'root'),
       state: join(runDir, 'state'),
       socket: this.socket,
-      runtimes: { runc, ...(crun && { crun }) },
+      runtimes: this.#handlers,
+      seLinux: this.#options.seLinux ?? false,
       cniBinDir,
       cniConfDir,
       sandboxImage: pauseImage,
@@ -122,7 +134,7 @@ class Supervisor implements Containerd {
     if (pid && (await answers(this.socket))) {
       this.#options.log.info({ pid, socket: this.socket }, 'adopted a running containerd');
       this.#pid = pid;
-      this.#pollProcess();
+      this.#watchProcess();
       return;
     }
     // One that does not answer yet holds the database lock.
@@ -153,6 +165,7 @@ class Supervisor implements Containerd {
   detach(): void {
     this.#watched = false;
     this.#socketWatcher?.close();
+    this.#idleSession?.destroy();
   }
 
   async stop(): Promise<void> {
@@ -234,12 +247,15 @@ class Supervisor implements Containerd {
     log.info({ pid: this.#pid, socket: this.socket }, 'started containerd');
   }
 
-  /** An adopted process is no child of ours: nothing tells us that it has died. */
-  #pollProcess(): void {
-    this.#options.clock.after(POLL_INTERVAL_MS, () => {
+  /** An adopted process is no child of ours, so an idle connection tells when it may have died. */
+  #watchProcess(): void {
+    const session = connectHttp2('http://containerd', { createConnection: () => connect(this.socket).unref() });
+    this.#idleSession = session;
+    session.on('error', () => {}); // 'close' follows
+    session.once('close', () => {
       if (!this.#watched) return;
-      if (this.#running()) this.#pollProcess();
-      else this.#onExit('it is gone');
+      if (!this.#running()) this.#onExit('it is gone');
+      else this.#options.clock.after(RECONNECT_MS, () => this.#watched && this.#watchProcess());
     });
   }
 

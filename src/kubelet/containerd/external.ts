@@ -28,6 +28,8 @@ export interface ExternalSettings {
   readonly snapshotter: string;
   /** Undefined where the runtime does not report it. */
   readonly cgroupDriver: CgroupDriverName | undefined;
+  /** It labels containers on a host with SELinux. Only containerd can turn that off. */
+  readonly seLinux: boolean;
 }
 
 export function socketPath(endpoint: string): string {
@@ -70,6 +72,7 @@ export function externalSettings(config: unknown, cgroupDriver: string | undefin
     cniConfDir: text(at('cni', 'confDir')),
     snapshotter: text(at('containerd', 'snapshotter')) ?? 'overlayfs',
     cgroupDriver: isSystemd ? 'systemd' : isReported ? 'cgroupfs' : undefined,
+    seLinux: at('enableSelinux') !== false,
   };
 }
 

@@ -17,6 +17,7 @@ import type {
   PodSandbox,
   PodSandboxConfig,
   PodSandboxStatus,
+  ReportedFeatures,
   RuntimeCondition,
   SnapshotMount,
 } from './types.ts';
@@ -73,6 +74,10 @@ export class CriClient {
       timeoutMs,
     );
     return answer.status?.conditions ?? [];
+  }
+
+  features(): Promise<ReportedFeatures> {
+    return this.#call(this.#runtime, 'Status', {});
   }
 
   async runPodSandbox(config: PodSandboxConfig, runtimeHandler: string): Promise<string> {

@@ -40,7 +40,12 @@ message VersionResponse {
 message StatusRequest { bool verbose = 1; }
 message RuntimeCondition { string type = 1; bool status = 2; string reason = 3; string message = 4; }
 message RuntimeStatus { repeated RuntimeCondition conditions = 1; }
-message StatusResponse { RuntimeStatus status = 1; }
+message RuntimeHandlerFeatures { bool recursive_read_only_mounts = 1; bool user_namespaces = 2; }
+message RuntimeHandler { string name = 1; RuntimeHandlerFeatures features = 2; }
+message RuntimeFeatures { bool supplemental_groups_policy = 1; }
+message StatusResponse {
+  RuntimeStatus status = 1; repeated RuntimeHandler runtime_handlers = 3; RuntimeFeatures features = 4;
+}
 
 enum Protocol { TCP = 0; UDP = 1; SCTP = 2; }
 enum MountPropagation {
@@ -48,6 +53,7 @@ enum MountPropagation {
 }
 enum NamespaceMode { POD = 0; CONTAINER = 1; NODE = 2; TARGET = 3; }
 enum ProfileType { RuntimeDefault = 0; Unconfined = 1; Localhost = 2; }
+enum SupplementalGroupsPolicy { Merge = 0; Strict = 1; }
 enum PodSandboxState { SANDBOX_READY = 0; SANDBOX_NOTREADY = 1; }
 enum ContainerState {
   CONTAINER_CREATED = 0; CONTAINER_RUNNING = 1; CONTAINER_EXITED = 2; CONTAINER_UNKNOWN = 3;
@@ -58,17 +64,23 @@ message KeyValue { string key = 1; bytes value = 2; }
 
 message DNSConfig { repeated string servers = 1; repeated string searches = 2; repeated string options = 3; }
 message PortMapping { Protocol protocol = 1; int32 container_port = 2; int32 host_port = 3; string host_ip = 4; }
+message IDMapping { uint32 host_id = 1; uint32 container_id = 2; uint32 length = 3; }
+message UserNamespace { NamespaceMode mode = 1; repeated IDMapping uids = 2; repeated IDMapping gids = 3; }
+message SELinuxOption { string user = 1; string role = 2; string type = 3; string level = 4; }
 message NamespaceOption {
   NamespaceMode network = 1; NamespaceMode pid = 2; NamespaceMode ipc = 3; string target_id = 4;
+  UserNamespace userns_options = 5;
 }
 message SecurityProfile { ProfileType profile_type = 1; string localhost_ref = 2; }
 message LinuxSandboxSecurityContext {
   NamespaceOption namespace_options = 1; Int64Value run_as_user = 3; bool readonly_rootfs = 4;
   repeated int64 supplemental_groups = 5; bool privileged = 6; Int64Value run_as_group = 8;
-  SecurityProfile seccomp = 9;
+  SecurityProfile seccomp = 9; SELinuxOption selinux_options = 2;
+  SupplementalGroupsPolicy supplemental_groups_policy = 11;
 }
 message LinuxPodSandboxConfig {
   string cgroup_parent = 1; LinuxSandboxSecurityContext security_context = 2; map<string, string> sysctls = 3;
+  LinuxContainerResources overhead = 4; LinuxContainerResources resources = 5;
 }
 message PodSandboxMetadata { string name = 1; string uid = 2; string namespace = 3; uint32 attempt = 4; }
 message PodSandboxConfig {
@@ -98,12 +110,14 @@ message ListPodSandboxResponse { repeated PodSandbox items = 1; }
 message ImageSpec { string image = 1; map<string, string> annotations = 2; }
 message Mount {
   string container_path = 1; string host_path = 2; bool readonly = 3; bool selinux_relabel = 4;
-  MountPropagation propagation = 5;
+  MountPropagation propagation = 5; repeated IDMapping uid_mappings = 6; repeated IDMapping gid_mappings = 7;
+  bool recursive_read_only = 8;
 }
 message Device { string container_path = 1; string host_path = 2; string permissions = 3; }
+message HugepageLimit { string page_size = 1; uint64 limit = 2; }
 message LinuxContainerResources {
   int64 cpu_period = 1; int64 cpu_quota = 2; int64 cpu_shares = 3; int64 memory_limit_in_bytes = 4;
-  int64 oom_score_adj = 5; map<string, string> unified = 9;
+  int64 oom_score_adj = 5; repeated HugepageLimit hugepage_limits = 8; map<string, string> unified = 9;
 }
 message Capability {
   repeated string add_capabilities = 1; repeated string drop_capabilities = 2;
@@ -113,7 +127,8 @@ message LinuxContainerSecurityContext {
   Int64Value run_as_user = 5; string run_as_username = 6; bool readonly_rootfs = 7;
   repeated int64 supplemental_groups = 8; bool no_new_privs = 11; Int64Value run_as_group = 12;
   repeated string masked_paths = 13; repeated string readonly_paths = 14; SecurityProfile seccomp = 15;
-  SecurityProfile apparmor = 16;
+  SecurityProfile apparmor = 16; SELinuxOption selinux_options = 4;
+  SupplementalGroupsPolicy supplemental_groups_policy = 17;
 }
 message LinuxContainerConfig {
   LinuxContainerResources resources = 1; LinuxContainerSecurityContext security_context = 2;
@@ -146,8 +161,10 @@ message ContainerStatus {
   string id = 1; ContainerMetadata metadata = 2; ContainerState state = 3; int64 created_at = 4;
   int64 started_at = 5; int64 finished_at = 6; int32 exit_code = 7; ImageSpec image = 8; string image_ref = 9;
   string reason = 10; string message = 11; map<string, string> labels = 12; map<string, string> annotations = 13;
-  string log_path = 15; ContainerResources resources = 16;
+  repeated Mount mounts = 14; string log_path = 15; ContainerResources resources = 16; ContainerUser user = 18;
 }
+message LinuxContainerUser { int64 uid = 1; int64 gid = 2; repeated int64 supplemental_groups = 3; }
+message ContainerUser { LinuxContainerUser linux = 1; }
 message ContainerResources { LinuxContainerResources linux = 1; }
 message ContainerStatusResponse { ContainerStatus status = 1; }
 message UpdateContainerResourcesRequest { string container_id = 1; LinuxContainerResources linux = 2; }

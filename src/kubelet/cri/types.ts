@@ -7,6 +7,39 @@ export interface RuntimeCondition {
   readonly message: string;
 }
 
+export interface ReportedFeatures {
+  /** Empty before containerd 2.0. */
+  readonly runtimeHandlers: readonly {
+    readonly name: string;
+    readonly features: { readonly recursiveReadOnlyMounts: boolean; readonly userNamespaces: boolean } | null;
+  }[];
+  readonly features: { readonly supplementalGroupsPolicy: boolean } | null;
+}
+
+export interface IdMapping {
+  readonly hostId: number;
+  readonly containerId: number;
+  readonly length: number;
+}
+
+export interface SELinuxOption {
+  readonly user?: string;
+  readonly role?: string;
+  readonly type?: string;
+  readonly level?: string;
+}
+
+export interface Mount {
+  readonly containerPath: string;
+  readonly hostPath: string;
+  readonly readonly: boolean;
+  readonly propagation: 'PROPAGATION_PRIVATE' | 'PROPAGATION_HOST_TO_CONTAINER' | 'PROPAGATION_BIDIRECTIONAL';
+  readonly recursiveReadOnly?: boolean;
+  readonly selinuxRelabel?: boolean;
+  readonly uidMappings?: readonly IdMapping[];
+  readonly gidMappings?: readonly IdMapping[];
+}
+
 export type NamespaceMode = 'POD' | 'CONTAINER' | 'NODE' | 'TARGET';
 
 export interface NamespaceOption {
@@ -14,6 +47,11 @@ export interface NamespaceOption {
   readonly pid: NamespaceMode;
   readonly ipc: NamespaceMode;
   readonly targetId?: string;
+  readonly usernsOptions?: {
+    readonly mode: 'POD';
+    readonly uids: readonly IdMapping[];
+    readonly gids: readonly IdMapping[];
+  };
 }
 
 export interface SecurityProfile {
@@ -54,7 +92,12 @@ export interface PodSandboxConfig {
       readonly supplementalGroups: readonly number[];
       readonly privileged: boolean;
       readonly seccomp: SecurityProfile;
+      readonly selinuxOptions?: SELinuxOption;
+      readonly supplementalGroupsPolicy?: string;
     };
+    /** Runtimes that start a virtual machine size it by these two. */
+    readonly resources: LinuxContainerResources;
+    readonly overhead: LinuxContainerResources;
     readonly sysctls: Readonly<Record<string, string>>;
   };
 }
@@ -81,6 +124,7 @@ export interface LinuxContainerResources {
   readonly cpuShares?: number;
   readonly memoryLimitInBytes?: number;
   readonly oomScoreAdj?: number;
+  readonly hugepageLimits?: readonly { readonly pageSize: string; readonly limit: number }[];
   readonly unified?: Readonly<Record<string, string>>;
 }
 
@@ -91,12 +135,7 @@ export interface ContainerConfig {
   readonly args: readonly string[];
   readonly workingDir: string;
   readonly envs: readonly { readonly key: string; readonly value: Uint8Array }[];
-  readonly mounts: readonly {
-    readonly containerPath: string;
-    readonly hostPath: string;
-    readonly readonly: boolean;
-    readonly propagation: 'PROPAGATION_PRIVATE' | 'PROPAGATION_HOST_TO_CONTAINER' | 'PROPAGATION_BIDIRECTIONAL';
-  }[];
+  readonly mounts: readonly Mount[];
   readonly devices: readonly {
     readonly containerPath: string;
     readonly hostPath: string;
@@ -127,6 +166,8 @@ export interface ContainerConfig {
       readonly readonlyPaths: readonly string[];
       readonly seccomp: SecurityProfile;
       readonly apparmor?: SecurityProfile;
+      readonly selinuxOptions?: SELinuxOption;
+      readonly supplementalGroupsPolicy?: string;
     };
   };
 }
@@ -161,6 +202,15 @@ export interface ContainerStatus {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly logPath: string;
+  readonly mounts: readonly Mount[];
+  /** null before containerd 2.0. */
+  readonly user: {
+    readonly linux: {
+      readonly uid: string;
+      readonly gid: string;
+      readonly supplementalGroups: readonly string[];
+    } | null;
+  } | null;
   /** int64 as decimal strings; null from runtimes that do not tell. */
   readonly resources: {
     readonly linux: {

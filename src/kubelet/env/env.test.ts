@@ -68,9 +68,35 @@ beforeEach(async () => {
 });
 afterEach(() => fixture[Symbol.asyncDispose]());
 
-const addresses = { podIPs: ['10.1.0.5', 'fd00::5'], hostIPs: ['192.0.2.1'] };
+const files: Record<string, string> = { 'v/good': "K='$(A)'", 'v/bad': 'K=secret' };
+const addresses = {
+  podIPs: ['10.1.0.5', 'fd00::5'],
+  hostIPs: ['192.0.2.1'],
+  readFile: async (volume: string, path: string) => files[`${volume}/${path}`],
+};
 const run = async (container: Partial<Container>, spec: Partial<PodSpec> = {}) =>
   Object.fromEntries(await resolve(pod(container, { enableServiceLinks: false, ...spec }), 'main', addresses));
+
+describe('fileKeyRef', () => {
+  const from = (path: string, key: string, optional = false) => ({
+    name: 'X',
+    valueFrom: { fileKeyRef: { volumeName: 'v', path, key, optional } },
+  });
+
+  it('is not expanded, but can be referred to', async () => {
+    const env = [{ name: 'A', value: '1' }, from('good', 'K'), { name: 'Y', value: '<$(X)>' }];
+    expect(await run({ env })).toEqual({ A: '1', X: '$(A)', Y: '<$(A)>' });
+  });
+
+  it.each(['good', 'absent'])('needs its key in the file %s unless it is optional', async (path) => {
+    expect(await run({ env: [from(path, 'OTHER', true)] })).toEqual({});
+    await expect(run({ env: [from(path, 'OTHER')] })).rejects.toThrow(`key "OTHER" not found in file "${path}"`);
+  });
+
+  it('fails on a malformed file even if it is optional', async () => {
+    await expect(run({ env: [from('bad', 'K', true)] })).rejects.toThrow('env file "bad" of volume "v": line 1');
+  });
+});
 
 describe('variables', () => {
   it.each<[string, Partial<Container>, Record<string, string>]>([

@@ -2,6 +2,7 @@ import {
   type ConfigMap,
   configmaps,
   type EnvVarSource,
+  type FileKeySelector,
   type ObjectFieldSelector,
   type Pod,
   type Secret,
@@ -17,6 +18,7 @@ import { messageOf } from '../../utils/message-of.ts';
 import { containerSpec } from '../container/pod.ts';
 import { expand } from '../util/expand.ts';
 import { metadataField, type NodeAllocatable, resourceField } from './downward-api.ts';
+import { envFileValue } from './env-file.ts';
 import { serviceVariables, visibleServices } from './services.ts';
 import { ContainerConfigError, type ResolveEnv } from './types.ts';
 
@@ -27,7 +29,7 @@ export interface EnvOptions {
   readonly allocatable: NodeAllocatable;
 }
 
-type Addresses = Parameters<ResolveEnv>[2];
+type Sources = Parameters<ResolveEnv>[2];
 
 /**
  * Makes the function that resolves a container's environment: `envFrom`, then `env` in order (which may use what
@@ -35,13 +37,13 @@ type Addresses = Parameters<ResolveEnv>[2];
  * words. https://kubernetes.io/docs/tasks/inject-data-application/define-environment-variable-container/
  */
 export function createEnvResolver(options: EnvOptions): ResolveEnv {
-  return async (pod, name, addresses) => {
+  return async (pod, name, sources) => {
     const container = containerSpec(pod, name);
     if (!container) throw new ContainerConfigError(`container ${name} not found`);
     if (!options.services.synced) {
       throw new ContainerConfigError('services have not yet been read at least once, cannot construct envvars');
     }
-    return new Resolution(options, pod, container, addresses).run();
+    return new Resolution(options, pod, container, sources).run();
   };
 }
 
@@ -49,16 +51,16 @@ class Resolution {
   readonly #options: EnvOptions;
   readonly #pod: Pod;
   readonly #container: AnyContainer;
-  readonly #addresses: Addresses;
+  readonly #sources: Sources;
   /** Each object is read once, so that a container sees one state of it. */
   readonly #configMaps = new Map<string, Promise<ConfigMap | undefined>>();
   readonly #secrets = new Map<string, Promise<Secret | undefined>>();
 
-  constructor(options: EnvOptions, pod: Pod, container: AnyContainer, addresses: Addresses) {
+  constructor(options: EnvOptions, pod: Pod, container: AnyContainer, sources: Sources) {
     this.#options = options;
     this.#pod = pod;
     this.#container = container;
-    this.#addresses = addresses;
+    this.#sources = sources;
   }
 
   async run(): Promise<ReadonlyMap<string, string>> {
@@ -120,11 +122,24 @@ class Resolution {
       if (optional) return undefined;
       throw new ContainerConfigError(`couldn't find key ${key} in Secret ${namespace}/${name}`);
     }
+    if (source.fileKeyRef) return this.#fromFile(source.fileKeyRef);
     throw new ContainerConfigError(`unsupported environment variable source: ${Object.keys(source).join(', ')}`);
   }
 
+  async #fromFile({ volumeName, path, key, optional }: FileKeySelector): Promise<string | undefined> {
+    const file = `file ${quote(path)} of volume ${quote(volumeName)}`;
+    const value = await this.#sources
+      .readFile(volumeName, path)
+      .then((text) => (text === undefined ? undefined : envFileValue(text, key)))
+      .catch((error: unknown) => {
+        throw new ContainerConfigError(`couldn't parse env ${file}: ${messageOf(error)}`);
+      });
+    if (value !== undefined || optional) return value;
+    throw new ContainerConfigError(`environment variable key ${quote(key)} not found in ${file}`);
+  }
+
   #field({ fieldPath }: ObjectFieldSelector): string {
-    const { podIPs, hostIPs } = this.#addresses;
+    const { podIPs, hostIPs } = this.#sources;
     switch (fieldPath) {
       case 'spec.nodeName':
         return this.#pod.spec.nodeName ?? '';

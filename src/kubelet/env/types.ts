@@ -5,7 +5,12 @@ export type ResolveEnv = (
   pod: Pod,
   /** Name of an init, ephemeral or ordinary container. */
   container: string,
-  addresses: { readonly podIPs: readonly string[]; readonly hostIPs: readonly string[] },
+  sources: {
+    readonly podIPs: readonly string[];
+    readonly hostIPs: readonly string[];
+    /** Reads a file in one of the pod's volumes; undefined if there is none. */
+    readonly readFile: (volume: string, path: string) => Promise<string | undefined>;
+  },
 ) => Promise<ReadonlyMap<string, string>>;
 
 /**

@@ -3,10 +3,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { silent } from '../../utils/log.ts';
+import { kubeletConfig } from '../config/load.ts';
 import type { ImageRecord } from '../containerd/image-store.ts';
 import type { Credential } from './credentials.ts';
 import { criImage, loadedRecord } from './fixtures.ts';
 import { PullRecords } from './pull-records.ts';
+import { type VerificationPolicy, verificationPolicy } from './verification-policy.ts';
 
 const name = 'r.example/app:1';
 const image = criImage('sha256:1', name, 'r.example/app@sha256:a');
@@ -17,7 +19,9 @@ const credential = (secretUid: string, password: string): Credential => ({
 const owner = credential('uid-1', 'first-password');
 
 let file: string;
+let policy: VerificationPolicy;
 beforeEach(async () => {
+  policy = verificationPolicy(kubeletConfig());
   file = join(await mkdtemp(join(tmpdir(), 'skiff-pulls-')), 'pulls.json');
 });
 afterEach(() => rm(dirname(file), { recursive: true }));
@@ -27,6 +31,7 @@ const open = (...records: ImageRecord[]) =>
     file,
     cri: { listImages: async () => [image] },
     store: { list: async () => records },
+    policy,
     log: silent,
   });
 const allows = (records: PullRecords, ...credentials: Credential[]) => records.allows(image, async () => credentials);
@@ -82,4 +87,28 @@ test('damaged records fail closed until the next pull', async () => {
   expect(await allows(records, owner)).toBe(false);
   await records.record(name, owner, async () => image);
   expect(await allows(records, owner)).toBe(true);
+});
+
+const policyOf = (name: string, allowlist: string[]) =>
+  verificationPolicy(
+    kubeletConfig({ imagePullCredentialsVerificationPolicy: name, preloadedImagesVerificationAllowlist: allowlist }),
+  );
+
+test.each([
+  ['NeverVerify', [], true, true],
+  ['NeverVerifyPreloadedImages', [], true, false],
+  ['NeverVerifyAllowlistedImages', ['r.example/app'], true, false],
+  ['NeverVerifyAllowlistedImages', ['r.example/*'], true, false],
+  ['NeverVerifyAllowlistedImages', ['r.example/ap', 'r.example/app/*', 'app'], false, false],
+  ['AlwaysVerify', [], false, false],
+])('%s %j: a preloaded image %s, a private one %s', async (policyName, allowlist, preloaded, pulled) => {
+  policy = policyOf(policyName, allowlist);
+  const records = await open();
+  expect(await allows(records)).toBe(preloaded);
+  await records.record(name, owner, async () => image);
+  expect([await allows(records), await allows(records, owner)]).toEqual([pulled, true]);
+});
+
+test.each(['app:1', 'r.example/*/x', '*', 'r.example/app@sha256:a', ''])('the allowlist refuses %j', (pattern) => {
+  expect(() => policyOf('NeverVerifyAllowlistedImages', [pattern])).toThrow('must be a repository');
 });

@@ -9,11 +9,13 @@ import type { Image } from '../cri/types.ts';
 import { fullImageName, repositoryOf } from '../oci/image-name.ts';
 import type { Credential } from './credentials.ts';
 import { hasLoadedLabel, isLoaded, namesOf } from './loaded.ts';
+import type { VerificationPolicy } from './verification-policy.ts';
 
 export interface PullRecordsOptions {
   readonly file: string;
   readonly cri: Pick<CriClient, 'listImages'>;
   readonly store: Pick<ImageStore, 'list'>;
+  readonly policy: VerificationPolicy;
   readonly log: Logger;
 }
 
@@ -30,8 +32,8 @@ const ALL_REPOSITORIES = '*';
 const MAX_GRANTS = 200;
 
 /**
- * Remembers which credentials pulled each image, so that a pod without them cannot use the cached copy. The policy is
- * the kubelet's default, NeverVerifyPreloadedImages. https://kep.k8s.io/2535
+ * Remembers which credentials pulled each image, so that a pod without them cannot use the cached copy.
+ * https://kep.k8s.io/2535
  */
 export class PullRecords {
   readonly #options: PullRecordsOptions;
@@ -59,11 +61,13 @@ export class PullRecords {
 
   /** Whether a pod may use a cached image without asking the registry. `credentials` is called for private ones only. */
   async allows(image: Image, credentials: () => Promise<readonly Credential[]>): Promise<boolean> {
+    const { policy, store } = this.#options;
     const grants = this.#state.grants.get(image.id);
+    if (policy.trustsAll || grants?.includes(ANYONE)) return true;
     const pulling = isIntended(image, this.#state.intents);
-    if (grants ? grants.includes(ANYONE) : !pulling) return true;
     // During a pull an image briefly has a tag and no digest, like one that was loaded without a label.
-    if ((pulling ? hasLoadedLabel : isLoaded)(image, await this.#options.store.list())) return true;
+    const isPreloaded = (!grants && !pulling) || (pulling ? hasLoadedLabel : isLoaded)(image, await store.list());
+    if (isPreloaded && policy.trustsPreloaded(image)) return true;
     return (await credentials()).flatMap(grantsOf).some((grant) => grants?.includes(grant));
   }
 

@@ -2,7 +2,15 @@ import { expect, test } from 'vitest';
 import { kubeletConfig } from '../config/load.ts';
 import { allocatableResources, checkReservations, maxPods } from './allocatable.ts';
 
-const machine = { cpu: '16', milliCpu: 16_000, memory: '32Gi', memoryBytes: 32 * 2 ** 30, ephemeralStorage: '100Gi' };
+const machine = {
+  cpu: '16',
+  milliCpu: 16_000,
+  memory: '32Gi',
+  memoryBytes: 32 * 2 ** 30,
+  ephemeralStorage: '100Gi',
+  hugePages: [],
+  swapBytes: 0,
+};
 const reserved = {
   kubeReserved: { cpu: '1000m', memory: '2Gi', 'ephemeral-storage': '1Gi' },
   systemReserved: { cpu: '500m', memory: '1Gi', 'ephemeral-storage': '1Gi' },
@@ -29,4 +37,9 @@ test.each([
   [{ pid: '4000' }, 'PIDs (4000)'],
 ])('refuses to reserve %j', (systemReserved, message) => {
   expect(() => checkReservations(machine, 4000, kubeletConfig({ systemReserved }))).toThrow(message);
+});
+
+test('huge pages are not allocatable as memory', () => {
+  const hugePages = [{ resource: 'hugepages-1Gi', pageBytes: 2 ** 30, totalBytes: 2 ** 31 }];
+  expect(allocatableResources({ ...machine, hugePages }, kubeletConfig({ evictionHard: {} })).memory).toBe('30Gi');
 });

@@ -34,16 +34,17 @@ export function totalReservation(config: KubeletConfig): Reservation {
 function remainder(machine: MachineResources, config: KubeletConfig): Omit<Reservation, 'pids'> {
   const reserved = totalReservation(config);
   const disk = quantityNumber(machine.ephemeralStorage);
+  const hugePages = machine.hugePages.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
   const { 'memory.available': memory, 'nodefs.available': storage } = config.evictionHard;
   return {
     milliCpu: machine.milliCpu - reserved.milliCpu,
-    memory: machine.memoryBytes - reserved.memory - thresholdAmount(memory, machine.memoryBytes),
+    memory: machine.memoryBytes - hugePages - reserved.memory - thresholdAmount(memory, machine.memoryBytes),
     ephemeralStorage: disk - reserved.ephemeralStorage - thresholdAmount(storage, disk),
   };
 }
 
 /**
- * Capacity less the reservations and the hard eviction thresholds.
+ * Capacity less huge pages, the reservations and the hard eviction thresholds.
  * https://kubernetes.io/docs/tasks/administer-cluster/reserve-compute-resources/
  */
 export function allocatableResources(machine: MachineResources, config: KubeletConfig): MachineResources {

@@ -16,7 +16,7 @@ const kernelDefaults = {
   'kernel.keys.root_maxbytes': '25000000',
 };
 
-/** Throws a ConfigurationError for a host that failSwapOn, failCgroupV1 or protectKernelDefaults rule out. */
+/** Throws a ConfigurationError for a host that the configuration rules out. */
 export function checkHost(
   config: KubeletConfig,
   read = readHostFile,
@@ -26,6 +26,8 @@ export function checkHost(
     throw new ConfigurationError('The host has swap enabled: run "swapoff -a", or set failSwapOn to false.');
   if (config.failCgroupV1 && !isCgroupV2)
     throw new ConfigurationError('The host uses cgroup v1: boot it with cgroup v2, or set failCgroupV1 to false.');
+  if (config.memorySwap.swapBehavior === 'LimitedSwap' && !isCgroupV2)
+    throw new ConfigurationError('LimitedSwap needs cgroup v2: boot the host with it, or set swapBehavior to NoSwap.');
   if (!config.protectKernelDefaults) return;
   const wrong = Object.entries(kernelDefaults)
     .filter(([name, value]) => read(`/proc/sys/${name.replaceAll('.', '/')}`) !== value)

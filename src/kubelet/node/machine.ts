@@ -3,6 +3,7 @@ import { availableParallelism, release, totalmem } from 'node:os';
 import type { NodeSystemInfo } from '../../api/core/v1.gen.ts';
 import { quantityNumber } from '../../schema/quantity.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
+import { type HugePagePool, hugePagePools } from '../cgroups/huge-pages.ts';
 import type { Observation, Observations } from '../eviction/thresholds.ts';
 
 /** What the node has, in the API's quantities. */
@@ -12,6 +13,9 @@ export interface MachineResources {
   readonly ephemeralStorage: string;
   readonly memoryBytes: number;
   readonly milliCpu: number;
+  /** Part of `memory`. */
+  readonly hugePages: readonly HugePagePool[];
+  readonly swapBytes: number;
 }
 
 /** Trimmed; empty if the file cannot be read. */
@@ -34,6 +38,8 @@ export function machineResources(dataDir: string): MachineResources {
     ephemeralStorage: `${Math.floor((disk.blocks * disk.bsize) / 1024)}Ki`,
     memoryBytes: kibibytes * 1024,
     milliCpu: cpus * 1000,
+    hugePages: hugePagePools(),
+    swapBytes: Number(/^SwapTotal:\s+(\d+)/m.exec(readHostFile('/proc/meminfo'))?.[1] ?? 0) * 1024,
   };
 }
 

@@ -6,6 +6,7 @@ import { strategies } from '../../apiserver/strategies/index.ts';
 import { Informer } from '../../client/informer.ts';
 import { silent as log } from '../../utils/log.ts';
 import { kubeletConfig } from '../config/load.ts';
+import { runtimeFeatures } from '../cri/features.ts';
 import { NodeAgent } from './node-agent.ts';
 
 let fixture: CoreFixture;
@@ -32,7 +33,16 @@ beforeEach(async () => {
     },
   };
   const informer = new Informer(api(), { fieldSelector: 'metadata.name=n' }, { clock, log });
-  const machine = { cpu: '2', memory: '1048576Ki', ephemeralStorage: '1024Ki', memoryBytes: 2 ** 30, milliCpu: 2000 };
+  const machine = {
+    cpu: '2',
+    memory: '1048576Ki',
+    ephemeralStorage: '1024Ki',
+    memoryBytes: 2 ** 30,
+    milliCpu: 2000,
+    hugePages: [],
+    swapBytes: 1024,
+  };
+  const features = runtimeFeatures({ runtimeHandlers: [], features: null }, ['', 'runc']);
   const runtime = ['RuntimeReady', 'NetworkReady'].map((type) => ({ type, status: true, reason: '', message: '' }));
   const config = kubeletConfig({ maxPods: 9 });
   const agent = new NodeAgent({
@@ -43,7 +53,7 @@ beforeEach(async () => {
     clock,
     log,
     recorder: { event() {} },
-    node: () => ({ nodeName: 'n', hostname: 'n', labels: {}, port: 1, config, machine, ...host }),
+    node: () => ({ nodeName: 'n', hostname: 'n', labels: {}, port: 1, config, machine, runtime: features, ...host }),
     observe: async () => ({
       now: clock.now(),
       pressure: () => false,

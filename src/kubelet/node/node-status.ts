@@ -3,7 +3,9 @@ import type { Draft } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 import { formatTime } from '../../schema/time.ts';
+import { memoryQuantity } from '../allocation/amounts.ts';
 import type { KubeletConfig } from '../config/settings.ts';
+import type { RuntimeFeatures } from '../cri/features.ts';
 import type { Image, RuntimeCondition } from '../cri/types.ts';
 import type { NodeCondition as PressureCondition } from '../eviction/thresholds.ts';
 import { allocatableResources, maxPods } from './allocatable.ts';
@@ -17,6 +19,7 @@ export interface NodeInput {
   readonly port: number;
   readonly config: KubeletConfig;
   readonly machine: MachineResources;
+  readonly runtime: RuntimeFeatures;
 }
 
 /** The Node object that a kubelet registers. */
@@ -90,6 +93,7 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
     ...(config.localStorageCapacityIsolation && { 'ephemeral-storage': ephemeralStorage }),
     'hugepages-1Gi': '0',
     'hugepages-2Mi': '0',
+    ...Object.fromEntries(machine.hugePages.map(({ resource, totalBytes }) => [resource, memoryQuantity(totalBytes)])),
     memory,
     pods: String(maxPods(machine, config)),
   });
@@ -102,7 +106,12 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
       { type: 'Hostname', address: input.hostname },
     ],
     daemonEndpoints: { kubeletEndpoint: { Port: input.port } },
-    nodeInfo: nodeInfo(seen.runtimeVersion),
+    nodeInfo: {
+      ...nodeInfo(seen.runtimeVersion),
+      ...(machine.swapBytes > 0 && { swap: { capacity: machine.swapBytes } }),
+    },
+    runtimeHandlers: input.runtime.handlers,
+    features: { supplementalGroupsPolicy: input.runtime.supplementalGroupsPolicy },
     declaredFeatures,
     images: [...seen.images]
       .sort((a, b) => Number(b.size) - Number(a.size) || a.id.localeCompare(b.id))
@@ -180,6 +189,8 @@ export function nodeStatusChanged(wanted: NodeStatus, stored: NodeStatus): boole
     status.daemonEndpoints,
     status.nodeInfo,
     status.declaredFeatures,
+    status.runtimeHandlers ?? [],
+    status.features,
     (status.images ?? []).map((i) => [i.names ?? [], i.sizeBytes ?? 0]),
     OWN_CONDITIONS.map((type) => status.conditions?.find((c) => c.type === type)).map((c) => [
       c?.status,

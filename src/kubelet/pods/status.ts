@@ -7,6 +7,7 @@ import { restartsAfterExit, shouldStart } from '../container/pod.ts';
 import { ALL_RESTARTING, hasRestartAllRule, planRestartAll, removedForRestart } from '../container/restart-all.ts';
 import { findContainer, isStopped, type RuntimeContainer, type RuntimePod } from '../container/state.ts';
 import { containerResourcesStatus, podResourcesStatus } from './resources-status.ts';
+import { volumeMountStatus } from './volume-mount-status.ts';
 
 export interface StatusInput {
   readonly pod: Pod;
@@ -104,6 +105,7 @@ function containerStatus(input: StatusInput, spec: AnyContainer, old: ContainerS
     restartCount: old?.restartCount ?? 0,
     lastState: {},
     started: false,
+    ...volumeMountStatus(spec, newest),
   };
   if (!newest) return withoutInstance(input, base, old, isInit);
 
@@ -135,6 +137,7 @@ function containerStatus(input: StatusInput, spec: AnyContainer, old: ContainerS
     restartCount: newest.restartCount,
     ready,
     started,
+    ...(newest.user && { user: newest.user }),
     ...containerResourcesStatus(spec, newest, old),
   };
 }

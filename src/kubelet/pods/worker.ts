@@ -169,7 +169,7 @@ export class PodWorker {
   async #admit(runs: boolean): Promise<void> {
     if (this.#admitted) return;
     const { admit, recorder } = this.#context;
-    const refusal = (runs ? undefined : this.#gate.rejection(this.#pod)) ?? (await admit(this.#pod, runs));
+    const refusal = (runs ? undefined : await this.#gate.rejection(this.#pod)) ?? (await admit(this.#pod, runs));
     this.#admitted = true;
     if (!refusal) return;
     this.#rejected = true;

@@ -28,6 +28,8 @@ it('an exit that comes before the runtime has noted the start is not missed', as
     message: '',
     logPath: '',
     resources: null,
+    mounts: [],
+    user: null,
   });
   const clock = new FakeClock();
   const seen: (string | undefined)[] = [];

@@ -251,6 +251,7 @@ export class RuntimeCache {
       logPath: status.logPath,
       graceSeconds: grace === undefined ? undefined : Number(grace),
       ...(resources && { resources }),
+      ...isolationOf(status),
     };
     if (state === 'exited') this.#exited.set(built.id, built);
     return built;
@@ -340,6 +341,14 @@ function resourcesOf({ resources }: ContainerStatus): RuntimeContainer['resource
   const cpuLimit = milliCpuOfQuota(Number(cpuQuota), Number(cpuPeriod)) || undefined;
   const memoryLimit = Number(memoryLimitInBytes) || undefined;
   return cpuRequest || cpuLimit || memoryLimit ? { cpuRequest, cpuLimit, memoryLimit } : undefined;
+}
+
+function isolationOf({ mounts, user }: ContainerStatus): Pick<RuntimeContainer, 'user' | 'recursiveReadOnly'> {
+  const recursiveReadOnly = mounts.filter((mount) => mount.recursiveReadOnly).map((mount) => mount.containerPath);
+  if (!user?.linux) return { recursiveReadOnly };
+  const { uid, gid, supplementalGroups } = user.linux;
+  const groups = supplementalGroups.length > 0 && { supplementalGroups: supplementalGroups.map(Number) };
+  return { recursiveReadOnly, user: { linux: { uid: Number(uid), gid: Number(gid), ...groups } } };
 }
 
 function milliseconds(nanoseconds: string): number {

@@ -6,9 +6,10 @@ import type { PodSpec } from '../../api/core/v1.gen.ts';
 import { container, pod } from '../container/fixtures.ts';
 import type { Image } from '../cri/types.ts';
 import { eventIds } from './cache.ts';
-import { containerConfig } from './container-config.ts';
+import { type ContainerInput, containerConfig } from './container-config.ts';
 import { dnsConfig } from './dns.ts';
 import { podHostname, writeHostsFile } from './hosts-file.ts';
+import type { PodIsolation } from './isolation.ts';
 import { readLogTail } from './log-tail.ts';
 import { namespaceOptions, sandboxConfig } from './sandbox-config.ts';
 
@@ -18,6 +19,15 @@ beforeAll(() => {
   writeFileSync(join(dir, 'resolv.conf'), 'search lan.example.\nnameserver 1.1.1.1\noptions timeout:2 edns0\n');
 });
 afterAll(() => rmSync(dir, { recursive: true }));
+
+const isolation: PodIsolation = {
+  idMapping: undefined,
+  recursiveReadOnly: false,
+  seLinux: false,
+  seccompDir: '/seccomp',
+  seccompDefault: false,
+};
+const idMapping = { containerId: 0, hostId: 2 ** 30, length: 65_536 };
 
 const settings = () => ({
   clusterDns: ['10.96.0.10'],
@@ -78,7 +88,7 @@ describe('sandboxes', () => {
       { containerPort: 81, protocol: 'TCP' as const },
     ];
     const p = pod({ containers: [container('a', { ports })] }, { labels: { app: 'x' } });
-    const config = await sandboxConfig(p, 2, '/skiff/x', settings());
+    const config = await sandboxConfig(p, 2, '/skiff/x', settings(), isolation);
     expect(config).toMatchObject({
       metadata: { name: 'p', namespace: 'ns', uid: 'u1', attempt: 2 },
       hostname: 'p',
@@ -89,12 +99,37 @@ describe('sandboxes', () => {
     });
   });
 
+  it("have sidecars' host ports, the pod's size and its isolation", async () => {
+    const sidecar = container('s', {
+      restartPolicy: 'Always',
+      ports: [{ containerPort: 1, hostPort: 2, protocol: 'TCP' }],
+    });
+    const p = pod({
+      initContainers: [sidecar],
+      resources: { limits: { cpu: '1', memory: '1Mi' } },
+      overhead: { memory: '1Ki' },
+      securityContext: { runAsGroup: 5, supplementalGroupsPolicy: 'Strict', seLinuxOptions: { level: 's0' } },
+    });
+    const { linux, portMappings } = await sandboxConfig(p, 0, '/', settings(), { idMapping });
+    expect(portMappings).toMatchObject([{ hostPort: 2 }]);
+    expect(linux.securityContext.runAsGroup).toBeUndefined();
+    expect(linux).toMatchObject({
+      resources: { cpuQuota: 100_000, memoryLimitInBytes: 2 ** 20 },
+      overhead: { memoryLimitInBytes: 1024 },
+      securityContext: {
+        supplementalGroupsPolicy: 'Strict',
+        selinuxOptions: { level: 's0' },
+        namespaceOptions: { usernsOptions: { mode: 'POD', uids: [idMapping], gids: [idMapping] } },
+      },
+    });
+  });
+
   it.each<[Partial<PodSpec>, string | undefined, object]>([
     [{}, undefined, { network: 'POD', pid: 'CONTAINER', ipc: 'POD' }],
     [{ hostNetwork: true, hostPID: true, hostIPC: true }, undefined, { network: 'NODE', pid: 'NODE', ipc: 'NODE' }],
     [{ shareProcessNamespace: true }, undefined, { network: 'POD', pid: 'POD', ipc: 'POD' }],
     [{}, 'c1', { network: 'POD', pid: 'TARGET', ipc: 'POD', targetId: 'c1' }],
-  ])('share %j', (spec, target, expected) => expect(namespaceOptions(pod(spec), target)).toEqual(expected));
+  ])('share %j', (spec, target, expected) => expect(namespaceOptions(pod(spec), undefined, target)).toEqual(expected));
 });
 
 describe('containers', () => {
@@ -108,7 +143,12 @@ describe('containers', () => {
     pinned: false,
     ...more,
   });
-  const config = (spec: Partial<PodSpec>, more: Parameters<typeof container>[1] = {}, of = image()) => {
+  const config = (
+    spec: Partial<PodSpec>,
+    more: Parameters<typeof container>[1] = {},
+    of = image(),
+    input: Partial<ContainerInput> = {},
+  ) => {
     const c = container('a', more);
     return containerConfig({
       pod: pod({ ...spec, containers: [c] }),
@@ -119,10 +159,11 @@ describe('containers', () => {
       mounts: [],
       devices: [],
       volumeGroups: [7],
-      seccompDir: '/seccomp',
-      memoryCapacity: 1024 ** 3,
+      isolation,
+      memory: { capacity: 1024 ** 3, swap: undefined, hugePages: [] },
       terminationMessageFile: '/x/y',
       targetId: undefined,
+      ...input,
     });
   };
 
@@ -164,6 +205,39 @@ describe('containers', () => {
       `container has runAsNonRoot and image has non-numeric user (app), cannot verify user is non-root ${where}`,
     );
     expect(config(spec, {}, image({ uid: { value: '5' } })).linux.securityContext.runAsUser).toEqual({ value: 5 });
+  });
+
+  it('get idmapped, recursive and relabelled mounts where the node has them', () => {
+    const mount = { hostPath: '/h', containerPath: '/c', readonly: true, propagation: 'PROPAGATION_PRIVATE' } as const;
+    const mounts = [{ ...mount, recursiveReadOnly: 'IfPossible', relabel: true }, mount];
+    expect(config({}, {}, image(), { mounts }).mounts.slice(0, 2)).toEqual([mount, mount]);
+    const full = { ...isolation, idMapping, recursiveReadOnly: true, seLinux: true };
+    const mapped = { ...mount, uidMappings: [idMapping], gidMappings: [idMapping] };
+    expect(config({}, {}, image(), { mounts, isolation: full }).mounts).toEqual([
+      { ...mapped, recursiveReadOnly: true, selinuxRelabel: true },
+      mapped,
+      expect.objectContaining({ hostPath: '/x/y', selinuxRelabel: true, uidMappings: [idMapping] }),
+    ]);
+  });
+
+  it("prefer their own profiles to the pod's, and the pod's to the node's default", () => {
+    const context = (...args: Parameters<typeof config>) => config(...args).linux.securityContext;
+    const strict = { isolation: { ...isolation, seccompDefault: true } };
+    const securityContext = {
+      seccompProfile: { type: 'Unconfined' },
+      appArmorProfile: { type: 'Localhost', localhostProfile: 'mine' },
+      seLinuxOptions: { type: 'pod_t' },
+    } as const;
+    expect([context({}).seccomp, context({}, {}, image(), strict).seccomp]).toEqual([
+      { profileType: 'Unconfined' },
+      { profileType: 'RuntimeDefault' },
+    ]);
+    const own = { securityContext: { seLinuxOptions: { type: 'own_t' } } };
+    expect(context({ securityContext }, own, image(), strict)).toMatchObject({
+      seccomp: { profileType: 'Unconfined' },
+      apparmor: { profileType: 'Localhost', localhostRef: 'mine' },
+      selinuxOptions: { type: 'own_t' },
+    });
   });
 
   it('are shut in unless they are privileged', () => {

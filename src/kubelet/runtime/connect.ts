@@ -8,12 +8,14 @@ import { inspectRuntime, shareCniConfig, socketPath } from '../containerd/extern
 import { ImageStore } from '../containerd/image-store.ts';
 import { configuredSnapshotter } from '../containerd/snapshotter.ts';
 import { CriClient } from '../cri/client.ts';
+import { type RuntimeFeatures, runtimeFeatures } from '../cri/features.ts';
 import { hostMachine, packPauseImage, pauseImage } from '../pause/image.ts';
 import { rpcMessage } from '../util/grpc.ts';
+import { hostHasSeLinux } from '../util/selinux.ts';
 
 type ManagedOptions = Omit<ContainerdOptions, 'clock' | 'log'>;
 
-interface ExternalOptions extends Partial<Pick<ContainerdOptions, 'cniConfDir' | 'registries'>> {
+interface ExternalOptions extends Partial<Pick<ContainerdOptions, 'cniConfDir' | 'registries' | 'seLinux'>> {
   /** A path or a unix:// URL. */
   readonly socket: string;
 }
@@ -30,6 +32,9 @@ export interface RuntimeConnection {
   /** "containerd://1.6.20" */
   readonly version: string;
   readonly snapshotter: string;
+  readonly features: RuntimeFeatures;
+  /** It labels containers on a host with SELinux. */
+  readonly seLinux: boolean;
   /** As reported by an external runtime. */
   readonly cgroupDriver?: CgroupDriverName;
   /** Imports Skiff's pause image if it is missing: no registry has it. Absent for an external runtime. */
@@ -46,7 +51,9 @@ export function connectRuntime(options: RuntimeOptions, clock: Clock, log: Logge
 }
 
 async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
-  const { dataDir } = options;
+  const { dataDir, seLinux = false } = options;
+  if (seLinux && !hostHasSeLinux())
+    throw new ConfigurationError('--selinux: SELinux is not enabled on this host. Enable it, or remove the flag.');
   const containerd = await startContainerd({ ...options, clock, log });
   const clients = await openClients(containerd.socket, clock);
   const importIfMissing = async () => {
@@ -66,7 +73,9 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
     containerd.detach();
     clients.close();
   };
-  return { ...clients, containerd, snapshotter: await configuredSnapshotter(dataDir), ensureSandboxImage, close };
+  const features = runtimeFeatures(await clients.cri.features(), ['', ...containerd.handlers]);
+  const snapshotter = await configuredSnapshotter(dataDir);
+  return { ...clients, containerd, snapshotter, features, seLinux, ensureSandboxImage, close };
 }
 
 async function connectExternal(options: ExternalOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
@@ -76,14 +85,19 @@ async function connectExternal(options: ExternalOptions, clock: Clock, log: Logg
       'Registry flags cannot be combined with --container-runtime-endpoint: configure registries in that runtime.',
     );
   }
+  if (options.seLinux)
+    throw new ConfigurationError(
+      '--selinux cannot be combined with --container-runtime-endpoint: enable it in that runtime.',
+    );
   const clients = await openClients(socketPath(options.socket), clock);
-  const { cniConfDir, snapshotter, cgroupDriver } = await inspectRuntime(clients.socket);
+  const { cniConfDir, ...settings } = await inspectRuntime(clients.socket);
+  const features = runtimeFeatures(await clients.cri.features(), []);
   const unshare = options.cniConfDir ? shareCniConfig(options.cniConfDir, cniConfDir, log) : undefined;
   const close = () => {
     unshare?.();
     clients.close();
   };
-  return { ...clients, containerd: undefined, snapshotter, cgroupDriver, close };
+  return { ...clients, containerd: undefined, ...settings, features, close };
 }
 
 async function openClients(socket: string, clock: Clock) {

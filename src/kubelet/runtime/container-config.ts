@@ -1,13 +1,14 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/pod-containers.ts';
-import { containerResources } from '../cgroups/resources.ts';
 import { annotations, containerHash, labels, podLabels } from '../container/labels.ts';
 import { appArmorProfile, podDescription } from '../container/pod.ts';
 import type { ContainerConfig, Image } from '../cri/types.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import { expand } from '../util/expand.ts';
 import type { ContainerDevice, ContainerMount } from '../volumes/types.ts';
-import { namespaceOptions, podGroups, securityProfile } from './sandbox-config.ts';
+import { linuxResources, type NodeMemory } from './container-resources.ts';
+import { criMount, type PodIsolation } from './isolation.ts';
+import { namespaceOptions, podGroups, seccompProfile } from './sandbox-config.ts';
 
 export interface ContainerInput {
   readonly pod: Pod;
@@ -18,10 +19,8 @@ export interface ContainerInput {
   readonly mounts: readonly ContainerMount[];
   readonly devices: readonly ContainerDevice[];
   readonly volumeGroups: readonly number[];
-  /** The node's memory in bytes. */
-  readonly memoryCapacity: number;
-  /** Localhost seccomp profiles are named relative to it. */
-  readonly seccompDir: string;
+  readonly memory: NodeMemory;
+  readonly isolation: PodIsolation;
   /** File on the node that is mounted for the container's termination message. */
   readonly terminationMessageFile: string | undefined;
   /** The container whose processes an ephemeral container sees. */
@@ -73,10 +72,11 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
               containerPath: messagePath,
               readonly: false,
               propagation: 'PROPAGATION_PRIVATE' as const,
+              relabel: true,
             },
           ]
         : []),
-    ],
+    ].map((mount) => criMount(mount, input.isolation)),
     devices: input.devices,
     labels: { ...podLabels(pod), [labels.containerName]: container.name },
     annotations: {
@@ -92,7 +92,7 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
     stdinOnce: container.stdinOnce ?? false,
     tty: container.tty ?? false,
     linux: {
-      resources: containerResources(pod, container, input.memoryCapacity),
+      resources: linuxResources(pod, container, input.memory),
       securityContext: securityContext(input),
     },
   };
@@ -123,17 +123,19 @@ function securityContext(input: ContainerInput): ContainerConfig['linux']['secur
       dropCapabilities: [...(own.capabilities?.drop ?? [])],
     },
     privileged,
-    namespaceOptions: namespaceOptions(pod, input.targetId),
+    namespaceOptions: namespaceOptions(pod, input.isolation.idMapping, input.targetId),
     ...runAs,
     ...(group !== undefined && { runAsGroup: { value: group } }),
     readonlyRootfs: own.readOnlyRootFilesystem ?? false,
     supplementalGroups: [...new Set([...podGroups(pod), ...input.volumeGroups])],
+    supplementalGroupsPolicy: shared.supplementalGroupsPolicy,
+    selinuxOptions: own.seLinuxOptions ?? shared.seLinuxOptions,
     noNewPrivs: own.allowPrivilegeEscalation === false,
     maskedPaths: unmasked ? [] : MASKED_PATHS,
     readonlyPaths: unmasked ? [] : READONLY_PATHS,
     seccomp: privileged
       ? { profileType: 'Unconfined' }
-      : securityProfile(own.seccompProfile ?? shared.seccompProfile, input.seccompDir),
+      : seccompProfile(own.seccompProfile ?? shared.seccompProfile, input.isolation),
     ...(appArmor && { apparmor: { profileType: appArmor.type, localhostRef: appArmor.localhostProfile } }),
   };
 }

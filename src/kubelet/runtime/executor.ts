@@ -19,8 +19,10 @@ import { ImageError } from '../images/manager.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import type { PodVolumes } from '../volumes/types.ts';
 import { containerConfig } from './container-config.ts';
+import type { NodeMemory } from './container-resources.ts';
 import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
+import type { PodIsolation } from './isolation.ts';
 import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
@@ -53,8 +55,8 @@ export interface ExecutorOptions {
   /** `<podsDir>/<uid>`: hosts file and termination messages; volumes are beside them. */
   readonly podsDir: string;
   readonly hostIPs: () => readonly string[];
-  readonly memoryCapacity: number;
-  readonly seccompDir: string;
+  readonly memory: () => NodeMemory;
+  readonly isolation: (pod: Pod, handler: string) => Promise<PodIsolation>;
   readonly runtimeHandler: (pod: Pod) => Promise<string>;
   readonly cgroupPath: (pod: Pod) => string;
 }
@@ -71,10 +73,10 @@ export class Executor {
   async createSandbox(pod: Pod, attempt: number): Promise<string> {
     const { cri, podsDir, recorder, runtimeHandler } = this.#options;
     try {
-      const config = await this.#sandboxConfig(pod, attempt);
+      const handler = await runtimeHandler(pod);
+      const config = await this.#sandboxConfig(pod, attempt, await this.#options.isolation(pod, handler));
       await mkdir(config.logDirectory, { recursive: true, mode: 0o755 });
       await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
-      const handler = await runtimeHandler(pod);
       const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
       await this.#options.ensureSandboxImage?.();
       return await cri.runPodSandbox({ ...config, annotations: marked }, handler);
@@ -94,8 +96,10 @@ export class Executor {
     volumes: PodVolumes,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clock, cri, images, resolveEnv, terminator, hostIPs, memoryCapacity } = this.#options;
-    const podSandbox = await this.#sandboxConfig(pod, sandbox.attempt);
+    const { clock, cri, images, resolveEnv, terminator, hostIPs } = this.#options;
+    const handler = runtime?.sandboxes.find(({ id }) => id === sandbox.id)?.handler ?? '';
+    const isolation = await this.#options.isolation(pod, handler);
+    const podSandbox = await this.#sandboxConfig(pod, sandbox.attempt, isolation);
     const image = await untilAborted(images.ensure(pod, container, podSandbox), signal).catch((error: unknown) => {
       if (error instanceof ImageError) throw new StartError(error.reason, error.message, error.retryAfter);
       throw error;
@@ -108,7 +112,7 @@ export class Executor {
 
     let config: Parameters<CriClient['createContainer']>[1];
     try {
-      const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs() });
+      const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile });
       const { mounts, devices } = await volumes.mountsFor(container.name, env);
       const directory = join(this.#options.podsDir, podUid(pod));
       const hosts = join(directory, 'etc-hosts');
@@ -125,12 +129,18 @@ export class Executor {
           ? mounts
           : [
               ...mounts,
-              { hostPath: hosts, containerPath: '/etc/hosts', readonly: false, propagation: 'PROPAGATION_PRIVATE' },
+              {
+                hostPath: hosts,
+                containerPath: '/etc/hosts',
+                readonly: false,
+                propagation: 'PROPAGATION_PRIVATE',
+                relabel: true,
+              },
             ],
         devices,
         volumeGroups: volumes.groups ?? [],
-        memoryCapacity,
-        seccompDir: this.#options.seccompDir,
+        memory: this.#options.memory(),
+        isolation,
         terminationMessageFile: await this.#terminationMessageFile(directory, container),
         targetId: 'targetContainerName' in container ? targetOf(runtime, container.targetContainerName) : undefined,
       });
@@ -219,8 +229,8 @@ export class Executor {
     }
   }
 
-  #sandboxConfig(pod: Pod, attempt: number): Promise<PodSandboxConfig> {
-    return sandboxConfig(pod, attempt, this.#options.cgroupPath(pod), this.#options.settings);
+  #sandboxConfig(pod: Pod, attempt: number, isolation: PodIsolation): Promise<PodSandboxConfig> {
+    return sandboxConfig(pod, attempt, this.#options.cgroupPath(pod), this.#options.settings, isolation);
   }
 
   async #terminationMessageFile(directory: string, container: AnyContainer): Promise<string> {

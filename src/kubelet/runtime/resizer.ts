@@ -2,14 +2,14 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { cpuQuantity, memoryQuantity } from '../allocation/amounts.ts';
 import type { ContainerUpdate, ResizePlan } from '../allocation/resize-plan.ts';
 import { type PodCgroups, type PodLimits, podLimits } from '../cgroups/pod-cgroups.ts';
-import { containerResources } from '../cgroups/resources.ts';
 import type { CriClient } from '../cri/client.ts';
 import { rpcMessage } from '../util/grpc.ts';
+import { linuxResources, type NodeMemory } from './container-resources.ts';
 
 export interface ResizerOptions {
   readonly cri: Pick<CriClient, 'updateContainerResources'>;
   readonly cgroups: Pick<PodCgroups, 'current' | 'set' | 'memoryUsage'>;
-  readonly memoryCapacity: number;
+  readonly memory: NodeMemory;
   /** A container has been given these amounts. */
   readonly onActuated: (uid: string, container: string, amounts: ContainerUpdate['current']) => void;
 }
@@ -42,7 +42,7 @@ export async function resizePod(options: ResizerOptions, pod: Pod, plan: ResizeP
 }
 
 async function updateContainers(
-  { cri, memoryCapacity, onActuated }: ResizerOptions,
+  { cri, memory: node, onActuated }: ResizerOptions,
   pod: Pod,
   updates: readonly ContainerUpdate[],
   resource: 'memory' | 'cpu',
@@ -59,10 +59,14 @@ async function updateContainers(
     };
     const resources = {
       requests: { cpu: cpuQuantity(amounts.cpuRequest), memory: memoryQuantity(amounts.memoryRequest) },
-      limits: { cpu: cpuQuantity(amounts.cpuLimit), memory: memoryQuantity(amounts.memoryLimit) },
+      limits: {
+        ...container.resources?.limits,
+        cpu: cpuQuantity(amounts.cpuLimit),
+        memory: memoryQuantity(amounts.memoryLimit),
+      },
     };
     try {
-      await cri.updateContainerResources(id, containerResources(pod, { ...container, resources }, memoryCapacity));
+      await cri.updateContainerResources(id, linuxResources(pod, { ...container, resources }, node));
     } catch (error) {
       throw new Error(rpcMessage(error));
     }

@@ -1,11 +1,21 @@
 import { join } from 'node:path';
 import type { Pod, SeccompProfile } from '../../api/core/v1.gen.ts';
+import { isSidecar } from '../../api/pod-containers.ts';
 import { dottedSysctl } from '../../api/sysctls.ts';
+import { quantityMilliValue, quantityNumber } from '../../schema/quantity.ts';
+import { cpuQuota, cpuShares, type PodResources, podResources } from '../cgroups/resources.ts';
 import { podLabels } from '../container/labels.ts';
 import { podUid } from '../container/pod.ts';
-import type { NamespaceOption, PodSandboxConfig, SecurityProfile } from '../cri/types.ts';
+import type {
+  IdMapping,
+  LinuxContainerResources,
+  NamespaceOption,
+  PodSandboxConfig,
+  SecurityProfile,
+} from '../cri/types.ts';
 import { type DnsSettings, dnsConfig } from './dns.ts';
 import { podHostname } from './hosts-file.ts';
+import type { PodIsolation } from './isolation.ts';
 
 export interface SandboxSettings extends DnsSettings {
   readonly logDir: string;
@@ -25,6 +35,7 @@ export async function sandboxConfig(
   attempt: number,
   cgroupParent: string,
   settings: SandboxSettings,
+  { idMapping }: Pick<PodIsolation, 'idMapping'>,
 ): Promise<PodSandboxConfig> {
   const { securityContext: security = {}, hostNetwork, containers, initContainers = [] } = pod.spec;
   const privileged = [...containers, ...initContainers].some((c) => c.securityContext?.privileged);
@@ -39,7 +50,7 @@ export async function sandboxConfig(
     dnsConfig: await dnsConfig(pod, settings),
     portMappings: hostNetwork
       ? []
-      : containers.flatMap((container) =>
+      : [...containers, ...initContainers.filter(isSidecar)].flatMap((container) =>
           (container.ports ?? [])
             .filter((port) => port.hostPort)
             .map((port) => ({
@@ -54,26 +65,47 @@ export async function sandboxConfig(
     linux: {
       cgroupParent,
       securityContext: {
-        namespaceOptions: namespaceOptions(pod),
+        namespaceOptions: namespaceOptions(pod, idMapping),
         ...(security.runAsUser !== undefined && { runAsUser: { value: security.runAsUser } }),
-        ...(security.runAsGroup !== undefined && { runAsGroup: { value: security.runAsGroup } }),
+        // containerd refuses a sandbox with a group and no user.
+        ...(security.runAsUser !== undefined &&
+          security.runAsGroup !== undefined && { runAsGroup: { value: security.runAsGroup } }),
         supplementalGroups: podGroups(pod),
+        supplementalGroupsPolicy: security.supplementalGroupsPolicy,
+        selinuxOptions: security.seLinuxOptions,
         privileged,
         seccomp: privileged ? { profileType: 'Unconfined' } : { profileType: 'RuntimeDefault' },
       },
+      resources: sandboxResources(podResources({ ...pod, spec: { ...pod.spec, overhead: undefined } })),
+      overhead: sandboxResources(overheadOf(pod)),
       sysctls: Object.fromEntries((security.sysctls ?? []).map(({ name, value }) => [dottedSysctl(name), value])),
     },
   };
 }
 
+function overheadOf({ spec: { overhead = {} } }: Pod): PodResources {
+  const [cpu, memory] = [Number(quantityMilliValue(overhead.cpu ?? '0')), quantityNumber(overhead.memory ?? '0')];
+  return { cpuRequest: cpu, cpuLimit: cpu, memoryRequest: memory, memoryLimit: memory };
+}
+
+function sandboxResources({ cpuRequest, cpuLimit, memoryLimit }: PodResources): LinuxContainerResources {
+  const { quota, period } = cpuQuota(cpuLimit ?? 0);
+  return {
+    cpuShares: cpuShares(cpuRequest),
+    ...(cpuLimit && { cpuQuota: quota, cpuPeriod: period }),
+    memoryLimitInBytes: memoryLimit,
+  };
+}
+
 /** `targetId` is the container whose processes an ephemeral container shares. */
-export function namespaceOptions(pod: Pod, targetId?: string): NamespaceOption {
+export function namespaceOptions(pod: Pod, idMapping: IdMapping | undefined, targetId?: string): NamespaceOption {
   const { hostNetwork, hostPID, hostIPC, shareProcessNamespace } = pod.spec;
   return {
     network: hostNetwork ? 'NODE' : 'POD',
     ipc: hostIPC ? 'NODE' : 'POD',
     pid: hostPID ? 'NODE' : shareProcessNamespace ? 'POD' : targetId ? 'TARGET' : 'CONTAINER',
     ...(targetId && { targetId }),
+    ...(idMapping && { usernsOptions: { mode: 'POD', uids: [idMapping], gids: [idMapping] } }),
   };
 }
 
@@ -83,8 +115,11 @@ export function podGroups(pod: Pod): number[] {
   return fsGroup === undefined ? [...supplementalGroups] : [fsGroup, ...supplementalGroups];
 }
 
-export function securityProfile(profile: SeccompProfile | undefined, seccompDir: string): SecurityProfile {
-  if (!profile) return { profileType: 'Unconfined' };
+export function seccompProfile(
+  profile: SeccompProfile | undefined,
+  { seccompDir, seccompDefault }: PodIsolation,
+): SecurityProfile {
+  if (!profile) return { profileType: seccompDefault ? 'RuntimeDefault' : 'Unconfined' };
   if (profile.type !== 'Localhost') return { profileType: profile.type };
   return { profileType: 'Localhost', localhostRef: join(seccompDir, profile.localhostProfile ?? '') };
 }

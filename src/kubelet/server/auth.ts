@@ -155,6 +155,8 @@ function subresourcesOf(path: string): string[] {
   const under = (prefix: string) => path === prefix || path.startsWith(`${prefix}/`);
   if (under('/stats')) return ['stats'];
   if (under('/metrics')) return ['metrics'];
+  if (under('/logs')) return ['log'];
+  if (under('/checkpoint')) return ['checkpoint'];
   if (under('/pods')) return ['pods', 'proxy'];
   if (under('/healthz')) return ['healthz', 'proxy'];
   return ['proxy'];

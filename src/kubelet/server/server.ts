@@ -17,6 +17,7 @@ import { createLimitedServer, defaultServerLimits, type ServerLimits } from './l
 import { type ListenerOptions, listen } from './listener.ts';
 import { openLog, readLog } from './log-reader.ts';
 import { findLog } from './logs.ts';
+import { sendNodeLog } from './node-logs.ts';
 import { findContainer, serveStreams } from './streams.ts';
 
 export interface ServerTls {
@@ -37,6 +38,8 @@ export interface StreamsServerOptions extends ListenerOptions {
   readonly limits?: Partial<ServerLimits>;
   /** Of the agent's other components; appended to /metrics. */
   readonly metrics?: Family;
+  /** Served as /logs/, if set. */
+  readonly hostLogDir?: string;
 }
 
 /**
@@ -90,6 +93,13 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
           if (request.method !== 'GET') break;
           response.setTimeout(limits.streamIdleMs);
           return sendLog(backend, clock, rest, searchParams, response, stop.signal);
+        case 'logs':
+          if (request.method !== 'GET') break;
+          if (!options.hostLogDir) throw new HttpError(405, 'logs endpoint is disabled.\n');
+          response.setTimeout(limits.streamIdleMs);
+          return sendNodeLog({ host: options.hostLogDir, pods: backend.logDir }, pathOf(request), rest, response);
+        case 'checkpoint':
+          throw new HttpError(501, 'container checkpoints are not supported by this kubelet\n');
         case 'run': {
           if (request.method !== 'POST') break;
           response.setTimeout(limits.streamIdleMs);

@@ -1,21 +1,30 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { sysctlAllowlist } from './sysctls.ts';
+import { hasHugetlbController } from '../cgroups/huge-pages.ts';
+import type { RuntimeFeatures } from '../cri/features.ts';
+import { hostHasSeLinux } from '../util/selinux.ts';
 
 /** The facts about a node that decide which pods it refuses. */
 export interface NodeSupport {
   readonly sysctls: readonly string[];
   /** The cause and its remedy, if AppArmor profiles cannot be enforced. */
   readonly whyNoAppArmor: string | undefined;
-  /** Enabled in the kernel. */
-  readonly seLinux: boolean;
+  /** `unused`: the host has SELinux, but the runtime labels no containers. */
+  readonly seLinux: 'absent' | 'unused' | 'applied';
+  readonly limitsHugePages: boolean;
+  readonly runtime: RuntimeFeatures;
 }
 
-export async function detectNodeSupport(allowedUnsafeSysctls: readonly string[]): Promise<NodeSupport> {
+export async function detectNodeSupport(
+  sysctls: readonly string[],
+  runtime: { readonly features: RuntimeFeatures; readonly seLinux: boolean },
+): Promise<NodeSupport> {
   return {
-    sysctls: sysctlAllowlist(allowedUnsafeSysctls),
+    sysctls,
     whyNoAppArmor: await whyNoAppArmor(),
-    seLinux: existsSync('/sys/fs/selinux/enforce'),
+    seLinux: hostHasSeLinux() ? (runtime.seLinux ? 'applied' : 'unused') : 'absent',
+    limitsHugePages: hasHugetlbController(),
+    runtime: runtime.features,
   };
 }
 

@@ -3,6 +3,7 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { computePodActions } from '../container/actions.ts';
 import { container, instance, pod, runtime, sandbox } from '../container/fixtures.ts';
 import type { RuntimePod } from '../container/state.ts';
+import { plainNode } from './fixtures.ts';
 import { StartGate } from './start-gate.ts';
 
 let events: string[];
@@ -10,7 +11,7 @@ let gate: StartGate;
 beforeEach(() => {
   events = [];
   gate = new StartGate({
-    support: { sysctls: [], whyNoAppArmor: 'disabled', seLinux: false },
+    support: plainNode,
     recorder: { event: (_pod, _type, reason) => void events.push(reason) },
     runtimeHandler: async ({ spec }) => spec.runtimeClassName ?? '',
   });
@@ -24,11 +25,11 @@ const nothing = { killPod: false, createSandbox: false, start: [], kill: [] };
 const a = container('a');
 const spec = { hostUsers: false };
 
-it('fails only new pods without a controller', () => {
+it('fails only new pods without a controller', async () => {
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'r', uid: 'r', controller: true }];
-  expect(gate.rejection(pod(spec))?.reason).toBe('UserNamespacesNotSupported');
-  expect(gate.rejection(pod(spec, { ownerReferences }))).toBeUndefined();
-  expect(gate.rejection(pod(spec, {}, { startTime: '2026-01-01T00:00:00Z' }))).toBeUndefined();
+  expect((await gate.rejection(pod(spec)))?.reason).toBe('UserNamespacesNotSupported');
+  expect(await gate.rejection(pod(spec, { ownerReferences }))).toBeUndefined();
+  expect(await gate.rejection(pod(spec, {}, { startTime: '2026-01-01T00:00:00Z' }))).toBeUndefined();
 });
 
 it('neither starts nor stops containers of a refused pod, and records one event', async () => {
@@ -38,7 +39,9 @@ it('neither starts nor stops containers of a refused pod, and records one event'
 });
 
 it('starts a pod once the refused annotation is removed', async () => {
-  expect(await actions(pod({}, { annotations: { 'kubernetes.io/ingress-bandwidth': '1M' } }))).toMatchObject(nothing);
+  expect(
+    await actions(pod({}, { annotations: { 'container.apparmor.security.beta.kubernetes.io/a': 'runtime/default' } })),
+  ).toMatchObject(nothing);
   expect(await actions(pod())).toMatchObject({ createSandbox: true, start: [a] });
 });
 

@@ -4,9 +4,9 @@ import type { EventRecorder } from '../../client/recorder.ts';
 import { quote } from '../../schema/quote.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { PodActions } from '../container/actions.ts';
-import { isStopped, type RuntimePod } from '../container/state.ts';
+import { isStopped, type RuntimePod, type RuntimeSandbox } from '../container/state.ts';
 import type { NodeSupport } from './node-support.ts';
-import { checkContainerSupport, checkPodSupport, podWarning } from './unsupported.ts';
+import { checkContainerSupport, checkPodSupport, podWarnings } from './unsupported.ts';
 
 export interface StartGateOptions {
   readonly support: NodeSupport;
@@ -36,21 +36,23 @@ export class StartGate {
    * Why the pod fails at admission. Only new pods without a controller do: a controller would replace a failed pod in
    * a hot loop, and failing a pod that has run would delete its emptyDirs. The others wait.
    */
-  rejection(pod: Pod): AdmissionFailure | undefined {
+  async rejection(pod: Pod): Promise<AdmissionFailure | undefined> {
     const waits = pod.status.startTime || pod.metadata.ownerReferences?.some((owner) => owner.controller);
-    return waits ? undefined : checkPodSupport(pod, this.#options.support);
+    return waits ? undefined : checkPodSupport(pod, this.#options.support, await this.#classHandler(pod));
   }
 
   /** Decides again, since annotations and ephemeral containers change, and records an event for each new finding. */
   async update(pod: Pod, runtime: RuntimePod | undefined): Promise<void> {
     const { recorder, support } = this.#options;
-    this.#ofPod = checkPodSupport(pod, support) ?? (await this.#wrongHandler(pod, runtime));
+    const sandbox = runtime?.sandboxes.find(({ ready }) => ready);
+    const handler = sandbox?.handler ?? (await this.#classHandler(pod));
+    this.#ofPod = checkPodSupport(pod, support, handler) ?? wrongHandler(pod, sandbox, handler);
     this.#refused = new Map();
     for (const container of allContainers(pod)) {
-      const refusal = this.#ofPod ?? checkContainerSupport(pod, container, support);
+      const refusal = this.#ofPod ?? checkContainerSupport(pod, container, support, handler);
       if (refusal) this.#refused.set(container.name, refusal);
     }
-    const findings = this.#ofPod ? [this.#ofPod] : [...this.#refused.values(), podWarning(pod) ?? []].flat();
+    const findings = this.#ofPod ? [this.#ofPod] : [...this.#refused.values(), ...podWarnings(pod, support)];
     for (const { reason, message } of findings)
       if (!this.#reported.has(message)) recorder.event(pod, 'Warning', reason, message);
     this.#reported = new Set(findings.map(({ message }) => message));
@@ -63,13 +65,19 @@ export class StartGate {
     return { ...actions, start, createSandbox: false, killPod: !isStopped(runtime) };
   }
 
-  /** A sandbox without a recorded handler was created by an agent that ran every RuntimeClass under runc. */
-  async #wrongHandler(pod: Pod, runtime: RuntimePod | undefined): Promise<AdmissionFailure | undefined> {
-    const sandbox = runtime?.sandboxes[0];
-    if (!pod.spec.runtimeClassName || !sandbox?.ready || sandbox.handler) return undefined;
+  async #classHandler(pod: Pod): Promise<string | undefined> {
     this.#handler ??= await this.#options.runtimeHandler(pod).catch(() => undefined);
-    if (this.#handler === 'runc') return undefined;
-    const message = `the sandbox was created without RuntimeClass ${quote(pod.spec.runtimeClassName)}; recreate the pod`;
-    return { reason: 'RuntimeClassNotApplied', message };
+    return this.#handler;
   }
+}
+
+/** A sandbox without a recorded handler was created by an agent that ran every RuntimeClass under runc. */
+function wrongHandler(
+  { spec: { runtimeClassName } }: Pod,
+  sandbox: RuntimeSandbox | undefined,
+  handler: string | undefined,
+): AdmissionFailure | undefined {
+  if (!runtimeClassName || !sandbox || sandbox.handler || handler === 'runc') return undefined;
+  const message = `the sandbox was created without RuntimeClass ${quote(runtimeClassName)}; recreate the pod`;
+  return { reason: 'RuntimeClassNotApplied', message };
 }

@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
 import type { Container, PodSpec } from '../../api/core/v1.gen.ts';
 import { container, pod } from '../container/fixtures.ts';
+import { capableNode, plainNode } from './fixtures.ts';
 import { sysctlAllowlist } from './sysctls.ts';
-import { checkContainerSupport, checkPodSupport, podWarning } from './unsupported.ts';
+import { checkContainerSupport, checkPodSupport, podWarnings } from './unsupported.ts';
 
-const node = { sysctls: sysctlAllowlist(['net/core/*', 'kernel.sem']), whyNoAppArmor: 'disabled', seLinux: false };
+const node = { ...plainNode, sysctls: sysctlAllowlist(['net/core/*', 'kernel.sem']) };
 const sysctl = (name: string) => ({ securityContext: { sysctls: [{ name, value: '1' }] } });
 const localhost = { securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'x' } } } as const;
 const unconfined = { securityContext: { appArmorProfile: { type: 'Unconfined' } } } as const;
@@ -18,13 +19,14 @@ it.each<[Partial<PodSpec>, string | undefined]>([
   [sysctl('net.core.somaxconn'), undefined],
   [sysctl('kernel.sem'), undefined],
   [{ resourceClaims: [{ name: 'gpu' }] }, 'ResourceClaimsNotSupported'],
-  [{ volumes: [{ name: 'v', emptyDir: { medium: 'HugePages-2Mi' } }] }, 'EmptyDirMediumNotSupported'],
+  [{ volumes: [{ name: 'v', emptyDir: { medium: 'HugePages-2Mi' } }] }, undefined],
+  [{ volumes: [{ name: 'v', emptyDir: { medium: 'Tape' } }] }, 'EmptyDirMediumNotSupported'],
   [{ volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] }, undefined],
   [{ securityContext: { supplementalGroupsPolicy: 'Strict' } }, 'SupplementalGroupsPolicyNotSupported'],
   [{ securityContext: { seLinuxOptions: { user: 'user_u' } } }, 'SELinuxNotSupported'],
   [localhost, 'AppArmor'],
   [{ ...localhost, containers: [container('a', unconfined)] }, undefined],
-])('pod %j: %s', (spec, reason) => expect(checkPodSupport(pod(spec), node)?.reason).toBe(reason));
+])('pod %j: %s', (spec, reason) => expect(checkPodSupport(pod(spec), node, '')?.reason).toBe(reason));
 
 it.each<[Partial<Container>, string | undefined]>([
   [localhost, 'AppArmor'],
@@ -37,10 +39,10 @@ it.each<[Partial<Container>, string | undefined]>([
   [{ lifecycle: { stopSignal: 'SIGUSR1' } }, 'StopSignalNotSupported'],
 ])('container of any kind %j: %s', (fields, reason) => {
   const one = container('c', fields);
-  expect(checkPodSupport(pod({ containers: [one] }), node)?.reason).toBe(reason);
-  expect(checkPodSupport(pod({ initContainers: [one] }), node)?.reason).toBe(reason);
+  expect(checkPodSupport(pod({ containers: [one] }), node, '')?.reason).toBe(reason);
+  expect(checkPodSupport(pod({ initContainers: [one] }), node, '')?.reason).toBe(reason);
   const debugged = pod({ ephemeralContainers: [one] });
-  expect([checkPodSupport(debugged, node), checkContainerSupport(debugged, one, node)?.reason]).toEqual([
+  expect([checkPodSupport(debugged, node, ''), checkContainerSupport(debugged, one, node, '')?.reason]).toEqual([
     undefined,
     reason,
   ]);
@@ -49,24 +51,52 @@ it.each<[Partial<Container>, string | undefined]>([
 it.each([
   ['container.apparmor.security.beta.kubernetes.io/a', 'localhost/x', 'AppArmor'],
   ['container.apparmor.security.beta.kubernetes.io/a', 'unconfined', undefined],
-  ['kubernetes.io/egress-bandwidth', '1M', 'BandwidthNotSupported'],
+  ['kubernetes.io/egress-bandwidth', '1M', undefined],
 ])('annotation %s=%s: %s', (key, value, reason) => {
-  expect(checkPodSupport(pod({}, { annotations: { [key]: value } }), node)?.reason).toBe(reason);
+  expect(checkPodSupport(pod({}, { annotations: { [key]: value } }), node, '')?.reason).toBe(reason);
 });
 
 it.each([{ type: 'RuntimeDefault' }, { type: 'Localhost', localhostProfile: 'x' }] as const)(
   'runs the AppArmor profile %j only on a host with AppArmor',
   (appArmorProfile) => {
     const confined = pod({ securityContext: { appArmorProfile } });
-    expect(checkPodSupport(confined, node)?.reason).toBe('AppArmor');
-    expect(checkPodSupport(confined, { ...node, whyNoAppArmor: undefined })).toBeUndefined();
+    expect(checkPodSupport(confined, node, '')?.reason).toBe('AppArmor');
+    expect(checkPodSupport(confined, { ...node, whyNoAppArmor: undefined }, '')).toBeUndefined();
   },
 );
 
-it('warns about an SELinux level on a host without SELinux, and refuses it on others', () => {
+it('warns about an SELinux level on a host without SELinux, and refuses it where labels are off', () => {
   const labelled = pod({ securityContext: { seLinuxOptions: { level: 's0:c0,c1' } } });
-  expect([checkPodSupport(labelled, node), podWarning(labelled)?.reason]).toEqual([undefined, 'SELinuxNotApplied']);
-  expect(checkPodSupport(labelled, { ...node, seLinux: true })?.reason).toBe('SELinuxNotSupported');
+  const outcomes = (['absent', 'unused', 'applied'] as const).map((seLinux) => {
+    const finding =
+      checkPodSupport(labelled, { ...node, seLinux }, '') ?? podWarnings(labelled, { ...node, seLinux })[0];
+    return finding?.reason;
+  });
+  expect(outcomes).toEqual(['SELinuxNotApplied', 'SELinuxNotSupported', undefined]);
+});
+
+it('warns about huge page limits without the hugetlb controller, and about windowsOptions', () => {
+  const main = container('a', { resources: { limits: { 'hugepages-2Mi': '2Mi' } } });
+  const of = pod({ containers: [main], securityContext: { windowsOptions: { runAsUserName: 'x' } } });
+  expect([node, capableNode].map((one) => podWarnings(of, one).map(({ reason }) => reason))).toEqual([
+    ['HugePagesNotLimited', 'WindowsOptionsNotApplied'],
+    ['WindowsOptionsNotApplied'],
+  ]);
+});
+
+it.each([
+  ['', 'UserNamespacesNotSupported'],
+  ['crun', undefined],
+  [undefined, undefined],
+])('checks the features of handler %j', (handler, reason) => {
+  const volumeMounts = [{ name: 'v', mountPath: '/v', recursiveReadOnly: 'Enabled' }];
+  const demanding = pod({
+    hostUsers: false,
+    securityContext: { supplementalGroupsPolicy: 'Strict' },
+    containers: [container('a', { volumeMounts })],
+  });
+  expect(checkPodSupport(demanding, capableNode, handler)?.reason).toBe(reason);
+  expect(checkPodSupport(demanding, node, handler)?.reason).toBe('UserNamespacesNotSupported');
 });
 
 it.each(['*', 'kernel.*', 'vm.swappiness', 'net.*.x', ''])('rejects --allowed-unsafe-sysctls=%s', (pattern) => {

@@ -1,9 +1,13 @@
-/** Pod fields that the API accepts and this node cannot honour. Pure; docs/nodes.md has the same list for users. */
-import type { Pod, SELinuxOptions } from '../../api/core/v1.gen.ts';
+/** Pod fields that the API accepts and this node cannot honour. Pure; docs/pod-fields.md has the same list for users. */
+
+import type { NodeRuntimeHandlerFeatures, Pod, SELinuxOptions } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
+import { podTotals } from '../../api/pod-resources.ts';
 import { quote } from '../../schema/quote.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { appArmorProfile } from '../container/pod.ts';
+import { handlerSupports } from '../cri/features.ts';
+import { isHugePagesMedium } from '../volumes/huge-pages.ts';
 import type { NodeSupport } from './node-support.ts';
 import { forbiddenSysctl } from './sysctls.ts';
 
@@ -12,29 +16,42 @@ const unsupported = (feature: string, field: string, remedy = 'remove it to run 
   message: `${field} is not supported on this node; ${remedy}`,
 });
 
-const BANDWIDTH = ['kubernetes.io/ingress-bandwidth', 'kubernetes.io/egress-bandwidth'];
+/** The pod's runtime handler; undefined while its RuntimeClass cannot be read. */
+type Handler = string | undefined;
+
+function supports({ runtime }: NodeSupport, handler: Handler, feature: keyof NodeRuntimeHandlerFeatures): boolean {
+  const candidates = handler === undefined ? runtime.handlers.map(({ name }) => name) : [handler];
+  return candidates.some((name) => handlerSupports(runtime, name, feature));
+}
 
 /** Why no container of the pod may start. Ephemeral containers do not count: they are refused one by one. */
-export function checkPodSupport(pod: Pod, node: NodeSupport): AdmissionFailure | undefined {
+export function checkPodSupport(pod: Pod, node: NodeSupport, handler: Handler): AdmissionFailure | undefined {
   const { containers, hostUsers, initContainers = [], resourceClaims, securityContext, volumes } = pod.spec;
   const sysctl = forbiddenSysctl(pod, node.sysctls);
   if (sysctl) return { reason: 'SysctlForbidden', message: sysctl };
-  if (hostUsers === false) return unsupported('UserNamespaces', 'hostUsers: false');
-  if (securityContext?.supplementalGroupsPolicy === 'Strict')
-    return unsupported('SupplementalGroupsPolicy', 'SupplementalGroupsPolicy=Strict', 'use Merge');
+  if (hostUsers === false && !supports(node, handler, 'userNamespaces'))
+    return unsupported('UserNamespaces', 'hostUsers: false', 'it needs containerd 2.0 with runc 1.2 or crun 1.9');
+  if (securityContext?.supplementalGroupsPolicy === 'Strict' && !node.runtime.supplementalGroupsPolicy)
+    return unsupported(
+      'SupplementalGroupsPolicy',
+      'SupplementalGroupsPolicy=Strict',
+      'it needs containerd 2.0, or use Merge',
+    );
   if (resourceClaims?.length || pod.status.extendedResourceClaimStatus)
     return unsupported('ResourceClaims', 'preparing the devices of resourceClaims', 'mount the device with hostPath');
-  const medium = volumes?.map((v) => v.emptyDir?.medium).find((one) => one && one !== 'Memory');
-  if (medium) return unsupported('EmptyDirMedium', `emptyDir.medium ${quote(medium)}`, 'use Memory or the default');
-  const bandwidth = BANDWIDTH.find((key) => pod.metadata.annotations?.[key] !== undefined);
-  if (bandwidth) return unsupported('Bandwidth', `the annotation ${bandwidth}`);
-  return [...initContainers, ...containers].map((c) => checkContainerSupport(pod, c, node)).find(Boolean);
+  const medium = volumes
+    ?.map((v) => v.emptyDir?.medium)
+    .find((one) => one && one !== 'Memory' && !isHugePagesMedium(one));
+  if (medium)
+    return unsupported('EmptyDirMedium', `emptyDir.medium ${quote(medium)}`, 'use Memory, HugePages or the default');
+  return [...initContainers, ...containers].map((c) => checkContainerSupport(pod, c, node, handler)).find(Boolean);
 }
 
 export function checkContainerSupport(
   pod: Pod,
   container: AnyContainer,
   node: NodeSupport,
+  handler: Handler,
 ): AdmissionFailure | undefined {
   const of = (field: string) => `${field} of container ${quote(container.name)}`;
   const profile = appArmorProfile(pod, container)?.type ?? 'Unconfined';
@@ -43,20 +60,37 @@ export function checkContainerSupport(
       reason: 'AppArmor',
       message: `Cannot enforce AppArmor: ${node.whyNoAppArmor}, or remove ${of('the profile')}`,
     };
-  if (needsSeLinux(seLinuxOptions(pod, container), node)) return unsupported('SELinux', of('seLinuxOptions'));
-  if (container.volumeMounts?.some((mount) => mount.recursiveReadOnly === 'Enabled'))
-    return unsupported('RecursiveReadOnly', of('recursiveReadOnly: Enabled'), 'use IfPossible');
+  if (needsSeLinux(seLinuxOptions(pod, container), node))
+    return unsupported('SELinux', of('seLinuxOptions'), 'it needs a host with SELinux and the agent flag --selinux');
+  const isRecursive = container.volumeMounts?.some((mount) => mount.recursiveReadOnly === 'Enabled');
+  if (isRecursive && !supports(node, handler, 'recursiveReadOnlyMounts'))
+    return unsupported(
+      'RecursiveReadOnly',
+      of('recursiveReadOnly: Enabled'),
+      'it needs containerd 2.0 with runc 1.1 or crun 1.8.6, or use IfPossible',
+    );
   if (container.lifecycle?.stopSignal)
     return unsupported('StopSignal', of('lifecycle.stopSignal'), 'set STOPSIGNAL in the image');
   return undefined;
 }
 
 /** What has no effect, but does not keep the pod from running. */
-export function podWarning(pod: Pod): AdmissionFailure | undefined {
+export function podWarnings(pod: Pod, node: NodeSupport): AdmissionFailure[] {
+  const warnings: AdmissionFailure[] = [];
   const hasLevel = allContainers(pod).some((container) => seLinuxOptions(pod, container).level);
-  if (!hasLevel && !pod.spec.securityContext?.seLinuxChangePolicy) return undefined;
-  const message = 'seLinuxOptions.level and seLinuxChangePolicy have no effect: this node applies no SELinux labels';
-  return { reason: 'SELinuxNotApplied', message };
+  if (node.seLinux !== 'applied' && (hasLevel || pod.spec.securityContext?.seLinuxChangePolicy)) {
+    const message = 'seLinuxOptions.level and seLinuxChangePolicy have no effect: this node applies no SELinux labels';
+    warnings.push({ reason: 'SELinuxNotApplied', message });
+  }
+  const limits = node.limitsHugePages ? {} : podTotals(pod.spec, 'limits');
+  if (Object.keys(limits).some((name) => name.startsWith('hugepages-'))) {
+    const message = 'huge page limits apply only to emptyDir volumes: this node has no hugetlb cgroup controller';
+    warnings.push({ reason: 'HugePagesNotLimited', message });
+  }
+  const contexts = [pod.spec, ...allContainers(pod)].map(({ securityContext }) => securityContext);
+  if (contexts.some((context) => Object.values(context?.windowsOptions ?? {}).some(Boolean)))
+    warnings.push({ reason: 'WindowsOptionsNotApplied', message: 'windowsOptions have no effect on a Linux node' });
+  return warnings;
 }
 
 const seLinuxOptions = (pod: Pod, container: AnyContainer): SELinuxOptions =>
@@ -64,6 +98,6 @@ const seLinuxOptions = (pod: Pod, container: AnyContainer): SELinuxOptions =>
 
 /** Kubernetes' conformance tests set a level and must run on hosts without SELinux. */
 function needsSeLinux({ level, role, type, user }: SELinuxOptions, node: NodeSupport): boolean {
-  if (type === 'spc_t' || type === 'unconfined_t') return false;
-  return Boolean(user || role || type || (level && node.seLinux));
+  if (node.seLinux === 'applied' || type === 'spc_t' || type === 'unconfined_t') return false;
+  return Boolean(user || role || type || (level && node.seLinux === 'unused'));
 }

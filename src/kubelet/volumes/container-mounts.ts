@@ -60,11 +60,16 @@ async function oneMount(
   const hostPath = subPath ? await mountSubPath(input, container, mount, volume, subPath, index) : volume.path;
   return {
     hostPath,
-    containerPath: isAbsolute(mount.mountPath) ? mount.mountPath : `/${mount.mountPath}`,
+    containerPath: containerPath(mount),
     readonly: (mount.readOnly ?? false) || volume.readOnly,
     propagation: propagations[mount.mountPropagation ?? 'None'],
+    ...(mount.recursiveReadOnly && { recursiveReadOnly: mount.recursiveReadOnly }),
+    ...(volume.relabel && { relabel: true }),
   };
 }
+
+export const containerPath = ({ mountPath }: VolumeMount): string =>
+  isAbsolute(mountPath) ? mountPath : `/${mountPath}`;
 
 async function mountSubPath(
   { podsDir, pod, mounter }: ContainerMountsInput,

@@ -141,9 +141,10 @@ export async function projectedPayload(
         const data = Buffer.from(issued.token);
         files.set(path, { data, mode: closed ? 0o600 : defaultMode, ...(owner !== undefined && { owner }) });
       } else {
-        const [kind = ''] = Object.keys(projection);
         if (projection.clusterTrustBundle?.optional) continue;
-        throw new Error(`projected volumes with a source of ${kind} are not supported by this node`);
+        throw new Error(
+          'a projected source is empty or unsupported: the feature gates for clusterTrustBundle and podCertificate are off, so use a configMap or secret',
+        );
       }
     } catch (error) {
       errors.push(messageOf(error));

@@ -1,18 +1,21 @@
 import { chmod, mkdir, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { quantityNumber } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { mountsBelow } from '../../utils/mount-table.ts';
 import { podResources } from '../cgroups/resources.ts';
 import { podUid } from '../container/pod.ts';
+import { hostHasSeLinux } from '../util/selinux.ts';
 import { type Payload, writeAtomically } from './atomic-writer.ts';
 import { NotAttachedError } from './csi/attachment.ts';
 import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import { checkHostPath, type PathAliases, resolveHostPath } from './host-path.ts';
 import { setUpHostVolume, setUpNfs } from './host-volumes.ts';
+import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
 import {
   configMapPayload,
   DEFAULT_MODE,
@@ -22,9 +25,9 @@ import {
   secretPayload,
 } from './payload.ts';
 import { boundVolume } from './persistent.ts';
-import { volumeDir } from './pod-mounts.ts';
+import { ensureMounted, volumeDir } from './pod-mounts.ts';
 import { noPlugin, notAttached, UnresolvedVolumeError, VolumeError } from './util/errors.ts';
-import type { Mounter } from './util/mounter.ts';
+import type { FileSystem, Mounter } from './util/mounter.ts';
 import { applyFsGroup, setGroup } from './util/ownership.ts';
 
 /** A volume that is ready on the node. */
@@ -38,6 +41,8 @@ export interface MountedVolume {
   readonly refreshAt: number | undefined;
   /** Group of files that is on the volume itself (annotation of a persistent volume). */
   readonly group: number | undefined;
+  /** It may be given the pod's SELinux label. The host's own files and shared file systems may not. */
+  readonly relabel?: boolean;
 }
 
 export interface SetUpOptions extends PayloadSources {
@@ -92,8 +97,10 @@ export class VolumeSetUp {
     }
     if (volume.emptyDir) {
       const { medium = '', sizeLimit } = volume.emptyDir;
-      const dir = await this.#directory(pod, 'empty-dir', volume.name, medium === 'Memory', sizeLimit);
-      return mounted(dir);
+      const dir = isHugePagesMedium(medium)
+        ? await this.#hugePages(pod, volume.name, hugePagesFileSystem(pod, medium, sizeLimit), signal)
+        : await this.#directory(pod, 'empty-dir', volume.name, medium === 'Memory', sizeLimit);
+      return { ...mounted(dir), relabel: true };
     }
     if (volume.configMap) {
       const { name = '', items, defaultMode = DEFAULT_MODE, optional = false } = volume.configMap;
@@ -127,7 +134,8 @@ export class VolumeSetUp {
     const { path, refreshAt } = await csi.mount(pod, source, signal).catch((error: unknown) => {
       throw error instanceof NotAttachedError ? notAttached(volume.name) : error;
     });
-    return { path, readOnly: source.readOnly, isBlock: source.isBlock, refreshAt, group: undefined };
+    const relabel = !source.readOnly && hostHasSeLinux() && (await hasSeLinuxLabels(path));
+    return { path, readOnly: source.readOnly, isBlock: source.isBlock, refreshAt, group: undefined, relabel };
   }
 
   async #persistent(pod: Pod, volume: Volume, signal: AbortSignal, isMounted: boolean): Promise<MountedVolume> {
@@ -150,7 +158,7 @@ export class VolumeSetUp {
       throw new VolumeError(SET_UP, name, error);
     });
     if (path === undefined) throw noPlugin(volume.name);
-    return { ...mounted(path), readOnly, isBlock: volumeMode === 'Block', group };
+    return { ...mounted(path), readOnly, isBlock: volumeMode === 'Block', group, relabel: local !== undefined };
   }
 
   /** The directory of a volume that lives and dies with its pod. */
@@ -177,6 +185,14 @@ export class VolumeSetUp {
     return dir;
   }
 
+  async #hugePages(pod: Pod, name: string, fileSystem: FileSystem, signal: AbortSignal): Promise<string> {
+    const dir = volumeDir(this.#options.podsDir, pod, 'empty-dir', name);
+    await ensureMounted(this.#options.mounter, dir, () => fileSystem, signal);
+    await chmod(dir, PERMISSIONS);
+    await applyFsGroup(pod, dir);
+    return dir;
+  }
+
   /** Bytes that a volume in memory may take: what it asks for, its pod's limit, or all that pods may have. */
   #memorySize(pod: Pod, sizeLimit: string | undefined): number {
     const sizes = [quantityNumber(this.#options.allocatable.memory)];
@@ -193,9 +209,13 @@ export class VolumeSetUp {
       if (group !== undefined) await setGroup(fresh, group, true);
     };
     await writeAtomically(dir, payload, new Date(this.#options.clock.now()), prepare);
-    return { ...mounted(dir), readOnly: true };
+    return { ...mounted(dir), readOnly: true, relabel: true };
   }
 }
+
+/** Looks at the parent, because looking at a mount blocks while its file server is down. */
+const hasSeLinuxLabels = async (mountPoint: string): Promise<boolean> =>
+  (await mountsBelow(dirname(mountPoint))).some(({ options }) => options.includes('seclabel'));
 
 export const mounted = (path: string): MountedVolume => ({
   path,

@@ -1,6 +1,8 @@
-import { constants } from 'node:fs';
+import { constants, createReadStream } from 'node:fs';
 import { chmod, type FileHandle, mkdir, open, realpath, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { ignoreErrno } from '../../utils/errno.ts';
 import { isWithin } from '../../utils/mount-table.ts';
 import { O_PATH } from '../../utils/pinned-file.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
@@ -54,6 +56,29 @@ export async function bindWithin(mounter: Mounter, volume: string, path: string,
     await mkdir(isDirectory ? target : dirname(target), { recursive: true, mode: 0o750 });
     if (!isDirectory) await writeFile(target, '', { mode: 0o640, flag: 'wx' });
     await mounter.bind(`/proc/${process.pid}/fd/${handle.fd}`, target);
+  } finally {
+    await handle.close();
+  }
+}
+
+/** Opens `path` of a directory with O_PATH, following links inside the directory only. Undefined if it is missing. */
+export async function pinWithin(dir: string, path: string): Promise<FileHandle | undefined> {
+  const base = await realpath(dir);
+  const real = await realpath(join(base, path)).catch(ignoreErrno('ENOENT', 'ENOTDIR'));
+  if (real === undefined) return undefined;
+  if (!isWithin(base, real)) throw new Error('the path leads out of its directory');
+  return openWithin(base, relative(base, real));
+}
+
+/** Reads a regular file of a volume. Undefined if there is no such file. */
+export async function readFileWithin(volume: string, path: string, maxBytes: number): Promise<string | undefined> {
+  const handle = await pinWithin(volume, path);
+  if (!handle) return undefined;
+  try {
+    if (!(await handle.stat()).isFile()) throw new Error('it is not a regular file');
+    const content = await buffer(createReadStream(`/proc/self/fd/${handle.fd}`, { end: maxBytes }));
+    if (content.length > maxBytes) throw new Error(`it is larger than ${maxBytes} bytes`);
+    return content.toString();
   } finally {
     await handle.close();
   }

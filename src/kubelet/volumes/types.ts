@@ -7,6 +7,10 @@ export interface ContainerMount {
   readonly containerPath: string;
   readonly readonly: boolean;
   readonly propagation: 'PROPAGATION_PRIVATE' | 'PROPAGATION_HOST_TO_CONTAINER' | 'PROPAGATION_BIDIRECTIONAL';
+  /** As in the pod's volumeMount. */
+  readonly recursiveReadOnly?: string;
+  /** Where SELinux is in use, its files get the pod's label. */
+  readonly relabel?: boolean;
 }
 
 /** One block device that a container is given (`volumeDevices`). */
@@ -28,6 +32,8 @@ export interface PodVolumes {
     container: string,
     env: ReadonlyMap<string, string>,
   ): Promise<{ readonly mounts: readonly ContainerMount[]; readonly devices: readonly ContainerDevice[] }>;
+  /** A text file in a volume, for `fileKeyRef`; undefined if there is none. */
+  readFile(volume: string, path: string): Promise<string | undefined>;
   /** Supplemental groups that the volumes ask for (fsGroup is added by the kubelet itself). */
   readonly groups?: readonly number[];
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -156,7 +156,13 @@ describe('a config map', () => {
     expect(await mode(join(podsDir, 'uid-1'))).toBe('750');
     expect(await volumes.mountsFor('main', none)).toEqual({
       mounts: [
-        { hostPath: volumeDir('configmap'), containerPath: '/v', readonly: true, propagation: 'PROPAGATION_PRIVATE' },
+        {
+          hostPath: volumeDir('configmap'),
+          containerPath: '/v',
+          readonly: true,
+          propagation: 'PROPAGATION_PRIVATE',
+          relabel: true,
+        },
       ],
       devices: [],
     });
@@ -424,6 +430,22 @@ describe('an empty directory', () => {
     expect(await mode(volumeDir('empty-dir'))).toBe('2777');
     expect((await stat(volumeDir('empty-dir'))).gid).toBe(2000);
   });
+});
+
+it('reads env files only from regular files of at most 1 MiB within the volume', async () => {
+  const volumes = await mount(pod([{ name: 'v', emptyDir: {} }]));
+  const at = (name: string) => join(volumeDir('empty-dir'), name);
+  await writeFile(at('env'), 'text');
+  await writeFile(at('large'), Buffer.alloc(2 ** 20 + 1));
+  await writeFile(join(podsDir, 'outside'), 'private');
+  await symlink('env', at('inside'));
+  await symlink(join(podsDir, 'outside'), at('outside'));
+  execFileSync('mkfifo', [at('fifo')]);
+  expect([await volumes.readFile('v', 'inside'), await volumes.readFile('v', 'absent')]).toEqual(['text', undefined]);
+  await expect(volumes.readFile('v', 'outside')).rejects.toThrow('leads out of its directory');
+  await expect(volumes.readFile('v', 'fifo')).rejects.toThrow('not a regular file');
+  await expect(volumes.readFile('v', 'large')).rejects.toThrow('larger than 1048576 bytes');
+  await expect(volumes.readFile('other', 'env')).rejects.toThrow('no container mounts the volume');
 });
 
 describe('a path of the host', () => {

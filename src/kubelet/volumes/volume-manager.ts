@@ -14,6 +14,7 @@ import type { PathAliases } from './host-path.ts';
 import { ObjectCache } from './object-cache.ts';
 import { mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
+import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
 import type { MountImage, PodVolumes, VolumeManager } from './types.ts';
 import { volumeUsage } from './usage.ts';
@@ -39,6 +40,7 @@ export interface VolumeManagerOptions {
 
 /** Failed refreshes of files are tried again after so long; changes of objects come by themselves. */
 const REFRESH_RETRY = 10_000;
+const MAX_ENV_FILE_BYTES = 1 << 20;
 
 interface PodState {
   pod: Pod;
@@ -135,6 +137,11 @@ class NodeVolumes implements VolumeManager {
             mounter: this.#mounter,
           }),
         ),
+      async readFile(name, path) {
+        const volume = state.mounted.get(name);
+        if (!volume) throw new Error('no container mounts the volume');
+        return readFileWithin(volume.path, path, MAX_ENV_FILE_BYTES);
+      },
       groups: [...state.mounted.values()].map((v) => v.group).filter((group) => group !== undefined),
     };
   }

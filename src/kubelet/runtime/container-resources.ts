@@ -1,0 +1,41 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import type { AnyContainer } from '../../api/pod-containers.ts';
+import { qosClass } from '../../api/pod-qos.ts';
+import { quantityNumber } from '../../schema/quantity.ts';
+import { type HugePagePool, hugePageLimits } from '../cgroups/huge-pages.ts';
+import { containerResources } from '../cgroups/resources.ts';
+import { isCritical } from '../container/pod.ts';
+import type { LinuxContainerResources } from '../cri/types.ts';
+
+/** The memory of a node that containers' limits are shares of. */
+export interface NodeMemory {
+  /** Bytes of RAM. */
+  readonly capacity: number;
+  /** Bytes of swap under `LimitedSwap`; undefined under `NoSwap`, where the pod's cgroup forbids it. */
+  readonly swap: number | undefined;
+  readonly hugePages: readonly HugePagePool[];
+}
+
+/** A container's cgroup settings, for its creation and for a resize. */
+export function linuxResources(pod: Pod, container: AnyContainer, node: NodeMemory): LinuxContainerResources {
+  const base = containerResources(pod, container, node.capacity);
+  const hugePages = hugePageLimits(node.hugePages, { ...pod.spec.resources?.limits, ...container.resources?.limits });
+  const hugepageLimits = Object.entries(hugePages).map(([pageSize, limit]) => ({ pageSize, limit }));
+  const swap = node.swap === undefined ? undefined : swapLimit(pod, container, node.capacity, node.swap);
+  return {
+    ...base,
+    ...(hugepageLimits.length > 0 && { hugepageLimits }),
+    ...(swap !== undefined && { unified: { ...base.unified, 'memory.swap.max': String(swap) } }),
+  };
+}
+
+/**
+ * A Burstable container may swap in proportion to its memory request.
+ * https://kubernetes.io/docs/concepts/cluster-administration/swap-memory-management/
+ */
+function swapLimit(pod: Pod, { resources }: AnyContainer, memory: number, swap: number): number {
+  const request = quantityNumber(resources?.requests?.memory ?? '0');
+  const isFixed = request === quantityNumber(resources?.limits?.memory ?? '0');
+  if (isFixed || isCritical(pod) || qosClass(pod.spec) !== 'Burstable') return 0;
+  return Math.floor(Math.min(request / memory, 1) * swap);
+}

@@ -1,0 +1,52 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { podUid } from '../container/pod.ts';
+import { handlerSupports } from '../cri/features.ts';
+import type { IdMapping, Mount } from '../cri/types.ts';
+import type { NodeSupport } from '../support/node-support.ts';
+import type { ContainerMount } from '../volumes/types.ts';
+import type { UserNamespaces } from './user-namespaces.ts';
+
+/** How this node isolates one pod, beyond what the pod's spec says. */
+export interface PodIsolation {
+  /** Set for `hostUsers: false`. */
+  readonly idMapping: IdMapping | undefined;
+  /** The pod's runtime handler has recursive read-only mounts. */
+  readonly recursiveReadOnly: boolean;
+  /** Containers get SELinux labels. */
+  readonly seLinux: boolean;
+  /** Localhost seccomp profiles are named relative to it. */
+  readonly seccompDir: string;
+  /** Containers without a seccomp profile get RuntimeDefault. */
+  readonly seccompDefault: boolean;
+}
+
+export interface IsolationOptions extends Pick<PodIsolation, 'seccompDir' | 'seccompDefault'> {
+  readonly support: NodeSupport;
+  readonly userNamespaces: Pick<UserNamespaces, 'mapping'>;
+}
+
+export async function podIsolation(options: IsolationOptions, pod: Pod, handler: string): Promise<PodIsolation> {
+  const { support, userNamespaces, seccompDir, seccompDefault } = options;
+  const isUserNamespaced = pod.spec.hostUsers === false;
+  // The start gate lets a pod pass while its RuntimeClass is unknown.
+  if (isUserNamespaced && !handlerSupports(support.runtime, handler, 'userNamespaces'))
+    throw new Error(`the runtime handler "${handler}" does not support user namespaces`);
+  return {
+    idMapping: isUserNamespaced ? await userNamespaces.mapping(podUid(pod)) : undefined,
+    recursiveReadOnly: handlerSupports(support.runtime, handler, 'recursiveReadOnlyMounts'),
+    seLinux: support.seLinux === 'applied',
+    seccompDir,
+    seccompDefault,
+  };
+}
+
+/** In a user namespace, an idmapped mount shows files with the owners that they have on the host. */
+export function criMount(mount: ContainerMount, { idMapping, recursiveReadOnly, seLinux }: PodIsolation): Mount {
+  const { recursiveReadOnly: mode, relabel, ...rest } = mount;
+  return {
+    ...rest,
+    ...((mode === 'Enabled' || (mode === 'IfPossible' && recursiveReadOnly)) && { recursiveReadOnly: true }),
+    ...(seLinux && relabel && { selinuxRelabel: true }),
+    ...(idMapping && { uidMappings: [idMapping], gidMappings: [idMapping] }),
+  };
+}

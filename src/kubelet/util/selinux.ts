@@ -1,0 +1,3 @@
+import { existsSync } from 'node:fs';
+
+export const hostHasSeLinux = (): boolean => existsSync('/sys/fs/selinux/enforce');

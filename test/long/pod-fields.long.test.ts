@@ -1,0 +1,217 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { findProgram } from '../../src/utils/find-program.ts';
+import { busyboxImage, busyboxImageName as image } from '../e2e/busybox-image.ts';
+import { createPod } from '../e2e/image-pods.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
+import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
+import { unpackContainerd } from './containerd-packages.ts';
+
+const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('apt-get', 'micromamba', 'crun', 'losetup');
+
+let cluster: SkiffCluster;
+let dir: string;
+const kubectl = (line: string) => cluster.kubectl(line.split(' '));
+const get = (object: string, path: string) => kubectl(`get ${object} -o jsonpath={${path}}`);
+const sh = (pod: string, script: string) => cluster.kubectl(['exec', pod, '--', 'sh', '-c', script]);
+const mountOf = (volume: object, mount: object = {}) =>
+  [{ volumeMounts: [{ name: 'v', mountPath: '/v', ...mount }] }, { volumes: [{ name: 'v', ...volume }] }] as const;
+
+async function run(name: string, container: object, spec: object) {
+  await createPod(cluster, name, { image, ...container }, spec);
+  await kubectl(`wait pod/${name} --for=condition=Ready --timeout=60s`).catch(async () => {
+    throw new Error(await kubectl(`events --for pod/${name}`));
+  });
+}
+
+/** `programs` returns the directories that go first on the node's PATH. */
+function startNode(programs: () => string[]) {
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'skiff-pod-fields-'));
+    cluster = await SkiffCluster.create('fields');
+    cluster.env.PATH = [...programs(), process.env.PATH].join(':');
+    await cluster.up();
+    for (const handler of ['crun', 'runc'])
+      await cluster.apply({ apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler });
+  }, 600_000);
+  afterAll(async () => {
+    await cluster.skiff('down');
+    const leftovers = await cluster.leftovers();
+    await cluster.remove();
+    rmSync(dir, { recursive: true });
+    expect(leftovers).toEqual([]);
+  }, 120_000);
+}
+
+/** crun refuses a hybrid host whose cgroup v2 part has a controller, so this one does not see that part. */
+function wrapCrun(crun: string): string {
+  const hide = '[ -d /sys/fs/cgroup/unified ] && umount /sys/fs/cgroup/unified';
+  const script = `#!/bin/sh\necho "$@" >>${dir}/crun.log\nexec unshare --mount --propagation slave sh -c '${hide}; exec "$0" "$@"' ${crun} "$@"\n`;
+  mkdirSync(join(dir, 'bin'));
+  writeFileSync(join(dir, 'bin/crun'), script, { mode: 0o755 });
+  return join(dir, 'bin');
+}
+
+/** A directory with a file system mounted below it. */
+function nestedMount(): string {
+  const top = mkdtempSync(join(dir, 'nested-'));
+  mkdirSync(join(top, 'sub'));
+  execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', join(top, 'sub')]);
+  onTestFinished(() => void execFileSync('umount', [join(top, 'sub')]));
+  return top;
+}
+
+async function localClaim(name: string, spec: object) {
+  const common = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'Exists' }] }];
+  const volume = {
+    ...common,
+    capacity: { storage: '1Mi' },
+    nodeAffinity: { required: { nodeSelectorTerms } },
+    ...spec,
+  };
+  const claim = { ...common, volumeName: name, resources: { requests: { storage: '1Mi' } } };
+  await cluster.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec: volume });
+  await cluster.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name }, spec: claim });
+  return mountOf({ persistentVolumeClaim: { claimName: name } });
+}
+
+describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
+  startNode(() => [wrapCrun(findProgram('crun') ?? ''), unpackContainerd('bookworm', dir)]);
+
+  it('runs a RuntimeClass with its handler', async () => {
+    await run('crun', {}, { runtimeClassName: 'crun' });
+    const id = (await get('pod/crun', '..containerID')).replace('containerd://', '');
+    expect(readFileSync(join(dir, 'crun.log'), 'utf8')).toMatch(new RegExp(` create .*${id}`));
+    expect(await sh('crun', 'echo up')).toBe('up\n');
+    expect(await get('node/node-a', '.status.runtimeHandlers[*].name')).toMatch(/ crun .*runc/);
+  });
+
+  it('refuses what this runtime would ignore', async () => {
+    const [mounts, volumes] = mountOf({ emptyDir: {} }, { readOnly: true, recursiveReadOnly: 'Enabled' });
+    await createPod(cluster, 'a', { image }, { hostUsers: false });
+    await createPod(cluster, 'b', { image, ...mounts }, volumes);
+    await createPod(cluster, 'c', { image }, { securityContext: { supplementalGroupsPolicy: 'Strict' } });
+    await kubectl('wait pods a b c --for=jsonpath={.status.phase}=Failed');
+    expect(await get('pods a b c', '.items[*].status.reason')).toBe(
+      'UserNamespacesNotSupported RecursiveReadOnlyNotSupported SupplementalGroupsPolicyNotSupported',
+    );
+  });
+
+  it('formats a local block device once, and mounts it with its options', async () => {
+    const file = join(dir, 'disk');
+    writeFileSync(file, '');
+    truncateSync(file, 16 << 20);
+    const path = execFileSync('losetup', ['--find', '--show', file], { encoding: 'utf8' }).trim();
+    onTestFinished(() => void execFileSync('losetup', ['--detach', path]));
+    const [mounts, volumes] = await localClaim('disk', { local: { path }, mountOptions: ['noatime', 'commit=17'] });
+    await run('first', mounts, { ...volumes, securityContext: { runAsUser: 5, fsGroup: 6 } });
+    expect(await sh('first', 'echo kept >/v/file; grep " /v " /proc/mounts')).toMatch(/ext4 .*noatime.*commit=17/);
+    await kubectl('delete pod/first');
+    await run('second', mounts, volumes);
+    expect(await sh('second', 'cat /v/file; stat -c %u:%g /v/file')).toBe('kept\n5:6\n');
+    await kubectl('delete pod/second');
+    expect(readFileSync('/proc/mounts', 'utf8')).not.toContain(`${path} `);
+  });
+
+  it('applies mount options to a local directory', async () => {
+    const path = mkdtempSync(join(dir, 'local-'));
+    const [mounts, volumes] = await localClaim('directory', { local: { path }, mountOptions: ['noexec'] });
+    await run('noexec', mounts, volumes);
+    await expect(sh('noexec', 'cp /bin/busybox /v/true && /v/true')).rejects.toThrow('Permission denied');
+    await kubectl('delete pod/noexec');
+    expect(statSync(join(path, 'true')).size).toBeGreaterThan(0);
+  });
+
+  it("advertises the host's huge pages and mounts what a pod requests", async () => {
+    const pool = '/sys/kernel/mm/hugepages/hugepages-2048kB/nr_hugepages';
+    const before = Number(readFileSync(pool, 'utf8'));
+    writeFileSync(pool, String(before + 4));
+    onTestFinished(() => writeFileSync(pool, String(before)));
+    await eventually(async () => expect(await get('node/node-a', '.status.allocatable.hugepages-2Mi')).not.toBe('0'));
+    const [mounts, volumes] = mountOf({ emptyDir: { medium: 'HugePages-2Mi' } });
+    await run('huge', { ...mounts, resources: { limits: { memory: '64Mi', 'hugepages-2Mi': '4Mi' } } }, volumes);
+    expect(await sh('huge', 'fallocate -l 4194304 /v/a; grep " /v " /proc/mounts')).toMatch(/hugetlbfs .*pagesize=2M/);
+    await expect(sh('huge', 'fallocate -l 2097152 /v/b')).rejects.toThrow('No space left');
+    await kubectl('delete pod/huge');
+  });
+});
+
+describe.skipIf(skip)('containerd 2 with current runc and crun', () => {
+  startNode(() => {
+    // Debian's builds of these need a newer glibc than Debian 12 has.
+    const prefix = join(dir, 'oci');
+    const channel = ['--override-channels', '-c', 'conda-forge'];
+    execFileSync('micromamba', ['create', '-qy', '-p', prefix, ...channel, 'runc>=1.2', 'crun>=1.9'], {
+      stdio: 'pipe',
+    });
+    return [wrapCrun(join(prefix, 'bin/crun')), unpackContainerd('forky', dir), join(prefix, 'bin')];
+  });
+
+  it('reports the features of its handlers', async () => {
+    const { features, runtimeHandlers } = JSON.parse(await get('node/node-a', '.status'));
+    expect(features).toEqual({ supplementalGroupsPolicy: true });
+    for (const name of ['', 'crun', 'runc'])
+      expect(runtimeHandlers).toContainEqual({
+        name,
+        features: { recursiveReadOnlyMounts: true, userNamespaces: true },
+      });
+  });
+
+  it('runs pods in user namespaces of their own, with volumes, across a restart of the node', async () => {
+    const path = mkdtempSync(join(dir, 'host-'));
+    const [mounts, volumes] = mountOf({ hostPath: { path } }, { subPath: 'data' });
+    const hostIds = async (pod: string) => {
+      const [inside, first, count] = (await sh(pod, 'cat /proc/self/uid_map')).trim().split(/\s+/).map(Number);
+      expect([inside, count]).toEqual([0, 65_536]);
+      expect(first).toBeGreaterThanOrEqual(65_536);
+      return first;
+    };
+    for (const runtimeClassName of ['runc', 'crun']) {
+      await run(`userns-${runtimeClassName}`, mounts, { ...volumes, runtimeClassName, hostUsers: false });
+      const script = `touch /file /v/${runtimeClassName}; cat /etc/hosts /etc/resolv.conf /var/run/secrets/*/*/token >/dev/termination-log; stat -c %u /bin/busybox /v`;
+      expect(await sh(`userns-${runtimeClassName}`, `set -e; ${script}`)).toBe('0\n0\n');
+      expect(statSync(join(path, 'data', runtimeClassName)).uid).toBe(0);
+    }
+    const first = await hostIds('userns-runc');
+    expect(await hostIds('userns-crun')).not.toBe(first);
+    await kubectl(`debug userns-runc --image=${image} --target=main --container=debug --profile=baseline -- sleep 999`);
+    await eventually(async () =>
+      expect(await kubectl('exec userns-runc -c debug -- cat /proc/self/uid_map')).toContain(first),
+    );
+    await cluster.skiff('down');
+    await cluster.up();
+    expect(await eventually(() => hostIds('userns-runc'))).toBe(first);
+  });
+
+  it.each([
+    ['Enabled', 'Enabled'],
+    ['IfPossible', 'Enabled'],
+    ['Disabled', 'Disabled'],
+  ])('mounts recursiveReadOnly: %s as %s', async (recursiveReadOnly, status) => {
+    const name = `rro-${recursiveReadOnly.toLowerCase()}`;
+    await run(name, ...mountOf({ hostPath: { path: nestedMount() } }, { readOnly: true, recursiveReadOnly }));
+    expect(await sh(name, 'touch /v/sub/file 2>/dev/null && echo -n Disabled || echo -n Enabled')).toBe(status);
+    expect(await get(`pod/${name}`, '.status..volumeMounts[0].recursiveReadOnly')).toBe(status);
+  });
+
+  it('applies supplementalGroupsPolicy, and reports the user', async () => {
+    const archive = await busyboxImage('example.test/groups:1', undefined, 'extra:x:50:nobody\n');
+    expect(await cluster.skiff('image', 'load', archive)).toMatchObject({ code: 0 });
+    rmSync(dirname(archive), { recursive: true });
+    for (const [supplementalGroupsPolicy, groups] of [
+      ['Merge', [7, 50, 65_534]],
+      ['Strict', [7, 65_534]],
+    ] as const) {
+      const name = supplementalGroupsPolicy.toLowerCase();
+      const securityContext = { runAsUser: 65_534, supplementalGroups: [7], supplementalGroupsPolicy };
+      await run(name, { image: 'example.test/groups:1' }, { securityContext });
+      expect(await sh(name, 'grep Groups /proc/self/status')).toBe(`Groups:\t${groups.join(' ')} \n`);
+      const user = JSON.parse(await get(`pod/${name}`, '.status..user.linux'));
+      expect([user.uid, user.gid, new Set(user.supplementalGroups)]).toEqual([65_534, 65_534, new Set(groups)]);
+    }
+  });
+});
