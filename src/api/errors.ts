@@ -148,6 +148,11 @@ export function isReason(error: unknown, ...reasons: readonly StatusReason[]): e
 }
 export const isNotFound = (error: unknown): error is ApiError => isReason(error, 'NotFound');
 export const isConflict = (error: unknown): error is ApiError => isReason(error, 'Conflict');
+/** For `catch`: turns a 404 into undefined, and throws any other error again. */
+export function unlessNotFound(error: unknown): undefined {
+  if (!isNotFound(error)) throw error;
+  return undefined;
+}
 export const isAlreadyExists = (error: unknown): error is ApiError => isReason(error, 'AlreadyExists');
 
 /** The namespace is going away, so that nothing can be created in it any more. */

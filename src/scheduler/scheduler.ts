@@ -1,5 +1,6 @@
 import type { Pod } from '../api/core/v1.gen.ts';
 import { type FeatureGates, noGates } from '../api/feature-gates.ts';
+import { isFederationTemplate } from '../api/federation-template.ts';
 import type { Client } from '../client/client.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
@@ -182,6 +183,7 @@ class Scheduler implements RunningScheduler {
 
   /** Undefined for pods of other schedulers. */
   #profileOf(pod: Pod): Framework | undefined {
+    if (isFederationTemplate(pod)) return undefined;
     return this.#profiles.get(pod.spec.schedulerName || 'default-scheduler');
   }
 

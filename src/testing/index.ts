@@ -8,10 +8,13 @@ import { isNotFound } from '../api/errors.ts';
 import type { FeatureGate } from '../api/feature-gates.ts';
 import { createHttpServer } from '../apiserver/http/server.ts';
 import type { Client } from '../client/client.ts';
+import { addons as catalog } from '../cluster/addons/catalog.ts';
+import { setAddon } from '../cluster/addons/commands.ts';
 import { ensureCertificates } from '../cluster/pki/certificates.ts';
 import { buildKubeconfig } from '../cluster/pki/kubeconfig.ts';
 import { startComponents } from '../cluster/server/components.ts';
 import { type ControlPlane, createControlPlane } from '../cluster/server/control-plane.ts';
+import type { Addon } from '../component-base/addon.ts';
 import { ComponentManager } from '../component-base/component.ts';
 import { featuresOf } from '../component-base/features.ts';
 import { createPodSets } from '../kubelet/simulated/pod-sets.ts';
@@ -51,6 +54,8 @@ export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels
   readonly clock?: Clock;
   /** Features that are off by themselves; the versions of the API that they bring are served, too. */
   readonly featureGates?: readonly FeatureGate[];
+  /** Add-ons to enable, such as "federation". Only their control plane parts run. */
+  readonly addons?: readonly string[];
   /** Default: nothing is logged. */
   readonly log?: Logger;
   /** In [0, 1): give a seeded one for a run that repeats exactly. */
@@ -86,6 +91,7 @@ const SERVICE_RANGE = '10.96.0.0/16';
 async function start(options: TestClusterOptions, manager: ComponentManager): Promise<TestCluster> {
   const { clock = realClock, log = silent, random } = options;
   const simulation = options.simulation ? readSimulation(options.simulation, 'simulation') : {};
+  const addons = (options.addons ?? []).filter((name) => name !== metricsServer.name).map(addonNamed);
   const features = featuresOf(new Set(options.featureGates));
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const store = new MemoryStore({ clock, log });
@@ -116,7 +122,7 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
     scheduler: {
       configuration: schedulerConfig ? readSchedulerConfiguration(schedulerConfig, 'schedulerConfig') : undefined,
     },
-    addons: { available: [metricsServer], disabled: [], serviceClusterIpRange: SERVICE_RANGE },
+    addons: { available: [metricsServer, ...addons], disabled: [], serviceClusterIpRange: SERVICE_RANGE },
   });
   const nodes = await startSimulatedNodes({
     client: plane.client('kubelet'),
@@ -139,6 +145,8 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
     if (waiting.size === 0) ready();
     return informers.informer(nodeType).addHandler({ onAdd: onNode, onUpdate: (_, node) => onNode(node) });
   });
+
+  for (const { name } of addons) await setAddon(client, name, 'enabled', realClock);
 
   manager.add('garbage-pacer', startLargeGarbagePacer(processMemory(log), realClock));
   await createPodSets(client, simulation.pods);
@@ -184,6 +192,13 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
     waitFor,
     stop: () => manager.stop(),
   };
+}
+
+function addonNamed(name: string): Addon {
+  const usable = catalog.filter(({ controlPlane }) => controlPlane);
+  const addon = usable.find((one) => one.name === name);
+  if (addon) return addon;
+  throw new Error(`addons: there is no add-on "${name}"; choose from ${usable.map((one) => one.name).join(', ')}`);
 }
 
 /** Waits for something that a watch sees; `start` gets what to call then, and answers with how to end the watch. */

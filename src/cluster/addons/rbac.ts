@@ -52,8 +52,9 @@ function grantsOf(addons: readonly Addon[]): Grant[] {
 
 /** Whether the permissions cover an informer on all objects of a resource. */
 export function mayWatch({ cluster = [] }: AddonPermissions, { group, resource }: ResourceType): boolean {
+  const covers = (names: readonly string[] = [], name: string) => names.includes(name) || names.includes('*');
   const allows = (rule: PolicyRule, verb: string) =>
-    rule.verbs.includes(verb) && rule.apiGroups?.includes(group) && rule.resources?.includes(resource);
+    rule.verbs.includes(verb) && covers(rule.apiGroups, group) && covers(rule.resources, resource);
   return ['list', 'watch'].every((verb) => cluster.some((rule) => !rule.resourceNames && allows(rule, verb)));
 }
 

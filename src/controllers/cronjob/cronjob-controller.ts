@@ -2,6 +2,7 @@ import { type CronJob, type CronJobStatus, cronjobs, type Job, jobs } from '../.
 import type { ObjectReference } from '../../api/core/v1.gen.ts';
 import { parseSchedule, type Schedule } from '../../api/cron-schedule.ts';
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { controllerOf, newControllerRef } from '../../api/owner-references.ts';
 import type { Draft } from '../../api/resource.ts';
 import { controlledBy, indexByController, resolveControllerRef } from '../../client/controller-ref.ts';
@@ -92,7 +93,7 @@ class CronJobController {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const cronJob = this.cronJobs.store.get(namespace, name);
-    if (!cronJob) return;
+    if (!cronJob || isFederationTemplate(cronJob)) return;
     const owned = controlledBy(this.jobs, cronJob);
     const status: Progress = { ...cronJob.status };
     let failure: unknown;

@@ -1,5 +1,6 @@
 import { type ControllerRevision, controllerrevisions, type DaemonSet, daemonsets } from '../../api/apps/v1.gen.ts';
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { untilNextAvailable } from '../../api/pod-status.ts';
 import { claimOwnedObjects, controlledBy, indexByController } from '../../client/controller-ref.ts';
@@ -91,7 +92,7 @@ class DaemonSetController {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const set = this.sets.store.get(namespace, name);
-    if (!set) {
+    if (!set || isFederationTemplate(set)) {
       this.#expectations.forget(key);
       return;
     }

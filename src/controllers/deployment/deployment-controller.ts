@@ -1,6 +1,7 @@
 import { type Deployment, deployments, type ReplicaSet, replicasets } from '../../api/apps/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNamespaceTerminating } from '../../api/errors.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { controllerOf } from '../../api/owner-references.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
@@ -29,7 +30,7 @@ export function startDeploymentController(context: ControllerContext): Controlle
   async function reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const deployment = deploymentInformer.store.get(namespace, name);
-    if (!deployment) return;
+    if (!deployment || isFederationTemplate(deployment)) return;
     const { client, clock } = context;
     const selector = labelSelector(deployment.spec.selector);
     if (selector.everything) {

@@ -8,13 +8,13 @@ import {
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
 import { controllerOf, newControllerRef } from '../../api/owner-references.ts';
 import type { Draft } from '../../api/resource.ts';
+import { templateHash } from '../../api/template-hash.ts';
 import type { Client } from '../../client/client.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { templateHash } from '../shared/hash.ts';
 import { dueRollback, pauseTransition, phaseOf } from './plan.ts';
 import {
   annotationsFor,

@@ -9,12 +9,12 @@ import {
 import { indexBySelector } from '../../client/selector-index.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
+import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
-import { ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
 import { statusSyncInterval } from '../shared/sync-intervals.ts';
 import { budgetStatus, disruptedPods, expectedCounts, failedStatus, needsScale, sameStatus } from './budget.ts';

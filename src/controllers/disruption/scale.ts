@@ -6,9 +6,9 @@ import type { OwnerReference } from '../../api/meta/v1.gen.ts';
 import { controllerOf } from '../../api/owner-references.ts';
 import { groupResourceName, parseApiVersion } from '../../api/resource.ts';
 import { resolveControllerRef } from '../../client/controller-ref.ts';
+import type { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { quote } from '../../schema/quote.ts';
 import type { ControllerContext } from '../shared/context.ts';
-import type { ResourceCatalog } from '../shared/resource-catalog.ts';
 
 export interface Scales {
   /** Of all controllers of the pods together. */

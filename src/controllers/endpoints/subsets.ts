@@ -1,5 +1,5 @@
 import type { EndpointAddress, EndpointPort, EndpointSubset } from '../../api/core/v1.gen.ts';
-import { stableStringify } from '../shared/hash.ts';
+import { stableStringify } from '../../api/template-hash.ts';
 
 /** One pod at one port. */
 export interface PodPort {

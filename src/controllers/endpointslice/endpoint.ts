@@ -3,7 +3,7 @@ import type { Container, Node, Pod, Service, ServicePort } from '../../api/core/
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { isSidecar } from '../../api/pod-containers.ts';
 import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
-import { stableStringify } from '../shared/hash.ts';
+import { stableStringify } from '../../api/template-hash.ts';
 
 export type AddressType = EndpointSlice['addressType'];
 

@@ -3,10 +3,10 @@ import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
+import { type CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { quote } from '../../schema/quote.ts';
 import { allSettled } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { type CatalogEntry, ResourceCatalog } from '../shared/resource-catalog.ts';
 import { AbsentOwners } from './absent-owners.ts';
 import {
   describe,

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../api/resource.ts';
 import { Informer, type ResourceEventHandler } from '../../client/informer.ts';
+import type { CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import type { ControllerContext } from '../shared/context.ts';
-import type { CatalogEntry, ResourceCatalog } from '../shared/resource-catalog.ts';
 
 interface Monitor {
   readonly type: CatalogEntry;

@@ -1,5 +1,6 @@
 import { type Job, jobs } from '../../api/batch/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { controllerOf } from '../../api/owner-references.ts';
 import {
@@ -127,7 +128,7 @@ class JobController {
       }
       return;
     }
-    if (isManagedElsewhere(job)) return;
+    if (isManagedElsewhere(job) || isFederationTemplate(job)) return;
     // Pods that were counted in our last write would be counted neither by the old status nor by their finalizers, and
     // others be created in their place.
     if (this.#writes.isStale(key, job)) return;

@@ -3,9 +3,9 @@ import { isNotFound, isReason } from '../../api/errors.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
+import type { CatalogEntry } from '../../component-base/resource-catalog.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ExtensionResources } from '../shared/extensions.ts';
-import type { CatalogEntry } from '../shared/resource-catalog.ts';
 import type { RemainingContent } from './conditions.ts';
 import { type ContentClient, extensionContent } from './extension-client.ts';
 

@@ -1,7 +1,7 @@
 import { isNotFound } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
+import type { CatalogEntry } from '../../component-base/resource-catalog.ts';
 import type { ExtensionResources } from '../shared/extensions.ts';
-import type { CatalogEntry } from '../shared/resource-catalog.ts';
 
 const SERVICE_ACCOUNT = 'namespace-controller';
 

@@ -1,6 +1,7 @@
 import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes } from '../../api/core/v1.gen.ts';
 import { defaultClass } from '../../api/default-class.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { withMigratedTo } from '../../api/migrated-provisioners.ts';
 import { findVolume, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
@@ -20,6 +21,7 @@ export class ClaimSync {
 
   /** Resolves to whether the claim is still pending. */
   async sync(claim: PersistentVolumeClaim): Promise<boolean> {
+    if (isFederationTemplate(claim)) return false;
     const { bindings, recorder } = this.#context;
     const { annotations } = claim.metadata;
     const { storageProvisioner, betaStorageProvisioner } = volumeAnnotations;

@@ -7,17 +7,18 @@ import {
 } from '../../api/autoscaling/v2.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isConflict } from '../../api/errors.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { parseLabelSelector, type Selector } from '../../api/labels.ts';
 import { parseApiVersion, type ResourceType } from '../../api/resource.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
+import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { formatTime } from '../../schema/time.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { AutoscalerMetrics, actionOf, type Outcome } from './autoscaler-metrics.ts';
@@ -126,7 +127,7 @@ class HorizontalPodAutoscalerController {
   async reconcile(key: string): Promise<void> {
     const { namespace, name } = splitKey(key);
     const autoscaler = this.autoscalers.store.get(namespace, name);
-    if (!autoscaler) return;
+    if (!autoscaler || isFederationTemplate(autoscaler)) return;
     const started = this.#context.clock.now();
     const draft: StatusDraft = { ...autoscaler.status };
     let outcome: Outcome = { action: 'none', error: 'none' };

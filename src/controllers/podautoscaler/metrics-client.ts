@@ -3,12 +3,12 @@ import { isNotFound } from '../../api/errors.ts';
 import type { Selector } from '../../api/labels.ts';
 import { type PodMetrics, pods as podMetrics } from '../../api/metrics/v1beta1.gen.ts';
 import { groupResourceName, parseApiVersion } from '../../api/resource.ts';
+import type { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { parseDuration } from '../../schema/duration.ts';
 import { quantityMilliValue } from '../../schema/quantity.ts';
 import { timeToMs } from '../../schema/time.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { ControllerContext } from '../shared/context.ts';
-import type { ResourceCatalog } from '../shared/resource-catalog.ts';
 import type { Sample, Samples } from './replicas.ts';
 
 const SERVICE_ACCOUNT = 'horizontal-pod-autoscaler';

@@ -1,5 +1,6 @@
 import type { ReplicaSet, ReplicaSetStatus } from '../../api/apps/v1.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { controllerOf } from '../../api/owner-references.ts';
 import { isPodActive, isPodReady, untilNextAvailable } from '../../api/pod-status.ts';
@@ -114,7 +115,7 @@ class ReplicaController<T extends KubeObject> {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const set = this.sets.store.get(namespace, name);
-    if (!set) {
+    if (!set || isFederationTemplate(set)) {
       this.#expectations.forget(key);
       return;
     }

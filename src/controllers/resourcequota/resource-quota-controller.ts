@@ -4,9 +4,9 @@ import { type GroupResource, groupResourceName, type KubeObject } from '../../ap
 import type { ResourceEventHandler } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
+import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { addQuantities, compareQuantities, formatQuantity } from '../../schema/quantity.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { ResourceCatalog } from '../shared/resource-catalog.ts';
 import { startReconciler } from '../shared/start.ts';
 import { statusSyncInterval } from '../shared/sync-intervals.ts';
 import { PendingCharges } from './charges.ts';

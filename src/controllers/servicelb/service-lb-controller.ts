@@ -1,6 +1,7 @@
 import { type Node, nodes, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
@@ -220,8 +221,10 @@ class ServiceLbController {
 }
 
 /** Of type LoadBalancer, without another controller's class. */
-const wantsLoadBalancer = ({ spec }: Service): boolean =>
-  spec.type === 'LoadBalancer' && (spec.loadBalancerClass ?? CLASS) === CLASS;
+const wantsLoadBalancer = (service: Service): boolean =>
+  service.spec.type === 'LoadBalancer' &&
+  (service.spec.loadBalancerClass ?? CLASS) === CLASS &&
+  !isFederationTemplate(service);
 
 /** Has addresses from this controller. */
 const isAssigned = ({ metadata }: Service): boolean =>

@@ -1,4 +1,4 @@
-import type { CatalogEntry } from './resource-catalog.ts';
+import type { CatalogEntry } from '../../component-base/resource-catalog.ts';
 
 /** Resources that are not this server's but those of extension API servers behind it (APIService). */
 export interface ExtensionResources {

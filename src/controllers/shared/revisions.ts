@@ -3,11 +3,11 @@ import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
 import { controllerOf, newControllerRef } from '../../api/owner-references.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
+import { templateHash } from '../../api/template-hash.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { compareInt64, int64, maxInt64, toBigInt } from '../../schema/int64.ts';
 import { sorted } from '../../schema/sorted-keys.ts';
-import { templateHash } from './hash.ts';
 
 /** On pods: which revision of their owner's template they are of. */
 export const REVISION_LABEL = 'controller-revision-hash';

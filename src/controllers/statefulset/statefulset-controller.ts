@@ -1,6 +1,7 @@
 import { type ControllerRevision, controllerrevisions, type StatefulSet, statefulsets } from '../../api/apps/v1.gen.ts';
 import { type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
+import { isFederationTemplate } from '../../api/federation-template.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { untilNextAvailable } from '../../api/pod-status.ts';
 import { claimOwnedObjects, indexByController } from '../../client/controller-ref.ts';
@@ -79,7 +80,7 @@ class StatefulSetController {
   async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const set = this.#sets.store.get(namespace, name);
-    if (!set) {
+    if (!set || isFederationTemplate(set)) {
       this.#writes.forget(key);
       return;
     }

@@ -1,4 +1,5 @@
 import { isDefaultClass } from '../../../api/default-class.ts';
+import { isFederationTemplate } from '../../../api/federation-template.ts';
 import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
 
 export const CLASS_NAME = 'skiff';
@@ -12,7 +13,9 @@ export function ownershipTest(classes: readonly IngressClass[]): (ingress: Ingre
   const own = classes.filter(isOwnClass);
   const names = new Set(own.map(({ metadata }) => metadata.name));
   const servesUnclassed = own.some(isDefaultClass);
-  return ({ metadata, spec }) => {
+  return (ingress) => {
+    if (isFederationTemplate(ingress)) return false;
+    const { metadata, spec } = ingress;
     const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
     return name === undefined ? servesUnclassed : names.has(name);
   };

@@ -1,8 +1,16 @@
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../../api/names.ts';
+import {
+  isLevel,
+  levelProblem,
+  type Mode,
+  modes,
+  type Policy,
+  parseVersion,
+  versionProblem,
+} from '../../../api/pod-security/policy.ts';
 import { configKind } from '../../../component-base/config-file/kinds.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
 import type { PluginConfigurations } from '../../admission/plugin-configuration.ts';
-import { isLevel, levelProblem, type Mode, modes, type Policy, parseVersion, versionProblem } from './policy.ts';
 
 const name = 'PodSecurity';
 

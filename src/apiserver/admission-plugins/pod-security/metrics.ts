@@ -1,7 +1,7 @@
+import type { LevelVersion } from '../../../api/pod-security/levels.ts';
+import type { Mode } from '../../../api/pod-security/policy.ts';
 import { type Cell, labelText, type Registry, type Values } from '../../../utils/metrics.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
-import type { LevelVersion } from './levels.ts';
-import type { Mode } from './policy.ts';
 
 /** This API server's own minor version: what is later is "future". */
 const OWN = 36;

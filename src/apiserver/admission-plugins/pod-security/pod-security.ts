@@ -1,5 +1,7 @@
 import type { Namespace } from '../../../api/core/v1.gen.ts';
 import { errors } from '../../../api/errors.ts';
+import { describeViolations, type LevelVersion, violations } from '../../../api/pod-security/levels.ts';
+import { describe, labelPrefix, type Mode, type NamespacePolicy, policyOf } from '../../../api/pod-security/policy.ts';
 import { aggregate } from '../../../schema/field-error.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import { getOrCreate } from '../../../utils/get-or-create.ts';
@@ -12,10 +14,8 @@ import {
 } from '../../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../interfaces/admission.ts';
 import type { PodSecuritySettings } from './configuration.ts';
-import { describeViolations, type LevelVersion, violations } from './levels.ts';
 import { PodSecurityMetrics } from './metrics.ts';
 import { existingPodWarnings, ignoredLabelsWarning, tightens } from './namespace-changes.ts';
-import { describe, labelPrefix, type Mode, type NamespacePolicy, policyOf } from './policy.ts';
 import { holdsPodSpec, type Subject, subjectOf } from './subjects.ts';
 
 const privileged: LevelVersion = { level: 'privileged', version: 'latest' };

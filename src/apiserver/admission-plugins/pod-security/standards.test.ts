@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { describeViolations, type Level, type Version, violations } from './levels.ts';
+import { describeViolations, type Level, type Version, violations } from '../../../api/pod-security/levels.ts';
 
 /**
  * The tables of https://kubernetes.io/docs/concepts/security/pod-security-standards/, row by row: what each field may

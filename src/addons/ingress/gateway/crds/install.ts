@@ -3,6 +3,7 @@ import { customresourcedefinitions } from '../../../../api/apiextensions/v1.gen.
 import { isAlreadyExists } from '../../../../api/errors.ts';
 import type { Client } from '../../../../client/client.ts';
 import type { InstallOptions } from '../../../../component-base/addon.ts';
+import { waitUntilEstablished } from '../../../../component-base/install-crds.ts';
 import { isJsonObject } from '../../../../schema/json.ts';
 import { parseYaml } from '../../../../schema/yaml/parse.ts';
 import { messageOf } from '../../../../utils/message-of.ts';
@@ -10,8 +11,6 @@ import { readTextFile } from '../../../../utils/text-file.ts';
 import { BUNDLE_VERSION_ANNOTATION, GROUP } from '../api/resources.ts';
 import { type Bundle, STANDARD_BUNDLE } from './bundle.ts';
 import { download } from './download.ts';
-
-const ESTABLISH_TIMEOUT_MS = 30_000;
 
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
 const offlineRemedy = ({ version }: Bundle) =>
@@ -44,7 +43,7 @@ export async function installCrds(
       if (!isAlreadyExists(error)) throw error;
     });
   }
-  for (const { name } of missing) await waitUntilEstablished(client, name, options);
+  for (const { name } of missing) await waitUntilEstablished(client, name, options.clock);
   const kept = names.filter(({ name }) => versions.has(name) && versions.get(name) !== bundle.version);
   return [
     missing.length > 0
@@ -76,14 +75,4 @@ function fromFile(path: string, resources: readonly string[], bundle: Bundle): s
     const cause = `${path} does not contain the unmodified CRD ${resource}.${GROUP} of ${bundle.version}`;
     throw new Error(`${cause}, so nothing was installed; ${offlineRemedy(bundle)}`);
   });
-}
-
-async function waitUntilEstablished(client: Client, name: string, { clock }: InstallOptions): Promise<void> {
-  const deadline = clock.now() + ESTABLISH_TIMEOUT_MS;
-  while (clock.now() < deadline) {
-    const { status } = await client.resource(customresourcedefinitions).get('', name);
-    if (status?.conditions?.some((one) => one.type === 'Established' && one.status === 'True')) return;
-    await clock.sleep(100);
-  }
-  throw new Error(`the CRD ${name} is not established; see "kubectl describe crd ${name}"`);
 }

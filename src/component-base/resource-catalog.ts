@@ -1,9 +1,8 @@
-import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
-import { model } from '../../api/model.ts';
-import type { ResourceType } from '../../api/resource.ts';
-import type { Informer } from '../../client/informer.ts';
-import { defaultFeatures, type Features } from '../../component-base/features.ts';
-import type { ControllerContext } from './context.ts';
+import { type CustomResourceDefinition, customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
+import { model } from '../api/model.ts';
+import type { ResourceType } from '../api/resource.ts';
+import type { Informer, InformerFactory } from '../client/informer.ts';
+import { defaultFeatures, type Features } from './features.ts';
 
 export interface CatalogEntry extends ResourceType {
   readonly verbs: readonly string[];
@@ -24,7 +23,7 @@ export class ResourceCatalog {
   readonly #keys = new Map<string, string>();
   readonly #stop: () => void;
 
-  constructor(context: ControllerContext) {
+  constructor(context: { readonly informers: InformerFactory; readonly features?: Features }) {
     this.#builtin = builtIn(context.features ?? defaultFeatures);
     this.#definitions = context.informers.informer(customresourcedefinitions);
     const enqueue = (definition: CustomResourceDefinition) => this.#set(definition.metadata.name, servedBy(definition));

@@ -1,5 +1,5 @@
-import type { PodTemplateSpec } from '../../api/core/v1.gen.ts';
-import { sorted } from '../../schema/sorted-keys.ts';
+import { sorted } from '../schema/sorted-keys.ts';
+import type { PodTemplateSpec } from './core/v1.gen.ts';
 
 /** Letters and digits that make no words (apimachinery's rand.SafeEncodeString). */
 const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';

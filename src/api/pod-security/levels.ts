@@ -1,4 +1,4 @@
-import type { Pod } from '../../../api/core/v1.gen.ts';
+import type { Pod } from '../core/v1.gen.ts';
 import type { Check, Violation } from './checks.ts';
 import * as checks from './checks.ts';
 

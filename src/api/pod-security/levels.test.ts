@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Pod } from '../../../api/core/v1.gen.ts';
+import type { Pod } from '../core/v1.gen.ts';
 import { describeViolations, type Level, type Version, violations } from './levels.ts';
 import { policyOf } from './policy.ts';
 

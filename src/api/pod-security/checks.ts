@@ -1,6 +1,6 @@
-import type { Container, EphemeralContainer, Pod, SecurityContext } from '../../../api/core/v1.gen.ts';
-import { safeSysctls } from '../../../api/sysctls.ts';
-import { quote } from '../../../schema/quote.ts';
+import { quote } from '../../schema/quote.ts';
+import type { Container, EphemeralContainer, Pod, SecurityContext } from '../core/v1.gen.ts';
+import { safeSysctls } from '../sysctls.ts';
 
 /*
  * The controls of the Pod Security Standards, each a pure function that says what a pod breaks.

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
-import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
+import { type TestCluster, testCluster } from '../../test/support/controller-cluster.ts';
+import { type CustomResourceDefinition, customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
 import { ResourceCatalog } from './resource-catalog.ts';
 
 let cluster: TestCluster;
