@@ -3,6 +3,7 @@ import { chmodSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { buildDashboard } from './build-dashboard.ts';
 import { thirdPartyNotices } from './licenses.ts';
 import { nodeVersionGuard } from './node-version-guard.ts';
 
@@ -99,7 +100,9 @@ for (const file of readdirSync('dist'))
   if (/^chunk-.*\.mjs(\.map)?$/.test(file) && !made.has(file)) rmSync(`dist/${file}`);
 chmodSync('dist/skiff.mjs', 0o755);
 
-const inputs = [...programs.map((one) => one.metafile), launcher.metafile, metafile].flatMap((bundle) =>
+const dashboard = await buildDashboard('dist/dashboard');
+
+const inputs = [...programs.map((one) => one.metafile), launcher.metafile, metafile, dashboard].flatMap((bundle) =>
   Object.keys(bundle.inputs),
 );
 writeFileSync('dist/THIRD-PARTY-NOTICES.txt', thirdPartyNotices(inputs));

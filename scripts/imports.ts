@@ -24,7 +24,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   addons: [...libraries, 'addons/*'],
   cluster: wiring,
   testing: [...wiring, 'cluster'],
-  cli: [...libraries, ...components, 'addons', 'cluster'],
+  dashboard: [...wiring, 'cluster'],
+  cli: [...libraries, ...components, 'addons', 'cluster', 'dashboard'],
 };
 
 /** Paths are relative to the project's root. */

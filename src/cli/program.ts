@@ -4,6 +4,7 @@ import { agentCommand } from './commands/agent.ts';
 import { backupCommand, restoreCommand } from './commands/backup.ts';
 import { certsCommand } from './commands/certs.ts';
 import { addCompletionCommands } from './commands/completion.ts';
+import { dashboardCommand } from './commands/dashboard.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { explainCommand } from './commands/explain.ts';
 import { imageCommand } from './commands/image.ts';
@@ -34,6 +35,7 @@ First steps:
   skiff up                                  start a cluster on this machine
   kubectl get nodes                         use it through the kubectl context "skiff"
   kubectl create deployment web --image=IMAGE
+  skiff dashboard                           see it in a browser
   skiff image load FILE                     load an image archive, without a registry
   skiff up --name b --nodes 3               start a second cluster, with three nodes
   skiff down                                stop it; data is kept for the next "skiff up"`,
@@ -45,6 +47,7 @@ First steps:
     statusCommand(),
     listCommand(),
     logsCommand(),
+    dashboardCommand(),
     nodeCommand(),
     serviceCommand(),
     backupCommand(),

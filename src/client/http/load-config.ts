@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
+import { isJsonObject } from '../../schema/json.ts';
 import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { readBounded, readTextFile } from '../../utils/text-file.ts';
@@ -30,6 +31,31 @@ export interface LoadConfigOptions {
  */
 export function loadConfig({ kubeconfig, context, env = process.env }: LoadConfigOptions = {}): ClientConfig {
   if (!kubeconfig && !env.KUBECONFIG && !context && env.KUBERNETES_SERVICE_HOST) return inClusterConfig(env);
+  const selected = selectContext(readDocuments(kubeconfig, env), context);
+  refuseFields(selected.cluster, ['proxy-url']);
+  refuseFields(selected.user, ['auth-provider', 'username', 'as', 'as-uid', 'as-groups', 'as-user-extra']);
+  const config = clientConfigOf(selected);
+  const hasStaticCredentials = config.token !== undefined || config.cert !== undefined;
+  if (!selected.user.fields.exec || hasStaticCredentials) return config;
+  return { ...config, token: execPluginTokens(selected.user, realClock) };
+}
+
+/** The contexts of the kubeconfig files that `loadConfig` reads. */
+export function kubeconfigContexts({ kubeconfig, env = process.env }: LoadConfigOptions): {
+  names: string[];
+  current: string | undefined;
+} {
+  const documents = readDocuments(kubeconfig, env);
+  const entries = documents.flatMap(({ root }) => (Array.isArray(root.contexts) ? root.contexts : []));
+  const names = entries.flatMap((entry) => (isJsonObject(entry) && typeof entry.name === 'string' ? entry.name : []));
+  const current = documents.map((one) => one.string(one.root, 'current-context')).find(Boolean);
+  return { names: [...new Set(names)], current };
+}
+
+function readDocuments(
+  kubeconfig: string | undefined,
+  env: NonNullable<LoadConfigOptions['env']>,
+): [KubeconfigDocument, ...KubeconfigDocument[]] {
   const listed = env.KUBECONFIG ? env.KUBECONFIG.split(delimiter) : [join(env.HOME ?? homedir(), '.kube', 'config')];
   const files = kubeconfig ? [kubeconfig] : listed;
   const [first, ...others] = files
@@ -38,13 +64,7 @@ export function loadConfig({ kubeconfig, context, env = process.env }: LoadConfi
   if (!first) {
     throw new ConfigurationError(`no kubeconfig at ${files.join(', ')}: set KUBECONFIG to one, or run inside a pod`);
   }
-  const selected = selectContext([first, ...others], context);
-  refuseFields(selected.cluster, ['proxy-url']);
-  refuseFields(selected.user, ['auth-provider', 'username', 'as', 'as-uid', 'as-groups', 'as-user-extra']);
-  const config = clientConfigOf(selected);
-  const hasStaticCredentials = config.token !== undefined || config.cert !== undefined;
-  if (!selected.user.fields.exec || hasStaticCredentials) return config;
-  return { ...config, token: execPluginTokens(selected.user, realClock) };
+  return [first, ...others];
 }
 
 /** The configuration of a process in a pod, from its service account. The token is reread as the kubelet rotates it. */

@@ -69,7 +69,7 @@ function requestLine({ user, as, verb, object, uri }: DeniedRequest): string {
   return `${who}: ${verb} ${what}${namespace && ` in namespace ${namespace}`}`;
 }
 
-async function explanationOf(request: DeniedRequest, client: Client | undefined): Promise<Explanation> {
+export async function explanationOf(request: DeniedRequest, client: Client | undefined): Promise<Explanation> {
   const { annotations, message, code } = request;
   const policy = deniedByPolicy(message);
   if (policy) return explainPolicy(policy, client);

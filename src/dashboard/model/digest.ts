@@ -1,0 +1,84 @@
+import { daemonsets, deployments, replicasets, statefulsets } from '../../api/apps/v1.gen.ts';
+import { type NodeSystemInfo, nodes, type Pod, pods, services } from '../../api/core/v1.gen.ts';
+import { podTotals } from '../../api/pod-resources.ts';
+import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
+import type { KubeObject } from '../../api/resource.ts';
+import { quantityNumber } from '../../schema/quantity.ts';
+import { type Amounts, amountsOf } from './amounts.ts';
+import { objectProblem } from './object-problem.ts';
+import type { Problem } from './problem.ts';
+import { ownersOf, type Route, routeOf } from './references.ts';
+import { isKind, type ObjectRef, refOf } from './resources.ts';
+
+/** What the overview and the map need of an object. It is small, because a tab holds one for every pod. */
+export interface Digest extends ObjectRef {
+  readonly owner?: ObjectRef;
+  readonly problem?: Problem;
+  readonly replicas?: { readonly ready: number; readonly desired: number };
+  readonly pod?: {
+    readonly labels: Readonly<Record<string, string>>;
+    readonly node: string;
+    /** As in kubectl's STATUS column. */
+    readonly status: string;
+    readonly ready: boolean;
+    readonly terminal: boolean;
+    readonly restarts: number;
+    readonly requests: Amounts;
+    readonly containers: readonly string[];
+    readonly initContainers: readonly string[];
+  };
+  readonly node?: {
+    readonly ready: boolean;
+    readonly allocatable: Amounts & { readonly pods: number };
+    readonly info: Partial<NodeSystemInfo>;
+  };
+  readonly service?: { readonly selector: Readonly<Record<string, string>> | undefined; readonly ports: string };
+  readonly route?: Route;
+}
+
+export function digestOf(object: KubeObject): Digest {
+  return { ...refOf(object), owner: ownersOf(object, true)[0], problem: objectProblem(object), ...details(object) };
+}
+
+function details(object: KubeObject): Partial<Digest> {
+  if (isKind(object, pods)) return { pod: podDetails(object) };
+  if (isKind(object, nodes)) {
+    const { allocatable, conditions, nodeInfo } = object.status;
+    return {
+      node: {
+        ready: !!conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'),
+        allocatable: { ...amountsOf(allocatable), pods: quantityNumber(allocatable?.pods ?? '0') },
+        info: nodeInfo ?? {},
+      },
+    };
+  }
+  if (isKind(object, services)) {
+    const { selector, ports = [], type } = object.spec;
+    const selects = type !== 'ExternalName' && Object.keys(selector ?? {}).length > 0;
+    return { service: { selector: selects ? selector : undefined, ports: ports.map(({ port }) => port).join(', ') } };
+  }
+  if (isKind(object, daemonsets)) {
+    return { replicas: { ready: object.status.numberReady, desired: object.status.desiredNumberScheduled } };
+  }
+  if (isKind(object, deployments) || isKind(object, statefulsets) || isKind(object, replicasets)) {
+    return { replicas: { ready: object.status.readyReplicas ?? 0, desired: object.spec.replicas ?? 1 } };
+  }
+  return { route: routeOf(object) };
+}
+
+function podDetails(pod: Pod): Digest['pod'] {
+  const { metadata, spec, status } = pod;
+  const containers = status.containerStatuses ?? [];
+  const waiting = containers.find(({ state }) => state?.waiting?.reason)?.state?.waiting?.reason;
+  return {
+    labels: metadata.labels ?? {},
+    node: spec.nodeName ?? '',
+    status: metadata.deletionTimestamp ? 'Terminating' : (status.reason ?? waiting ?? status.phase ?? 'Pending'),
+    ready: isPodReady(pod),
+    terminal: isPodTerminal(pod),
+    restarts: containers.reduce((sum, { restartCount }) => sum + restartCount, 0),
+    requests: amountsOf(podTotals(spec, 'requests')),
+    containers: spec.containers.map(({ name }) => name),
+    initContainers: (spec.initContainers ?? []).map(({ name }) => name),
+  };
+}

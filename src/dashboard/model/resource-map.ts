@@ -1,0 +1,154 @@
+import type { Digest } from './digest.ts';
+import { problemOf } from './findings.ts';
+import { count } from './format.ts';
+import { type ObjectRef, refKey } from './resources.ts';
+import type { Tone } from './table.ts';
+import type { Topology } from './topology.ts';
+
+export const MAP_COLUMNS = ['Routes', 'Services', 'Workloads', 'Pods', 'Nodes'] as const;
+
+export interface MapBox {
+  readonly key: string;
+  readonly ref: ObjectRef;
+  readonly title: string;
+  readonly detail: string;
+  readonly tone: Tone;
+  readonly column: number;
+  readonly row: number;
+}
+
+export interface ResourceMap {
+  readonly boxes: readonly MapBox[];
+  readonly edges: readonly (readonly [from: string, to: string])[];
+  /** Paths that were left out to keep the map readable. */
+  readonly omitted: number;
+}
+
+const MAX_PODS_PER_WORKLOAD = 5;
+const MAX_PATHS = 150;
+
+type Step = Omit<MapBox, 'row' | 'column'> | undefined;
+
+/** Lays out the paths route, Service, workload, pod, node that pass through an object that `matches`. */
+export function buildMap(
+  topology: Topology,
+  loaded: ReadonlySet<string>,
+  matches: (ref: ObjectRef) => boolean,
+  now: number,
+): ResourceMap {
+  const all = pathsOf(topology).filter((path) => path.some((ref) => ref && matches(ref)));
+  const step = (ref: ObjectRef | Digest | undefined): Step => ref && describe(ref, topology, loaded, now);
+  const paths: Step[][] = [];
+  let omitted = 0;
+  const groups = Map.groupBy(all, (path) =>
+    path
+      .slice(0, 3)
+      .map((ref) => ref && refKey(ref))
+      .join(),
+  );
+  for (const [, group] of [...groups].sort(
+    ([a], [b]) =>
+      Number(a.startsWith(',')) - Number(b.startsWith(',')) ||
+      Number(a.startsWith(',,')) - Number(b.startsWith(',,')) ||
+      a.localeCompare(b),
+  )) {
+    if (paths.length >= MAX_PATHS) {
+      omitted += group.length;
+      continue;
+    }
+    // Pods with problems are the ones to look at.
+    const sorted = group.toSorted((a, b) => Number(!!b[3]?.problem) - Number(!!a[3]?.problem));
+    const [route, service, workload] = group[0] ?? [];
+    const limit = workload ? MAX_PODS_PER_WORKLOAD : MAX_PATHS - paths.length;
+    paths.push(...sorted.slice(0, limit).map((path) => path.map(step)));
+    const more = Math.max(0, group.length - limit);
+    if (!workload) omitted += more;
+    if (!workload || more === 0) continue;
+    const rest: Step = {
+      key: `more ${refKey(workload)}`,
+      ref: workload,
+      title: count(more, 'more pod'),
+      detail: workload.name,
+      tone: 'neutral',
+    };
+    paths.push([...[route, service, workload].map(step), rest]);
+  }
+  return { ...layOut(paths), omitted };
+}
+
+type Path = readonly (Digest | undefined)[];
+
+function pathsOf(topology: Topology): Path[] {
+  const resolve = (ref: ObjectRef): Digest => topology.find(ref) ?? ref;
+  const tailOf = (pod: Digest): Path => {
+    const [workload, name] = [topology.workloadOf(pod), pod.pod?.node];
+    return [
+      workload && resolve(workload),
+      pod,
+      name ? resolve({ group: '', kind: 'Node', namespace: '', name }) : undefined,
+    ];
+  };
+  const used = new Set<Digest | undefined>();
+  const fromService = (service: Digest): Path[] => {
+    const pods = topology.podsOfService(service);
+    return pods.length > 0 ? pods.map((pod) => [service, ...tailOf(pod)]) : [[service]];
+  };
+  const paths: Path[] = [];
+  const add = (found: readonly Path[]) => {
+    for (const path of found) for (const one of path) used.add(one);
+    for (const path of found) paths.push(path);
+  };
+  const unused = (test: (one: Digest) => unknown) => topology.all.filter((one) => test(one) && !used.has(one));
+  for (const route of unused((one) => one.route)) {
+    const behind = route.route?.backends.map(resolve).flatMap(fromService) ?? [];
+    add(behind.length > 0 ? behind.map((path) => [route, ...path]) : [[route]]);
+  }
+  add(
+    unused((one) => one.service)
+      .flatMap(fromService)
+      .map((path) => [undefined, ...path]),
+  );
+  add(unused((one) => one.pod && !one.pod.terminal).map((pod) => [undefined, undefined, ...tailOf(pod)]));
+  add(unused((one) => one.replicas && !one.owner).map((workload) => [undefined, undefined, workload]));
+  return paths;
+}
+
+function describe(one: Digest, topology: Topology, loaded: ReadonlySet<string>, now: number): Step {
+  const { pod, node, replicas, service, route, kind, name } = one;
+  const base = { key: refKey(one), ref: one, title: name };
+  if (!pod && !topology.find(one)) {
+    const missing =
+      kind === 'Service' && loaded.has(kind) && topology.all.some(({ namespace }) => namespace === one.namespace);
+    return { ...base, detail: missing ? 'Service not found' : kind, tone: missing ? 'error' : 'neutral' };
+  }
+  const problem = problemOf(one, topology, loaded, now);
+  const healthy = pod ? pod.ready : node ? node.ready : !replicas || replicas.ready >= replicas.desired;
+  const state =
+    (replicas && `${replicas.ready}/${replicas.desired} ready`) ??
+    problem?.reason ??
+    pod?.status ??
+    (node && 'Ready') ??
+    service?.ports ??
+    route?.hosts.join(', ');
+  const detail = pod || node ? (state ?? '') : [kind, state].filter(Boolean).join(' · ');
+  return { ...base, detail, tone: problem?.severity ?? (healthy ? 'good' : 'warning') };
+}
+
+/** Each path starts below the last, and a box stays in the row where it first occurs. */
+function layOut(paths: readonly Step[][]): Pick<ResourceMap, 'boxes' | 'edges'> {
+  const boxes = new Map<string, MapBox>();
+  const edges = new Map<string, readonly [string, string]>();
+  let row = 0;
+  for (const path of paths) {
+    const before = boxes.size;
+    let previous: string | undefined;
+    for (const [column, step] of path.entries()) {
+      if (!step) continue;
+      if (!boxes.has(step.key)) boxes.set(step.key, { ...step, column, row });
+      if (previous) edges.set(`${previous} ${step.key}`, [previous, step.key]);
+      previous = step.key;
+    }
+    if (boxes.size > before) row++;
+  }
+  return { boxes: [...boxes.values()], edges: [...edges.values()] };
+}

@@ -1,0 +1,51 @@
+import type { HistoryPoint } from '../../api/history/v1.gen.ts';
+
+/** Usage at a time in seconds. CPU is in cores; the rest in bytes, or bytes per second. */
+export interface Sample {
+  readonly time: number;
+  readonly cpu?: number;
+  readonly memory?: number;
+  readonly received?: number;
+  readonly sent?: number;
+  readonly restarts?: number;
+}
+
+export type Measure = Exclude<keyof Sample, 'time'>;
+
+export interface Marker {
+  readonly time: number;
+  readonly rollout: boolean;
+  readonly title: string;
+  readonly message: string;
+}
+
+export interface Usage {
+  readonly from: number;
+  readonly to: number;
+  readonly step: number;
+  readonly samples: readonly Sample[];
+  readonly markers: readonly Marker[];
+}
+
+export const seconds = (time: string): number => Date.parse(time) / 1000;
+
+export const sampleOf = (point: HistoryPoint): Sample => ({
+  time: seconds(point.time),
+  cpu: point.cpuNanoCores === undefined ? undefined : point.cpuNanoCores / 1e9,
+  memory: point.memoryBytes,
+  received: point.receiveBytesPerSecond,
+  sent: point.transmitBytesPerSecond,
+  restarts: point.restarts,
+});
+
+/** Times, and a column of values for each measure. Null breaks the line where samples are missing. */
+export function chartData({ samples, step }: Usage, measures: readonly Measure[]): [number[], ...(number | null)[][]] {
+  const filled = samples.flatMap((sample, i): Sample[] => {
+    const before = samples[i - 1]?.time ?? sample.time;
+    return sample.time - before > step * 1.5 ? [{ time: before + step }, sample] : [sample];
+  });
+  return [
+    filled.map(({ time }) => time),
+    ...measures.map((measure) => filled.map((sample) => sample[measure] ?? null)),
+  ];
+}

@@ -1,0 +1,36 @@
+import { kubeconfigContexts, type LoadConfigOptions, loadConfig } from '../../../client/http/load-config.ts';
+import type { Clock } from '../../../utils/clock.ts';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
+import type { Contexts } from '../../model/protocol.ts';
+import { HttpError } from '../http/messages.ts';
+import { Cluster } from './cluster.ts';
+
+/** The contexts of the user's kubeconfig, which is read again for each page load. */
+export class KubeContexts {
+  readonly #options: LoadConfigOptions;
+  readonly #clock: Clock;
+  readonly #clusters = new Map<string, Cluster>();
+
+  /** Throws if the initial context cannot be used. */
+  constructor(options: LoadConfigOptions, clock: Clock) {
+    this.#options = options;
+    this.#clock = clock;
+    loadConfig({ ...options, context: this.list().initial });
+  }
+
+  list(): Contexts {
+    const { names, current } = kubeconfigContexts(this.#options);
+    return { names, initial: this.#options.context ?? current ?? names[0] ?? '' };
+  }
+
+  cluster(context: string): Cluster {
+    return getOrCreate(this.#clusters, context, () => {
+      if (!this.list().names.includes(context)) throw new HttpError(404, `The kubeconfig has no context "${context}".`);
+      return new Cluster(() => loadConfig({ ...this.#options, context }), this.#clock);
+    });
+  }
+
+  close(): void {
+    for (const cluster of this.#clusters.values()) cluster.close();
+  }
+}

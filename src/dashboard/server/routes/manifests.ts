@@ -1,0 +1,159 @@
+import { isConflict, isNotFound } from '../../../api/errors.ts';
+import { apiVersionOf, groupResourceName, type KubeObject } from '../../../api/resource.ts';
+import { yamlText } from '../../../apiserver/http/encoding/yaml-text.ts';
+import { resourcePath, writeQuery } from '../../../client/http/paths.ts';
+import { textAt } from '../../model/fields.ts';
+import { type Conflict, mergeEdit } from '../../model/merge.ts';
+import type { Resource, WriteResult } from '../../model/protocol.ts';
+import { groupOf, refKey, refOf } from '../../model/resources.ts';
+import { hideSecretValues, withoutManagedFields } from '../../model/secrets.ts';
+import { failureOf, HttpError, stringField } from '../http/messages.ts';
+import { checkedApiPath } from '../kube/api-path.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { discover } from '../kube/discovery.ts';
+import { diffOf, isManifest, parseManifests, withoutBookkeeping } from './documents.ts';
+import type { RouteCall } from './route.ts';
+
+const UPDATE_ATTEMPTS = 5;
+/** A CRD in the same text takes a moment to be served. */
+const DISCOVERY_ATTEMPTS = 10;
+
+/** An object as YAML. The values of a Secret are included only with `reveal`. */
+export async function readManifest({ cluster, body, signal }: RouteCall): Promise<string> {
+  const path = checkedApiPath(stringField(body, 'path'));
+  const object = withoutManagedFields(await cluster.json<KubeObject>(path, { signal }));
+  return yamlText(body.reveal === true ? object : hideSecretValues(object));
+}
+
+function resultFor({ kind, metadata }: KubeObject, resource = ''): WriteResult {
+  const [name, namespace] = [metadata.name ?? metadata.generateName, metadata.namespace ?? ''];
+  return { kind, name, namespace, resource, outcome: 'failed', diff: [], notes: [] };
+}
+
+interface Write {
+  readonly method: 'POST' | 'PUT' | 'PATCH';
+  readonly path: string;
+  readonly object: KubeObject;
+  readonly live: KubeObject | undefined;
+  readonly dryRun: boolean;
+  readonly force?: boolean;
+}
+
+async function write(cluster: Cluster, { method, path, object, live, dryRun, force }: Write): Promise<WriteResult> {
+  const notes: string[] = [];
+  const options = writeQuery({ dryRun, force, fieldManager: 'skiff-dashboard', fieldValidation: 'Strict' });
+  const written = await cluster.json<KubeObject>(path + options, {
+    method,
+    contentType: method === 'PATCH' ? 'application/apply-patch+yaml' : 'application/json',
+    body: JSON.stringify(object),
+    warn: (warning) => notes.push(warning),
+  });
+  const diff = diffOf(live, written);
+  return { ...resultFor(written), outcome: !live ? 'created' : diff.length > 0 ? 'updated' : 'unchanged', diff, notes };
+}
+
+/** Saves the edit from `base` to `text` on top of the live object. Changes of others to other fields are kept. */
+export async function editManifest({ cluster, body }: RouteCall): Promise<WriteResult[]> {
+  const path = checkedApiPath(stringField(body, 'path'));
+  const [base] = parseManifests(stringField(body, 'base'));
+  const [mine, ...extra] = parseManifests(stringField(body, 'text'));
+  if (!base || !mine || extra.length > 0 || refKey(refOf(mine)) !== refKey(refOf(base))) {
+    throw new HttpError(400, 'An edit cannot change the kind, name or namespace, or add objects. Use Create for that.');
+  }
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const live = await cluster.json<KubeObject>(path);
+      if (live.metadata.uid !== base.metadata.uid) {
+        throw new HttpError(409, 'The object was deleted and created again. Copy your changes, and edit the new one.');
+      }
+      const { merged, conflicts } = mergeEdit(
+        withoutBookkeeping(base),
+        withoutBookkeeping(mine),
+        withoutManagedFields(live),
+      );
+      // The user overwrites the conflicts that were shown, and no later ones.
+      const notes = conflicts.map((conflict) => describeConflict(conflict, live));
+      const accepted = Array.isArray(body.overwrite) ? body.overwrite : [];
+      if (!isManifest(merged) || notes.some((note) => !accepted.includes(note))) {
+        return [{ ...resultFor(live), outcome: 'conflict', notes }];
+      }
+      const object = { ...merged, metadata: { ...merged.metadata, resourceVersion: live.metadata.resourceVersion } };
+      const result = await write(cluster, { method: 'PUT', path, object, live, dryRun: body.dryRun !== false });
+      if (result.outcome !== 'unchanged' || yamlText(base) === yamlText(mine)) return [result];
+      return [
+        {
+          ...result,
+          notes: [...result.notes, 'The edit has no effect. Status cannot be edited, and removed defaults return.'],
+        },
+      ];
+    } catch (error) {
+      if (!isConflict(error) || attempt === UPDATE_ATTEMPTS) return [{ ...resultFor(mine), failure: failureOf(error) }];
+    }
+  }
+}
+
+function describeConflict({ path, mine, theirs }: Conflict, { kind }: KubeObject): string {
+  const show = (value: unknown) => (value === undefined ? 'removed' : JSON.stringify(value).slice(0, 200));
+  return kind === 'Secret' ? path : `${path}: now ${show(theirs)}, yours ${show(mine)}`;
+}
+
+/** Creates each object, or updates an existing one with server-side apply. */
+export async function applyManifests({ cluster, body }: RouteCall): Promise<WriteResult[]> {
+  const objects = parseManifests(stringField(body, 'text'));
+  const dryRun = body.dryRun !== false;
+  const force = Array.isArray(body.overwrite) && body.overwrite.length > 0;
+  let resources = await discover(cluster);
+  const results: WriteResult[] = [];
+  for (const [index, given] of objects.entries()) {
+    const earlier = objects.slice(0, index);
+    const find = () => resources.find((one) => one.kind === given.kind && apiVersionOf(one) === given.apiVersion);
+    const defined = earlier.some((one) => textAt(one, 'spec', 'group') === groupOf(given.apiVersion));
+    for (let attempt = 0; defined && !dryRun && !find() && attempt < DISCOVERY_ATTEMPTS; attempt++) {
+      await cluster.clock.sleep(300);
+      resources = await discover(cluster);
+    }
+    const resource = find();
+    const namespace = resource?.namespaced ? given.metadata.namespace || stringField(body, 'namespace') : undefined;
+    const object = { ...given, metadata: { ...given.metadata, namespace } };
+    const failed = resultFor(object);
+    try {
+      if (!resource) throw new HttpError(404, `The cluster does not serve kind ${given.kind} in ${given.apiVersion}.`);
+      const result = await applyOne(cluster, resource, object, dryRun, force);
+      results.push({ ...result, resource: groupResourceName(resource) });
+    } catch (error) {
+      const failure = failureOf(error);
+      const needsEarlier = resource
+        ? earlier.some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === namespace)
+        : defined;
+      if (dryRun && failure.code === 404 && needsEarlier) {
+        const notes = ['A dry run cannot check this object, because its namespace or CRD does not exist yet.'];
+        results.push({ ...failed, outcome: 'unchecked', diff: diffOf(undefined, object), notes });
+      } else if (isConflict(error) && error.message.startsWith('Apply failed')) {
+        results.push({ ...failed, outcome: 'conflict', notes: [error.message] });
+      } else {
+        results.push({ ...failed, failure });
+      }
+    }
+  }
+  return results;
+}
+
+async function applyOne(
+  cluster: Cluster,
+  resource: Resource,
+  object: KubeObject,
+  dryRun: boolean,
+  force: boolean,
+): Promise<WriteResult> {
+  const { namespace = '', name } = object.metadata;
+  const path = checkedApiPath(resourcePath(resource, namespace, name));
+  const live = name
+    ? await cluster.json<KubeObject>(path).catch((error: unknown) => {
+        // A user may be allowed to create what they cannot read.
+        if (isNotFound(error) || failureOf(error).code === 403) return undefined;
+        throw error;
+      })
+    : undefined;
+  if (live) return write(cluster, { method: 'PATCH', path, object, live, dryRun, force });
+  return write(cluster, { method: 'POST', path: resourcePath(resource, namespace), object, live, dryRun });
+}

@@ -1,0 +1,59 @@
+import { WebSocket } from 'ws';
+import { pods } from '../../../api/core/v1.gen.ts';
+import { resourcePath } from '../../../client/http/paths.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import { type Cluster, responseError } from '../kube/cluster.ts';
+
+const SHELL = ['sh', '-c', 'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh'];
+/** The channel that carries the final Status. */
+const STATUS_CHANNEL = 3;
+
+/** Joins the browser to a shell in a container. Both sides speak channel.k8s.io: a message starts with its channel. */
+export async function serveExec(
+  browser: WebSocket,
+  cluster: () => Cluster,
+  parameters: URLSearchParams,
+): Promise<void> {
+  const fail = (error: unknown) => {
+    browser.send(
+      Buffer.from(
+        String.fromCharCode(STATUS_CHANNEL) + JSON.stringify({ status: 'Failure', message: messageOf(error) }),
+      ),
+    );
+    browser.resume();
+    browser.close();
+  };
+  browser.pause();
+  try {
+    const [namespace = '', pod = '', container = '', command] = ['namespace', 'pod', 'container', 'command'].map(
+      (key) => parameters.get(key) ?? '',
+    );
+    const options = new URLSearchParams({ container, stdin: 'true', stdout: 'true', tty: 'true' });
+    for (const word of command ? command.trim().split(/\s+/) : SHELL) options.append('command', word);
+    const { url, headers, agent } = await cluster().target(`${resourcePath(pods, namespace, pod, 'exec')}?${options}`);
+    if (browser.readyState !== WebSocket.OPEN) return;
+    const shell = new WebSocket(url, ['v5.channel.k8s.io', 'v4.channel.k8s.io'], {
+      headers,
+      agent,
+      handshakeTimeout: 30_000,
+      maxPayload: 1 << 20,
+      perMessageDeflate: false,
+    });
+    shell.on('unexpected-response', (_, response) => void responseError(response).then(fail, fail));
+    shell.on('error', fail).once('open', () => browser.resume());
+    relay(browser, shell);
+    relay(shell, browser);
+    shell.once('close', () => browser.close());
+    browser.once('close', () => shell.terminate());
+  } catch (error) {
+    fail(error);
+  }
+}
+
+function relay(from: WebSocket, to: WebSocket): void {
+  from.on('message', (data: Buffer) => {
+    if (to.readyState !== WebSocket.OPEN) return;
+    from.pause();
+    to.send(data, () => from.resume());
+  });
+}

@@ -1,0 +1,46 @@
+import { pods } from '../../../api/core/v1.gen.ts';
+import { query, resourcePath } from '../../../client/http/paths.ts';
+import type { LogRequest, LogUpdate } from '../../model/protocol.ts';
+import { failureOf } from '../http/messages.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { LogParser } from './log-parser.ts';
+
+const MIN_RETRY_MS = 1000;
+const MAX_RETRY_MS = 8000;
+
+/** Follows a container's log across restarts of the container and of the API server, until the signal aborts. */
+export async function streamLogs(
+  cluster: Cluster,
+  { namespace, pod, container, previous, tailLines }: LogRequest,
+  send: (update: LogUpdate) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  const parser = new LogParser();
+  await send({ start: true });
+  for (let delay = MIN_RETRY_MS; !signal.aborted; delay = Math.min(delay * 2, MAX_RETRY_MS)) {
+    const sinceTime = parser.resume();
+    const options = {
+      container,
+      previous,
+      follow: !previous,
+      timestamps: true,
+      ...(sinceTime ? { sinceTime } : { tailLines }),
+    };
+    try {
+      const path = resourcePath(pods, namespace, pod, 'log') + query(options);
+      const response = await cluster.open(path, { accept: '*/*', signal });
+      await send({ lines: [] });
+      for await (const chunk of response.setEncoding('utf8')) {
+        const lines = parser.push(chunk);
+        if (lines.length === 0) continue;
+        delay = MIN_RETRY_MS;
+        await send({ lines });
+      }
+      await send({ lines: parser.end() });
+      if (previous) return;
+    } catch (error) {
+      if (!signal.aborted) await send({ failure: failureOf(error) });
+    }
+    await cluster.clock.sleep(delay, signal);
+  }
+}

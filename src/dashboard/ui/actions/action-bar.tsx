@@ -1,0 +1,77 @@
+import { Ban, LogOut, type LucideIcon, Pencil, RotateCw, Scaling, Trash2, Undo2 } from 'lucide-preact';
+import type { ComponentType } from 'preact';
+import { useState } from 'preact/hooks';
+import { fieldOf } from '../../model/fields.ts';
+import { ActionButton } from '../components/controls.tsx';
+import type { Access } from '../data/access.ts';
+import { navigate, withParams } from '../data/location.ts';
+import { CordonDialog, DeleteDialog, RestartDialog, ScaleDialog } from './dialogs.tsx';
+import { DrainDialog } from './drain.tsx';
+import { accessTo, type DialogProps, hasRollouts, type Target } from './target.ts';
+
+interface Action {
+  readonly title: string;
+  readonly icon: LucideIcon;
+  readonly needs: readonly Access[];
+  readonly dialog?: ComponentType<DialogProps>;
+  /** URL parameters, for an action that is a tab. */
+  readonly params?: Readonly<Record<string, string>>;
+}
+
+function actionsOf(target: Target): Action[] {
+  const { resource, object } = target;
+  const canPatch = [accessTo(target, 'patch')];
+  const isNode = resource.group === '' && resource.kind === 'Node';
+  const evictions = { verb: 'create', group: '', resource: 'pods', subresource: 'eviction' };
+  const actions: (Action | false)[] = [
+    resource.subresources.includes('scale') && {
+      title: 'Scale',
+      icon: Scaling,
+      needs: [accessTo(target, 'patch', 'scale')],
+      dialog: ScaleDialog,
+    },
+    hasRollouts(resource) && { title: 'Restart', icon: RotateCw, needs: canPatch, dialog: RestartDialog },
+    hasRollouts(resource) && { title: 'Roll back', icon: Undo2, needs: canPatch, params: { tab: 'revisions' } },
+    isNode && {
+      title: fieldOf(object, 'spec', 'unschedulable') ? 'Uncordon' : 'Cordon',
+      icon: Ban,
+      needs: canPatch,
+      dialog: CordonDialog,
+    },
+    isNode && { title: 'Drain', icon: LogOut, needs: [...canPatch, evictions], dialog: DrainDialog },
+    resource.verbs.includes('update') && {
+      title: 'Edit',
+      icon: Pencil,
+      needs: [accessTo(target, 'update')],
+      params: { tab: 'yaml', edit: '1' },
+    },
+    resource.verbs.includes('delete') && {
+      title: 'Delete',
+      icon: Trash2,
+      needs: [accessTo(target, 'delete')],
+      dialog: DeleteDialog,
+    },
+  ];
+  return actions.filter((action) => action !== false);
+}
+
+export function ActionBar(target: Target) {
+  const [open, setOpen] = useState<Action>();
+  const Dialog = open?.dialog;
+  return (
+    <>
+      {actionsOf(target).map((action, i) => (
+        <ActionButton
+          key={i}
+          icon={action.icon}
+          needs={action.needs}
+          class={action.dialog === DeleteDialog ? 'destructive' : undefined}
+          onClick={() => (action.params ? navigate(withParams(action.params)) : setOpen(action))}
+        >
+          {action.title}
+        </ActionButton>
+      ))}
+      {Dialog && <Dialog {...target} onClose={() => setOpen(undefined)} />}
+    </>
+  );
+}

@@ -1,0 +1,119 @@
+import { useState } from 'preact/hooks';
+import type { Scale } from '../../../api/autoscaling/v1.gen.ts';
+import { fieldOf } from '../../model/fields.ts';
+import { count } from '../../model/format.ts';
+import { ConfirmDialog } from '../components/dialog.tsx';
+import { api, listHref, patch } from '../data/cluster.ts';
+import { context, navigate } from '../data/location.ts';
+import { useAsync } from '../data/use-async.ts';
+import { type DialogProps, pathOf, titleOf } from './target.ts';
+
+export function ScaleDialog(props: DialogProps) {
+  const path = pathOf(props, 'scale');
+  // A custom resource may keep its replicas in any field.
+  const scale = useAsync((signal) => api<Scale>(path, { signal }), [path]).value;
+  const current = scale ? (scale.spec.replicas ?? 0) : fieldOf(props.object, 'spec', 'replicas');
+  const [typed, setTyped] = useState<string>();
+  const replicas = typed ?? String(current ?? '');
+  const action = async () => {
+    await patch(path, { spec: { replicas: Number(replicas) } });
+    return `${titleOf(props)} scaled to ${count(Number(replicas), 'replica')}`;
+  };
+  return (
+    <ConfirmDialog title={`Scale ${titleOf(props)}`} confirm="Scale" action={action} onClose={props.onClose}>
+      <label class="field">
+        Replicas
+        <input
+          type="number"
+          min={0}
+          max={2 ** 31 - 1}
+          required
+          value={replicas}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+      </label>
+    </ConfirmDialog>
+  );
+}
+
+export function RestartDialog(props: DialogProps) {
+  const paused = fieldOf(props.object, 'spec', 'paused') === true;
+  const action = async () => {
+    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
+    await patch(pathOf(props), { spec: { template: { metadata: { annotations } } } });
+    return `${titleOf(props)} is restarting`;
+  };
+  return (
+    <ConfirmDialog
+      title={`Restart ${titleOf(props)}?`}
+      confirm="Restart"
+      disabled={paused}
+      action={action}
+      onClose={props.onClose}
+    >
+      <p>
+        {paused
+          ? 'The rollout is paused. Remove spec.paused first.'
+          : 'Its pods are replaced according to its update strategy.'}
+      </p>
+    </ConfirmDialog>
+  );
+}
+
+export function CordonDialog(props: DialogProps) {
+  const [cordon] = useState(fieldOf(props.object, 'spec', 'unschedulable') !== true);
+  const verb = cordon ? 'Cordon' : 'Uncordon';
+  const action = async () => {
+    await patch(pathOf(props), { spec: { unschedulable: cordon || null } });
+    return `${titleOf(props)} ${verb.toLowerCase()}ed`;
+  };
+  return (
+    <ConfirmDialog title={`${verb} ${titleOf(props)}?`} confirm={verb} action={action} onClose={props.onClose}>
+      <p>
+        {cordon ? 'No new pods are scheduled on it. Its pods keep running.' : 'New pods can be scheduled on it again.'}
+      </p>
+    </ConfirmDialog>
+  );
+}
+
+/** Kinds whose deletion takes much with it. Their name must be typed. */
+const CONSEQUENCES = new Map([
+  ['Namespace', 'Every object in the namespace is deleted too.'],
+  ['Node', 'Its pods are removed without being drained.'],
+  ['CustomResourceDefinition', 'Every object of this kind is deleted too.'],
+  ['PersistentVolume', 'Its data may be lost.'],
+  ['PersistentVolumeClaim', 'Its data may be lost.'],
+]);
+
+export function DeleteDialog(props: DialogProps) {
+  // The object that the user saw, not one that replaces it while the dialog is open.
+  const [{ name, namespace, uid }] = useState(props.object.metadata);
+  const consequence = CONSEQUENCES.get(props.object.kind);
+  const [typed, setTyped] = useState('');
+  const action = async () => {
+    await api(pathOf(props), { method: 'DELETE', body: { preconditions: { uid }, propagationPolicy: 'Background' } });
+    navigate(listHref(props.resource));
+    return `${titleOf(props)} deleted`;
+  };
+  return (
+    <ConfirmDialog
+      title={`Delete ${titleOf(props)}?`}
+      confirm="Delete"
+      danger
+      disabled={!!consequence && typed !== name}
+      action={action}
+      onClose={props.onClose}
+    >
+      <p>
+        It is deleted from {namespace && `namespace ${namespace} of `}context {context.value}.{' '}
+        {consequence ?? 'Objects that it owns are deleted too.'} This cannot be undone.
+      </p>
+      {consequence && (
+        <label class="field">
+          Type its name to confirm
+          <input value={typed} placeholder={name} onInput={(event) => setTyped(event.currentTarget.value)} />
+        </label>
+      )}
+    </ConfirmDialog>
+  );
+}

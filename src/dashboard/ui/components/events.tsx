@@ -1,0 +1,43 @@
+import type { Event } from '../../../api/core/v1.gen.ts';
+import { groupOf } from '../../model/resources.ts';
+import type { Objects } from '../data/use-watch.ts';
+import { Age, ObjectLink } from './layout.tsx';
+import { FailureState, Loading } from './states.tsx';
+
+export const eventTime = ({ series, lastTimestamp, eventTime, metadata }: Event): number =>
+  Date.parse(series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? '');
+
+interface Props {
+  readonly events: Objects<Event>;
+  readonly limit: number;
+  readonly withObjects?: boolean;
+  readonly none: string;
+}
+
+/** The latest events, newest first. */
+export function EventList({ events: { items, loaded, failure }, limit, withObjects, none }: Props) {
+  if (failure && items.length === 0) return <FailureState failure={failure} />;
+  if (items.length === 0) return loaded ? <p class="muted padded">{none}</p> : <Loading lines={2} />;
+  const latest = items.map((event) => ({ event, time: eventTime(event) })).sort((a, b) => b.time - a.time);
+  return (
+    <ul class="findings">
+      {latest.slice(0, limit).map(({ event, time }) => {
+        const { apiVersion = '', kind = '', namespace = '', name = '' } = event.involvedObject;
+        const times = event.series?.count ?? event.count ?? 1;
+        return (
+          <li key={event.metadata.uid}>
+            <div class="row">
+              <span class={`status ${event.type === 'Warning' ? 'warning' : 'neutral'}`}>{event.reason}</span>
+              {withObjects && <ObjectLink to={{ group: groupOf(apiVersion), kind, namespace, name }} />}
+              <span class="muted push">
+                {times > 1 && `${times}× · `}
+                <Age of={time} /> ago
+              </span>
+            </div>
+            <p class="muted">{event.message}</p>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

@@ -1,0 +1,66 @@
+import { daemonsets, deployments, replicasets, statefulsets } from '../../../api/apps/v1.gen.ts';
+import { cronjobs, jobs } from '../../../api/batch/v1.gen.ts';
+import { type Container, type ContainerStatus, type PodSpec, pods } from '../../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../../api/resource.ts';
+import { isKind } from '../../model/resources.ts';
+import { toneOf } from '../../model/table.ts';
+import { Card, SimpleTable } from '../components/layout.tsx';
+
+function podSpecOf(object: KubeObject): PodSpec | undefined {
+  if (isKind(object, pods)) return object.spec;
+  if (isKind(object, cronjobs)) return object.spec.jobTemplate.spec?.template.spec;
+  const templated =
+    isKind(object, deployments) ||
+    isKind(object, statefulsets) ||
+    isKind(object, daemonsets) ||
+    isKind(object, replicasets) ||
+    isKind(object, jobs);
+  return templated ? object.spec.template?.spec : undefined;
+}
+
+function State({ status }: { readonly status: ContainerStatus | undefined }) {
+  const { running, waiting, terminated } = status?.state ?? {};
+  const text = running ? 'Running' : (waiting?.reason ?? terminated?.reason ?? 'Not started');
+  const last = terminated ?? status?.lastState?.terminated;
+  return (
+    <>
+      <span class={`status ${toneOf(text)}`}>{text}</span>
+      {last && (
+        <small class="block">{`Last exit code ${last.exitCode}${last.reason ? ` (${last.reason})` : ''}`}</small>
+      )}
+    </>
+  );
+}
+
+const amounts = ({ resources }: Container, name: string) =>
+  `${resources?.requests?.[name] ?? '–'} / ${resources?.limits?.[name] ?? '–'}`;
+
+/** The containers of a pod, or of a workload's template. */
+export function Containers({ object }: { readonly object: KubeObject }) {
+  const spec = podSpecOf(object);
+  if (!spec) return null;
+  const statuses = isKind(object, pods) && [
+    ...(object.status.initContainerStatuses ?? []),
+    ...(object.status.containerStatuses ?? []),
+  ];
+  const rows = [...(spec.initContainers ?? []), ...spec.containers].map((container) => {
+    const status = statuses ? statuses.find(({ name }) => name === container.name) : undefined;
+    return [
+      `${container.name}${spec.containers.includes(container) ? '' : ' (init)'}`,
+      <code key="image">{container.image}</code>,
+      ...(statuses ? [<State key="state" status={status} />, status?.restartCount ?? 0] : []),
+      container.ports?.map(({ containerPort }) => containerPort).join(', ') ?? '–',
+      amounts(container, 'cpu'),
+      amounts(container, 'memory'),
+    ];
+  });
+  return (
+    <Card title="Containers" flush actions={<small>request / limit</small>}>
+      <SimpleTable
+        label="Containers"
+        columns={['Name', 'Image', ...(statuses ? ['State', 'Restarts'] : []), 'Ports', 'CPU', 'Memory']}
+        rows={rows}
+      />
+    </Card>
+  );
+}

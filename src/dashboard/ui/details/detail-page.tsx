@@ -1,0 +1,124 @@
+import { SearchX } from 'lucide-preact';
+import type { ComponentChild } from 'preact';
+import type { KubeObject } from '../../../api/resource.ts';
+import { digestOf } from '../../model/digest.ts';
+import { pluralKind } from '../../model/format.ts';
+import { isCurrent } from '../../model/problem.ts';
+import type { Resource } from '../../model/protocol.ts';
+import { refKey } from '../../model/resources.ts';
+import { hideSecretValues } from '../../model/secrets.ts';
+import { toneOf } from '../../model/table.ts';
+import { ActionBar } from '../actions/action-bar.tsx';
+import { hasRollouts, type Target } from '../actions/target.ts';
+import { UsagePanel } from '../charts/usage-panel.tsx';
+import { historyResource } from '../charts/use-usage.ts';
+import { Badge, PageHeader, Tabs } from '../components/layout.tsx';
+import { lazy } from '../components/lazy.tsx';
+import { MapView } from '../components/map-view.tsx';
+import { Empty, FailureState, Loading } from '../components/states.tsx';
+import { api, listHref, now, objectHref, resourcePath } from '../data/cluster.ts';
+import { param } from '../data/location.ts';
+import { useAsync } from '../data/use-async.ts';
+import { fieldIs, useWatch } from '../data/use-watch.ts';
+import { LogsTab } from '../logs/logs-tab.tsx';
+import { RevisionsTab } from './revisions.tsx';
+import { ownPods, usageTarget } from './selectors.ts';
+import { Summary } from './summary.tsx';
+
+const YamlTab = lazy(async () => (await import('../editor/yaml-tab.tsx')).YamlTab);
+const TerminalTab = lazy(async () => (await import('../terminal/terminal-tab.tsx')).TerminalTab);
+
+interface Props {
+  readonly resource: Resource;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+const POLL_MS = 5000;
+
+/** Watches one object. A user who may get it but not list it polls instead. */
+function useObject({ resource, namespace, name }: Props) {
+  const watched = useWatch('object', resource, { namespace, fieldSelector: fieldIs('metadata.name', name) });
+  const path = watched.failure?.code ? resourcePath(resource, namespace, name) : undefined;
+  const polled = useAsync(
+    async (signal) => path && hideSecretValues(await api<KubeObject>(path, { signal })),
+    [path],
+    POLL_MS,
+  );
+  if (path) return { object: polled.value || undefined, failure: polled.failure, loaded: false };
+  return { object: watched.items.get(`${namespace}/${name}`), failure: watched.failure, loaded: watched.loaded };
+}
+
+function tabsOf(target: Target): Map<string, ComponentChild> {
+  const { resource, object } = target;
+  const digest = digestOf(object);
+  const [pods, usage] = [ownPods(object), usageTarget(object)];
+  const onMap = digest.pod || digest.node || digest.service || digest.route || (digest.replicas && !digest.owner);
+  const key = refKey(digest);
+  const tabs = new Map<string, ComponentChild>([['Summary', <Summary key="summary" {...target} />]]);
+  // Without history, a workload's usage can be found only through a selector.
+  if (usage && (usage.kind !== 'workload' || usage.labelSelector || historyResource(usage)))
+    tabs.set('Metrics', <UsagePanel target={usage} />);
+  if (pods)
+    tabs.set('Logs', <LogsTab name={digest.name} filter={pods} />).set('Terminal', <TerminalTab filter={pods} />);
+  if (onMap)
+    tabs.set('Map', <MapView namespace={digest.namespace} filterKey={key} matches={(ref) => refKey(ref) === key} />);
+  if (hasRollouts(resource)) tabs.set('Revisions', <RevisionsTab {...target} />);
+  return tabs.set('YAML', <YamlTab {...target} />);
+}
+
+function StatusBadge({ object }: { readonly object: KubeObject }) {
+  const { problem, pod, node, replicas } = digestOf(object);
+  if (object.metadata.deletionTimestamp) return <Badge tone="warning">Terminating</Badge>;
+  if (problem && isCurrent(problem, now.value)) return <Badge tone={problem.severity}>{problem.reason}</Badge>;
+  if (pod) return <Badge tone={toneOf(pod.status)}>{pod.status}</Badge>;
+  if (node) return <Badge tone="good">Ready</Badge>;
+  return replicas ? (
+    <Badge
+      tone={replicas.ready >= replicas.desired ? 'good' : 'warning'}
+    >{`${replicas.ready} of ${replicas.desired} ready`}</Badge>
+  ) : null;
+}
+
+export function DetailPage(props: Props) {
+  const { resource, namespace, name } = props;
+  const { object, failure, loaded } = useObject(props);
+  const tabs = object ? tabsOf({ resource, object }) : new Map<string, ComponentChild>();
+  const current = [...tabs.keys()].find((title) => title.toLowerCase() === param('tab')) ?? 'Summary';
+  const crumbs = (
+    <nav class="crumbs" aria-label="Breadcrumb">
+      <a href={listHref(resource)}>{pluralKind(resource)}</a>
+      {namespace && <a href={listHref(resource, { ns: namespace })}>{namespace}</a>}
+    </nav>
+  );
+  const hrefOf = (title: string) =>
+    objectHref({ ...resource, namespace, name }, { tab: title === 'Summary' ? '' : title.toLowerCase() }) ?? '';
+  return (
+    <div class={['Logs', 'Terminal', 'YAML'].includes(current) ? 'fill' : 'stack'}>
+      <PageHeader title={name} above={crumbs} beside={object && <StatusBadge object={object} />}>
+        {object && <ActionBar resource={resource} object={object} />}
+      </PageHeader>
+      {object ? (
+        <>
+          <Tabs
+            label="Sections"
+            tabs={[...tabs.keys()].map((title) => ({ title, href: hrefOf(title), current: title === current }))}
+          />
+          {tabs.get(current)}
+        </>
+      ) : (
+        <div class="card">
+          {failure ? (
+            <FailureState failure={failure} />
+          ) : loaded ? (
+            <Empty title={`${resource.kind} not found`} icon={SearchX}>
+              <p>It was deleted, or does not exist yet. This page updates if it appears.</p>
+            </Empty>
+          ) : (
+            <Loading lines={6} />
+          )}
+        </div>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,182 @@
+import { events } from '../../../api/core/v1.gen.ts';
+import { conditionsOf, isBadCondition } from '../../model/object-problem.ts';
+import type { Resource } from '../../model/protocol.ts';
+import { ownersOf, referencesOf } from '../../model/references.ts';
+import { type ObjectRef, refKey, refOf } from '../../model/resources.ts';
+import { cellText } from '../../model/table.ts';
+import type { Target } from '../actions/target.ts';
+import { EventList } from '../components/events.tsx';
+import { Age, Card, Facts, ObjectLink, SimpleTable } from '../components/layout.tsx';
+import { ResourceTable, useSortedTable } from '../components/resource-table.tsx';
+import { FailureState, Loading } from '../components/states.tsx';
+import { findResource, listHref, now } from '../data/cluster.ts';
+import { pageHref } from '../data/location.ts';
+import { type Filter, fieldIs, useObjects, useWatch } from '../data/use-watch.ts';
+import { Containers } from './containers.tsx';
+import { Data } from './data.tsx';
+import { Diagnosis } from './diagnosis.tsx';
+import { Fields } from './fields.tsx';
+import { relatedPods } from './selectors.ts';
+
+const WITH_OWN_VIEW = /^(Pod|Node|Namespace|ConfigMap|Secret|Deployment|StatefulSet|DaemonSet|ReplicaSet|Job|CronJob)$/;
+
+export function Summary(target: Target) {
+  const { resource, object } = target;
+  const { name, namespace, uid } = object.metadata;
+  const [pods, podFilter] = [findResource('pods'), relatedPods(object)];
+  // Kubelets put a node's name into the uid of its events.
+  const involved = resource.namespaced
+    ? [fieldIs('involvedObject.uid', uid ?? '')]
+    : [fieldIs('involvedObject.kind', object.kind), fieldIs('involvedObject.name', name)];
+  const ownEvents = useObjects(events, { namespace, fieldSelector: involved.join() });
+  const conditions = conditionsOf(object).map((condition) => [
+    <span key="type" class={`status ${isBadCondition(condition) ? 'error' : 'good'}`}>
+      {condition.type}
+    </span>,
+    condition.status,
+    [condition.reason, condition.message].filter(Boolean).join(': ') || '–',
+    <Age key="age" of={condition.lastTransitionTime} />,
+  ]);
+  return (
+    <div class="columns">
+      <div class="stack">
+        <Diagnosis object={object} />
+        {pods && podFilter && <PodList resource={pods} filter={podFilter} />}
+        <Containers object={object} />
+        <Data object={object} />
+        {!(WITH_OWN_VIEW.test(resource.kind) && !resource.group.includes('.')) && <Fields object={object} />}
+        {conditions.length > 0 && (
+          <Card title="Conditions" flush>
+            <SimpleTable label="Conditions" columns={['Type', 'Status', 'Reason', 'Age']} rows={conditions} />
+          </Card>
+        )}
+        <Card title="Events" flush>
+          <EventList events={ownEvents} limit={30} none="No recent events." />
+        </Card>
+      </div>
+      <div class="stack">
+        <Details {...target} />
+        <Links {...target} />
+        <Metadata {...target} />
+      </div>
+    </div>
+  );
+}
+
+function PodList({ resource, filter }: { readonly resource: Resource; readonly filter: Filter }) {
+  const collection = useWatch('table', resource, filter);
+  const table = useSortedTable(collection, resource, { wide: false, namespaces: !filter.namespace });
+  const { failure, loaded } = collection;
+  return (
+    <Card title="Pods" flush actions={loaded && <span class="count">{table.rows.length}</span>}>
+      {table.rows.length > 0 ? (
+        <ResourceTable resource={resource} table={table} />
+      ) : failure ? (
+        <FailureState failure={failure} />
+      ) : loaded ? (
+        <p class="muted padded">No pods.</p>
+      ) : (
+        <Loading lines={2} />
+      )}
+    </Card>
+  );
+}
+
+/** The columns of "kubectl get -o wide", which every kind has. */
+function Details({ resource, object }: Target) {
+  const { name, namespace = '', creationTimestamp, finalizers } = object.metadata;
+  const { columns, items } = useWatch('table', resource, { namespace, fieldSelector: fieldIs('metadata.name', name) });
+  const row = items.get(`${namespace}/${name}`);
+  const cells = columns
+    .map((column, index) => [column.name, row ? cellText(row, { ...column, index }, now.value) : ''] as const)
+    .filter(
+      ([title, text]) =>
+        !/^(Name|Age|Created At|Containers|Images)$/.test(title) && !/^<(none|unset|unknown)>$/.test(text),
+    );
+  return (
+    <Card title="Details">
+      <Facts
+        entries={[
+          ['Kind', `${object.kind} (${object.apiVersion})`],
+          ...cells,
+          ['Age', <Age key="age" of={creationTimestamp} />],
+          ['Finalizers', finalizers?.join(', ')],
+        ]}
+      />
+    </Card>
+  );
+}
+
+function Links({ resource, object }: Target) {
+  const { name, namespace } = object.metadata;
+  const self = refKey(refOf(object));
+  const link = (ref: ObjectRef, role = ref.kind) => (
+    <li key={refKey(ref)} class="row">
+      <ObjectLink to={ref} />
+      <small class="push">{role}</small>
+    </li>
+  );
+  const questions: (readonly [string, string])[] = [];
+  const explain = (topic: string, params: Record<string, string>) =>
+    pageHref(['explain', topic], { ...params, ns: namespace ?? '' });
+  if (resource.group === '' && resource.kind === 'Pod') {
+    questions.push(
+      ['Explain its scheduling', explain('pod', { name })],
+      ['Check a connection from it', explain('traffic', { source: name })],
+    );
+  }
+  if (resource.group === '' && /^(Pod|Service)$/.test(resource.kind)) {
+    questions.push([
+      'Check a connection to it',
+      explain('traffic', { destination: `${resource.kind.toLowerCase()}/${name}` }),
+    ]);
+  }
+  const defined = resource.kind === 'CustomResourceDefinition' && findResource(name);
+  if (defined) questions.push([`List ${defined.resource}`, listHref(defined)]);
+  const items = [
+    ...ownersOf(object).map((ref) => link(ref, `Owner, ${ref.kind}`)),
+    ...(namespace ? [link({ group: '', kind: 'Namespace', namespace: '', name: namespace })] : []),
+    ...referencesOf(object).flatMap((ref) => (refKey(ref) === self ? [] : link(ref))),
+    ...questions.map(([text, href]) => (
+      <li key={text}>
+        <a href={href}>{text}</a>
+      </li>
+    )),
+  ];
+  return items.length === 0 ? null : (
+    <Card title="Related">
+      <ul class="plain">{items}</ul>
+    </Card>
+  );
+}
+
+const LONG_ANNOTATION = 120;
+
+function Metadata({ resource, object }: Target) {
+  const [labels, annotations] = [object.metadata.labels, object.metadata.annotations].map((map) =>
+    Object.entries(map ?? {}),
+  );
+  return (
+    <>
+      {!!labels?.length && (
+        <Card title="Labels">
+          <div class="row chips">
+            {labels.map(([key, value]) => (
+              <a key={key} href={listHref(resource, { labels: `${key}=${value}` })}>{`${key}=${value}`}</a>
+            ))}
+          </div>
+        </Card>
+      )}
+      {!!annotations?.length && (
+        <Card title="Annotations">
+          {annotations.map(([key, value]) => (
+            <details key={key} class="annotation" open={value.length < LONG_ANNOTATION}>
+              <summary>{key}</summary>
+              <pre>{value}</pre>
+            </details>
+          ))}
+        </Card>
+      )}
+    </>
+  );
+}

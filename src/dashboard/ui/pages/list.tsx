@@ -1,0 +1,98 @@
+import { Plus, SearchX, Tag } from 'lucide-preact';
+import { useMemo } from 'preact/hooks';
+import { apiVersionOf, groupResourceName } from '../../../api/resource.ts';
+import { pluralKind } from '../../model/format.ts';
+import type { Resource } from '../../model/protocol.ts';
+import { searchRows } from '../../model/table.ts';
+import { ActionButton, SearchBox, Toggle } from '../components/controls.tsx';
+import { PageHeader } from '../components/layout.tsx';
+import { ResourceTable, useSortedTable } from '../components/resource-table.tsx';
+import { Empty, FailureState, Loading } from '../components/states.tsx';
+import { info, namespace } from '../data/cluster.ts';
+import { navigate, pageHref, param, setParams } from '../data/location.ts';
+import { useWatch } from '../data/use-watch.ts';
+
+export function ListPage({ resource }: { readonly resource: Resource }) {
+  const scope = resource.namespaced ? namespace.value : '';
+  const [search, labelSelector] = [param('q'), param('labels')];
+  const collection = useWatch('table', resource, { namespace: scope, labelSelector });
+  const table = useSortedTable(collection, resource, { wide: !!param('wide'), namespaces: !scope });
+  const rows = useMemo(() => searchRows(table.rows, search), [table.rows, search]);
+  const title = pluralKind(resource);
+  const total = table.rows.length.toLocaleString('en');
+  const createIn = resource.namespaced ? scope || info.value?.namespace : undefined;
+
+  function content() {
+    const { failure, loaded } = collection;
+    if (rows.length > 0) return <ResourceTable resource={resource} table={{ ...table, rows }} />;
+    if (failure) {
+      const hint = failure.code === 403 && resource.namespaced && !scope;
+      return (
+        <FailureState failure={failure}>
+          {hint && <p>You may have access to one namespace. Select it at the top.</p>}
+        </FailureState>
+      );
+    }
+    if (!loaded) return <Loading lines={8} />;
+    if (!search && !labelSelector) {
+      return (
+        <Empty title={`No ${title}`}>
+          <p>
+            There are none in {scope ? `namespace ${scope}` : 'this cluster'}. New ones appear here as they are created.
+          </p>
+        </Empty>
+      );
+    }
+    return (
+      <Empty title={`No ${title} match`} icon={SearchX}>
+        <button type="button" onClick={() => setParams({ q: '', labels: '' })}>
+          Clear filters
+        </button>
+      </Empty>
+    );
+  }
+
+  return (
+    <div class="fill">
+      <PageHeader
+        title={title}
+        beside={
+          <>
+            {(collection.loaded || rows.length > 0) && (
+              <span class="count" data-loaded={collection.loaded}>
+                {search ? `${rows.length.toLocaleString('en')} of ${total}` : total}
+                {!collection.loaded && '…'}
+              </span>
+            )}
+            <span class="muted">{apiVersionOf(resource)}</span>
+          </>
+        }
+      >
+        {resource.verbs.includes('create') && (
+          <ActionButton
+            icon={Plus}
+            needs={[{ ...resource, verb: 'create', namespace: createIn }]}
+            onClick={() => navigate(pageHref(['create'], { kind: groupResourceName(resource) }))}
+          >
+            New {resource.kind}
+          </ActionButton>
+        )}
+      </PageHeader>
+      <div class="row toolbar">
+        <SearchBox label="Search" />
+        <label class="input-with-icon">
+          <Tag size={15} />
+          <input
+            key={labelSelector}
+            aria-label="Label selector"
+            placeholder="Labels: app=web,tier!=db"
+            defaultValue={labelSelector}
+            onChange={(event) => setParams({ labels: event.currentTarget.value.trim() })}
+          />
+        </label>
+        {collection.columns.some(({ priority }) => priority > 0) && <Toggle name="wide">All columns</Toggle>}
+      </div>
+      <div class="card shrink">{content()}</div>
+    </div>
+  );
+}

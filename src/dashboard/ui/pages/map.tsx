@@ -1,0 +1,17 @@
+import { SearchBox } from '../components/controls.tsx';
+import { PageHeader } from '../components/layout.tsx';
+import { MapView } from '../components/map-view.tsx';
+import { namespace } from '../data/cluster.ts';
+import { param } from '../data/location.ts';
+
+export function MapPage() {
+  const search = param('q').trim().toLowerCase();
+  return (
+    <>
+      <PageHeader title="Map" subtitle="The way of a request, from a route to the node that serves it.">
+        <SearchBox label="Search by name" />
+      </PageHeader>
+      <MapView namespace={namespace.value} filterKey={search} matches={({ name }) => name.includes(search)} />
+    </>
+  );
+}

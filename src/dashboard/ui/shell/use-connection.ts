@@ -1,0 +1,36 @@
+import { useLayoutEffect } from 'preact/hooks';
+import { api, disconnected, info, refreshInfo } from '../data/cluster.ts';
+import { context } from '../data/location.ts';
+import { signedOut } from '../data/session.ts';
+
+const PING_MS = 2000;
+const PING_TIMEOUT_MS = 10_000;
+/** Discovery has no watch. */
+const DISCOVERY_MS = 20_000;
+
+/** Keeps `info` and `disconnected` current for the context in the URL. */
+export function useConnection(): void {
+  useLayoutEffect(() => {
+    let timer: number | undefined;
+    let [stopped, refreshed] = [false, 0];
+    const ping = () =>
+      api('/version', { signal: AbortSignal.timeout(PING_TIMEOUT_MS) }).then(
+        () => true,
+        () => false,
+      );
+    const check = async () => {
+      const due = !info.peek() || disconnected.peek() || Date.now() - refreshed > DISCOVERY_MS;
+      if ((!document.hidden || !info.peek()) && (due || !(await ping()))) {
+        refreshed = Date.now();
+        await refreshInfo();
+      }
+      if (!stopped && !signedOut.peek()) timer = setTimeout(check, PING_MS);
+    };
+    disconnected.value = undefined;
+    void check();
+    return () => {
+      stopped = true;
+      clearTimeout(timer);
+    };
+  }, [context.value]);
+}

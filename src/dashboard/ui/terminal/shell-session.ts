@@ -1,0 +1,91 @@
+import { FitAddon } from '@xterm/addon-fit';
+import { Terminal } from '@xterm/xterm';
+import { openSocket } from '../data/session.ts';
+import { styleNonce, themeColor } from '../data/theme.ts';
+
+/** Channels of channel.k8s.io. */
+const [STDIN, STATUS, RESIZE] = [0, 3, 4];
+const INPUT_CHUNK_BYTES = 16_384;
+
+/** xterm.js styles through <style> elements and style attributes. This makes both acceptable to the CSP. */
+function policyDocument(): Document {
+  const createElement = (tag: string) => {
+    const element = document.createElement(tag);
+    if (tag === 'style') element.nonce = styleNonce();
+    const setAttribute = element.setAttribute.bind(element);
+    element.setAttribute = (name, value) => {
+      if (name === 'style') element.style.cssText = value;
+      else setAttribute(name, value);
+    };
+    return element;
+  };
+  return new Proxy(document, {
+    get(target, key) {
+      const value = key === 'createElement' ? createElement : Reflect.get(target, key);
+      return typeof value === 'function' ? value.bind(target) : value;
+    },
+  });
+}
+
+export interface ShellEvents {
+  onOpen(): void;
+  onEnd(reason: string): void;
+}
+
+/** Runs a shell in `parent`. Returns the function that ends it. */
+export function startShell(
+  parent: HTMLElement,
+  target: Record<'context' | 'namespace' | 'pod' | 'container' | 'command', string>,
+  events: ShellEvents,
+): () => void {
+  const terminal = new Terminal({
+    documentOverride: policyDocument(),
+    cursorBlink: true,
+    fontFamily: themeColor('mono'),
+    fontSize: 13,
+    scrollback: 5000,
+    theme: { background: themeColor('console'), foreground: themeColor('console-text') },
+    // A container's output must not open pages.
+    linkHandler: { activate() {} },
+  });
+  const fit = new FitAddon();
+  terminal.loadAddon(fit);
+  terminal.open(parent);
+  // Tab belongs to the shell, so Shift+Tab is the keyboard's way out.
+  terminal.attachCustomKeyEventHandler(({ key, shiftKey }) => !(key === 'Tab' && shiftKey));
+
+  const socket = openSocket(`exec?${new URLSearchParams(target)}`);
+  socket.binaryType = 'arraybuffer';
+  const send = (channel: number, text: string) => {
+    const bytes = new TextEncoder().encode(text);
+    for (let at = 0; at < bytes.length && socket.readyState === WebSocket.OPEN; at += INPUT_CHUNK_BYTES) {
+      socket.send(new Uint8Array([channel, ...bytes.subarray(at, at + INPUT_CHUNK_BYTES)]));
+    }
+  };
+  const resize = () => {
+    fit.fit();
+    send(RESIZE, JSON.stringify({ Width: terminal.cols, Height: terminal.rows }));
+  };
+  let reason = 'The connection was lost.';
+  socket.onopen = () => {
+    resize();
+    terminal.focus();
+    events.onOpen();
+  };
+  socket.onmessage = ({ data }) => {
+    const bytes = new Uint8Array(data);
+    if (bytes[0] !== STATUS) terminal.write(bytes.subarray(1));
+    else if (bytes.length > 1)
+      reason = JSON.parse(new TextDecoder().decode(bytes.subarray(1))).message ?? 'The shell exited.';
+  };
+  socket.onclose = () => events.onEnd(reason);
+  terminal.onData((text) => send(STDIN, text));
+  const observer = new ResizeObserver(resize);
+  observer.observe(parent);
+  return () => {
+    observer.disconnect();
+    socket.onclose = null;
+    socket.close();
+    terminal.dispose();
+  };
+}

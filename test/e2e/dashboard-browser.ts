@@ -1,0 +1,96 @@
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import { findProgram } from '../../src/utils/find-program.ts';
+import type { NetworkNamespace } from './network-namespace.ts';
+
+/** Starts the Chromium on PATH, in a network namespace if one is given. It contacts nothing by itself. */
+export async function launchChromium(namespace?: NetworkNamespace): Promise<Browser> {
+  const program = findProgram('chromium');
+  if (!program) throw new Error('chromium is not installed: run "sh scripts/install.sh test"');
+  const directory = mkdtempSync(join(tmpdir(), 'skiff-chromium-'));
+  const wrapper = join(directory, 'chromium');
+  const enter = namespace ? `nsenter --net=/run/netns/${namespace.name} --` : '';
+  writeFileSync(wrapper, `#!/bin/sh\nexec ${enter} ${program} "$@"\n`, { mode: 0o755 });
+  const args = [
+    '--disable-gpu',
+    '--disable-quic',
+    '--disable-background-networking',
+    '--disable-component-update',
+    '--disable-sync',
+    '--no-proxy-server',
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+  ];
+  return chromium.launch({ executablePath: wrapper, args }).finally(() => rmSync(directory, { recursive: true }));
+}
+
+/** A running `skiff dashboard --no-open`. */
+export class DashboardProcess {
+  readonly #child: ChildProcess;
+  #output = '';
+  #used = 0;
+
+  constructor(child: ChildProcess) {
+    this.#child = child;
+    for (const stream of [child.stdout, child.stderr]) {
+      stream?.on('data', (chunk) => {
+        this.#output += chunk;
+        child.emit('output');
+      });
+    }
+    child.once('close', () => child.emit('output'));
+  }
+
+  /** The next login URL that it prints. */
+  async loginUrl(): Promise<string> {
+    for (;;) {
+      const url = this.#output.match(/http:\S+(?=\n)/g)?.[this.#used];
+      if (url) return url;
+      if (this.#child.exitCode !== null) throw new Error(`skiff dashboard exited: ${this.#output}`);
+      await once(this.#child, 'output');
+    }
+  }
+
+  /** Signs in with a new browser profile. `errors` collects exceptions and violations of the CSP. */
+  async signIn(browser: Browser, options: BrowserContextOptions = {}): Promise<Tab> {
+    const page = await browser.newPage({ viewport: { width: 1360, height: 860 }, ...options });
+    const errors: string[] = [];
+    page.setDefaultTimeout(60_000);
+    page.on('pageerror', (error) => errors.push(error.stack ?? error.message));
+    page.on('console', (message) => {
+      const network = /^(Failed to load resource|WebSocket connection)/.test(message.text());
+      if (message.type() === 'error' && !network) errors.push(message.text());
+    });
+    await page.goto(await this.loginUrl());
+    this.#used++;
+    await page.waitForURL(/\/c\//);
+    return { page, errors, home: page.url() };
+  }
+
+  /** Resolves with the exit code. */
+  async stop(): Promise<number | null> {
+    if (this.#child.kill('SIGINT')) await once(this.#child, 'exit');
+    return this.#child.exitCode;
+  }
+}
+
+export interface Tab {
+  readonly page: Page;
+  readonly errors: readonly string[];
+  /** The URL of the overview. */
+  readonly home: string;
+}
+
+/** The serious and critical findings of axe-core on the page as it is now. */
+export async function accessibilityViolations(page: Page): Promise<string[]> {
+  if (!(await page.evaluate('"axe" in window'))) {
+    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
+  }
+  return page.evaluate(`axe.run({ preload: false, resultTypes: ['violations'] }).then(({ violations }) => violations
+    .filter(({ impact }) => impact === 'serious' || impact === 'critical')
+    .flatMap(({ id, nodes }) => nodes.map(({ html, failureSummary }) => [location.pathname, id, html, failureSummary].join(' '))))`);
+}
