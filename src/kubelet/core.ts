@@ -12,6 +12,7 @@ import { messageOf } from '../utils/message-of.ts';
 import { openPodCgroups, podSlice } from './cgroups/open.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
 import type { RuntimePod } from './container/state.ts';
+import { mirrorOf } from './container/static-pod.ts';
 import type { CriClient } from './cri/client.ts';
 import { KubeletMetrics } from './metrics/kubelet-metrics.ts';
 import { followMachineResources, type MachineResources } from './node/machine.ts';
@@ -80,6 +81,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
   const isOwn = (pod: RuntimePod) =>
     runtime.containerd !== undefined || existsSync(podLogDir(logDir, { metadata: pod }));
   const dependencies = { clock, log, random };
+  const podInformer = new Informer(client.resource(pods), { fieldSelector: `spec.nodeName=${nodeName}` }, dependencies);
   return {
     options,
     clock,
@@ -100,11 +102,14 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
       onRelist: (startedAt) => metrics.relisted(startedAt),
       isOwn,
     }),
-    cgroups: openPodCgroups(cgroupRoot, cgroupDriver, runtime, log, options.config.memorySwap.swapBehavior),
-    podInformer: new Informer(client.resource(pods), { fieldSelector: `spec.nodeName=${nodeName}` }, dependencies),
+    cgroups: openPodCgroups(cgroupRoot, cgroupDriver, runtime, log, {
+      ...options.config.memorySwap,
+      pids: Math.max(0, options.config.podPidsLimit),
+    }),
+    podInformer,
     nodeInformer: new Informer(client.resource(nodes), { fieldSelector: `metadata.name=${nodeName}` }, dependencies),
     workers,
-    statuses: new StatusManager(client, clock, log),
+    statuses: new StatusManager(client, clock, log, (pod) => mirrorOf(pod, podInformer.store)),
     machine: followMachineResources(rootDir),
     nodeIPs: options.nodeIPs,
   };

@@ -5,6 +5,7 @@ import type { ContainerRef, KubeletBackend } from './backend/types.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
 import { podUid } from './container/pod.ts';
 import type { RuntimePod } from './container/state.ts';
+import { mirroredUid } from './container/static-pod.ts';
 import type { StatusManager } from './pods/status-manager.ts';
 import type { PodWorkers } from './pods/workers.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
@@ -31,7 +32,9 @@ export function createBackend(options: BackendOptions): KubeletBackend {
     metrics: options.metrics,
     pods: () => workers.list().map((w) => statuses.current(w.pod)),
     pod: (namespace, name) => {
-      const pod = informer.store.get(namespace, name);
+      const stored = informer.store.get(namespace, name);
+      const staticUid = stored && mirroredUid(stored);
+      const pod = staticUid ? workers.get(staticUid)?.pod : stored;
       return pod && statuses.current(pod);
     },
     container: (pod, name, previous) => containerRef(pod, cache.get(podUid(pod)), name, previous ?? false),

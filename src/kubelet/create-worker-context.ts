@@ -27,7 +27,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
   const { client, volumes, random = Math.random } = options;
   const { allocation, observer } = managers;
   const hostIPs = () => core.nodeIPs;
-  const images = await createImageManager(core);
+  const images = await createImageManager(core, managers);
   const { snapshotter } = core.runtime;
   const imageVolumes = new ImageVolumes({ cri, images, mounter: systemMounter, snapshotter, podsDir });
   const terminator = new Terminator({ cri, recorder, clock, hostIPs });
@@ -45,7 +45,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     metrics: core.metrics,
     support: core.support,
     statuses: core.statuses,
-    executor: createExecutor(core, images, terminator),
+    executor: createExecutor(core, managers, images, terminator),
     probes: new ProbeManager({
       run: runProbe(cri),
       recorder,
@@ -68,17 +68,21 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     },
     resize(pod, plan) {
       const onActuated = allocation.setActuated.bind(allocation);
-      return resizePod({ cri, cgroups, memory: nodeMemory(core), onActuated }, pod, plan);
+      return resizePod({ cri, cgroups, cpus: managers.cpus, memory: nodeMemory(core), onActuated }, pod, plan);
     },
     onGone(uid) {
       images.forget(uid);
+      managers.credentialProviders.forget(uid);
       core.metrics.forget(uid);
       workers.forget(uid);
     },
   };
 }
 
-async function createImageManager({ options, cri, runtime, recorder, clock, log }: KubeletCore): Promise<ImageManager> {
+async function createImageManager(
+  { options, cri, runtime, recorder, clock, log }: KubeletCore,
+  { credentialProviders }: NodeManagers,
+): Promise<ImageManager> {
   const file = join(options.rootDir, 'image-pulls.json');
   const policy = verificationPolicy(options.config);
   return new ImageManager({
@@ -86,12 +90,18 @@ async function createImageManager({ options, cri, runtime, recorder, clock, log 
     recorder,
     clock,
     pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, policy, log }),
+    providers: credentialProviders,
     parallel: options.config.serializeImagePulls ? 1 : options.config.maxParallelImagePulls,
     pullSecrets: (pod) => pullSecrets(options.client, recorder, pod),
   });
 }
 
-function createExecutor(core: KubeletCore, images: ImageManager, terminator: Terminator): Executor {
+function createExecutor(
+  core: KubeletCore,
+  { cpus }: NodeManagers,
+  images: ImageManager,
+  terminator: Terminator,
+): Executor {
   const { options, cri, recorder, clock, podsDir } = core;
   const isolation = {
     support: core.support,
@@ -114,6 +124,7 @@ function createExecutor(core: KubeletCore, images: ImageManager, terminator: Ter
     runtimeHandler: (pod) => runtimeHandler(options.client, pod),
     hostIPs: () => core.nodeIPs,
     memory: () => nodeMemory(core),
+    cpus,
     cgroupPath: (pod) => core.cgroups.path(pod),
   });
 }

@@ -1,12 +1,18 @@
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
-import { isStopped } from './container/state.ts';
+import { isStopped, type RuntimePod } from './container/state.ts';
 import type { CriClient } from './cri/client.ts';
 import { RuntimeCache } from './runtime/cache.ts';
 
-/** Ends every pod of the runtime and takes its remains away. */
-export async function drainRuntime(cri: CriClient, clock: Clock, graceSeconds: number, log: Logger): Promise<void> {
-  const cache = new RuntimeCache({ cri, clock, log, onChange: () => {} });
+/** Stops and removes the runtime's pods: all, or those that `isOwn` selects. */
+export async function drainRuntime(
+  cri: CriClient,
+  clock: Clock,
+  graceSeconds: number,
+  log: Logger,
+  isOwn?: (pod: RuntimePod) => boolean,
+): Promise<void> {
+  const cache = new RuntimeCache({ cri, clock, log, isOwn, onChange: () => {} });
   await cache.relist();
   await Promise.all(
     cache.pods().map(async (runtime) => {

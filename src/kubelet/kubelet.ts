@@ -13,6 +13,7 @@ import { createNodeManagers, type NodeManagers } from './node-managers.ts';
 import type { KubeletOptions } from './options.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { startResolvConfSync } from './runtime/resolv-conf-sync.ts';
+import { startStaticPods } from './start-static-pods.ts';
 import { watchClockJumps } from './util/clock-jumps.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
 
@@ -72,10 +73,11 @@ export function startKubelet(options: KubeletOptions): Promise<Kubelet> {
 /** Everything that wakes pod workers is added after them, so that it stops before they do. */
 async function startLoops(
   manager: ComponentManager,
-  { workers, statuses, cache, podInformer, nodeInformer, log }: KubeletCore,
+  core: KubeletCore,
   node: NodeManagers,
   context: WorkerContext,
 ): Promise<void> {
+  const { workers, statuses, cache, podInformer, nodeInformer, log } = core;
   let isStopping = false;
   manager.add('status manager', statuses);
   manager.defer('pod workers', async () => {
@@ -84,7 +86,10 @@ async function startLoops(
   manager.add('probe manager', context.probes);
   manager.add('allocation manager', node.allocation);
   manager.add('pod admission', node.admission);
+  manager.add('credential providers', node.credentialProviders);
+  manager.add('allocatable enforcer', node.enforcer);
   await manager.add('runtime cache', cache).start();
+  manager.add('CPU manager', node.cpus).start();
   manager.add('node status', node.agent).start();
   manager.add('node informer', nodeInformer).start();
   manager.add('pod informer', podInformer).start();
@@ -94,6 +99,7 @@ async function startLoops(
   manager.defer('orphaned pod cleanup', () => {
     isStopping = true;
   });
+  startStaticPods(manager, core, context);
   manager.add('garbage collector', node.garbage).start();
   manager.add('eviction manager', node.eviction).start();
 }

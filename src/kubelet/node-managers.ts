@@ -1,23 +1,36 @@
-import { nodes, type Pod } from '../api/core/v1.gen.ts';
+import { nodes, type Pod, serviceaccounts } from '../api/core/v1.gen.ts';
 import { Checkpoints } from './allocation/checkpoints.ts';
 import { AllocationManager } from './allocation/manager.ts';
 import { PodAdmission } from './allocation/pod-admission.ts';
+import { CgroupFs } from './cgroups/cgroup-fs.ts';
 import { podUid } from './container/pod.ts';
+import { isStaticPod } from './container/static-pod.ts';
 import type { KubeletCore } from './core.ts';
+import type { CpuManager } from './cpu-manager/manager.ts';
+import { createCpuManager } from './create-cpu-manager.ts';
+import { runPlugin } from './credential-providers/plugin.ts';
+import { CredentialProviders } from './credential-providers/providers.ts';
 import { EvictionManager } from './eviction/manager.ts';
 import { measurePods } from './eviction/usage.ts';
 import { GarbageCollector } from './gc.ts';
-import { observations } from './node/machine.ts';
+import { AllocatableEnforcer } from './node/allocatable-enforcer.ts';
+import { observations, pidCapacity } from './node/machine.ts';
 import { NodeAgent } from './node/node-agent.ts';
 import { NodeObserver } from './node/node-observer.ts';
 import { nodeReference } from './node/node-status.ts';
+import { ServiceAccountTokens } from './volumes/util/tokens.ts';
 
 const DEFAULT_PORT = 10250;
+/** How long a static pod waits to learn of the Node and its other pods. */
+const API_WAIT_MS = 2_000;
 
 /** The managers that act on the node as a whole. */
 export interface NodeManagers {
   readonly allocation: AllocationManager;
   readonly admission: PodAdmission;
+  readonly cpus: CpuManager;
+  readonly enforcer: AllocatableEnforcer;
+  readonly credentialProviders: CredentialProviders;
   readonly garbage: GarbageCollector;
   readonly eviction: EvictionManager;
   readonly observer: NodeObserver;
@@ -28,6 +41,10 @@ export interface NodeManagers {
 export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT): Promise<NodeManagers> {
   const { options, clock, recorder, cri, workers, statuses } = core;
   const checkpoints = new Checkpoints(core.podsDir, core.log);
+  const cpus = createCpuManager(core);
+  const enforcer = createEnforcer(core);
+  core.cgroups.usesQuota = (uid) => cpus.usesQuota(uid);
+  core.cgroups.onSetUp = () => enforcer.apply();
   const allocation = new AllocationManager({
     clock,
     recorder,
@@ -35,11 +52,12 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     restored: await checkpoints.load(),
     activePods: () => workers.activePods().map((pod) => statuses.current(pod)),
     node: () => core.nodeInformer.store.get('', options.nodeName),
+    infeasible: (pod, granted) => cpus.resizeRefusal(pod, granted),
     pressure: (pod) => eviction.refuses(pod),
     onChange: (uid) => workers.wake(uid),
   });
   const garbage = createGarbageCollector(core);
-  const eviction: EvictionManager = createEvictionManager(core, allocation, garbage);
+  const eviction: EvictionManager = createEvictionManager(core, allocation, garbage, enforcer);
   const observer = new NodeObserver({
     cri,
     clock,
@@ -48,22 +66,59 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     cgroupError: () => core.cgroups.check(core.machine().milliCpu),
     onNetworkChange: () => workers.wakeAll(),
   });
-  const admission = createAdmission(core, allocation);
-  return { allocation, admission, garbage, eviction, observer, agent: createNodeAgent(core, observer, port) };
+  const agent = createNodeAgent(core, observer, port);
+  const admission = createAdmission(core, { allocation, cpus, agent });
+  const credentialProviders = createCredentialProviders(core);
+  return { allocation, admission, cpus, enforcer, credentialProviders, garbage, eviction, observer, agent };
 }
 
-function createAdmission(core: KubeletCore, allocation: AllocationManager): PodAdmission {
-  const { options, nodeInformer, workers, recorder, clock } = core;
+function createAdmission(
+  core: KubeletCore,
+  { allocation, cpus, agent }: Pick<NodeManagers, 'allocation' | 'cpus' | 'agent'>,
+): PodAdmission {
+  const { options, nodeInformer, podInformer, workers, recorder, clock } = core;
+  const registered = () => nodeInformer.store.get('', options.nodeName);
   return new PodAdmission({
     allocation,
+    cpus,
     recorder,
     clock,
-    async node() {
-      await nodeInformer.hasSynced;
-      return nodeInformer.store.get('', options.nodeName);
+    async node(pod) {
+      if (!isStaticPod(pod)) return nodeInformer.hasSynced.then(registered);
+      await Promise.race([Promise.all([nodeInformer.hasSynced, podInformer.hasSynced]), clock.sleep(API_WAIT_MS)]);
+      return registered() ?? agent.unregisteredNode();
     },
     freshNode: () => options.client.resource(nodes).get('', options.nodeName),
     worker: (uid) => workers.get(uid),
+  });
+}
+
+function createEnforcer({ options, machine, cgroups, recorder, clock, log }: KubeletCore): AllocatableEnforcer {
+  return new AllocatableEnforcer({
+    config: options.config,
+    nodeName: options.nodeName,
+    capacity() {
+      const { milliCpu, memoryBytes } = machine();
+      return { milliCpu, memory: memoryBytes, pids: pidCapacity() };
+    },
+    limitPods: (values) => cgroups.limitAll(values),
+    fs: new CgroupFs(log),
+    recorder,
+    clock,
+    log,
+  });
+}
+
+function createCredentialProviders({ options, recorder, clock, log }: KubeletCore): CredentialProviders {
+  const { client, credentialProviders: providers = [], random = Math.random } = options;
+  return new CredentialProviders({
+    providers,
+    run: runPlugin,
+    serviceAccount: (namespace, name) => client.resource(serviceaccounts).get(namespace, name),
+    tokens: new ServiceAccountTokens(client, clock, random),
+    recorder,
+    clock,
+    log,
   });
 }
 
@@ -88,14 +143,16 @@ function createEvictionManager(
   { options, clock, log, recorder, cri, podsDir, imageDir, workers, cgroups }: KubeletCore,
   allocation: AllocationManager,
   garbage: GarbageCollector,
+  enforcer: AllocatableEnforcer,
 ): EvictionManager {
   const usage = (pod?: Pod) => cgroups.usage(() => clock.now(), pod);
   const processes = async (pod: Pod) => (await usage(pod))?.processes ?? 0;
   return new EvictionManager({
     config: options.config,
     async podsMemory() {
-      const { limitBytes, workingSetBytes = 0 } = (await usage())?.memory ?? {};
-      return limitBytes ? { capacity: limitBytes, available: Math.max(0, limitBytes - workingSetBytes) } : undefined;
+      const capacity = enforcer.podLimits().memory;
+      const used = capacity && (await usage())?.memory.workingSetBytes;
+      return capacity && used ? { capacity, available: Math.max(0, capacity - used) } : undefined;
     },
     clock,
     log,

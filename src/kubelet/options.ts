@@ -3,9 +3,11 @@ import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { StartStreamsServer } from './backend/types.ts';
 import type { KubeletConfig } from './config/settings.ts';
+import type { Provider } from './credential-providers/config.ts';
 import type { ResolveEnv } from './env/types.ts';
 import type { RuntimeOptions } from './runtime/connect.ts';
 import type { NetworkPolicyHooks } from './runtime/network-policy-hooks.ts';
+import type { PreparePod } from './static-pods/manifest.ts';
 import type { VolumeManager } from './volumes/types.ts';
 
 export interface KubeletOptions {
@@ -18,6 +20,9 @@ export interface KubeletOptions {
   readonly nodeIPs: readonly string[];
   readonly nodeLabels?: Readonly<Record<string, string>>;
   readonly config: KubeletConfig;
+  readonly credentialProviders?: readonly Provider[];
+  /** Needed if `config` has a source of static pods. */
+  readonly prepareStaticPod?: PreparePod;
   readonly runtime: RuntimeOptions;
   /** DATA_DIR/kubelet: `pods/<uid>/...`. */
   readonly rootDir: string;

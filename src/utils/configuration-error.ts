@@ -1,4 +1,15 @@
+import { messageOf } from './message-of.ts';
+
 /** A flag, or a file that a flag names, makes no sense; starting again does not help. */
 export class ConfigurationError extends Error {
   override name = 'ConfigurationError';
+}
+
+/** Turns an error of `read` into a ConfigurationError that names its source, such as a flag. */
+export function blame<T>(source: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw new ConfigurationError(`${source}: ${messageOf(error)}`);
+  }
 }

@@ -1,9 +1,10 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { SecureVersion } from 'node:tls';
 import { type WatchedFile, watchFile } from '../../component-base/config-file/watch.ts';
+import { parseCipherSuites, parseTlsVersion } from '../../component-base/http/tls-names.ts';
 import type { NamedServingPair, ServerTls, ServingPair } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { blame, ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { readBounded, readTextFile } from '../../utils/text-file.ts';
 
@@ -32,48 +33,6 @@ export interface ServingSettings {
   readonly sni: readonly ServingFile[];
 }
 
-const versions: Readonly<Record<string, SecureVersion>> = {
-  VersionTLS10: 'TLSv1',
-  VersionTLS11: 'TLSv1.1',
-  VersionTLS12: 'TLSv1.2',
-  VersionTLS13: 'TLSv1.3',
-};
-
-/** Go's names of what its TLS can do, and OpenSSL's. */
-const suites: Readonly<Record<string, string>> = {
-  TLS_AES_128_GCM_SHA256: 'TLS_AES_128_GCM_SHA256',
-  TLS_AES_256_GCM_SHA384: 'TLS_AES_256_GCM_SHA384',
-  TLS_CHACHA20_POLY1305_SHA256: 'TLS_CHACHA20_POLY1305_SHA256',
-  TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: 'ECDHE-ECDSA-AES128-GCM-SHA256',
-  TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384: 'ECDHE-ECDSA-AES256-GCM-SHA384',
-  TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256: 'ECDHE-RSA-AES128-GCM-SHA256',
-  TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384: 'ECDHE-RSA-AES256-GCM-SHA384',
-  TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305: 'ECDHE-ECDSA-CHACHA20-POLY1305',
-  TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256: 'ECDHE-ECDSA-CHACHA20-POLY1305',
-  TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305: 'ECDHE-RSA-CHACHA20-POLY1305',
-  TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256: 'ECDHE-RSA-CHACHA20-POLY1305',
-  TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA: 'ECDHE-ECDSA-AES128-SHA',
-  TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA: 'ECDHE-ECDSA-AES256-SHA',
-  TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA: 'ECDHE-RSA-AES128-SHA',
-  TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA: 'ECDHE-RSA-AES256-SHA',
-  TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256: 'ECDHE-ECDSA-AES128-SHA256',
-  TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256: 'ECDHE-RSA-AES128-SHA256',
-  TLS_RSA_WITH_AES_128_CBC_SHA: 'AES128-SHA',
-  TLS_RSA_WITH_AES_256_CBC_SHA: 'AES256-SHA',
-  TLS_RSA_WITH_AES_128_CBC_SHA256: 'AES128-SHA256',
-  TLS_RSA_WITH_AES_128_GCM_SHA256: 'AES128-GCM-SHA256',
-  TLS_RSA_WITH_AES_256_GCM_SHA384: 'AES256-GCM-SHA384',
-};
-
-/** Of Go's list, what no OpenSSL of today can do: taken, and not offered. */
-const gone: ReadonlySet<string> = new Set([
-  'TLS_ECDHE_ECDSA_WITH_RC4_128_SHA',
-  'TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA',
-  'TLS_ECDHE_RSA_WITH_RC4_128_SHA',
-  'TLS_RSA_WITH_3DES_EDE_CBC_SHA',
-  'TLS_RSA_WITH_RC4_128_SHA',
-]);
-
 /** Throws a ConfigurationError for what kube-apiserver refuses, and for files that hold no certificate with its key. */
 export function readServingFlags(flags: ServingFlags): ServingSettings {
   const { tlsCertFile: cert = '', tlsPrivateKeyFile: key = '', tlsMinVersion = '', tlsCipherSuites = [] } = flags;
@@ -82,23 +41,11 @@ export function readServingFlags(flags: ServingFlags): ServingSettings {
       'missing filename for serving cert: set both --tls-cert-file and --tls-private-key-file',
     );
   }
-  const minVersion = versions[tlsMinVersion];
-  if (tlsMinVersion !== '' && !minVersion) {
-    const known = Object.keys(versions).join(', ');
-    throw new ConfigurationError(`--tls-min-version: unknown tls version "${tlsMinVersion}": choose one of ${known}`);
-  }
-  for (const suite of tlsCipherSuites) {
-    if (!Object.hasOwn(suites, suite) && !gone.has(suite))
-      throw new ConfigurationError(`--tls-cipher-suites: Cipher suite ${suite} not supported or doesn't exist`);
-  }
-  const ciphers = tlsCipherSuites.flatMap((suite) => suites[suite] ?? []);
-  if (tlsCipherSuites.length > 0 && ciphers.length === 0)
-    throw new ConfigurationError(
-      '--tls-cipher-suites: none of the listed cipher suites is supported: add a supported one',
-    );
+  const minVersion = blame('--tls-min-version', () => parseTlsVersion(tlsMinVersion));
+  const ciphers = blame('--tls-cipher-suites', () => parseCipherSuites(tlsCipherSuites));
   const settings: ServingSettings = {
     ...(minVersion && { minVersion }),
-    ...(ciphers.length > 0 && { ciphers }),
+    ...(ciphers && { ciphers }),
     ...(cert !== '' && { own: { flag: '--tls-cert-file', cert, key, names: [] } }),
     sni: (flags.tlsSniCertKey ?? []).map(namedFile),
   };

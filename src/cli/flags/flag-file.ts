@@ -1,6 +1,5 @@
 import type { Option } from 'commander';
-import { isCollection, parseAllDocuments } from 'yaml';
-import { readYamlFile } from '../../schema/yaml/file.ts';
+import { hasSeveralDocuments, readYamlFile } from '../../schema/yaml/file.ts';
 import { readTextFile } from '../../utils/text-file.ts';
 import { UsageError } from './usage-error.ts';
 
@@ -14,12 +13,7 @@ const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =
 export function readFlagFile(file: string, options: readonly Option[]): FlagValues {
   const refusal = (problem: string) => new UsageError(`--config: ${file}: ${problem}`);
   const document = readYamlFile(file, '--config') ?? {};
-  // The reader stops after the first document.
-  if (
-    parseAllDocuments(readTextFile(file, '--config'))
-      .slice(1)
-      .some(({ contents }) => isCollection(contents))
-  )
+  if (hasSeveralDocuments(readTextFile(file, '--config')))
     throw refusal('it has more than one YAML document: remove the "---" between them');
   if (!isMapping(document)) throw refusal('expected a mapping of flag names to values, such as "node-name: dev"');
   const values = new Map<string, string[]>();

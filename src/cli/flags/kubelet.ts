@@ -10,6 +10,8 @@ export const kubeletOptions = (): Option[] => [
   new Option('--kubelet-config-dir <dir>', 'Directory whose *.conf files override --kubelet-config, in name order'),
   list('--node-labels <labels>', 'Labels of the Node, such as "disk=ssd,topology.kubernetes.io/zone=a"'),
   new Option('--selinux', "Give containers SELinux labels; needs the host's container policy"),
+  new Option('--image-credential-provider-config <file>', 'CredentialProviderConfig, or a directory of them'),
+  new Option('--image-credential-provider-bin-dir <dir>', 'Directory with the credential provider plugins'),
   ...Object.values(allFieldFlags).map((flag) =>
     flag.list ? list(flag.usage, flag.description) : new Option(flag.usage, flag.description),
   ),

@@ -1,6 +1,7 @@
 import { ComponentManager, type Running } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import { loadKubeletConfig } from '../../kubelet/config/load.ts';
+import { loadProviders } from '../../kubelet/credential-providers/config.ts';
 import type { Logger } from '../../utils/log.ts';
 import { addons } from '../addons/catalog.ts';
 import { followAddons } from '../addons/follower.ts';
@@ -21,7 +22,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
   if (options.serviceClusterIpRange !== undefined)
     checkRange(options.serviceClusterIpRange, 'service-cluster-ip-range');
   if (options.clusterCidr !== undefined) checkRange(options.clusterCidr, 'cluster-cidr');
-  const kubelet = loadKubeletConfig(options);
+  const kubelet = { ...loadKubeletConfig(options), credentialProviders: loadProviders(options) };
   for (const warning of kubelet.warnings) options.log.warn(warning);
   const flags = {
     ...options,

@@ -3,18 +3,22 @@ import { nodes, services } from '../../api/core/v1.gen.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
+import type { KubeletConfig } from '../../kubelet/config/settings.ts';
+import type { Provider } from '../../kubelet/credential-providers/config.ts';
 import { createEnvResolver } from '../../kubelet/env/env.ts';
 import { startKubelet } from '../../kubelet/kubelet.ts';
 import { allocatableResources } from '../../kubelet/node/allocatable.ts';
 import { protectFromOomKiller } from '../../kubelet/node/host-checks.ts';
 import { machineResources } from '../../kubelet/node/machine.ts';
 import type { NetworkPolicyHooks } from '../../kubelet/runtime/network-policy-hooks.ts';
+import { startHealthzServer } from '../../kubelet/server/healthz.ts';
 import { createStreamsServer } from '../../kubelet/server/server.ts';
 import { startCsi } from '../../kubelet/volumes/csi/csi.ts';
 import { STANDARD_ROOT } from '../../kubelet/volumes/csi/paths.ts';
 import { localPathStorage, startLocalPathAgent } from '../../kubelet/volumes/local-path.ts';
 import { systemMounter } from '../../kubelet/volumes/util/mounter.ts';
 import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
+import { recordExternalRuntime } from '../host/external-runtime.ts';
 import { cniDirs } from '../host/preflight.ts';
 import type { AgentContext } from './context.ts';
 import type { NodeNetwork } from './node-network.ts';
@@ -22,12 +26,13 @@ import type { NodeNetwork } from './node-network.ts';
 /** Starts the kubelet with its CSI and local-path volume plugins. */
 export async function startNodeKubelet(
   context: AgentContext,
-  { config, nodeLabels }: LoadedKubeletConfig,
+  settings: LoadedKubeletConfig & { readonly credentialProviders: readonly Provider[] },
   network: NodeNetwork,
   networkPolicy: NetworkPolicyHooks | undefined,
   manager: ComponentManager,
 ): Promise<void> {
   const { paths, nodeName, credentials, client, proxyClient, informers, clock, log } = context;
+  const config = withClusterDns(settings.config, context);
   // The kubelet serves on the address of the primary family only.
   const [nodeIP = ''] = network.firstNodeIPs;
   const onAddressChange = (listener: (address: string) => void) => {
@@ -56,9 +61,13 @@ export async function startNodeKubelet(
   const { serving } = credentials;
   if (!serving) log.warn('this node has no serving certificate: logs, exec, attach and port-forward are unavailable');
   const externalPodNetwork = context.networkSettings.disabled.includes('pod-network');
+  const hasStaticPods = Boolean(config.staticPodPath || config.staticPodURL);
+  recordExternalRuntime(paths, context.containerRuntimeEndpoint);
   const kubelet = await startKubelet({
     config,
-    nodeLabels,
+    nodeLabels: settings.nodeLabels,
+    credentialProviders: settings.credentialProviders,
+    ...(hasStaticPods && (await import('./static-pod-rules.ts'))),
     client,
     nodeName,
     nodeIPs: network.firstNodeIPs,
@@ -98,19 +107,22 @@ export async function startNodeKubelet(
         hostLogDir: config.enableSystemLogHandler ? '/var/log' : undefined,
         tls: serving.current(),
         onTlsChange: serving.onChange,
-        address: nodeIP,
-        onAddressChange,
+        config,
+        port: config.port || undefined,
+        ...(config.address ? { address: config.address } : { address: nodeIP, onAddressChange }),
         clock,
         log,
       }),
     }),
     networkPolicy,
-    clusterDns: config.clusterDNS.length > 0 ? config.clusterDNS : [dnsServiceIP(context.serviceClusterIpRange)],
-    clusterDomain: config.clusterDomain || context.clusterDomain,
+    clusterDns: config.clusterDNS,
+    clusterDomain: config.clusterDomain,
     clock,
     log,
   });
   manager.add('kubelet', kubelet);
+  if (config.healthzPort)
+    manager.add('healthz', await startHealthzServer(config.healthzPort, config.healthzBindAddress));
 
   const localPath = startLocalPathAgent({
     client,
@@ -124,4 +136,17 @@ export async function startNodeKubelet(
   network.onPodLinkLost(kubelet.podLinkLost);
   network.onNodeIPsChange(kubelet.setNodeIPs);
   onAddressChange((address) => credentials.setNodeIPs?.([address]));
+}
+
+/** A file that was written for another cluster would break DNS in pods without a trace, hence the warnings. */
+function withClusterDns(
+  config: KubeletConfig,
+  { serviceClusterIpRange, clusterDomain, log }: AgentContext,
+): KubeletConfig {
+  const serviceIP = dnsServiceIP(serviceClusterIpRange);
+  const clusterDNS = config.clusterDNS.length > 0 ? config.clusterDNS : [serviceIP];
+  const domain = config.clusterDomain.replace(/\.$/, '') || clusterDomain;
+  if (!clusterDNS.includes(serviceIP)) log.warn(`clusterDNS does not include this cluster's DNS Service, ${serviceIP}`);
+  if (domain !== clusterDomain) log.warn(`clusterDomain differs from this cluster's domain, ${clusterDomain}`);
+  return { ...config, clusterDNS, clusterDomain: domain };
 }

@@ -24,6 +24,7 @@ import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { podProcesses, removeCgroups, removeRuntimeDirs, stopSlices } from '../data-dir/run-dir.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
+import { drainExternalRuntime } from './external-runtime.ts';
 import { unmountPodVolumes } from './pod-mounts.ts';
 import { cniDirs } from './preflight.ts';
 
@@ -62,8 +63,12 @@ export async function tearDownNode(
 /** A broken runtime must not block the teardown: what it leaves running is killed by cgroup. */
 async function stopContainers(paths: ClusterPaths): Promise<void> {
   const { dir, runDir, socket } = paths.containerd;
-  if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
   const log = createLogger({ name: 'down', level: 'error' });
+  await untilAborted(drainExternalRuntime(paths, GRACE_SECONDS, log), AbortSignal.timeout(DRAIN_TIMEOUT_MS)).catch(
+    (error: unknown) =>
+      log.error(`the container runtime did not stop the containers, killing them: ${messageOf(error)}`),
+  );
+  if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
   try {
     const cni = cniDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
     const slice = podSlice(`/${paths.instance}`);

@@ -39,6 +39,7 @@ import {
 import { componentState } from '../supervisor/supervision.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
 import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
+import { checkKubeletSettings } from './kubelet-settings.ts';
 import { findOtherClusters } from './other-clusters.ts';
 import { checkNode, checkNodeIp, checkPort, checkPrograms, isPortFree } from './preflight.ts';
 import { removeDataDir } from './remove-data-dir.ts';
@@ -143,6 +144,9 @@ async function prepareCluster(
   // Other `up`s wait until this one has stored its choice and claimed its run directory.
   const locked = await withLock('/run', silentProgress, async () => {
     const settings = await chooseSettings(paths, found, options, running);
+    const startsNodes = !running || (settings.workers?.length ?? 0) > (stored?.workers?.length ?? 0);
+    for (const warning of startsNodes ? checkKubeletSettings(settings) : [])
+      options.progress.say(`Warning: ${warning}`);
     for (const address of settings.nodeIp?.split(',') ?? []) await checkNodeIp(address);
     if (states[0]?.mode === 'stopped')
       await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');

@@ -22,6 +22,7 @@ import { findInstallation, type Installation, nodeIdentity, startCommand } from 
 import { isSuspended } from '../supervisor/process.ts';
 import { type ComponentState, componentState } from '../supervisor/supervision.ts';
 import { checkDisk, checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from './checks.ts';
+import { externalRuntimeSocket } from './external-runtime.ts';
 import { failureMessage, recentLines } from './log-reader.ts';
 import { checkNetwork } from './network-checks.ts';
 import { checkWorkers } from './worker-checks.ts';
@@ -159,7 +160,8 @@ async function countPods(client: Client, nodeName: string | undefined): Promise<
 }
 
 async function checkRuntime({ paths, launches }: Installation): Promise<CheckResult[]> {
-  const external = flagValue(launches.agent?.args ?? [], '--container-runtime-endpoint');
+  const external =
+    externalRuntimeSocket(paths) ?? flagValue(launches.agent?.args ?? [], '--container-runtime-endpoint');
   const socket = external ?? paths.containerd.socket;
   const remedy = external ? "See the container runtime's log." : `See its log: ${commandFor(paths, 'logs containerd')}`;
   const cri = new CriClient(socket);

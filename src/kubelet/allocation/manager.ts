@@ -23,6 +23,8 @@ export interface AllocationOptions {
   readonly node: () => Node | undefined;
   /** Why a pod cannot be taken while the node runs short of something. */
   readonly pressure: (pod: Pod) => AdmissionFailure | undefined;
+  /** Why a pod can never be resized from what it was granted. */
+  readonly infeasible?: (pod: Pod, granted: Pod) => string | undefined;
   /** What a pod has been granted, or where its resize stands, has changed. */
   readonly onChange: (uid: string) => void;
 }
@@ -222,12 +224,14 @@ export class AllocationManager {
       this.#conditions.clearPending(uid);
       return false;
     }
-    const refusal = this.#check(pod, on);
+    const infeasible = this.#options.infeasible?.(pod, this.allocated(pod));
+    const refusal = infeasible ? { reason: 'Infeasible', message: infeasible } : this.#check(pod, on);
     if (refusal) {
-      if (this.#conditions.setPending(pod, 'Deferred', refusal.message)) {
+      const state = infeasible ? 'Infeasible' : 'Deferred';
+      if (this.#conditions.setPending(pod, state, refusal.message)) {
         const { generation = 0 } = pod.metadata;
         const message = resizeMessage(`Pod resize ${refusal.reason}`, pod, generation, refusal.message);
-        recorder.event(pod, 'Warning', 'ResizeDeferred', message);
+        recorder.event(pod, 'Warning', `Resize${state}`, message);
       }
       return false;
     }

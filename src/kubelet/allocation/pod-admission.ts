@@ -8,7 +8,8 @@ import type { AllocationManager } from './manager.ts';
 import { preemptionVictims } from './preemption.ts';
 
 export interface PodAdmissionOptions {
-  readonly allocation: Pick<AllocationManager, 'adopt' | 'admit' | 'admittedBeside'>;
+  readonly allocation: Pick<AllocationManager, 'adopt' | 'admit' | 'admittedBeside' | 'allocated'>;
+  readonly cpus: { admit(pod: Pod, isRunning: boolean): Promise<AdmissionFailure | undefined> };
   /** The Node to check the pod against; resolves once that is known. */
   readonly node: (pod: Pod) => Promise<Node | undefined>;
   /** From the API server. */
@@ -44,7 +45,7 @@ export class PodAdmission {
 
   /** Resolves when the pod may start, or with the reason why it never may. One that `isRunning` was admitted before. */
   async admit(pod: Pod, isRunning: boolean): Promise<AdmissionFailure | undefined> {
-    const { allocation, freshNode } = this.#options;
+    const { allocation, cpus, freshNode } = this.#options;
     let node = await this.#options.node(pod);
     if (isRunning) allocation.adopt(pod);
     let refusal = allocation.admit(pod, node);
@@ -54,7 +55,8 @@ export class PodAdmission {
       refusal = allocation.admit(pod, node);
     }
     const mayPreempt = refusal?.reason.startsWith('OutOf') && isCritical(pod);
-    return mayPreempt && node && (await this.#preempt(pod, node)) ? undefined : refusal;
+    if (refusal && !(mayPreempt && node && (await this.#preempt(pod, node)))) return refusal;
+    return cpus.admit(allocation.allocated(pod), isRunning);
   }
 
   async #preempt(pod: Pod, node: Node): Promise<boolean> {

@@ -5,7 +5,7 @@ import type { Logger } from '../../utils/log.ts';
 import { CgroupFs } from './cgroup-fs.ts';
 import { chooseCgroupDriver, inspectCgroupHost } from './choose-driver.ts';
 import { type CgroupDriverName, cgroupfsDriver } from './driver.ts';
-import { PodCgroups } from './pod-cgroups.ts';
+import { type PodCgroupPolicy, PodCgroups } from './pod-cgroups.ts';
 import { systemdDriver } from './systemd-driver.ts';
 
 /** The node's top slice, if Skiff's own containerd is to use the systemd driver. */
@@ -19,7 +19,7 @@ export function openPodCgroups(
   configured: CgroupDriverName | undefined,
   runtime: { readonly version: string; readonly cgroupDriver?: CgroupDriverName },
   log: Logger,
-  swapBehavior: string,
+  policy: PodCgroupPolicy,
 ): PodCgroups {
   const reported = runtime.cgroupDriver;
   if (configured && reported && configured !== reported)
@@ -34,6 +34,6 @@ export function openPodCgroups(
     root,
     fs,
     driver === 'systemd' ? systemdDriver(fs, new TransientUnits(), runtimeName) : cgroupfsDriver(fs),
-    swapBehavior,
+    policy,
   );
 }

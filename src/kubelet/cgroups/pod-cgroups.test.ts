@@ -123,7 +123,7 @@ describe('version 2', () => {
     await writeFile(join(mount, 'skiff/kubepods/memory.swap.max'), 'max');
     await cgroups.check(2000);
     expect(await read('skiff/kubepods/memory.swap.max')).toBe('0');
-    await new PodCgroups('/skiff', new CgroupFs(silent, mount), undefined, 'LimitedSwap').check(2000);
+    await new PodCgroups('/skiff', new CgroupFs(silent, mount), undefined, { swapBehavior: 'LimitedSwap' }).check(2000);
     expect(await read('skiff/kubepods/memory.swap.max')).toBe('max');
   });
 

@@ -9,7 +9,7 @@ import { type CgroupDriver, cgroupfsDriver } from './driver.ts';
 import { hasHugetlbController, hugePageLimits, hugePagePools } from './huge-pages.ts';
 import { cpuQuota, cpuShares, podResources } from './resources.ts';
 import type { GroupUsage } from './usage.ts';
-import { weightOfShares } from './values.ts';
+import { type CgroupValues, weightOfShares } from './values.ts';
 
 /** Guaranteed pods are directly in kubepods. */
 const QOS_CGROUPS = ['', 'burstable', 'besteffort'];
@@ -34,14 +34,25 @@ export function podLimits(pod: Pod): PodLimits {
   };
 }
 
+/** What the node's configuration says about every pod's cgroup. */
+export interface PodCgroupPolicy {
+  readonly swapBehavior?: string;
+  readonly pids?: number;
+}
+
 /** The cgroups ROOT/kubepods/QOS_CLASS/podUID. The runtime creates one for each container in a pod's. */
 export class PodCgroups {
+  /** Whether the pod with this UID is throttled at its CPU limit. */
+  usesQuota = (_uid: string) => true;
+  /** Called when the cgroups above the pods' have been set up. */
+  onSetUp = () => {};
   readonly #root: string;
   readonly #kubepods: string;
   readonly #fs: CgroupFs;
   readonly #driver: CgroupDriver;
   /** Under LimitedSwap only containers have a swap limit. */
   readonly #swap: 0 | undefined;
+  readonly #pids: CgroupValues;
   /** CPU requests of burstable pods, in thousandths. */
   readonly #burstable = new Map<string, number>();
   readonly #limits = new Map<string, PodLimits>();
@@ -50,8 +61,9 @@ export class PodCgroups {
   #checking: Promise<string | undefined> | undefined;
 
   /** `root` is the node's own cgroup: "/skiff". */
-  constructor(root: string, fs: CgroupFs, driver = cgroupfsDriver(fs), swapBehavior = 'NoSwap') {
-    this.#swap = swapBehavior === 'LimitedSwap' ? undefined : 0;
+  constructor(root: string, fs: CgroupFs, driver = cgroupfsDriver(fs), policy: PodCgroupPolicy = {}) {
+    this.#pids = policy.pids ? { pids: policy.pids } : {};
+    this.#swap = policy.swapBehavior === 'LimitedSwap' ? undefined : 0;
     this.#root = root;
     this.#kubepods = join(root, 'kubepods');
     this.#fs = fs;
@@ -89,18 +101,24 @@ export class PodCgroups {
     await this.#driver.create(join(this.#kubepods, 'burstable'), { shares: this.#burstableShares() });
     await this.#driver.create(join(this.#kubepods, 'besteffort'), { shares: cpuShares(0) });
     this.#milliCpu = milliCpu;
+    this.onSetUp();
+  }
+
+  /** Sets what all pods share. */
+  limitAll(values: CgroupValues): Promise<void> {
+    return this.#driver.set(this.#kubepods, values);
   }
 
   /** Creates a pod's cgroup with the limits that the pod was granted. An existing one keeps its limits. */
   async create(pod: Pod): Promise<void> {
     if (!this.#fs.exists(this.path(pod))) {
-      const limits = podLimits(pod);
+      const limits = this.#enforced(pod, podLimits(pod));
       const hugePages = hugePageLimits(
         hasHugetlbController(this.#fs.mount) ? hugePagePools() : [],
         podTotals(pod.spec, 'limits'),
       );
       try {
-        await this.#driver.create(this.#name(pod), { ...limits, swap: this.#swap, hugePages });
+        await this.#driver.create(this.#name(pod), { ...limits, ...this.#pids, swap: this.#swap, hugePages });
       } catch (error) {
         // The next attempt would take a half-made cgroup for one that has its limits.
         await this.#driver.remove(this.#name(pod));
@@ -127,7 +145,8 @@ export class PodCgroups {
   }
 
   /** Changes the given limits of a pod. Rejects with the system's error. */
-  async set(pod: Pod, change: Partial<PodLimits>): Promise<void> {
+  async set(pod: Pod, wanted: Partial<PodLimits>): Promise<void> {
+    const change = this.#enforced(pod, wanted);
     await this.#driver.set(this.#name(pod), change);
     const before = this.#limits.get(podUid(pod)) ?? podLimits(pod);
     this.#limits.set(podUid(pod), { ...before, ...change });
@@ -166,6 +185,10 @@ export class PodCgroups {
   /** Removes everything, once no pods are left. */
   tearDown(): Promise<void> {
     return this.#driver.remove(this.#root);
+  }
+
+  #enforced<T extends Partial<PodLimits>>(pod: Pod, limits: T): T {
+    return this.usesQuota(podUid(pod)) ? limits : { ...limits, quota: undefined };
   }
 
   #name(pod: Pod): string {

@@ -4,7 +4,8 @@ import { readFeatureGates } from '../../api/feature-gates.ts';
 import { configKind } from '../../component-base/config-file/kinds.ts';
 import { decodeConfigValue, readConfigFile } from '../../component-base/config-file/read.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
-import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { hasSeveralDocuments } from '../../schema/yaml/file.ts';
+import { blame, ConfigurationError } from '../../utils/configuration-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { fileProblem } from '../../utils/text-file.ts';
 import { inconsistencies } from './consistency.ts';
@@ -62,18 +63,9 @@ export function loadKubeletConfig(flags: KubeletFlags): LoadedKubeletConfig {
   const problems = [...inconsistencies(config, new Set(Object.keys(given)))];
   if (problems.length > 0) throw new ConfigurationError(`Invalid kubelet configuration: ${problems.join('; ')}`);
   const pairs = Object.entries(config.featureGates).map(([gate, on]) => `${gate}=${on}`);
-  const { unsupported } = from('featureGates', () => readFeatureGates(pairs));
+  const { unsupported } = blame('featureGates', () => readFeatureGates(pairs));
   if (unsupported.length > 0) warnings.push(`featureGates have no effect: ${unsupported.join(', ')}`);
-  return { config, warnings, nodeLabels: from('--node-labels', () => parseNodeLabels(flags.nodeLabels ?? [])) };
-}
-
-/** Says where an error comes from. */
-function from<T>(source: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw new ConfigurationError(`${source}: ${messageOf(error)}`);
-  }
+  return { config, warnings, nodeLabels: blame('--node-labels', () => parseNodeLabels(flags.nodeLabels ?? [])) };
 }
 
 function dropIns(dir: string | undefined): string[] {
@@ -87,8 +79,10 @@ function dropIns(dir: string | undefined): string[] {
 }
 
 function readFields(file: string, flag: string, warnings: string[]): JsonObject {
-  const { apiVersion: _, kind: __, ...document } = readConfigFile(file, kindOf<JsonObject>(), flag).object;
+  const { object, text } = readConfigFile(file, kindOf<JsonObject>(), flag);
+  const { apiVersion: _, kind: __, ...document } = object;
   const findings: Findings = { errors: [], warnings: [] };
+  if (hasSeveralDocuments(text)) findings.errors.push('it has more than one YAML document: keep only this one');
   const fields: JsonObject = {};
   for (const [name, value] of Object.entries(document)) {
     const setting = bySetting.get(name);
@@ -121,7 +115,7 @@ function flagFields(flags: Readonly<Record<string, string | readonly string[] | 
   for (const [key, { usage, field, list, value = String }] of Object.entries(allFieldFlags)) {
     const text = flags[key];
     if (text === undefined || text === '') continue;
-    fields[field] = from(usage.split(' ', 1)[0] ?? '', () => {
+    fields[field] = blame(usage.split(' ', 1)[0] ?? '', () => {
       const parsed = typeof text === 'string' ? value(text) : list?.(text);
       const problem = problemOf(settings[field], parsed);
       if (problem) throw new Error(problem);

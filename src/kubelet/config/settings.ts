@@ -2,6 +2,7 @@ import { isIP } from 'node:net';
 import { isAbsolute } from 'node:path';
 import type { Taint } from '../../api/core/v1.gen.ts';
 import { dns1123SubdomainProblems, labelValueProblems, qualifiedNameProblems } from '../../api/names.ts';
+import { parseCipherSuites, parseTlsVersion } from '../../component-base/http/tls-names.ts';
 import { quantityNumber } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
 import { parseCpuSet } from './cpu-set.ts';
@@ -135,8 +136,8 @@ export const settings = {
   port: integer(0, 1, 65_535),
   healthzBindAddress: text('127.0.0.1', address),
   healthzPort: integer(0, 1, 65_535),
-  tlsMinVersion: text('VersionTLS12'),
-  tlsCipherSuites: strings(),
+  tlsMinVersion: text('VersionTLS12', (name) => void parseTlsVersion(name)),
+  tlsCipherSuites: { ...strings(), check: (names: readonly string[]) => void parseCipherSuites(names) },
   enableDebuggingHandlers: bool(true),
   enableSystemLogHandler: bool(true),
   streamingConnectionIdleTimeout: duration('4h0m0s', SECOND),

@@ -2,6 +2,7 @@ import { APPARMOR_PREFIX, profileOfAnnotation } from '../../api/app-armor.ts';
 import type { AppArmorProfile, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
 import type { RuntimeContainer } from './state.ts';
+import { isStaticPod } from './static-pod.ts';
 
 /** "name_namespace(uid)": how the kubelet's messages name a pod. */
 export function podDescription(pod: Pod): string {
@@ -53,8 +54,7 @@ export function shouldStart(pod: Pod, container: AnyContainer, status: RuntimeCo
 }
 
 /** What the node (or the cluster) cannot do without. */
-export const isCritical = (pod: Pod): boolean =>
-  (pod.spec.priority ?? 0) >= 2_000_000_000 || pod.metadata.annotations?.['kubernetes.io/config.source'] === 'file';
+export const isCritical = (pod: Pod): boolean => (pod.spec.priority ?? 0) >= 2_000_000_000 || isStaticPod(pod);
 
 /** A pod's container as the subject of events. */
 export function containerReference(pod: Pod, container: string): ObjectReference {

@@ -117,7 +117,7 @@ message Device { string container_path = 1; string host_path = 2; string permiss
 message HugepageLimit { string page_size = 1; uint64 limit = 2; }
 message LinuxContainerResources {
   int64 cpu_period = 1; int64 cpu_quota = 2; int64 cpu_shares = 3; int64 memory_limit_in_bytes = 4;
-  int64 oom_score_adj = 5; repeated HugepageLimit hugepage_limits = 8; map<string, string> unified = 9;
+  int64 oom_score_adj = 5; string cpuset_cpus = 6; repeated HugepageLimit hugepage_limits = 8; map<string, string> unified = 9;
 }
 message Capability {
   repeated string add_capabilities = 1; repeated string drop_capabilities = 2;

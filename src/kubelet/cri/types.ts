@@ -122,6 +122,7 @@ export interface LinuxContainerResources {
   readonly cpuPeriod?: number;
   readonly cpuQuota?: number;
   readonly cpuShares?: number;
+  readonly cpusetCpus?: string;
   readonly memoryLimitInBytes?: number;
   readonly oomScoreAdj?: number;
   readonly hugepageLimits?: readonly { readonly pageSize: string; readonly limit: number }[];

@@ -4,7 +4,8 @@ import type { AuthConfig } from '../cri/types.ts';
 import { canonicalRegistry, parseImageName } from '../oci/image-name.ts';
 
 export interface Credential {
-  readonly secretUid: string;
+  /** Of the Secret or ServiceAccount that it belongs to; undefined if it is the node's, and thus every pod's. */
+  readonly ownerUid: string | undefined;
   /** Without serverAddress: containerd withholds credentials unless that is a URL with exactly the host it contacts. */
   readonly auth: AuthConfig;
 }
@@ -20,12 +21,28 @@ interface Entry {
  * https://kubernetes.io/docs/concepts/containers/images/#config-json
  */
 export function credentialsFor(image: string, secrets: readonly Secret[]): readonly Credential[] {
+  const all = secrets.flatMap((secret) =>
+    entries(secret).map((entry) => ({ ...entry, ownerUid: secret.metadata.uid })),
+  );
+  return bestMatches(all, image);
+}
+
+/** The same for a map of registry patterns to user name and password. */
+export const authsFor = (image: string, auths: unknown): AuthConfig[] =>
+  bestMatches(servers(auths), image).map(({ auth }) => auth);
+
+export function matchesImage(pattern: string, image: string): boolean {
+  return matches(normalize(pattern), targetOf(image));
+}
+
+function bestMatches<T extends Entry>(all: readonly T[], image: string): T[] {
+  const target = targetOf(image);
+  return all.filter(({ server }) => matches(server, target)).sort((a, b) => b.server.length - a.server.length);
+}
+
+function targetOf(image: string): string {
   const { domain, path } = parseImageName(image);
-  const target = `${normalizeHost(domain)}/${path}`;
-  return secrets
-    .flatMap((secret) => entries(secret).map((entry) => ({ ...entry, secretUid: secret.metadata.uid })))
-    .filter((entry) => matches(entry.server, target))
-    .sort((a, b) => b.server.length - a.server.length);
+  return `${normalizeHost(domain)}/${path}`;
 }
 
 function entries(secret: Secret): Entry[] {

@@ -46,6 +46,8 @@ export interface ImageManagerOptions {
   readonly clock: Clock;
   /** The pod's imagePullSecrets that exist. */
   readonly pullSecrets: (pod: Pod) => Promise<readonly Secret[]>;
+  /** Their credentials are tried after the pod's own. */
+  readonly providers?: { credentialsFor(pod: Pod, image: string): Promise<readonly Credential[]> };
   /** Pulls at the same time; others wait. */
   readonly parallel?: number;
 }
@@ -86,7 +88,10 @@ export class ImageManager {
       throw new ImageError('InvalidImageName', message);
     }
     const policy = container.imagePullPolicy ?? (image.endsWith(':latest') ? 'Always' : 'IfNotPresent');
-    const credentials = async () => credentialsFor(image, await pullSecrets(pod));
+    const credentials = async () => [
+      ...credentialsFor(image, await pullSecrets(pod)),
+      ...((await this.#options.providers?.credentialsFor(pod, image)) ?? []),
+    ];
     let present: Image | undefined;
     try {
       present = policy === 'Always' ? undefined : await cri.imageStatus(image);

@@ -12,8 +12,8 @@ import { type VerificationPolicy, verificationPolicy } from './verification-poli
 
 const name = 'r.example/app:1';
 const image = criImage('sha256:1', name, 'r.example/app@sha256:a');
-const credential = (secretUid: string, password: string): Credential => ({
-  secretUid,
+const credential = (ownerUid: string, password: string): Credential => ({
+  ownerUid,
   auth: { username: 'u', password },
 });
 const owner = credential('uid-1', 'first-password');

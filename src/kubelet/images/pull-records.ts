@@ -74,7 +74,7 @@ export class PullRecords {
   /** Runs a pull and records its credential. The intent is on disk before the image can appear. */
   async record(name: string, credential: Credential | undefined, pull: () => Promise<Image>): Promise<Image> {
     const { grants, intents } = this.#state;
-    if (!credential) {
+    if (credential?.ownerUid === undefined) {
       const image = await pull();
       if (grants.get(image.id)?.includes(ANYONE)) return image;
       await this.#grant(image, [ANYONE]);
@@ -124,8 +124,8 @@ function isIntended(image: Image, intents: readonly string[]): boolean {
 }
 
 /** The UID covers a rotated password, the hash a copy of the Secret in another namespace. */
-const grantsOf = ({ secretUid, auth }: Credential): string[] => [
-  `secret:${secretUid}`,
+const grantsOf = ({ ownerUid, auth }: Credential): string[] => [
+  `secret:${ownerUid}`,
   `sha256:${createHash('sha256').update(JSON.stringify(auth)).digest('hex')}`,
 ];
 

@@ -15,6 +15,7 @@ import {
   type NodeInput,
   type NodeObservation,
   newNode,
+  nodeLabels,
   nodeReference,
   nodeStatus,
   nodeStatusChanged,
@@ -79,6 +80,15 @@ export class NodeAgent {
   wake(): void {
     this.#status.wake();
     this.#lease.wake();
+  }
+
+  /** The Node as it would be registered, to admit static pods without an API server. */
+  async unregisteredNode(): Promise<Node> {
+    const seen = await this.#options.observe();
+    const input = this.#options.node();
+    const labels = nodeLabels(input);
+    const metadata = { name: input.nodeName, labels, uid: '', resourceVersion: '', creationTimestamp: '' };
+    return { apiVersion: 'v1', kind: 'Node', metadata, spec: {}, status: nodeStatus(input, seen, undefined) };
   }
 
   stop(): void {

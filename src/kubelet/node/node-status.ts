@@ -22,23 +22,24 @@ export interface NodeInput {
   readonly runtime: RuntimeFeatures;
 }
 
+export const nodeLabels = (input: NodeInput): Record<string, string> => ({
+  'beta.kubernetes.io/arch': architecture(),
+  'beta.kubernetes.io/os': 'linux',
+  'kubernetes.io/arch': architecture(),
+  'kubernetes.io/hostname': input.hostname,
+  'kubernetes.io/os': 'linux',
+  ...input.labels,
+});
+
 /** The Node object that a kubelet registers. */
 export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
-  const arch = architecture();
   const { registerWithTaints: taints, providerID } = input.config;
   return {
     apiVersion: 'v1',
     kind: 'Node',
     metadata: {
       name: input.nodeName,
-      labels: {
-        'beta.kubernetes.io/arch': arch,
-        'beta.kubernetes.io/os': 'linux',
-        'kubernetes.io/arch': arch,
-        'kubernetes.io/hostname': input.hostname,
-        'kubernetes.io/os': 'linux',
-        ...input.labels,
-      },
+      labels: nodeLabels(input),
       annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' },
     },
     spec: { ...(taints.length > 0 && { taints }), ...(providerID && { providerID }) },

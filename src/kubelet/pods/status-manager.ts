@@ -7,6 +7,7 @@ import type { Clock } from '../../utils/clock.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podUid } from '../container/pod.ts';
+import { isStaticPod } from '../container/static-pod.ts';
 
 /** Conditions that are the kubelet's own; all others in a status are somebody else's. */
 const OWN_CONDITIONS = new Set([
@@ -21,7 +22,7 @@ const OWN_CONDITIONS = new Set([
 ]);
 
 interface Entry {
-  /** The informer's latest copy. */
+  /** The informer's latest copy; of a static pod, that of its mirror pod once there is one. */
   pod: Pod;
   status: PodStatus;
   /** The last status sent, and the pod that the API server had afterwards. */
@@ -39,10 +40,12 @@ export class StatusManager {
   readonly #client: Client;
   readonly #clock: Clock;
   readonly #log: Logger;
+  readonly #mirrorOf: (pod: Pod) => Pod | undefined;
   readonly #entries = new Map<string, Entry>();
   readonly #abort = new AbortController();
 
-  constructor(client: Client, clock: Clock, log: Logger) {
+  constructor(client: Client, clock: Clock, log: Logger, mirrorOf: (pod: Pod) => Pod | undefined = () => undefined) {
+    this.#mirrorOf = mirrorOf;
     this.#client = client;
     this.#clock = clock;
     this.#log = log;
@@ -75,14 +78,15 @@ export class StatusManager {
   observe(pod: Pod): void {
     const uid = podUid(pod);
     const entry = this.#entries.get(uid);
-    if (!entry) return;
+    const stored = isStaticPod(pod) ? this.#mirrorOf(pod) : pod;
+    if (!entry || !stored) return;
     // Resource versions go back when the store is restored from a backup.
-    if (isNewer(entry.pod, pod)) entry.sent = undefined;
-    entry.pod = pod;
+    if (isNewer(entry.pod, stored) || podUid(stored) !== podUid(entry.pod)) entry.sent = undefined;
+    entry.pod = stored;
     if (entry.writing || !needsWrite(entry) || this.#abort.signal.aborted) return;
     entry.writing = this.#write(uid, entry).finally(() => {
       entry.writing = undefined;
-      this.observe(entry.pod);
+      this.observe(isStaticPod(pod) ? pod : entry.pod);
     });
   }
 
@@ -117,7 +121,7 @@ export class StatusManager {
       try {
         const patch = {
           type: 'strategic',
-          body: { metadata: { uid }, status: patchBody(status, known.status) },
+          body: { metadata: { uid: podUid(known) }, status: patchBody(status, known.status) },
         } as const;
         const result = await this.#client.resource(pods).patch(namespace, name, patch, { subresource: 'status' });
         entry.sent = { status, result };

@@ -2,6 +2,7 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Informer } from '../../client/informer.ts';
 import { podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
+import { mirroredUid, staticSourceOf } from '../container/static-pod.ts';
 import { PodWorker } from './worker.ts';
 import type { WorkerContext } from './worker-context.ts';
 
@@ -52,18 +53,20 @@ export class PodWorkers {
   /** Keeps a worker for each pod of the informer. Resolves when orphaned pods have been dealt with. */
   async follow(informer: Informer<Pod>, context: WorkerContext): Promise<void> {
     informer.addHandler({
-      onAdd: (pod) => this.#track(pod, context),
+      onAdd: (pod) => this.track(pod, context),
       onUpdate: (before, pod) => {
         if (podUid(before) !== podUid(pod)) this.get(podUid(before))?.remove();
-        this.#track(pod, context);
+        this.track(pod, context);
       },
       onDelete: (pod) => this.get(podUid(pod))?.remove(),
     });
     await informer.hasSynced;
-    await this.#removeOrphans(context);
+    await this.removeOrphans(context, (uid) => !staticSourceOf(uid));
   }
 
-  #track(pod: Pod, context: WorkerContext): void {
+  /** Starts or updates the pod's worker. A mirror pod has none: its static pod does. */
+  track(pod: Pod, context: WorkerContext): void {
+    if (mirroredUid(pod) !== undefined) return;
     const worker = this.get(podUid(pod));
     context.volumes.update(pod);
     context.statuses.observe(pod);
@@ -78,11 +81,11 @@ export class PodWorkers {
   }
 
   /** Pods deleted while the agent was down. Each gets a worker, which retries until the cleanup succeeds. */
-  async #removeOrphans(context: WorkerContext): Promise<void> {
+  async removeOrphans(context: WorkerContext, isOrphan: (uid: string) => boolean): Promise<void> {
     const { cache, cgroups, log, volumes } = context;
     const uids = [...cache.pods().map(({ uid }) => uid), ...(await volumes.mountedPods()), ...(await cgroups.pods())];
     for (const uid of uids) {
-      if (this.get(uid) || !POD_UID.test(uid)) continue;
+      if (this.get(uid) || !POD_UID.test(uid) || !isOrphan(uid)) continue;
       const runtime = cache.get(uid) ?? { uid, namespace: '', name: '', sandboxes: [], containers: [] };
       log.info({ uid }, 'removing an orphaned pod');
       this.#add(orphanPod(runtime), context).remove();

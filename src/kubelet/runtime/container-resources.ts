@@ -16,6 +16,11 @@ export interface NodeMemory {
   readonly hugePages: readonly HugePagePool[];
 }
 
+/** The CPU manager's say in a container's cgroup settings. */
+export interface CpuPlacement {
+  confine(podUid: string, container: string, resources: LinuxContainerResources): LinuxContainerResources;
+}
+
 /** A container's cgroup settings, for its creation and for a resize. */
 export function linuxResources(pod: Pod, container: AnyContainer, node: NodeMemory): LinuxContainerResources {
   const base = containerResources(pod, container, node.capacity);

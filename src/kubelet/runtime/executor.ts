@@ -19,7 +19,7 @@ import { ImageError } from '../images/manager.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import type { PodVolumes } from '../volumes/types.ts';
 import { containerConfig } from './container-config.ts';
-import type { NodeMemory } from './container-resources.ts';
+import type { CpuPlacement, NodeMemory } from './container-resources.ts';
 import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
@@ -56,6 +56,7 @@ export interface ExecutorOptions {
   readonly podsDir: string;
   readonly hostIPs: () => readonly string[];
   readonly memory: () => NodeMemory;
+  readonly cpus: CpuPlacement;
   readonly isolation: (pod: Pod, handler: string) => Promise<PodIsolation>;
   readonly runtimeHandler: (pod: Pod) => Promise<string>;
   readonly cgroupPath: (pod: Pod) => string;
@@ -154,7 +155,8 @@ export class Executor {
 
     let id: string;
     try {
-      id = await cri.createContainer(sandbox.id, config, podSandbox);
+      const resources = this.#options.cpus.confine(podUid(pod), container.name, config.linux.resources);
+      id = await cri.createContainer(sandbox.id, { ...config, linux: { ...config.linux, resources } }, podSandbox);
     } catch (error) {
       const message = messageOf(error);
       this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);

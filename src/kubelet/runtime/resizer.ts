@@ -4,12 +4,13 @@ import type { ContainerUpdate, ResizePlan } from '../allocation/resize-plan.ts';
 import { type PodCgroups, type PodLimits, podLimits } from '../cgroups/pod-cgroups.ts';
 import type { CriClient } from '../cri/client.ts';
 import { rpcMessage } from '../util/grpc.ts';
-import { linuxResources, type NodeMemory } from './container-resources.ts';
+import { type CpuPlacement, linuxResources, type NodeMemory } from './container-resources.ts';
 
 export interface ResizerOptions {
   readonly cri: Pick<CriClient, 'updateContainerResources'>;
   readonly cgroups: Pick<PodCgroups, 'current' | 'set' | 'memoryUsage'>;
   readonly memory: NodeMemory;
+  readonly cpus?: CpuPlacement;
   /** A container has been given these amounts. */
   readonly onActuated: (uid: string, container: string, amounts: ContainerUpdate['current']) => void;
 }
@@ -42,7 +43,7 @@ export async function resizePod(options: ResizerOptions, pod: Pod, plan: ResizeP
 }
 
 async function updateContainers(
-  { cri, memory: node, onActuated }: ResizerOptions,
+  { cri, cpus, memory: node, onActuated }: ResizerOptions,
   pod: Pod,
   updates: readonly ContainerUpdate[],
   resource: 'memory' | 'cpu',
@@ -66,7 +67,8 @@ async function updateContainers(
       },
     };
     try {
-      await cri.updateContainerResources(id, linuxResources(pod, { ...container, resources }, node));
+      const linux = linuxResources(pod, { ...container, resources }, node);
+      await cri.updateContainerResources(id, cpus?.confine(pod.metadata.uid, container.name, linux) ?? linux);
     } catch (error) {
       throw new Error(rpcMessage(error));
     }

@@ -158,6 +158,7 @@ function subresourcesOf(path: string): string[] {
   if (under('/logs')) return ['log'];
   if (under('/checkpoint')) return ['checkpoint'];
   if (under('/pods')) return ['pods', 'proxy'];
+  if (under('/configz')) return ['configz', 'proxy'];
   if (under('/healthz')) return ['healthz', 'proxy'];
   return ['proxy'];
 }

@@ -4,14 +4,19 @@ import type { Duplex } from 'node:stream';
 import type { Client } from '../../client/client.ts';
 import { CaBundle } from '../../component-base/authentication/ca-bundle.ts';
 import { ClientCertificates } from '../../component-base/authentication/client-certificates.ts';
+import { parseCipherSuites, parseTlsVersion } from '../../component-base/http/tls-names.ts';
 import { secureOptions } from '../../component-base/http/tls-options.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { Family } from '../../utils/metrics.ts';
 import type { ServerBackend, StartStreamsServer } from '../backend/types.ts';
+import { kubeletConfig } from '../config/load.ts';
+import { milliseconds } from '../config/setting.ts';
+import type { KubeletConfig } from '../config/settings.ts';
 import { statsEndpoints } from '../stats/endpoints.ts';
 import { RpcError } from '../util/grpc.ts';
 import { ServerAuth } from './auth.ts';
+import { configz } from './configz.ts';
 import { HttpError } from './http-error.ts';
 import { createLimitedServer, defaultServerLimits, type ServerLimits } from './limits.ts';
 import { type ListenerOptions, listen } from './listener.ts';
@@ -35,6 +40,7 @@ export interface StreamsServerOptions extends ListenerOptions {
   readonly tls: ServerTls | undefined;
   /** Registers who is to hear of renewed certificates; connections that stand keep theirs. */
   readonly onTlsChange?: (listener: (tls: ServerTls) => void) => void;
+  readonly config?: KubeletConfig;
   readonly limits?: Partial<ServerLimits>;
   /** Of the agent's other components; appended to /metrics. */
   readonly metrics?: Family;
@@ -48,9 +54,14 @@ export interface StreamsServerOptions extends ListenerOptions {
  */
 export function createStreamsServer(options: StreamsServerOptions): StartStreamsServer {
   return async (backend) => {
-    const { tls, clock } = options;
+    const { tls, clock, config = kubeletConfig() } = options;
     const log = options.log.child({ component: 'kubelet-server' });
-    const limits = { ...defaultServerLimits, ...options.limits };
+    const streamIdleMs = milliseconds(config.streamingConnectionIdleTimeout);
+    const limits = { ...defaultServerLimits, streamIdleMs, ...options.limits };
+    const requireEnabled = (verb: string) => {
+      if (!config.enableDebuggingHandlers && debugging.has(verb))
+        throw new HttpError(405, 'Debug endpoints are disabled.\n');
+    };
     const clients = new CaBundle(tls?.clientCa ?? '');
     const certificates = new ClientCertificates({ clock, clients });
     const auth = new ServerAuth({ certificates, client: options.client, nodeName: backend.nodeName, clock });
@@ -61,7 +72,7 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
 
     const server = createLimitedServer(
       // A client without a certificate may have a token.
-      { ...(tls && contextOf(tls)), requestCert: true, rejectUnauthorized: false },
+      { ...(tls && contextOf(tls, config)), requestCert: true, rejectUnauthorized: false },
       limits,
       (request, response) => {
         answer(request, response).catch((error: unknown) => {
@@ -77,10 +88,13 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
       const { pathname, searchParams } = pathOf(request);
       await auth.check(request, pathname);
       const [verb = '', ...rest] = partsOf(pathname);
+      requireEnabled(verb);
       const send = (type: string, body: string) => void response.writeHead(200, { 'content-type': type }).end(body);
       switch (verb) {
         case 'healthz':
           return send('text/plain; charset=utf-8', 'ok');
+        case 'configz':
+          return send('application/json', configz({ ...config, port: listener.port }));
         case 'pods':
           return send('application/json', podList(backend));
         case 'metrics':
@@ -118,7 +132,7 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
 
     options.onTlsChange?.((renewed) => {
       clients.replace(renewed.clientCa);
-      server.setSecureContext(contextOf(renewed));
+      server.setSecureContext(contextOf(renewed, config));
     });
     server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
       socket.on('error', () => {}); // 'close' follows
@@ -146,6 +160,7 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
       // A WebSocket begins with a GET. Who may only read nodes/proxy, as monitoring may, runs nothing all the same.
       await auth.check(request, pathname, 'create');
       const path = partsOf(pathname);
+      requireEnabled(path[0] ?? '');
       if (!streamed.has(path[0] ?? '')) throw new HttpError(404, '404 page not found\n');
       const { streamIdleMs: idleMs } = limits;
       await serveStreams(backend, { request, socket, head, path, query, signal: stop.signal, handOver, idleMs, clock });
@@ -164,9 +179,16 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
   };
 }
 
-const contextOf = ({ clientCa, ...pair }: ServerTls) => secureOptions({ ...pair, ca: clientCa });
+const contextOf = ({ clientCa, ...pair }: ServerTls, { tlsMinVersion, tlsCipherSuites }: KubeletConfig) =>
+  secureOptions({
+    ...pair,
+    ca: clientCa,
+    minVersion: parseTlsVersion(tlsMinVersion),
+    ciphers: parseCipherSuites(tlsCipherSuites),
+  });
 
 const streamed = new Set(['exec', 'attach', 'portForward']);
+const debugging = new Set([...streamed, 'run', 'containerLogs', 'logs', 'checkpoint', 'configz']);
 
 function pathOf(request: IncomingMessage): URL {
   const url = URL.parse(request.url ?? '/', 'https://kubelet');

@@ -1,3 +1,4 @@
+import { isCollection, parseAllDocuments } from 'yaml';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { hasInvalidBytes, INVALID_BYTES, readTextFile } from '../../utils/text-file.ts';
 import { YamlSyntaxError } from './error.ts';
@@ -31,3 +32,9 @@ export function parseYamlFile(text: string): ParsedYaml {
   if (line !== undefined) throw new YamlError(`line ${line}: ${INVALID_BYTES}`);
   return parsed;
 }
+
+/** The readers stop after the first document, so a later one would be lost without a word. */
+export const hasSeveralDocuments = (text: string): boolean =>
+  parseAllDocuments(text)
+    .slice(1)
+    .some(({ contents }) => isCollection(contents));

@@ -41,7 +41,7 @@ const indirect: Readonly<Record<string, string>> = {
   podCertificate: 'podcertificates',
 };
 
-function referencedResources(pod: Pod): ReadonlySet<string> {
+export function referencedResources(pod: Pod): ReadonlySet<string> {
   const resources = new Set<string>();
   visitReferences({ ...pod, status: {} }, (resource, name) => {
     if (name) resources.add(resource);

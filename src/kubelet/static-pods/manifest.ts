@@ -1,0 +1,85 @@
+import { createHash } from 'node:crypto';
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { model } from '../../api/model.ts';
+import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
+import { qosClass } from '../../api/pod-qos.ts';
+import type { Mutable } from '../../api/resource.ts';
+import { decodeKind } from '../../schema/decode.ts';
+import { isJsonObject } from '../../schema/json.ts';
+import { quote } from '../../schema/quote.ts';
+import { formatTime } from '../../schema/time.ts';
+import { hasSeveralDocuments, parseYamlFile } from '../../schema/yaml/file.ts';
+import { MIRROR_ANNOTATION, type StaticPodSource, staticPodUid } from '../container/static-pod.ts';
+
+/** Applies the API server's defaults to a pod, and returns why it would refuse the mirror pod, if so. */
+export type PreparePod = (pod: Mutable<Pod>) => string | undefined;
+
+export interface ManifestContext {
+  readonly source: StaticPodSource;
+  readonly nodeName: string;
+  readonly now: number;
+  readonly prepare: PreparePod;
+}
+
+const POD_TYPE = { apiVersion: 'v1', kind: 'Pod' };
+
+/** The static pods of a manifest, which is a Pod or a list of them. Throws an Error that names the cause. */
+export function parseManifest(text: string, context: ManifestContext): Pod[] {
+  const { value, repeated } = parseYamlFile(text);
+  if (repeated.length > 0) throw new Error(repeated.join(', '));
+  if (hasSeveralDocuments(text)) throw new Error('it has more than one YAML document: give each pod its own file');
+  if (!isJsonObject(value) || (value.kind !== 'PodList' && value.kind !== 'List')) return [staticPod(value, context)];
+  const items: unknown[] = Array.isArray(value.items) ? value.items : [];
+  return items.map((item) => staticPod(isJsonObject(item) ? { ...POD_TYPE, ...item } : item, context));
+}
+
+function staticPod(value: unknown, { source, nodeName, now, prepare }: ManifestContext): Pod {
+  if (!isJsonObject(value) || value.apiVersion !== 'v1' || value.kind !== 'Pod')
+    throw new Error('expected a Pod of apiVersion v1');
+  const { object, unknown } = decodeKind<Mutable<Pod>>(model.type('core/v1.Pod'), POD_TYPE, value, { defaults: true });
+  if (unknown.length > 0) throw new Error(unknown.map((path) => `unknown field ${quote(path)}`).join(', '));
+  if (!object.metadata.name) throw new Error('metadata.name is required');
+  const {
+    labels,
+    namespace = 'default',
+    annotations: { [MIRROR_ANNOTATION]: _, ...annotations } = {},
+  } = object.metadata;
+  const name = `${object.metadata.name}-${nodeName}`;
+  // Both become parts of paths.
+  const [badName] = [...dns1123SubdomainProblems(name), ...dns1123LabelProblems(namespace)];
+  if (badName) throw new Error(`invalid name or namespace: ${badName}`);
+
+  // Of the manifest and not of the defaulted pod, so that an upgrade of Skiff restarts nothing.
+  const hash = createHash('sha256').update(JSON.stringify([nodeName, value], sortKeys));
+  const uid = staticPodUid(source, hash.digest('hex'));
+  const seen = formatTime(now);
+  const pod: Mutable<Pod> = {
+    ...object,
+    metadata: {
+      name,
+      namespace,
+      uid,
+      labels,
+      resourceVersion: '',
+      creationTimestamp: seen,
+      annotations: {
+        ...annotations,
+        'kubernetes.io/config.source': source,
+        'kubernetes.io/config.hash': uid,
+        'kubernetes.io/config.seen': seen,
+      },
+    },
+    spec: {
+      ...object.spec,
+      nodeName,
+      tolerations: [...(object.spec.tolerations ?? []), { operator: 'Exists', effect: 'NoExecute' }],
+    },
+    status: {},
+  };
+  const problem = prepare(pod);
+  if (problem) throw new Error(problem);
+  return { ...pod, status: { phase: 'Pending', qosClass: qosClass(pod.spec) } };
+}
+
+const sortKeys = (_key: string, value: unknown) =>
+  isJsonObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;

@@ -1,0 +1,86 @@
+import { type FSWatcher, statSync, watch } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf } from '../../utils/message-of.ts';
+import { decodeText, MAX_FILE_BYTES, readBounded } from '../../utils/text-file.ts';
+import { milliseconds } from '../config/setting.ts';
+import type { KubeletConfig } from '../config/settings.ts';
+import type { StaticPodSource } from '../container/static-pod.ts';
+
+export interface ManifestSource {
+  readonly kind: StaticPodSource;
+  /** Undefined if the source is not configured, and thus empty. */
+  readonly intervalMs: number | undefined;
+  /** Readers of the manifests, by a name that may be logged. Rejects if the source as a whole is unavailable. */
+  read(changed: () => void): Promise<ReadonlyMap<string, () => string>>;
+  close?(): void;
+}
+
+const FETCH_TIMEOUT_MS = 10_000;
+
+export const manifestSources = (config: KubeletConfig): ManifestSource[] => [fileSource(config), urlSource(config)];
+
+/** A file, or those in a directory that are not hidden. A missing path has no pods, and may appear later. */
+function fileSource({ staticPodPath: path, fileCheckFrequency }: KubeletConfig): ManifestSource {
+  let watcher: FSWatcher | undefined;
+  return {
+    kind: 'file',
+    intervalMs: path ? milliseconds(fileCheckFrequency) : undefined,
+    async read(changed) {
+      watcher?.close();
+      const found = path ? statSync(path, { throwIfNoEntry: false }) : undefined;
+      if (!found) return new Map();
+      try {
+        // Anew each time, because the path may have been replaced.
+        watcher = watch(path, { persistent: false }, changed).on('error', changed);
+      } catch {
+        // Out of inotify watches: the periodic check remains.
+      }
+      const names = found.isDirectory() ? (await readdir(path)).filter((name) => !name.startsWith('.')) : [''];
+      const files = names.sort().map((name) => join(path, name));
+      return new Map(files.filter(isRegularFile).map((file) => [file, () => readBounded(file)]));
+    },
+    close: () => watcher?.close(),
+  };
+}
+
+function isRegularFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+function urlSource({ staticPodURL: url, staticPodURLHeader, httpCheckFrequency }: KubeletConfig): ManifestSource {
+  const headers = Object.entries(staticPodURLHeader).flatMap(([name, values]) =>
+    [values].flat().map((value): [string, string] => [name, String(value)]),
+  );
+  return {
+    kind: 'http',
+    intervalMs: url ? milliseconds(httpCheckFrequency) : undefined,
+    async read() {
+      const text = url ? await download(url, headers) : '';
+      return new Map(text.trim() ? [['staticPodURL', () => text]] : []);
+    },
+  };
+}
+
+async function download(url: string, headers: [string, string][]): Promise<string> {
+  const response = await fetch(url, { headers, signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) }).catch(
+    (error: unknown) => {
+      // fetch's own messages may quote the URL or a header.
+      const why = error instanceof Error ? (error.cause ? messageOf(error.cause) : error.name) : 'failed';
+      throw new Error(`staticPodURL: ${why}`);
+    },
+  );
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  for await (const chunk of response.body ?? []) {
+    size += chunk.length;
+    if (size > MAX_FILE_BYTES) throw new Error(`staticPodURL: the response exceeds ${MAX_FILE_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  if (response.status !== 200) throw new Error(`staticPodURL: HTTP status ${response.status}`);
+  return decodeText(Buffer.concat(chunks));
+}

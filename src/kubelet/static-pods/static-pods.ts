@@ -1,0 +1,137 @@
+import type { Pod } from '../../api/core/v1.gen.ts';
+import type { Clock, Timer } from '../../utils/clock.ts';
+import type { Logger } from '../../utils/log.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { podUid } from '../container/pod.ts';
+import { isStaticPod, staticSourceOf } from '../container/static-pod.ts';
+import { SyncLoop } from '../util/sync-loop.ts';
+import type { ManifestSource } from './sources.ts';
+
+export interface StaticPodsOptions {
+  readonly source: ManifestSource;
+  /** Throws for an invalid manifest. */
+  readonly parse: (text: string) => Pod[];
+  readonly workers: {
+    /** Pods that have a worker, including those that are being removed. */
+    pods(): readonly Pod[];
+    add(pod: Pod): void;
+    remove(uid: string): void;
+    /** Removes what an earlier agent left of pods with such UIDs. */
+    removeOrphans(isOrphan: (uid: string) => boolean): Promise<void>;
+  };
+  /** Called once for each new problem. */
+  readonly report: (problem: string) => void;
+  readonly onChange: () => void;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** Editors save a file in several steps, between which it may be missing. */
+const SETTLE_MS = 200;
+const REMOVAL_POLL_MS = 250;
+
+const fullName = ({ metadata }: Pod) => `${metadata.namespace}/${metadata.name}`;
+
+/** Runs the static pods of one source. It needs no API server. */
+export class StaticPods {
+  readonly #options: StaticPodsOptions;
+  readonly #loop: SyncLoop;
+  /** The last valid content of each manifest. */
+  #manifests = new Map<string, { readonly text: string; readonly pods: readonly Pod[] }>();
+  #desired: readonly Pod[] = [];
+  #problems = new Set<string>();
+  /** UIDs that were given to the workers, and not taken back. */
+  readonly #started = new Set<string>();
+  #isRead = false;
+  #isStopped = false;
+  #settle: Timer | undefined;
+  #recheck: Timer | undefined;
+
+  constructor(options: StaticPodsOptions) {
+    this.#options = options;
+    this.#loop = new SyncLoop(options, 'cannot read static pods; those that run are kept', () => this.#sync());
+  }
+
+  start(): void {
+    this.#loop.wake();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#loop.stop();
+    this.#settle?.stop();
+    this.#recheck?.stop();
+    this.#options.source.close?.();
+  }
+
+  /** Whether the static pod with this UID may be one of this source, although it has no worker. */
+  mayHave(uid: string): boolean {
+    return !this.#isRead && staticSourceOf(uid) === this.#options.source.kind;
+  }
+
+  pods(): Pod[] {
+    return this.#desired.filter((pod) => this.#started.has(podUid(pod)));
+  }
+
+  async #sync(): Promise<number> {
+    const { clock, source, workers } = this.#options;
+    const readers = await source.read(() => {
+      this.#settle?.stop();
+      this.#settle = clock.after(SETTLE_MS, () => this.#loop.wake());
+    });
+    this.#parse(readers);
+    if (!this.#isRead) {
+      const wanted = new Set(this.#desired.map(podUid));
+      await workers.removeOrphans((uid) => staticSourceOf(uid) === source.kind && !wanted.has(uid));
+      this.#isRead = true;
+    }
+    this.#reconcile();
+    if (source.intervalMs === undefined) this.#loop.stop();
+    return source.intervalMs ?? 0;
+  }
+
+  #parse(readers: ReadonlyMap<string, () => string>): void {
+    const { parse, report } = this.#options;
+    const [before, problems] = [this.#manifests, new Set<string>()];
+    this.#manifests = new Map();
+    const desired = new Map<string, Pod>();
+    for (const [origin, read] of readers) {
+      let manifest = before.get(origin);
+      try {
+        const text = read();
+        if (text !== manifest?.text) manifest = { text, pods: parse(text) };
+      } catch (error) {
+        problems.add(`${origin}: ${messageOf(error)}${manifest ? '; its last valid version stays in use' : ''}`);
+      }
+      if (manifest) this.#manifests.set(origin, manifest);
+      for (const pod of manifest?.pods ?? []) {
+        if (desired.has(fullName(pod))) problems.add(`${origin}: an earlier manifest defines ${fullName(pod)} too`);
+        else desired.set(fullName(pod), pod);
+      }
+    }
+    for (const problem of problems) if (!this.#problems.has(problem)) report(problem);
+    this.#problems = problems;
+    this.#desired = [...desired.values()];
+  }
+
+  /** A pod starts only when its predecessor of the same name is gone, which may hold its ports and files. */
+  #reconcile(): void {
+    const { clock, onChange, source, workers } = this.#options;
+    if (this.#isStopped) return;
+    for (const uid of this.#started) {
+      if (this.#desired.some((pod) => podUid(pod) === uid)) continue;
+      this.#started.delete(uid);
+      workers.remove(uid);
+    }
+    const others = workers.pods().filter((pod) => isStaticPod(pod) && !this.#started.has(podUid(pod)));
+    for (const pod of this.#desired) {
+      if (this.#started.has(podUid(pod)) || others.some((other) => fullName(other) === fullName(pod))) continue;
+      this.#started.add(podUid(pod));
+      workers.add(pod);
+    }
+    this.#recheck?.stop();
+    if (others.some((pod) => staticSourceOf(podUid(pod)) === source.kind))
+      this.#recheck = clock.after(REMOVAL_POLL_MS, () => this.#reconcile());
+    onChange();
+  }
+}
