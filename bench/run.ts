@@ -14,6 +14,8 @@ function run(program: string, args: readonly string[]): never {
 const args = process.argv.slice(2);
 const [first = '--', ...rest] = args;
 if (first.startsWith('--')) run('api/main.ts', args);
+if (first === 'node') run('node/main.ts', rest);
+if (first === 'history') run('node/history.ts', rest);
 if (programs.includes(first)) run(`${first}.ts`, rest);
 if (first !== 'scheduler' && first !== 'scale') run('cluster.ts', args);
 (first === 'scale' ? printScale : printWorkloads)(rest);

@@ -15,6 +15,7 @@ import { CachedObjects } from './cache/object-reader.ts';
 import { Reader } from './cache/reader.ts';
 import { validateListOptions } from './cache/resource-version.ts';
 import { splitSelection } from './cache/selection.ts';
+import { withoutHeartbeats } from './conversion/heartbeats.ts';
 import { projectionOf } from './conversion/projections.ts';
 import { identity, toServedVersion, type Versions, versionsOf } from './conversion/versions.ts';
 import { builtinHooks, type CoreOptions } from './core-options.ts';
@@ -203,7 +204,7 @@ export class Core implements ApiCore {
       namespace,
       name,
       inStoredFields(resource, options),
-      sink,
+      options.projection === 'no-heartbeats' ? withoutHeartbeats(sink) : sink,
       storage === resource && !resource.custom ? projection : view,
       context.signal,
     );

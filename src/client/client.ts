@@ -46,8 +46,11 @@ export interface ListOptions {
   readonly continue?: string;
   /** Answer with metadata only (PartialObjectMetadata); the objects' other fields are absent. */
   readonly metadataOnly?: boolean;
-  /** Only the labels, addresses and named ports of pods, or labels of namespaces. Other API servers send whole objects. */
-  readonly projection?: 'network';
+  /**
+   * "network": only the labels, addresses and named ports of pods, or labels of namespaces. "no-heartbeats": a watch of
+   * nodes skips updates that change only `lastHeartbeatTime`. Other API servers ignore both.
+   */
+  readonly projection?: 'network' | 'no-heartbeats';
 }
 
 export interface WatchOptions extends ListOptions {

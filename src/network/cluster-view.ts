@@ -1,5 +1,6 @@
-import { type Node, nodes } from '../api/core/v1.gen.ts';
+import type { Node } from '../api/core/v1.gen.ts';
 import { servicecidrs } from '../api/networking/v1.gen.ts';
+import { agentNodes } from '../client/agent-nodes.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import { familyOfRange } from '../utils/ip.ts';
 import { canonicalRange } from './host-state.ts';
@@ -18,7 +19,7 @@ const zoneOf = (node: Node | undefined) => node?.metadata.labels?.['topology.kub
 
 /** Calls `onChange` when the view may have changed; not for heartbeats, nor for simulated nodes. */
 export function watchClusterView(informers: InformerFactory, nodeName: string, onChange: () => void) {
-  const allNodes = informers.informer(nodes);
+  const allNodes = agentNodes(informers);
   const ranges = informers.informer(servicecidrs);
   const relevant = (node: Node | undefined) =>
     node?.metadata.name === nodeName ? `${podCIDRsOf(node)} ${zoneOf(node)}` : node && JSON.stringify(peerOf(node));

@@ -58,6 +58,40 @@ describe.skipIf(reason !== undefined)('skiff addon', () => {
     );
   });
 
+  it("sends an agent and its add-ons nothing for another node's heartbeats", async () => {
+    const received = async () => {
+      const { stdout } = await cluster.namespace.run('ss', ['-Htni', 'dport', '=', ':6443']);
+      return [...stdout.matchAll(/bytes_received:(\d+)/g)].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
+    };
+    const times = Array.from({ length: 40 }, (_, i) => new Date(Date.now() + 1000 * i).toISOString());
+    const bytesFor = async (flags: string[], objectAt: (time: string) => object) => {
+      const before = await received();
+      const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: times.map(objectAt) });
+      await cluster.kubectl(['apply', '--server-side', '--validate=false', ...flags, '-f', '-'], list);
+      return (await received()) - before;
+    };
+    // Large objects set the events apart from the agent's own traffic.
+    const metadata = { name: 'other', annotations: { padding: 'x'.repeat(20_000) } };
+    const node = (condition: object) => ({
+      apiVersion: 'v1',
+      kind: 'Node',
+      metadata,
+      status: { conditions: [{ type: 'MemoryPressure', status: 'False', ...condition }] },
+    });
+    const lease = (time: string) => ({
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata: { ...metadata, namespace: 'kube-node-lease' },
+      spec: { renewTime: time.replace('Z', '000Z') },
+    });
+    await cluster.kubectl(['create', '-f', '-'], JSON.stringify(node({})));
+    const status = ['--subresource=status'];
+    expect(await bytesFor(status, (message) => node({ message }))).toBeGreaterThan(600_000);
+    expect(await bytesFor([], lease)).toBeLessThan(150_000);
+    expect(await bytesFor(status, (lastHeartbeatTime) => node({ lastHeartbeatTime }))).toBeLessThan(150_000);
+    await kubectl('delete node other');
+  });
+
   it('disables and enables DNS on a running cluster', async () => {
     expect((await resolve()).code).toBe(0);
     expect(await cluster.skiff('addon', 'disable', 'dns')).toMatchObject({ code: 0 });

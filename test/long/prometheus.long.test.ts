@@ -1,12 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { PodHistory } from '../../src/api/history/v1.gen.ts';
 import { busyboxImageName as image } from '../e2e/busybox-image.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
+import { unpackDebianPackage } from './containerd-packages.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`the Prometheus tests are skipped: ${reason}`);
@@ -34,14 +35,12 @@ function scrapeConfigs(): object[] {
 
 /** Unpacks Debian's package without installing it. Returns a command that runs it in a container with `dir` at /p. */
 function unpackPrometheus(dir: string): string[] {
-  const run = (program: string, ...args: string[]) => execFileSync(program, args, { cwd: dir, stdio: 'pipe' });
-  mkdirSync(dir);
-  run('apt-get', 'download', 'prometheus');
-  for (const name of readdirSync(dir)) run('dpkg', '-x', name, '.');
-  const libraries = String(run('ldd', 'usr/bin/prometheus')).match(/\/\S+/g) ?? [];
+  // Debian 12 builds it without Kubernetes service discovery.
+  const program = join(unpackDebianPackage('prometheus', 'trixie', dir), 'prometheus');
+  const libraries = execFileSync('ldd', [program], { encoding: 'utf8' }).match(/\/\S+/g) ?? [];
   for (const library of libraries) copyFileSync(library, join(dir, basename(library)));
   const loader = libraries.map((path) => basename(path)).find((name) => name.startsWith('ld-'));
-  return [`/p/${loader}`, '--library-path', '/p', '/p/usr/bin/prometheus'];
+  return [`/p/${loader}`, '--library-path', '/p', join('/p', relative(dir, program))];
 }
 
 const metadata = (name: string) => ({ name, namespace: 'default' });
@@ -114,6 +113,7 @@ describe.skipIf(reason !== undefined)('Prometheus in the cluster', () => {
     url = `http://${await kubectl('get service prometheus -o jsonpath={.spec.clusterIP}')}:9090`;
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
     await cluster.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: metadata('data'), spec: claim });
+    await eventually(() => cluster.fetch(`${url}/-/ready`));
     await cluster.apply(load);
     await cluster.apply(pod('crash', { command: ['sh', '-c', 'exit 3'] }));
     await kubectl('rollout status deployment/load --timeout=180s');

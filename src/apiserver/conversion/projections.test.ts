@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
-import { type Pod, pods, secrets } from '../../api/core/v1.gen.ts';
+import { type Node, nodes, type Pod, pods, secrets } from '../../api/core/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { realClock as clock } from '../../utils/clock.ts';
 import { NodeAuthorizer } from '../authorization/node.ts';
@@ -33,6 +33,24 @@ test('the network projection has labels and named ports, and nothing else of a p
   await expect(client.resource(secrets).list('', { projection: 'network' })).rejects.toThrow(
     'secrets has no projection "network"',
   );
+  watch.stop();
+  await close();
+});
+
+test('a watch of nodes without heartbeats gets every other change', async () => {
+  const { client, close } = await memoryServer({ clock, namespaces: [] });
+  const api = client.resource(nodes);
+  const watched: Node[] = [];
+  const watch = api.watch('', { projection: 'no-heartbeats' }, { event: (_, node) => watched.push(node), end() {} });
+  const statusAt = (second: number, status: string) => ({
+    conditions: [{ type: 'Ready', status, lastHeartbeatTime: `2026-01-01T00:00:0${second}Z` }],
+  });
+  await api.create('', { metadata: { name: 'a' }, status: statusAt(0, 'True') });
+  for (const [i, status] of ['True', 'True', 'False', 'False'].entries())
+    await api.patch('', 'a', { type: 'merge', body: { status: statusAt(i + 1, status) } }, { subresource: 'status' });
+  await api.patch('', 'a', { type: 'merge', body: { metadata: { labels: { zone: 'b' } } } });
+  await expect.poll(() => watched.at(-1)?.metadata.labels).toEqual({ zone: 'b' });
+  expect(watched.map(({ status }) => status.conditions?.[0]?.lastHeartbeatTime?.slice(-2))).toEqual(['0Z', '3Z', '4Z']);
   watch.stop();
   await close();
 });

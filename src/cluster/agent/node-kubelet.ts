@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { nodes, services } from '../../api/core/v1.gen.ts';
+import { services } from '../../api/core/v1.gen.ts';
+import { agentNodes } from '../../client/agent-nodes.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
@@ -42,7 +43,7 @@ export async function startNodeKubelet(
       current = primary;
     });
   };
-  const nodeInformer = informers.informer(nodes);
+  const nodeInformer = agentNodes(informers);
   const rootDir = join(paths.agentDir, 'kubelet');
   const logDir = join(paths.agentDir, 'pod-logs');
   const volumesLog = log.child({ component: 'volumes' });

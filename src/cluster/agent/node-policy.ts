@@ -1,4 +1,4 @@
-import { nodes } from '../../api/core/v1.gen.ts';
+import { agentNodes } from '../../client/agent-nodes.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { kernelNames } from '../../dataplane/names.ts';
@@ -17,7 +17,7 @@ export async function startNodePolicy(context: AgentContext, manager: ComponentM
   const common = {
     client,
     nodeName,
-    nodes: context.informers.informer(nodes),
+    nodes: agentNodes(context.informers),
     clock,
     log: context.log.child({ component }),
   };

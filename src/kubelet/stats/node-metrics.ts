@@ -24,9 +24,13 @@ export async function nodeMetrics(backend: ServerBackend, volumes: PodVolumes): 
   const build = labelText({ git_version: kubernetesVersion });
   registry.gauge('kubernetes_build_info', 'Always 1; the label has the version.').set(build, 1);
   const containers = registry.gauge('kubelet_running_containers', 'Containers by state.');
-  for (const { state, containerID } of pods.flatMap(({ status }) => containerStatuses(status))) {
+  for (const { state, lastState, containerID } of pods.flatMap(({ status }) => containerStatuses(status))) {
     if (!containerID) continue;
-    containers.add(labelText({ container_state: state.running ? 'running' : state.terminated ? 'exited' : 'created' }));
+    containers.add(
+      labelText({
+        container_state: state.running ? 'running' : state.terminated || lastState?.terminated ? 'exited' : 'created',
+      }),
+    );
   }
   for (const { pvcRef, ...stats } of await volumes.claims(running)) {
     if (!pvcRef) continue;

@@ -1,0 +1,26 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { childrenOf } from '../server.ts';
+
+/** The processes and their helpers, such as `nft monitor`, but not containerd, which is shared. */
+export const withHelpers = (pids: readonly number[], containerd: number): number[] =>
+  pids.flatMap((pid) => (pid === containerd ? [] : [pid, ...withHelpers(childrenOf(pid), containerd)]));
+
+/** Of all threads, to the nanosecond, and of children that have exited, in clock ticks. */
+export function cpuSecondsOf(pids: readonly number[]): number {
+  let seconds = 0;
+  for (const pid of pids) {
+    for (const task of readdirSync(`/proc/${pid}/task`))
+      seconds += Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10) / 1e9;
+    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
+    seconds += (Number(fields[13]) + Number(fields[14])) / 100;
+  }
+  return seconds;
+}
+
+/** The percentage of a core that each group of processes uses during the next `seconds`. */
+export async function percentOfCore(groups: readonly (readonly number[])[], seconds: number): Promise<number[]> {
+  const before = groups.map(cpuSecondsOf);
+  await sleep(seconds * 1000);
+  return groups.map((pids, i) => (100 * (cpuSecondsOf(pids) - (before[i] ?? 0))) / seconds);
+}
