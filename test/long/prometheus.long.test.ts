@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
 import type { PodHistory } from '../../src/api/history/v1.gen.ts';
 import { busyboxImageName as image } from '../e2e/busybox-image.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
@@ -12,25 +12,15 @@ import { unpackDebianPackage } from './containerd-packages.ts';
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`the Prometheus tests are skipped: ${reason}`);
 
-const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
-const job = (job_name: string, role: string, more: object = {}) => ({
-  job_name,
-  kubernetes_sd_configs: [{ role }],
-  scheme: 'https',
-  tls_config: { ca_file: `${ACCOUNT}/ca.crt` },
-  authorization: { credentials_file: `${ACCOUNT}/token` },
-  ...more,
-});
-
-/** $PROMETHEUS_CONFIG names a file to use instead, such as Prometheus' own example for Kubernetes. */
-function scrapeConfigs(): object[] {
-  if (process.env.PROMETHEUS_CONFIG) return parse(readFileSync(process.env.PROMETHEUS_CONFIG, 'utf8')).scrape_configs;
-  const keep = { source_labels: ['__meta_kubernetes_service_name'], action: 'keep', regex: 'kubernetes' };
-  return [
-    job('kubernetes-apiservers', 'endpoints', { relabel_configs: [keep] }),
-    job('kubernetes-nodes', 'node'),
-    job('kubernetes-cadvisor', 'node', { metrics_path: '/metrics/cadvisor' }),
-  ];
+/** The example for Kubernetes that comes with Prometheus, with a shorter interval and a job for probes. */
+function configuration(dir: string): string {
+  const example = parse(
+    readFileSync(join(dir, 'root/usr/share/doc/prometheus/examples/prometheus-kubernetes.yml'), 'utf8'),
+  );
+  const jobs: { job_name: string }[] = example.scrape_configs;
+  const nodes = jobs.find(({ job_name }) => job_name === 'kubernetes-nodes');
+  const probes = { ...nodes, job_name: 'kubernetes-probes', metrics_path: '/metrics/probes' };
+  return JSON.stringify({ global: { ...example.global, scrape_interval: '2s' }, scrape_configs: [...jobs, probes] });
 }
 
 /** Unpacks Debian's package without installing it. Returns a command that runs it in a container with `dir` at /p. */
@@ -96,9 +86,7 @@ describe.skipIf(reason !== undefined)('Prometheus in the cluster', () => {
     cluster = await SkiffCluster.create('prometheus');
     const dir = join(cluster.home, 'prometheus');
     const command = [...unpackPrometheus(dir), '--config.file=/p/config.yml', '--storage.tsdb.path=/tmp/tsdb'];
-    const probes = job('kubernetes-probes', 'node', { metrics_path: '/metrics/probes' });
-    const config = { global: { scrape_interval: '2s' }, scrape_configs: [...scrapeConfigs(), probes] };
-    writeFileSync(join(dir, 'config.yml'), stringify(config));
+    writeFileSync(join(dir, 'config.yml'), configuration(dir));
     await cluster.up();
     const documented = /```yaml\n(.*?)```/s.exec(
       readFileSync(join(import.meta.dirname, '../../docs/monitoring.md'), 'utf8'),
