@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { findProgram } from '../utils/find-program.ts';
 import { type Run, run } from './run.ts';
 
@@ -8,6 +8,8 @@ export const isSystemdRunning = (): boolean => existsSync('/run/systemd/system')
 /** systemd owns the cgroup v2 tree and takes requests over D-Bus. */
 export const systemdManagesCgroups = (): boolean =>
   isSystemdRunning() &&
+  // A container may have the host's /run, but its PIDs mean nothing to the host's systemd.
+  readFileSync('/proc/1/comm', 'utf8') === 'systemd\n' &&
   existsSync('/sys/fs/cgroup/init.scope/cgroup.controllers') &&
   existsSync('/run/dbus/system_bus_socket') &&
   findProgram('busctl') !== undefined;
@@ -59,6 +61,8 @@ export class TransientUnits {
     await this.create(unit, {
       PIDs: ['au', 1, pid],
       TasksMax: ['t', UNLIMITED],
+      // Also keeps systemd from stopping the whole scope when one process is OOM-killed.
+      Delegate: ['b', 'true'],
       CollectMode: ['s', 'inactive-or-failed'],
       ...properties,
     });

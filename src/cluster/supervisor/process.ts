@@ -7,7 +7,7 @@ import { replaceFile } from '../../utils/replace-file.ts';
 /**
  * Restarts a command a second after it dies, until SIGTERM or until it exits with 0, 2 (usage) or 78 (EX_CONFIG). A shell,
  * because two of them cost one megabyte. The text is fixed and the command arrives as arguments, after the name of a
- * file for its ProcessRecord, by which it is found if the supervisor is killed.
+ * file for its ProcessRecord, by which it is found if the supervisor is killed. It begins when its input ends.
  */
 const supervisor = `
 record=$1; shift
@@ -15,6 +15,7 @@ child=
 note() { read -r stat <"/proc/$1/stat" && set -- "$1" \${stat##*)} && echo "$1 \${21}" >"$record"; }
 stop() { trap '' TERM INT; [ -n "$child" ] && kill -TERM "$child" 2>/dev/null; wait "$child"; exit 0; }
 trap stop TERM INT
+read -r _
 while :; do
   "$@" &
   child=$!
@@ -83,12 +84,14 @@ const commandRecord = (pidFile: string) => `${pidFile}.command`;
 export const supervisedCommand = (pidFile: string): ProcessRecord | undefined => readRecord(commandRecord(pidFile));
 
 /** Starts a command under a background supervisor, whose pid goes to `pidFile`. Output is appended to `logFile`. */
-export function startSupervised(options: {
+export async function startSupervised(options: {
   readonly command: readonly string[];
   readonly cwd: string;
   readonly logFile: string;
   readonly pidFile: string;
-}): ProcessRecord {
+  /** Gets the supervisor's pid before it has a child. */
+  readonly prepare?: (pid: number) => Promise<void>;
+}): Promise<ProcessRecord> {
   for (const file of [options.logFile, options.pidFile]) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   const log = openSync(options.logFile, 'a', 0o600);
   try {
@@ -96,13 +99,18 @@ export function startSupervised(options: {
     const child = spawn('/bin/sh', ['-c', supervisor, 'skiff-supervisor', ...command], {
       cwd: options.cwd,
       detached: true,
-      stdio: ['ignore', log, log],
+      stdio: ['pipe', log, log],
     });
     child.on('error', () => {});
     child.unref();
     const record = child.pid === undefined ? undefined : recordOf(child.pid);
     if (!record) throw new Error(`could not start ${options.command[0]}`);
     replaceFile(options.pidFile, `${record.pid} ${record.startTime}\n`);
+    try {
+      await options.prepare?.(record.pid);
+    } finally {
+      child.stdin?.destroy();
+    }
     return record;
   } finally {
     closeSync(log);

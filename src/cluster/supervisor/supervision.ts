@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { isSystemdRunning } from '../../dataplane/systemd.ts';
+import { isSystemdRunning, systemdManagesCgroups, TransientUnits } from '../../dataplane/systemd.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
@@ -48,11 +48,21 @@ export async function startComponent(paths: ClusterPaths, component: Component, 
     await systemctl('start', unitName(paths.instance, component));
     return;
   }
-  startSupervised({
+  await startSupervised({
     command: commandLine(paths.dataDir, component, launch),
     cwd: existsSync(launch.cwd) ? launch.cwd : '/',
     logFile: logFile(paths, component),
     pidFile: pidFile(paths, component),
+    prepare: (pid) => leaveSession(`${paths.instance}-${component}`, pid),
+  });
+}
+
+/** systemd kills what is in a terminal's or a login session's cgroup when that ends. */
+async function leaveSession(name: string, pid: number): Promise<void> {
+  if (process.getuid?.() !== 0 || !systemdManagesCgroups()) return;
+  await new TransientUnits().adopt(name, pid, {
+    Description: ['s', `${name} (skiff up)`],
+    After: ['as', 1, 'network.target'],
   });
 }
 

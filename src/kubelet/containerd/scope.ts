@@ -10,7 +10,6 @@ export async function moveToScope(pid: number, slice: string, log: Logger): Prom
   await new TransientUnits()
     .adopt(`${slice.replace(/\.slice$/, '').replaceAll('_', '-')}-containerd`, pid, {
       Description: ['s', 'Skiff container runtime'],
-      Delegate: ['b', 'true'],
       Before: ['as', 1, slice],
       After: ['as', 2, 'network.target', 'remote-fs.target'],
       // Shims ignore SIGTERM, and would hold up a shutdown for 90 s.
