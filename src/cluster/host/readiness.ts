@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { nodes } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
@@ -14,9 +13,9 @@ import { connect, withClient } from '../pki/connect.ts';
 import { componentTitles, type Installation, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState } from '../supervisor/supervision.ts';
 import { failureMessage, recentLines } from './log-reader.ts';
+import { StartDeadline } from './start-deadline.ts';
 
-const deadlinesMs = { server: 60_000, agent: 120_000 } as const;
-const POLL_MS = 50;
+const timeoutSeconds = { server: 60, agent: 120 } as const;
 const PROBE_TIMEOUT_MS = 5000;
 /** One crash may be bad luck; a third start is a crash loop. */
 const MAX_STARTS = 2;
@@ -82,7 +81,7 @@ async function waitFor(
 ): Promise<void> {
   const title = componentTitles[component];
   const lastMessage = () => failureMessage(recentLines(logFile(paths, component), start.logSize)).replace(/\.$/, '');
-  const deadline = performance.now() + deadlinesMs[component];
+  const deadline = new StartDeadline(timeoutSeconds[component]);
   const pids = new Set<number>();
   for (;;) {
     const { mode, pid } = await componentState(paths, component);
@@ -93,13 +92,13 @@ async function waitFor(
       isNotFound(error) ? 'the node has not registered yet' : messageOf(error),
     );
     if (problem === undefined) return;
-    if (performance.now() > deadline) {
+    if (deadline.hasPassed) {
       throw new Error(
-        `The ${title} is not ready after ${deadlinesMs[component] / 1000} s: ${problem}. Last message: ${lastMessage()}. Log: ${logs}`,
+        `The ${title} is not ready after ${deadline.seconds} s: ${problem}. Last message: ${lastMessage()}. Log: ${logs}`,
       );
     }
     detail(problem);
-    await sleep(POLL_MS);
+    await deadline.nextPoll();
   }
 }
 

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ensureDefaultStorageClass } from '../../controllers/localpath/default-class.ts';
 import { standardCniDirs } from '../../network/cni.ts';
 import { hasExternalPodNetwork } from '../../network/record.ts';
@@ -21,11 +20,12 @@ import { checkNetwork } from './network-checks.ts';
 import { nextSteps } from './next-steps.ts';
 import { type Prepared, type UpOptions, withPrepared } from './prepare.ts';
 import { StartError, waitUntilReady } from './readiness.ts';
+import { StartDeadline } from './start-deadline.ts';
 import { addUserContext } from './user-kubeconfig.ts';
 import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 
 /** For Service rules and DNS endpoints to appear after the node is Ready. */
-const DATA_PATH_DEADLINE_MS = 15_000;
+const DATA_PATH_TIMEOUT_SECONDS = 15;
 
 /** Starts whatever is not running and waits until it works. Idempotent; concurrent calls take turns. */
 export const up = (options: UpOptions): Promise<void> =>
@@ -131,12 +131,12 @@ function configureKubectl({ paths, ownership }: Prepared, started: boolean): str
 }
 
 async function waitForDataPath(paths: ClusterPaths): Promise<void> {
-  const deadline = performance.now() + DATA_PATH_DEADLINE_MS;
+  const deadline = new StartDeadline(DATA_PATH_TIMEOUT_SECONDS);
   for (;;) {
     const failure = await dataPathFailure(paths);
     if (!failure) return;
-    if (performance.now() > deadline) throw new Error(`The node is running, but ${failure}`);
-    await sleep(100);
+    if (deadline.hasPassed) throw new Error(`The node is running, but ${failure}`);
+    await deadline.nextPoll();
   }
 }
 
