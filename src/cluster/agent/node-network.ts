@@ -108,6 +108,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   let dns: NodeDnsServer | undefined;
   let listed = false;
   let rulesApplied = false;
+  let routingFailed = false;
 
   const routing = new SyncLoop('links and routes', common, async () => {
     const { podCIDRs, zone, peers, serviceCIDRs: further = [] } = view.current() ?? {};
@@ -121,9 +122,12 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
       const dnsDisabled = listed && !dns;
       // A tunnel must not open before the rules that guard it.
       await podNetwork.sync({ nodeIPs: wantedIPs, serviceCIDRs, dnsDisabled, peers: rulesApplied ? peers : undefined });
+      routingFailed = false;
     } catch (error) {
       const node = { apiVersion: 'v1', kind: 'Node', name: nodeName, uid: nodeName };
-      recorder.as('pod-network').event(node, 'Warning', 'FailedToProgramRoutes', messageOf(error));
+      // A single failure is normal: a pod's link can disappear during the sync.
+      if (routingFailed) recorder.as('pod-network').event(node, 'Warning', 'FailedToProgramRoutes', messageOf(error));
+      routingFailed = true;
       throw error;
     } finally {
       // One unreachable node must not hold up the rest.
