@@ -129,8 +129,9 @@ function createExecutor(
   });
 }
 
-function nodeMemory({ machine, options }: KubeletCore): NodeMemory {
+function nodeMemory({ machine, options, cgroups }: KubeletCore): NodeMemory {
   const { memoryBytes, swapBytes, hugePages } = machine();
   const maySwap = options.config.memorySwap.swapBehavior === 'LimitedSwap';
-  return { capacity: memoryBytes, swap: maySwap ? swapBytes : undefined, hugePages };
+  const oomGroup = cgroups.isV2 && !options.config.singleProcessOOMKill;
+  return { capacity: memoryBytes, swap: maySwap ? swapBytes : undefined, oomGroup, hugePages };
 }

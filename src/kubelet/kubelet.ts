@@ -102,6 +102,7 @@ async function startLoops(
   startStaticPods(manager, core, context);
   manager.add('garbage collector', node.garbage).start();
   manager.add('eviction manager', node.eviction).start();
+  manager.add('shutdown manager', node.shutdown).start();
 }
 
 /** Reacts to changes of the host's clock and resolv.conf. */

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { nodes, type Pod, serviceaccounts } from '../api/core/v1.gen.ts';
 import { Checkpoints } from './allocation/checkpoints.ts';
 import { AllocationManager } from './allocation/manager.ts';
@@ -18,6 +19,10 @@ import { observations, pidCapacity } from './node/machine.ts';
 import { NodeAgent } from './node/node-agent.ts';
 import { NodeObserver } from './node/node-observer.ts';
 import { nodeReference } from './node/node-status.ts';
+import { Logind } from './shutdown/logind.ts';
+import { ShutdownManager } from './shutdown/manager.ts';
+import { shutdownStages } from './shutdown/stages.ts';
+import { terminateAndWait } from './shutdown/terminate-pod.ts';
 import { ServiceAccountTokens } from './volumes/util/tokens.ts';
 
 const DEFAULT_PORT = 10250;
@@ -34,12 +39,14 @@ export interface NodeManagers {
   readonly garbage: GarbageCollector;
   readonly eviction: EvictionManager;
   readonly observer: NodeObserver;
+  readonly shutdown: ShutdownManager;
   readonly agent: NodeAgent;
 }
 
 /** `port` is the kubelet server's, which the Node advertises. Nothing is started. */
 export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT): Promise<NodeManagers> {
   const { options, clock, recorder, cri, workers, statuses } = core;
+  const shutdown = createShutdownManager(core, () => agent.wake());
   const checkpoints = new Checkpoints(core.podsDir, core.log);
   const cpus = createCpuManager(core);
   const enforcer = createEnforcer(core);
@@ -53,7 +60,7 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     activePods: () => workers.activePods().map((pod) => statuses.current(pod)),
     node: () => core.nodeInformer.store.get('', options.nodeName),
     infeasible: (pod, granted) => cpus.resizeRefusal(pod, granted),
-    pressure: (pod) => eviction.refuses(pod),
+    pressure: (pod) => shutdown.refusal() ?? eviction.refuses(pod),
     onChange: (uid) => workers.wake(uid),
   });
   const garbage = createGarbageCollector(core);
@@ -64,12 +71,28 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     eviction,
     runtimeVersion: core.runtime.version,
     cgroupError: () => core.cgroups.check(core.machine().milliCpu),
+    isShuttingDown: () => shutdown.isShuttingDown,
     onNetworkChange: () => workers.wakeAll(),
   });
   const agent = createNodeAgent(core, observer, port);
   const admission = createAdmission(core, { allocation, cpus, agent });
   const credentialProviders = createCredentialProviders(core);
-  return { allocation, admission, cpus, enforcer, credentialProviders, garbage, eviction, observer, agent };
+  return { allocation, admission, cpus, enforcer, credentialProviders, garbage, eviction, observer, shutdown, agent };
+}
+
+function createShutdownManager(core: KubeletCore, onChange: () => void): ShutdownManager {
+  const { options, clock, log, recorder, workers } = core;
+  return new ShutdownManager({
+    stages: shutdownStages(options.config),
+    host: new Logind(basename(options.cgroupRoot), { clock, log }),
+    node: nodeReference(options.nodeName),
+    pods: () => workers.activePods(),
+    terminate: (pod, why) => terminateAndWait(core, pod, why),
+    onChange,
+    recorder,
+    clock,
+    log,
+  });
 }
 
 function createAdmission(

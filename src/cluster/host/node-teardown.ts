@@ -9,6 +9,7 @@ import { startContainerd } from '../../kubelet/containerd/containerd.ts';
 import { killAll, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
+import { restoreInhibitDelay } from '../../kubelet/shutdown/logind.ts';
 import { hasExternalPodNetwork } from '../../network/record.ts';
 import { tearDownNetwork } from '../../network/teardown.ts';
 import { removePolicyTable } from '../../network-policy/table-writer.ts';
@@ -56,6 +57,7 @@ export async function tearDownNode(
   }
   removeCniCacheEntries(paths.instance);
   removeRuntimeDirs(paths);
+  await restoreInhibitDelay(paths.instance);
   if (busyCgroups.length > 0)
     throw new Error(`Processes in ${busyCgroups[0]} survived SIGKILL, probably blocked on I/O. Try again, or reboot.`);
 }

@@ -70,6 +70,10 @@ export class PodCgroups {
     this.#driver = driver;
   }
 
+  get isV2(): boolean {
+    return this.#fs.unified;
+  }
+
   /** The path of a pod's cgroup, as the runtime takes it, or of one of its containers'. */
   path(pod: Pod, containerId = ''): string {
     const name = this.#name(pod);

@@ -53,7 +53,7 @@ export function systemdDriver(fs: CgroupFs, units: Units, runtime: string): Cgro
 const QUOTA_STEP_MICROSECONDS = 10_000;
 
 /** systemd.resource-control(5). */
-export function sliceProperties(values: CgroupValues): UnitProperties {
+function sliceProperties(values: CgroupValues): UnitProperties {
   const { shares, quota, memory, swap, pids } = values;
   const perSecond = quota && (quota * 1_000_000) / cpuQuota(0).period;
   const rounded = perSecond && Math.ceil(perSecond / QUOTA_STEP_MICROSECONDS) * QUOTA_STEP_MICROSECONDS;

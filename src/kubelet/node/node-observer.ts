@@ -13,6 +13,7 @@ export interface NodeObserverOptions {
   readonly runtimeVersion: string;
   /** Why pods cannot get cgroups, if so. */
   readonly cgroupError: () => Promise<string | undefined>;
+  readonly isShuttingDown: () => boolean;
   /** The network has become ready, or has ceased to be. */
   readonly onNetworkChange: () => void;
 }
@@ -50,6 +51,7 @@ export class NodeObserver {
       runtime,
       runtimeError,
       cgroupError: await cgroupError(),
+      isShuttingDown: this.#options.isShuttingDown(),
     };
   }
 

@@ -1,8 +1,10 @@
 import type { Node, NodeCondition, NodeStatus } from '../../api/core/v1.gen.ts';
+import { AGENT_VERSION_ANNOTATION } from '../../api/node-agent.ts';
 import type { Draft } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 import { formatTime } from '../../schema/time.ts';
+import { skiffVersion } from '../../utils/version.ts';
 import { memoryQuantity } from '../allocation/amounts.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import type { RuntimeFeatures } from '../cri/features.ts';
@@ -40,7 +42,10 @@ export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
     metadata: {
       name: input.nodeName,
       labels: nodeLabels(input),
-      annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' },
+      annotations: {
+        'volumes.kubernetes.io/controller-managed-attach-detach': 'true',
+        [AGENT_VERSION_ANNOTATION]: skiffVersion,
+      },
     },
     spec: { ...(taints.length > 0 && { taints }), ...(providerID && { providerID }) },
     status,
@@ -73,6 +78,7 @@ export interface NodeObservation {
   /** "containerd://1.6.20" */
   readonly runtimeVersion: string;
   readonly cgroupError?: string;
+  readonly isShuttingDown?: boolean;
   readonly images: readonly Image[];
 }
 
@@ -166,6 +172,7 @@ export function nodeConditions(
 
 /** Why the node cannot run pods, in the kubelet's words. */
 function notReady(seen: Omit<NodeObservation, 'images' | 'runtimeVersion'>): string | undefined {
+  if (seen.isShuttingDown) return 'node is shutting down';
   if (!seen.runtime) return seen.runtimeError ?? 'container runtime is down';
   const problems = seen.cgroupError ? [seen.cgroupError] : [];
   for (const type of ['RuntimeReady', 'NetworkReady']) {

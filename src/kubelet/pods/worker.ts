@@ -85,6 +85,11 @@ export class PodWorker {
     return this.active && this.#admitted && !this.ending;
   }
 
+  /** Its containers have stopped and its volumes are unmounted. */
+  get isCleanedUp(): boolean {
+    return this.#cleaned;
+  }
+
   /** Ends the pod for the node's sake. A later call can only shorten the grace period. */
   terminate(why: Termination): void {
     this.#failed ??= { reason: why.reason, message: why.message };

@@ -14,6 +14,8 @@ export interface NodeMemory {
   /** Bytes of swap under `LimitedSwap`; undefined under `NoSwap`, where the pod's cgroup forbids it. */
   readonly swap: number | undefined;
   readonly hugePages: readonly HugePagePool[];
+  /** An OOM kill ends all processes of a container. Needs cgroup v2. */
+  readonly oomGroup?: boolean;
 }
 
 /** The CPU manager's say in a container's cgroup settings. */
@@ -27,10 +29,14 @@ export function linuxResources(pod: Pod, container: AnyContainer, node: NodeMemo
   const hugePages = hugePageLimits(node.hugePages, { ...pod.spec.resources?.limits, ...container.resources?.limits });
   const hugepageLimits = Object.entries(hugePages).map(([pageSize, limit]) => ({ pageSize, limit }));
   const swap = node.swap === undefined ? undefined : swapLimit(pod, container, node.capacity, node.swap);
+  const unified = {
+    ...(node.oomGroup && { 'memory.oom.group': '1' }),
+    ...(swap !== undefined && { 'memory.swap.max': String(swap) }),
+  };
   return {
     ...base,
     ...(hugepageLimits.length > 0 && { hugepageLimits }),
-    ...(swap !== undefined && { unified: { ...base.unified, 'memory.swap.max': String(swap) } }),
+    ...(Object.keys(unified).length > 0 && { unified }),
   };
 }
 
