@@ -73,10 +73,16 @@ test('a node that leaves takes only its slice', async () => {
   expect(items.map(({ metadata }) => metadata.name)).toEqual(['kube-dns-b']);
 });
 
-test('a new leader deletes the slices of nodes that are gone, and no others', async ({ onTestFinished }) => {
+test('a new leader deletes the slices of nodes that are gone or run another kubelet, and no others', async ({
+  onTestFinished,
+}) => {
   await client.resource(nodes).create('', { metadata: { name: 'a' }, spec: { podCIDR: '10.244.0.0/24' } });
   await ensureDnsService(client, of('a', '10.244.0.1'));
   await ensureDnsService(client, of('gone', '10.244.1.1'));
+  await client.resource(nodes).create('', { metadata: { name: 'upstream' }, spec: { podCIDR: '10.244.2.0/24' } });
+  const body = { status: { nodeInfo: { kubeletVersion: 'v1.34.3' } } };
+  await client.resource(nodes).patch('', 'upstream', { type: 'merge', body }, { subresource: 'status' });
+  await ensureDnsService(client, of('upstream', '10.244.2.1'));
   const slices = client.resource(endpointslices);
   await slices.create('kube-system', { metadata: { name: 'kube-dns-foreign' }, addressType: 'IPv4', endpoints: [] });
   const identities = async () =>

@@ -1,5 +1,6 @@
 import { type Node, nodes, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
+import { runsOtherKubelet } from '../../api/node-agent.ts';
 import { readyCondition } from '../../api/node-conditions.ts';
 import { isSimulated } from '../../api/simulated-usage.ts';
 import { runController } from '../../client/controller.ts';
@@ -24,12 +25,13 @@ function dnsAddress({ spec, status }: Node, clusterIP: string, externalPodNetwor
 /** The DNS server runs in the agent, so it is up as long as the agent reports, even NotReady. */
 const isReporting = (node: Node): boolean => readyCondition(node)?.status !== 'Unknown';
 
-/** Keeps the Service kube-dns, and in it every node that has a name server: all that are not simulated. */
+/** Keeps the Service kube-dns, and in it every node that has a name server: all that run Skiff's agent. */
 export function startDnsEndpointsController(options: ServerAddonContext): Running {
   const { client, clock, log } = options;
   const clusterIP = dnsServiceIP(options.serviceClusterIpRange);
   const disabled = options.disabledNetworkComponents ?? [];
-  const addressOf = (node: Node) => dnsAddress(node, clusterIP, disabled.includes('pod-network'));
+  const addressOf = (node: Node) =>
+    runsOtherKubelet(node) ? undefined : dnsAddress(node, clusterIP, disabled.includes('pod-network'));
   // Only Skiff's own rules translate port 53 of the gateway address.
   const port = disabled.includes('pod-network') || disabled.includes('proxy') ? NODE_DNS_PORT : 53;
   const informer = options.informers.informer(nodes);
@@ -69,7 +71,7 @@ export function startDnsEndpointsController(options: ServerAddonContext): Runnin
     async reconcile(name, signal) {
       await untilAborted(informer.hasSynced, signal);
       const node = informer.store.get('', name);
-      if (!node) return removeDnsEndpoint(client, name);
+      if (!node || runsOtherKubelet(node)) return removeDnsEndpoint(client, name);
       const address = addressOf(node);
       if (!address || isSimulated(node)) return;
       await ensureDnsService(client, {

@@ -8,6 +8,7 @@ import {
 } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
 import { type Order, orderAnnotation, ordersOf, PROVISIONER } from '../../api/local-path-orders.ts';
+import { runsOtherKubelet } from '../../api/node-agent.ts';
 import { isReachableFrom, storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import type { Draft } from '../../api/resource.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
@@ -148,7 +149,11 @@ class LocalPathProvisioner {
     if (spec.volumeMode === 'Block') return 'local-path volumes do not support volumeMode Block';
     if (spec.selector) return 'claim.Spec.Selector is not supported';
     if (spec.dataSource ?? spec.dataSourceRef) return 'local-path volumes do not support dataSource';
-    return this.#nodes.store.get('', node) ? undefined : `node ${quote(node)} not found`;
+    const selected = this.#nodes.store.get('', node);
+    if (!selected) return `node ${quote(node)} not found`;
+    return runsOtherKubelet(selected)
+      ? `node ${quote(node)} does not run Skiff's agent; use another StorageClass, or a nodeSelector for the pod`
+      : undefined;
   }
 
   async #createVolume(name: string, claim: PersistentVolumeClaim, node: Node, path: string): Promise<void> {
