@@ -1,7 +1,7 @@
 # Two commands are all the set-up there is: `make up` and `make test`.
 NODE := node_modules/.bin/node
 
-.PHONY: up down test test-long check install install-test build bench clean
+.PHONY: up down test test-long test-vm check install install-test build bench clean
 
 up: install ## a one-node cluster on this machine, and a kubectl context for it
 	@./skiff up
@@ -14,6 +14,10 @@ test: install-test ## everything that can be checked here; ends with "N passed, 
 
 test-long: install-test ## the suites that are too slow for CI
 	@$(NODE) scripts/test.ts --long
+
+test-vm: ## cgroup v2, systemd and reboots, in a virtual machine under software emulation
+	@sh scripts/install.sh vm
+	@$(NODE) scripts/test.ts --vm
 
 check: install ## types, lint, floating promises, generated types and import rules
 	@$(NODE) scripts/check.ts

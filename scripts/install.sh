@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs what Skiff needs and is not here yet: npm packages, and as root on Debian the packages for real containers.
-# With the argument "test" it also installs the programs that tests run.
+# With the argument "test" it also installs the programs that tests run, and with "vm" those of test/vm as well.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -22,6 +22,13 @@ need iptables iptables
 need conntrack conntrack
 need haproxy haproxy
 need /bin/busybox busybox-static
+if [ "$purpose" = vm ]; then
+  need qemu-system-x86_64 qemu-system-x86
+  need mmdebstrap mmdebstrap
+  need mkfs.ext4 e2fsprogs
+  need ssh openssh-client
+  purpose=test
+fi
 if [ "$purpose" = test ]; then
   need etcd etcd-server
   need etcdctl etcd-client

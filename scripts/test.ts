@@ -1,6 +1,6 @@
 // Everything that can be checked on this machine: the static checks, unit tests, the build, and the
 // end-to-end tests. Ends with the line "N passed, N failed, N skipped"; exits 1 when anything failed.
-// With --long it runs the suites in test/long instead of the unit and end-to-end tests.
+// With --long it runs the suites in test/long, and with --vm those in test/vm, instead of the unit and end-to-end tests.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -62,6 +62,7 @@ try {
   for (const [name, passes] of Object.entries(checks)) count(name, passes());
   count('build', spawnSync(process.execPath, ['scripts/build.ts'], { cwd: root, stdio: 'inherit' }).status === 0);
   if (process.argv.includes('--long')) vitest('long', 'vitest.long.config.ts');
+  else if (process.argv.includes('--vm')) vitest('vm', 'vitest.vm.config.ts');
   else {
     vitest('unit', 'vitest.config.ts');
     vitest('e2e', 'vitest.e2e.config.ts');

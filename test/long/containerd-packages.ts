@@ -5,7 +5,7 @@ import { join } from 'node:path';
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 
 /** The Debian mirror in this machine's apt configuration. */
-function debianMirror(): string {
+export function debianMirror(): string {
   const args = ['indextargets', '--no-release-info', '--format', '$(REPO_URI)'];
   const repositories = execFileSync('apt-get', args, { encoding: 'utf8' }).split('\n');
   const mirror = repositories.find((uri) => /\/debian\/?$/.test(uri));

@@ -1,0 +1,131 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, afterEach, beforeAll } from 'vitest';
+import type { Pod } from '../../src/api/core/v1.gen.ts';
+import { busyboxImage, busyboxImageName } from '../e2e/busybox-image.ts';
+import { list } from '../e2e/network-pods.ts';
+import { installTarball, packTarball } from '../e2e/package.ts';
+import { kubectlProgram } from '../e2e/requirements.ts';
+import { eventually } from '../e2e/skiff-cluster.ts';
+import { Guest, SLOW } from './guest.ts';
+
+export const BUSYBOX_ARCHIVE = '/opt/busybox.tar';
+export const KUBELET_CONFIG = '/etc/skiff-kubelet.yaml';
+export const START_TIMEOUT = `SKIFF_START_TIMEOUT=${SLOW.withinMs / 1000}`;
+const API_PORT = 6443;
+
+/** A shell loop that ends at SIGTERM, after running `onTerm`. */
+export const idle = (onTerm = ':') => `trap '${onTerm}; exit' TERM; while :; do sleep 1000 & wait; done`;
+
+/** A pod with one busybox container, "main". */
+export const busyboxPod = (name: string, container: object = {}, spec: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name, labels: { app: name } },
+  spec: {
+    containers: [{ name: 'main', image: busyboxImageName, command: ['sh', '-c', idle()], ...container }],
+    ...spec,
+  },
+});
+
+/** A guest with the packed npm package installed. kubectl runs on the host, where it is fast. */
+export class GuestCluster {
+  #guest: Guest | undefined;
+
+  /** Boots before the file's tests, and prints the logs after one that fails. */
+  static forTests(): GuestCluster {
+    const cluster = new GuestCluster();
+    beforeAll(() => cluster.#install());
+    afterEach(async ({ task }) => {
+      if (task.result?.state === 'fail') await cluster.#printLogs();
+    });
+    afterAll(() => cluster.#guest?.remove());
+    return cluster;
+  }
+
+  get guest(): Guest {
+    if (!this.#guest) throw new Error('the guest has not booted');
+    return this.#guest;
+  }
+
+  sh(script: string, input?: string): Promise<string> {
+    return this.guest.sh(`export ${START_TIMEOUT}\n${script}`, input);
+  }
+
+  writeKubeletConfig(fields: object): Promise<void> {
+    const config = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration', ...fields };
+    return this.guest.write(KUBELET_CONFIG, JSON.stringify(config));
+  }
+
+  /** Points kubectl at the cluster and waits for its API server. Needed again after a logout or a reboot. */
+  async connect(readKubeconfig = 'cat ~/.kube/config'): Promise<void> {
+    writeFileSync(join(this.guest.dir, 'kubeconfig'), await this.sh(readKubeconfig));
+    await this.guest.forward(API_PORT);
+    await eventually(() => this.kubectl('get', '--raw', '/readyz'), SLOW);
+  }
+
+  kubectl(...args: string[]): Promise<string> {
+    return this.#kubectl(args);
+  }
+
+  async apply(...objects: object[]): Promise<void> {
+    // Validation would download the OpenAPI documents, which is slow to emulate.
+    await this.#kubectl(['apply', '--validate=false', '--server-side', '-f', '-'], JSON.stringify(list(...objects)));
+  }
+
+  /** Creates the pods and waits until they are Ready. */
+  async run(...pods: { metadata: { name: string } }[]): Promise<void> {
+    await this.apply(...pods);
+    await this.ready(...pods.map(({ metadata }) => metadata.name));
+  }
+
+  async ready(...pods: string[]): Promise<void> {
+    await this.kubectl('wait', '--for=condition=Ready', '--timeout=300s', 'pod', ...pods);
+  }
+
+  async pod(name: string): Promise<Pod> {
+    return JSON.parse(await this.kubectl('get', 'pod', name, '-o', 'json'));
+  }
+
+  exec(pod: string, script: string): Promise<string> {
+    return this.kubectl('exec', pod, '--', 'sh', '-c', script);
+  }
+
+  async #kubectl(args: readonly string[], input?: string): Promise<string> {
+    const { dir, namespace } = this.guest;
+    const env = { ...process.env, HOME: dir };
+    const { code, stdout, stderr } = await namespace.run(
+      kubectlProgram,
+      ['--kubeconfig', join(dir, 'kubeconfig'), ...args],
+      {
+        env,
+        input,
+        timeoutMs: SLOW.withinMs,
+      },
+    );
+    if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stdout}${stderr}`);
+    return stdout.trim();
+  }
+
+  async #install(): Promise<void> {
+    const guest = await Guest.boot();
+    this.#guest = guest;
+    // npm runs on the host, because the guest reaches no registry.
+    await installTarball(await packTarball(guest.dir), join(guest.dir, 'skiff'));
+    const excluded = ['*.map', '*.d.ts', '*.md'].map((pattern) => `--exclude=${pattern}`);
+    const archive = execFileSync('tar', ['-C', guest.dir, ...excluded, '-c', 'skiff'], { maxBuffer: 1 << 30 });
+    await guest.sh('tar -C /opt -x; ln -s /opt/skiff/node_modules/.bin/skiff /usr/local/bin/', archive);
+    const image = await busyboxImage();
+    await guest.write(BUSYBOX_ARCHIVE, readFileSync(image));
+    rmSync(dirname(image), { recursive: true });
+  }
+
+  async #printLogs(): Promise<void> {
+    const logs =
+      'tail -n 25 /var/lib/skiff/logs/*.log /var/lib/docker/volumes/*/_data/logs/*.log /var/lib/skiff/containerd/*.log; journalctl -n 10 -p warning';
+    const { stdout } = await this.guest.trySh(`set +e; ${logs}`);
+    const state = await this.kubectl('get', 'nodes,pods,events').catch(String);
+    console.error(`${stdout}\n${state}`);
+  }
+}

@@ -1,0 +1,140 @@
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type CommandResult, NetworkNamespace } from '../e2e/network-namespace.ts';
+import { eventually } from '../e2e/skiff-cluster.ts';
+import { type GuestImage, guestImage } from './guest-image.ts';
+
+const SSH_PORT = 2222;
+/** Emulation is ten to twenty times slower than the host. */
+export const SLOW = { withinMs: 900_000 };
+
+/**
+ * A Debian virtual machine under QEMU's software emulation, reached over SSH. QEMU runs in a network namespace with no
+ * way out, and writes to the disk are discarded when it ends.
+ */
+export class Guest {
+  readonly namespace: NetworkNamespace;
+  /** Scratch space on the host. */
+  readonly dir: string;
+  readonly #image: GuestImage;
+  readonly #qemu: ChildProcess;
+
+  private constructor(namespace: NetworkNamespace, image: GuestImage) {
+    this.namespace = namespace;
+    this.dir = mkdtempSync(join(tmpdir(), 'skiff-vm-'));
+    this.#image = image;
+    this.#qemu = namespace.spawn('qemu-system-x86_64', qemuArgs(image, join(this.dir, 'console.log')));
+    this.#qemu.stderr?.pipe(process.stderr);
+  }
+
+  static async boot(): Promise<Guest> {
+    const image = guestImage();
+    const guest = new Guest(await NetworkNamespace.create(`skiff-vm-${process.pid}`), image);
+    try {
+      await guest.#waitForBoot('');
+      return guest;
+    } catch (error) {
+      const { console } = guest;
+      await guest.remove();
+      throw new Error(`the guest did not boot:\n${console.slice(-4000)}`, { cause: error });
+    }
+  }
+
+  /** What the kernel and systemd have printed on the serial port. */
+  get console(): string {
+    return readFileSync(join(this.dir, 'console.log'), { encoding: 'utf8', flag: 'a+' });
+  }
+
+  /** Runs a shell script as root in a login session. */
+  trySh(script: string, input?: string | Buffer): Promise<CommandResult> {
+    return this.#ssh([], `set -e\n${script}`, input);
+  }
+
+  /** Returns the script's output; throws where it fails. */
+  async sh(script: string, input?: string | Buffer): Promise<string> {
+    const { code, stdout, stderr } = await this.trySh(script, input);
+    if (code !== 0) throw new Error(`${script}: exit code ${code}\n${stdout}${stderr}`);
+    return stdout.trim();
+  }
+
+  async write(path: string, content: string | Buffer): Promise<void> {
+    await this.sh(`mkdir -p "$(dirname ${path})"; cat >${path}`, content);
+  }
+
+  /** Makes a port of the guest's loopback the same port in the namespace, until the next logout or reboot. */
+  async forward(port: number): Promise<void> {
+    await this.sh('true');
+    const { code, stderr } = await this.#ssh(['-O', 'forward', '-L', `127.0.0.1:${port}:127.0.0.1:${port}`], '');
+    if (code !== 0) throw new Error(`cannot forward port ${port}: ${stderr}`);
+  }
+
+  /** Ends the login session. The next command starts another. */
+  async logOut(): Promise<void> {
+    await this.#ssh(['-O', 'exit'], '');
+  }
+
+  /** Runs a command that restarts the machine, and waits until it is back. */
+  async reboot(command = 'systemctl reboot'): Promise<void> {
+    const before = await this.#bootId();
+    await this.trySh(command);
+    await this.#waitForBoot(before);
+  }
+
+  async remove(): Promise<void> {
+    await this.logOut();
+    if (this.#qemu.kill('SIGKILL')) await once(this.#qemu, 'exit');
+    await this.namespace.remove();
+    rmSync(this.dir, { recursive: true });
+  }
+
+  #bootId(): Promise<string> {
+    return this.sh('cat /proc/sys/kernel/random/boot_id');
+  }
+
+  async #waitForBoot(previousId: string): Promise<void> {
+    await eventually(async () => {
+      // The lock file of pam_nologin goes once logind can register the session.
+      await this.sh('test ! -e /run/nologin');
+      if ((await this.#bootId()) === previousId) throw new Error('the guest has not restarted');
+    }, SLOW);
+  }
+
+  #ssh(flags: readonly string[], command: string, input?: string | Buffer): Promise<CommandResult> {
+    const options = Object.entries({
+      BatchMode: 'yes',
+      StrictHostKeyChecking: 'no',
+      UserKnownHostsFile: '/dev/null',
+      LogLevel: 'ERROR',
+      ConnectTimeout: 60,
+      ServerAliveInterval: 30,
+      // A key exchange takes seconds under emulation.
+      ControlMaster: 'auto',
+      ControlPersist: 'yes',
+      ControlPath: join(this.dir, 'ssh'),
+    }).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
+    const target = ['-F', 'none', '-i', this.#image.sshKey, '-p', String(SSH_PORT), 'root@127.0.0.1'];
+    const args = [...options, ...flags, ...target, ...(command ? [command] : [])];
+    return this.namespace.run('ssh', args, { input, timeoutMs: SLOW.withinMs });
+  }
+}
+
+function qemuArgs({ disk, kernel, initrd }: GuestImage, consoleFile: string): string[] {
+  const options = {
+    accel: 'tcg',
+    cpu: 'Nehalem',
+    smp: '1',
+    m: '3G',
+    display: 'none',
+    serial: `file:${consoleFile}`,
+    kernel,
+    initrd,
+    append: 'root=/dev/vda rw console=ttyS0 loglevel=3 mitigations=off init_on_alloc=0',
+    drive: `file=${disk},format=raw,if=virtio,snapshot=on`,
+    nic: `user,model=virtio-net-pci,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:${SSH_PORT}-:22`,
+    device: 'virtio-rng-pci',
+  };
+  return ['-nodefaults', ...Object.entries(options).flatMap(([name, value]) => [`-${name}`, value])];
+}
