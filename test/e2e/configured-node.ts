@@ -28,7 +28,11 @@ export async function configuredNode(name: string) {
   const kubectl = (line: string) => cluster.kubectl(line.split(' '));
   const pidOf = (component: string) =>
     componentProcesses(cluster.dataDir).find((one) => one.component === component)?.pid;
-  const signal = (component: string, name: NodeJS.Signals) => process.kill(pidOf(component) ?? Number.NaN, name);
+  const signal = (component: string, name: NodeJS.Signals) => {
+    const pid = pidOf(component);
+    if (!pid) throw new Error(`no ${component} is running`);
+    process.kill(pid, name);
+  };
   const configure = (fields: object) => {
     const type = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration' };
     writeFileSync(file('kubelet.json'), JSON.stringify({ ...type, staticPodPath: 'manifests', ...fields }));
@@ -39,6 +43,7 @@ export async function configuredNode(name: string) {
     paths,
     file,
     kubectl,
+    pidOf,
     signal,
     async up(fields: object, ...flags: string[]) {
       configure(fields);

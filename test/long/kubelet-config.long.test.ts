@@ -43,6 +43,41 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('kubelet configuration', { 
     await expect(node.kubectl('get --raw /api/v1/nodes/node-a/proxy/logs/')).rejects.toThrow('MethodNotAllowed');
   });
 
+  it('settings for the Node and for containers take effect', async () => {
+    const node = await newNode();
+    await node.up({
+      nodeLeaseDurationSeconds: 20,
+      nodeStatusMaxImages: 1,
+      podsPerCore: 3,
+      oomScoreAdj: 7,
+      localStorageCapacityIsolation: false,
+      clusterDNS: ['10.96.0.53'],
+      clusterDomain: 'other.test',
+      cpuCFSQuota: false,
+      containerLogMaxSize: '1Ki',
+      containerLogMaxFiles: 3,
+      containerLogMonitorInterval: '3s',
+      crashLoopBackOff: { maxContainerRestartPeriod: '1s' },
+    });
+    await node.create('crashes', { command: ['false'] });
+    await node.create('talks', {
+      command: ['sh', '-c', 'while sleep 1; do seq 100; done'],
+      resources: { limits: { cpu: '100m', 'ephemeral-storage': '1' } },
+    });
+    await node.ready('talks');
+    const { status } = JSON.parse(await node.kubectl('get node node-a -o json'));
+    expect([status.images.length, status.capacity.pods, status.capacity['ephemeral-storage']]).toEqual([1, String(3 * availableParallelism()), undefined]);
+    expect(await node.get('-n kube-node-lease lease/node-a', '.spec.leaseDurationSeconds')).toBe('20');
+    expect(node.read(`/proc/${node.pidOf('agent')}/oom_score_adj`)).toBe('7');
+    expect(await node.sh('talks', 'cat /etc/resolv.conf')).toMatch(/(?=.*svc\.other\.test)(?=.*10\.96\.0\.53)/s);
+    expect(await node.sh('talks', 'cd /sys/fs/cgroup; cat cpu.max || cat cpu/cpu.cfs_quota_us')).toMatch(/^(max|-1)/);
+    // The default backoff would take more than five minutes for this.
+    await eventually(async () => expect(Number(await node.get('pod/crashes', '..restartCount'))).toBeGreaterThan(7));
+    const logs = join(node.paths.agentDir, 'pod-logs', `default_talks_${await node.get('pod/talks', '.metadata.uid')}`, 'main');
+    await eventually(async () => expect(readdirSync(logs)).toHaveLength(3));
+    expect(await node.get('pod/talks', '.status.phase')).toBe('Running');
+  });
+
   it('static pods start, change and end while the API server is down', async () => {
     const node = await newNode();
     await node.up({});
