@@ -90,7 +90,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     metrics,
     support: await detectNodeSupport(sysctls, runtime),
     podsDir,
-    imageDir: 'dataDir' in options.runtime ? options.runtime.dataDir : rootDir,
+    imageDir: 'dataDir' in options.runtime ? options.runtime.dataDir : ((await imageFsOf(runtime.cri)) ?? rootDir),
     runtime,
     cri: runtime.cri,
     cache: new RuntimeCache({
@@ -113,4 +113,11 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     machine: followMachineResources(rootDir),
     nodeIPs: options.nodeIPs,
   };
+}
+
+/** Undefined if the runtime does not say, or the agent cannot see that directory. */
+async function imageFsOf(cri: CriClient): Promise<string | undefined> {
+  const [filesystem] = await cri.imageFsInfo().catch(() => []);
+  const dir = filesystem?.fsId?.mountpoint;
+  return dir && existsSync(dir) ? dir : undefined;
 }

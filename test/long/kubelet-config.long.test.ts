@@ -66,14 +66,23 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('kubelet configuration', { 
     });
     await node.ready('talks');
     const { status } = JSON.parse(await node.kubectl('get node node-a -o json'));
-    expect([status.images.length, status.capacity.pods, status.capacity['ephemeral-storage']]).toEqual([1, String(3 * availableParallelism()), undefined]);
+    expect([status.images.length, status.capacity.pods, status.capacity['ephemeral-storage']]).toEqual([
+      1,
+      String(3 * availableParallelism()),
+      undefined,
+    ]);
     expect(await node.get('-n kube-node-lease lease/node-a', '.spec.leaseDurationSeconds')).toBe('20');
     expect(node.read(`/proc/${node.pidOf('agent')}/oom_score_adj`)).toBe('7');
     expect(await node.sh('talks', 'cat /etc/resolv.conf')).toMatch(/(?=.*svc\.other\.test)(?=.*10\.96\.0\.53)/s);
     expect(await node.sh('talks', 'cd /sys/fs/cgroup; cat cpu.max || cat cpu/cpu.cfs_quota_us')).toMatch(/^(max|-1)/);
     // The default backoff would take more than five minutes for this.
     await eventually(async () => expect(Number(await node.get('pod/crashes', '..restartCount'))).toBeGreaterThan(7));
-    const logs = join(node.paths.agentDir, 'pod-logs', `default_talks_${await node.get('pod/talks', '.metadata.uid')}`, 'main');
+    const logs = join(
+      node.paths.agentDir,
+      'pod-logs',
+      `default_talks_${await node.get('pod/talks', '.metadata.uid')}`,
+      'main',
+    );
     await eventually(async () => expect(readdirSync(logs)).toHaveLength(3));
     expect(await node.get('pod/talks', '.status.phase')).toBe('Running');
   });

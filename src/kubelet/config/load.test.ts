@@ -1,8 +1,10 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { kubeletConfig, loadKubeletConfig } from './load.ts';
+import { settings } from './settings.ts';
+import { unsupportedFields } from './unsupported-fields.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kubelet-config-'));
 afterAll(() => rmSync(dir, { recursive: true }));
@@ -52,6 +54,18 @@ test('keeps zeros and empty collections that have a meaning', () => {
   expect(load(yaml.join('\n')).config).toEqual({ ...kubeletConfig(), ...fields });
 });
 
+test('numbers need no quotes, and a key without a value means the default', () => {
+  expect(load('kubeReserved: {cpu: 0.5, pid: 1000}\nreservedSystemCPUs: 0\nevictionHard:\nmaxPods:').config).toEqual(
+    kubeletConfig({ kubeReserved: { cpu: '0.5', pid: '1000' }, reservedSystemCPUs: '0' }),
+  );
+});
+
+test('the documentation names every field', () => {
+  const page = readFileSync(new URL('../../../docs/kubelet-configuration.md', import.meta.url), 'utf8');
+  const fields = Object.keys({ ...settings, ...unsupportedFields });
+  expect(fields.filter((field) => !new RegExp(`\`${field}[\`.]`).test(page))).toEqual([]);
+});
+
 test('evictionHard replaces the defaults unless mergeDefaultEvictionSettings is set', () => {
   const hard = 'evictionHard: {memory.available: 1Gi}';
   expect(load(hard).config.evictionHard).toEqual({ 'memory.available': '1Gi' });
@@ -92,6 +106,8 @@ test.each([
   ['authentication: {anonymous: {enabled: true}}', 'authentication.anonymous.enabled is not supported'],
   ['topologyManagerPolicy: single-numa-node', 'topologyManagerPolicy is not supported: Skiff does not align'],
   ['memoryManagerPolicy: Static', 'memoryManagerPolicy is not supported'],
+  ['maxPods: 5\n---\nmaxPods: 6', 'more than one YAML document'],
+  ['tlsCipherSuites: [TLS_NONE]', 'tlsCipherSuites: Cipher suite TLS_NONE not supported'],
   ['maxPods: many', 'maxPods'],
   ['maxPods: -1', 'maxPods: -1 is not between'],
   ['memorySwap: {swapBehavior: Unlimited}', 'memorySwap: swapBehavior: "Unlimited" is not one of'],

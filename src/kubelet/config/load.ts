@@ -84,8 +84,9 @@ function readFields(file: string, flag: string, warnings: string[]): JsonObject 
   const findings: Findings = { errors: [], warnings: [] };
   if (hasSeveralDocuments(text)) findings.errors.push('it has more than one YAML document: keep only this one');
   const fields: JsonObject = {};
-  for (const [name, value] of Object.entries(document)) {
+  for (const [name, raw] of Object.entries(document)) {
     const setting = bySetting.get(name);
+    const value = raw !== null && setting?.fromFile ? setting.fromFile(raw) : raw;
     if (!setting) checkUnsupported(name, value, findings);
     if (!setting || isUnset(setting, value)) continue;
     const problem = problemOf(setting, value);

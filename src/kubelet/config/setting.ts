@@ -10,6 +10,8 @@ export interface Setting<T> {
   readonly default: T;
   /** Otherwise 0, "" and "0s" mean the default, as in the files that kubeadm writes. */
   readonly keepsZero?: boolean;
+  /** Converts a file's value before it is checked. */
+  readonly fromFile?: (value: unknown) => unknown;
   /** What is wrong with the value. May throw instead. */
   check?(value: T): string | undefined;
 }
@@ -73,6 +75,9 @@ export const strings = (value: readonly string[] = [], check?: Check<string>): S
   check: check && ((given) => firstProblem(given, check)),
 });
 
+/** Spares users the quotes in `cpu: 1`. */
+export const scalarText = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value ?? ''));
+
 export type StringMap = Readonly<Record<string, string>>;
 
 export const stringMap = (
@@ -80,7 +85,8 @@ export const stringMap = (
   check: Check<string>,
   value: StringMap = {},
 ): Setting<StringMap> => ({
-  schema: { map: 'string' },
+  schema: { map: 'JSON' },
+  fromFile: (map) => Object.fromEntries(Object.entries(map ?? {}).map(([key, item]) => [key, scalarText(item)])),
   default: value,
   check: (given) => firstProblem(Object.entries(given), ([key, item]) => among(keys)(key) ?? check(item)),
 });

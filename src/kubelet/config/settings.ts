@@ -17,6 +17,7 @@ import {
   nested,
   oneOf,
   type Setting,
+  scalarText,
   stringMap,
   strings,
   text,
@@ -194,7 +195,11 @@ export const settings = {
   // Reservations and limits
   systemReserved: reservation,
   kubeReserved: reservation,
-  reservedSystemCPUs: text('', (cpus) => void parseCpuSet(cpus)),
+  reservedSystemCPUs: {
+    ...text('', (cpus) => void parseCpuSet(cpus)),
+    schema: { type: 'IntOrString' },
+    fromFile: scalarText,
+  },
   enforceNodeAllocatable: strings(
     ['pods'],
     among([
