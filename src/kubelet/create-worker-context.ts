@@ -17,6 +17,7 @@ import { runtimeHandler } from './runtime/runtime-class.ts';
 import { Terminator } from './runtime/terminator.ts';
 import { hostIdPool, UserNamespaces } from './runtime/user-namespaces.ts';
 import { KeyedBackoff } from './util/backoff.ts';
+import { corruptionReporter } from './util/corrupted-checkpoint.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
 
 const INITIAL_CRASH_BACKOFF_MS = 10_000;
@@ -41,6 +42,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     volumes,
     allocation,
     terminator,
+    devices: managers.devices,
     cache: core.cache,
     metrics: core.metrics,
     support: core.support,
@@ -84,12 +86,13 @@ async function createImageManager(
   { credentialProviders }: NodeManagers,
 ): Promise<ImageManager> {
   const file = join(options.rootDir, 'image-pulls.json');
+  const reportCorruption = corruptionReporter(recorder, options.nodeName);
   const policy = verificationPolicy(options.config);
   return new ImageManager({
     cri,
     recorder,
     clock,
-    pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, policy, log }),
+    pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, policy, log, reportCorruption }),
     providers: credentialProviders,
     parallel: options.config.serializeImagePulls ? 1 : options.config.maxParallelImagePulls,
     pullSecrets: (pod) => pullSecrets(options.client, recorder, pod),
@@ -98,7 +101,7 @@ async function createImageManager(
 
 function createExecutor(
   core: KubeletCore,
-  { cpus }: NodeManagers,
+  { cpus, devices }: NodeManagers,
   images: ImageManager,
   terminator: Terminator,
 ): Executor {
@@ -119,6 +122,7 @@ function createExecutor(
     networkPolicy: options.networkPolicy,
     settings: options,
     resolveEnv: options.resolveEnv,
+    deviceEdits: (pod, container) => devices.containerEdits(pod, container),
     ensureSandboxImage: core.runtime.ensureSandboxImage,
     isolation: (pod, handler) => podIsolation(isolation, pod, handler),
     runtimeHandler: (pod) => runtimeHandler(options.client, pod),

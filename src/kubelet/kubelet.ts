@@ -89,6 +89,7 @@ async function startLoops(
   manager.add('credential providers', node.credentialProviders);
   manager.add('allocatable enforcer', node.enforcer);
   await manager.add('runtime cache', cache).start();
+  await node.devices.start(manager);
   manager.add('CPU manager', node.cpus).start();
   manager.add('node status', node.agent).start();
   manager.add('node informer', nodeInformer).start();

@@ -9,8 +9,10 @@ import { isStaticPod } from './container/static-pod.ts';
 import type { KubeletCore } from './core.ts';
 import type { CpuManager } from './cpu-manager/manager.ts';
 import { createCpuManager } from './create-cpu-manager.ts';
+import { createDevices } from './create-devices.ts';
 import { runPlugin } from './credential-providers/plugin.ts';
 import { CredentialProviders } from './credential-providers/providers.ts';
+import type { NodeDevices } from './devices/node-devices.ts';
 import { EvictionManager } from './eviction/manager.ts';
 import { measurePods } from './eviction/usage.ts';
 import { GarbageCollector } from './gc.ts';
@@ -23,6 +25,7 @@ import { Logind } from './shutdown/logind.ts';
 import { ShutdownManager } from './shutdown/manager.ts';
 import { shutdownStages } from './shutdown/stages.ts';
 import { terminateAndWait } from './shutdown/terminate-pod.ts';
+import { corruptionReporter } from './util/corrupted-checkpoint.ts';
 import { ServiceAccountTokens } from './volumes/util/tokens.ts';
 
 const DEFAULT_PORT = 10250;
@@ -36,6 +39,7 @@ export interface NodeManagers {
   readonly cpus: CpuManager;
   readonly enforcer: AllocatableEnforcer;
   readonly credentialProviders: CredentialProviders;
+  readonly devices: NodeDevices;
   readonly garbage: GarbageCollector;
   readonly eviction: EvictionManager;
   readonly observer: NodeObserver;
@@ -56,7 +60,7 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     clock,
     recorder,
     checkpoints,
-    restored: await checkpoints.load(),
+    restored: await checkpoints.load(corruptionReporter(recorder, options.nodeName)),
     activePods: () => workers.activePods().map((pod) => statuses.current(pod)),
     node: () => core.nodeInformer.store.get('', options.nodeName),
     infeasible: (pod, granted) => cpus.resizeRefusal(pod, granted),
@@ -74,10 +78,23 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     isShuttingDown: () => shutdown.isShuttingDown,
     onNetworkChange: () => workers.wakeAll(),
   });
-  const agent = createNodeAgent(core, observer, port);
+  const devices = await createDevices(core, cpus, () => agent.wake());
+  const agent: NodeAgent = createNodeAgent(core, observer, devices, port);
   const admission = createAdmission(core, { allocation, cpus, agent });
   const credentialProviders = createCredentialProviders(core);
-  return { allocation, admission, cpus, enforcer, credentialProviders, garbage, eviction, observer, shutdown, agent };
+  return {
+    allocation,
+    admission,
+    cpus,
+    devices,
+    enforcer,
+    credentialProviders,
+    garbage,
+    eviction,
+    observer,
+    shutdown,
+    agent,
+  };
 }
 
 function createShutdownManager(core: KubeletCore, onChange: () => void): ShutdownManager {
@@ -190,7 +207,7 @@ function createEvictionManager(
   });
 }
 
-function createNodeAgent(core: KubeletCore, observer: NodeObserver, port: number): NodeAgent {
+function createNodeAgent(core: KubeletCore, observer: NodeObserver, devices: NodeDevices, port: number): NodeAgent {
   const { options, recorder, clock, log } = core;
   return new NodeAgent({
     config: options.config,
@@ -210,6 +227,7 @@ function createNodeAgent(core: KubeletCore, observer: NodeObserver, port: number
       config: options.config,
       machine: core.machine(),
       runtime: core.runtime.features,
+      devices: devices.nodeResources(),
     }),
   });
 }

@@ -5,9 +5,11 @@ import type { StartStreamsServer } from './backend/types.ts';
 import type { KubeletConfig } from './config/settings.ts';
 import type { Provider } from './credential-providers/config.ts';
 import type { ResolveEnv } from './env/types.ts';
+import type { PluginWatcher } from './plugins/watcher.ts';
 import type { RuntimeOptions } from './runtime/connect.ts';
 import type { NetworkPolicyHooks } from './runtime/network-policy-hooks.ts';
 import type { PreparePod } from './static-pods/manifest.ts';
+import type { PathAliases } from './volumes/host-path.ts';
 import type { VolumeManager } from './volumes/types.ts';
 
 export interface KubeletOptions {
@@ -31,6 +33,15 @@ export interface KubeletOptions {
   /** Control group above all pods' groups: "/skiff". */
   readonly cgroupRoot: string;
   readonly volumes: VolumeManager;
+  readonly devices: {
+    readonly plugins?: PluginWatcher;
+    /** A directory that a reboot empties. */
+    readonly runDir: string;
+    /** Where this node's plugins write CDI specs. */
+    readonly cdiDir: string;
+    /** The redirections of hostPath volumes, which also apply to the host paths that plugins name. */
+    readonly hostPaths: PathAliases;
+  };
   readonly resolveEnv: ResolveEnv;
   readonly networkPolicy?: NetworkPolicyHooks;
   /** Starts the HTTPS server for logs and streams; its port goes into the Node. */

@@ -99,6 +99,7 @@ const options: KubeletOptions = {
   runtime,
   rootDir: join(dir, 'kubelet'),
   logDir: join(dir, 'logs'),
+  devices: { runDir: runtime.runDir, cdiDir: join(runtime.runDir, 'cdi'), hostPaths: {} },
   cgroupRoot,
   volumes: createVolumeManager({ client: plane.client('kubelet'), podsDir, allocatable, clock, log }),
   resolveEnv: createEnvResolver({ client: plane.client('kubelet'), services: serviceInformer, allocatable }),

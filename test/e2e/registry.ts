@@ -23,6 +23,7 @@ export interface TestRegistry {
   push(archive: string, name: string): Promise<string>;
   /** A dockerconfigjson Secret manifest. `key` is the entry's key under `auths`. */
   pullSecret(name: string, overrides?: { readonly key?: string; readonly password?: string }): object;
+  signal(name: NodeJS.Signals): void;
   stop(): Promise<void>;
 }
 
@@ -83,7 +84,7 @@ export async function startRegistry(
         stringData,
       };
     };
-    return { host, image, caFile, push, pullSecret, stop };
+    return { host, image, caFile, push, pullSecret, signal: (name) => server.kill(name), stop };
   } catch (error) {
     await stop();
     throw error;

@@ -5,17 +5,19 @@ import type { ComponentManager } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
 import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
 import type { KubeletConfig } from '../../kubelet/config/settings.ts';
+import { cdiDirOf } from '../../kubelet/containerd/containerd.ts';
 import type { Provider } from '../../kubelet/credential-providers/config.ts';
 import { createEnvResolver } from '../../kubelet/env/env.ts';
 import { startKubelet } from '../../kubelet/kubelet.ts';
 import { allocatableResources } from '../../kubelet/node/allocatable.ts';
 import { protectFromOomKiller } from '../../kubelet/node/host-checks.ts';
 import { machineResources } from '../../kubelet/node/machine.ts';
+import { STANDARD_ROOT } from '../../kubelet/plugins/standard-root.ts';
+import { PluginWatcher } from '../../kubelet/plugins/watcher.ts';
 import type { NetworkPolicyHooks } from '../../kubelet/runtime/network-policy-hooks.ts';
 import { startHealthzServer } from '../../kubelet/server/healthz.ts';
 import { createStreamsServer } from '../../kubelet/server/server.ts';
 import { startCsi } from '../../kubelet/volumes/csi/csi.ts';
-import { STANDARD_ROOT } from '../../kubelet/volumes/csi/paths.ts';
 import { localPathStorage, startLocalPathAgent } from '../../kubelet/volumes/local-path.ts';
 import { systemMounter } from '../../kubelet/volumes/util/mounter.ts';
 import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
@@ -47,7 +49,13 @@ export async function startNodeKubelet(
   const rootDir = join(paths.agentDir, 'kubelet');
   const logDir = join(paths.agentDir, 'pod-logs');
   const volumesLog = log.child({ component: 'volumes' });
+  // An external runtime reads CDI specs only from the host's directories.
+  const cdiDir = context.containerRuntimeEndpoint ? '/var/run/cdi' : cdiDirOf(paths.containerd.runDir);
+  const hostPaths = { [STANDARD_ROOT]: rootDir, '/var/log/pods': logDir, '/var/run/cdi': cdiDir, '/run/cdi': cdiDir };
+  const plugins = new PluginWatcher({ rootDir, clock, log: log.child({ component: 'plugins' }) });
+  await manager.add('plugin watcher', plugins).start();
   const csi = await startCsi({
+    plugins,
     client,
     nodes: nodeInformer,
     nodeName,
@@ -98,8 +106,9 @@ export async function startNodeKubelet(
       clock,
       log: volumesLog,
       csi: csi.volumes,
-      places: { [STANDARD_ROOT]: rootDir, '/var/log/pods': logDir },
+      places: hostPaths,
     }),
+    devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths },
     resolveEnv: createEnvResolver({ client, services: informers.informer(services), allocatable }),
     ...(serving && {
       startServer: createStreamsServer({

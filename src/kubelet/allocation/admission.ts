@@ -28,10 +28,19 @@ export function checkNode(pod: Pod, others: readonly Pod[], node: Node): Admissi
     return { reason: 'PodOSNotSupported', message };
   }
   const requested = noResources();
-  for (const other of others) addTo(requested, podRequests(withActual(other)));
+  for (const other of others) addTo(requested, withoutDra(podRequests(withActual(other)), other));
   return (
-    checkResources(podRequests(pod), node, { requested, pods: others.length }) ?? checkPredicates(pod, others, node)
+    checkResources(withoutDra(podRequests(pod), pod), node, { requested, pods: others.length }) ??
+    checkPredicates(pod, others, node)
   );
+}
+
+/** An extended resource that a ResourceClaim provides is not taken from the node's allocatable. */
+function withoutDra(requests: Resources, { status }: Pod): Resources {
+  const mappings = status.extendedResourceClaimStatus?.requestMappings;
+  if (!mappings) return requests;
+  const scalar = [...(requests.scalar ?? [])].filter(([name]) => !mappings.some((m) => m.resourceName === name));
+  return { ...requests, scalar: new Map(scalar) };
 }
 
 /** The part of it that is about resources and the number of pods. */

@@ -3,6 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ResourceRequirements } from '../../api/core/v1.gen.ts';
 import type { Logger } from '../../utils/log.ts';
+import type { ReportCorruption } from '../util/corrupted-checkpoint.ts';
 import type { Allocation } from './allocation.ts';
 import { type Amounts, noAmounts } from './amounts.ts';
 
@@ -31,7 +32,7 @@ export class Checkpoints {
     this.#log = log;
   }
 
-  async load(): Promise<Map<string, Checkpoint>> {
+  async load(reportCorruption?: ReportCorruption): Promise<Map<string, Checkpoint>> {
     const found = new Map<string, Checkpoint>();
     for (const uid of await readdir(this.#podsDir).catch(() => [])) {
       const text = await readFile(this.#file(uid), 'utf8').catch(() => undefined);
@@ -40,6 +41,7 @@ export class Checkpoints {
         found.set(uid, decode(JSON.parse(text)));
       } catch (error) {
         this.#log.warn({ err: error, uid }, 'failed to read the resource allocation checkpoint');
+        reportCorruption?.(this.#file(uid), 'the pod is granted what its spec requests');
       }
     }
     return found;

@@ -14,6 +14,8 @@ export interface ContainerdConfig {
   readonly seLinux: boolean;
   readonly cniBinDir: string;
   readonly cniConfDir: string;
+  /** For the CDI specs of this node's plugins. */
+  readonly cdiDir: string;
   readonly sandboxImage: string;
   readonly snapshotter: Snapshotter;
   /** certs.d directories. The first with an entry for a registry wins. */
@@ -64,6 +66,7 @@ export function containerdConfig(config: ContainerdConfig): string {
     enable_unprivileged_ports: true,
     enable_unprivileged_icmp: true,
     restrict_oom_score_adj: !mayLowerOomScores,
+    ...(isAtLeast(version, 1, 7) && { enable_cdi: true, cdi_spec_dirs: ['/etc/cdi', '/var/run/cdi', config.cdiDir] }),
   };
   const layers = { snapshotter, discard_unpacked_layers: false };
   // From 2.1 on, pulls default to the transfer service, which unpacks for overlayfs only and reads a single certs.d.

@@ -46,6 +46,9 @@ export interface ContainerdOptions {
   readonly log: Logger;
 }
 
+/** Nodes that share a machine each have their own directory for CDI specs. */
+export const cdiDirOf = (runDir: string): string => join(runDir, 'cdi');
+
 /** A containerd of the cluster's own. */
 export interface Containerd {
   readonly socket: string;
@@ -122,6 +125,7 @@ class Supervisor implements Containerd {
       seLinux: this.#options.seLinux ?? false,
       cniBinDir,
       cniConfDir,
+      cdiDir: cdiDirOf(runDir),
       sandboxImage: pauseImage,
     });
     if (config !== (await readFile(this.#config, 'utf8').catch(ignoreErrno('ENOENT')))) {

@@ -58,6 +58,20 @@ export async function inspectRuntime(socket: string): Promise<ExternalSettings> 
   }
 }
 
+/** The JSON of containerd's CRI configuration. Other runtimes may have none. */
+export async function runtimeConfigText(socket: string): Promise<string | undefined> {
+  const channel = openChannel(socket);
+  const service = methods(loadProto('runtime.v1', proto), 'runtime.v1.RuntimeService');
+  const status = callUnary<{ info: Record<string, string> }>(
+    channel,
+    service,
+    'Status',
+    { verbose: true },
+    CALL_TIMEOUT,
+  );
+  return (await status.finally(() => channel.close())).info.config;
+}
+
 /** `config` is from CRI's verbose Status; `cgroupDriver` from RuntimeConfig, which containerd 1.x lacks. */
 export function externalSettings(config: unknown, cgroupDriver: string | undefined): ExternalSettings {
   const at = (...path: string[]) =>

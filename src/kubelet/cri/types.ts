@@ -144,6 +144,7 @@ export interface ContainerConfig {
   }[];
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
+  readonly cdiDevices?: readonly { readonly name: string }[];
   readonly logPath: string;
   readonly stdin: boolean;
   readonly stdinOnce: boolean;

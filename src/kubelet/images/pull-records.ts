@@ -7,6 +7,7 @@ import type { ImageStore } from '../containerd/image-store.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Image } from '../cri/types.ts';
 import { fullImageName, repositoryOf } from '../oci/image-name.ts';
+import type { ReportCorruption } from '../util/corrupted-checkpoint.ts';
 import type { Credential } from './credentials.ts';
 import { hasLoadedLabel, isLoaded, namesOf } from './loaded.ts';
 import type { VerificationPolicy } from './verification-policy.ts';
@@ -17,6 +18,7 @@ export interface PullRecordsOptions {
   readonly store: Pick<ImageStore, 'list'>;
   readonly policy: VerificationPolicy;
   readonly log: Logger;
+  readonly reportCorruption?: ReportCorruption;
 }
 
 interface State {
@@ -49,8 +51,11 @@ export class PullRecords {
     const { file, cri, log } = options;
     const text = await readFile(file, 'utf8').catch(ignoreErrno('ENOENT'));
     const stored = text === undefined ? { grants: new Map(), intents: [] } : decode(text);
-    if (!stored)
-      log.warn({ file }, 'image pull records are damaged; pulled images will be verified with their registries');
+    if (!stored) {
+      const recovery = 'pulled images will be verified with their registries';
+      log.warn({ file }, `image pull records are damaged; ${recovery}`);
+      options.reportCorruption?.(file, recovery);
+    }
     const { grants, intents }: State = stored ?? { grants: new Map(), intents: [ALL_REPOSITORIES] };
     // Whatever an interrupted pull may have left counts as private.
     for (const image of intents.length > 0 ? await cri.listImages() : []) {

@@ -21,6 +21,8 @@ export interface NodeInput {
   readonly port: number;
   readonly config: KubeletConfig;
   readonly machine: MachineResources;
+  /** The extended resources of device plugins. */
+  readonly devices?: Pick<NodeStatus, 'capacity' | 'allocatable'>;
   readonly runtime: RuntimeFeatures;
 }
 
@@ -105,8 +107,8 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
     pods: String(maxPods(machine, config)),
   });
   return {
-    capacity: amounts(machine),
-    allocatable: amounts(allocatableResources(machine, config)),
+    capacity: { ...amounts(machine), ...input.devices?.capacity },
+    allocatable: { ...amounts(allocatableResources(machine, config)), ...input.devices?.allocatable },
     conditions: nodeConditions(seen, old?.conditions ?? []),
     addresses: [
       ...input.addresses.map((address) => ({ type: 'InternalIP' as const, address })),

@@ -65,7 +65,15 @@ export class StatusManager {
     );
     // A terminal phase is final, whoever set it.
     const { phase, reason, message } = endedElsewhere(pod, entry.status) ? pod.status : entry.status;
-    return { ...pod, status: { ...entry.status, phase, reason, message, conditions: [...own, ...(others ?? [])] } };
+    const { resourceClaimStatuses, extendedResourceClaimStatus } = pod.status;
+    const claims = {
+      ...(resourceClaimStatuses && { resourceClaimStatuses }),
+      ...(extendedResourceClaimStatus && { extendedResourceClaimStatus }),
+    };
+    return {
+      ...pod,
+      status: { ...entry.status, ...claims, phase, reason, message, conditions: [...own, ...(others ?? [])] },
+    };
   }
 
   set(pod: Pod, status: PodStatus): void {

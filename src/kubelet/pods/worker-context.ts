@@ -6,6 +6,7 @@ import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { AllocationManager } from '../allocation/manager.ts';
 import type { ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodCgroups } from '../cgroups/pod-cgroups.ts';
+import type { NodeDevices } from '../devices/node-devices.ts';
 import type { KubeletMetrics } from '../metrics/kubelet-metrics.ts';
 import type { ProbeManager } from '../probes/manager.ts';
 import type { RuntimeCache } from '../runtime/cache.ts';
@@ -26,6 +27,7 @@ export interface WorkerContext extends StartGateOptions {
   readonly probes: ProbeManager;
   readonly statuses: StatusManager;
   readonly volumes: VolumeManager;
+  readonly devices: NodeDevices;
   readonly mountImage: MountImage;
   /** Takes all of a pod's volumes down. */
   readonly unmount: (uid: string) => Promise<void>;

@@ -302,7 +302,7 @@ export class PodWorker {
     return again;
   }
 
-  /** Ensures the cgroup, volumes and sandbox. Returns undefined if one is not ready. */
+  /** Ensures the cgroup, volumes, devices and sandbox. Returns undefined if one is not ready. */
   async #sandbox(
     pod: Pod,
     id: string | undefined,
@@ -331,6 +331,7 @@ export class PodWorker {
       else recorder.event(pod, 'Warning', 'FailedMount', messageOf(error));
       return undefined;
     }
+    if (await this.#context.devices.prepare(pod, this.#step.signal)) return undefined;
     try {
       const sandbox = { id: id ?? (await executor.createSandbox(pod, attempt)), attempt };
       if (!id) this.#waiting.clear();
@@ -425,6 +426,7 @@ export class PodWorker {
       probes.remove(this.#uid);
       if (!pod.spec.hostNetwork) this.#context.networkPolicy?.setSandbox(pod, undefined);
       if (runtime) await terminator.releaseDeadSandboxes(runtime);
+      await this.#context.devices.release(pod);
       await unmount(this.#uid);
       await cgroups.remove(this.#uid);
       allocation.ended(this.#uid);
@@ -469,7 +471,7 @@ export class PodWorker {
       now: clock.now(),
     });
     this.#context.metrics.statusChanged(statuses.current(this.#pod), status);
-    statuses.set(this.#pod, status);
+    statuses.set(this.#pod, this.#context.devices.withHealth(pod, status));
     const ends = status.phase === 'Failed' || status.phase === 'Succeeded';
     if (ends && this.#stage === 'running') {
       this.#end();

@@ -82,9 +82,9 @@ export class PodWorkers {
 
   /** Pods deleted while the agent was down. Each gets a worker, which retries until the cleanup succeeds. */
   async removeOrphans(context: WorkerContext, isOrphan: (uid: string) => boolean): Promise<void> {
-    const { cache, cgroups, log, volumes } = context;
+    const { cache, cgroups, devices, log, volumes } = context;
     const uids = [...cache.pods().map(({ uid }) => uid), ...(await volumes.mountedPods()), ...(await cgroups.pods())];
-    for (const uid of uids) {
+    for (const uid of [...uids, ...devices.pods()]) {
       if (this.get(uid) || !POD_UID.test(uid) || !isOrphan(uid)) continue;
       const runtime = cache.get(uid) ?? { uid, namespace: '', name: '', sandboxes: [], containers: [] };
       log.info({ uid }, 'removing an orphaned pod');

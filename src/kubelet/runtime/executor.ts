@@ -13,6 +13,7 @@ import { containerReference, podUid } from '../container/pod.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from '../container/state.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { PodSandboxConfig } from '../cri/types.ts';
+import { applyEdits, type ContainerEdits } from '../devices/cdi/container-edits.ts';
 import { ContainerConfigError, type ResolveEnv } from '../env/types.ts';
 import type { ImageManager } from '../images/manager.ts';
 import { ImageError } from '../images/manager.ts';
@@ -47,6 +48,7 @@ export interface ExecutorOptions {
   readonly images: ImageManager;
   readonly recorder: EventRecorder;
   readonly resolveEnv: ResolveEnv;
+  readonly deviceEdits: (pod: Pod, container: string) => Promise<ContainerEdits | undefined>;
   readonly clock: Clock;
   readonly terminator: Terminator;
   readonly ensureSandboxImage?: () => Promise<void>;
@@ -114,6 +116,7 @@ export class Executor {
     let config: Parameters<CriClient['createContainer']>[1];
     try {
       const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile });
+      const edits = await untilAborted(this.#options.deviceEdits(pod, container.name), signal);
       const { mounts, devices } = await volumes.mountsFor(container.name, env);
       const directory = join(this.#options.podsDir, podUid(pod));
       const hosts = join(directory, 'etc-hosts');
@@ -125,7 +128,7 @@ export class Executor {
         container,
         restartCount,
         image,
-        env,
+        env: edits ? new Map([...Object.entries(edits.env), ...env]) : env,
         mounts: ownsHosts
           ? mounts
           : [
@@ -145,8 +148,10 @@ export class Executor {
         terminationMessageFile: await this.#terminationMessageFile(directory, container),
         targetId: 'targetContainerName' in container ? targetOf(runtime, container.targetContainerName) : undefined,
       });
+      config = applyEdits(config, edits);
       await mkdir(logs, { recursive: true });
     } catch (error) {
+      if (signal.aborted) throw error;
       const message = messageOf(error);
       this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
       throw new StartError('CreateContainerConfigError', message);

@@ -18,7 +18,7 @@ it.each<[Partial<PodSpec>, string | undefined]>([
   [sysctl('kernel/shm_rmid_forced'), undefined],
   [sysctl('net.core.somaxconn'), undefined],
   [sysctl('kernel.sem'), undefined],
-  [{ resourceClaims: [{ name: 'gpu' }] }, 'ResourceClaimsNotSupported'],
+  [{ resourceClaims: [{ name: 'gpu' }] }, undefined],
   [{ volumes: [{ name: 'v', emptyDir: { medium: 'HugePages-2Mi' } }] }, undefined],
   [{ volumes: [{ name: 'v', emptyDir: { medium: 'Tape' } }] }, 'EmptyDirMediumNotSupported'],
   [{ volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] }, undefined],

@@ -26,7 +26,7 @@ function supports({ runtime }: NodeSupport, handler: Handler, feature: keyof Nod
 
 /** Why no container of the pod may start. Ephemeral containers do not count: they are refused one by one. */
 export function checkPodSupport(pod: Pod, node: NodeSupport, handler: Handler): AdmissionFailure | undefined {
-  const { containers, hostUsers, initContainers = [], resourceClaims, securityContext, volumes } = pod.spec;
+  const { containers, hostUsers, initContainers = [], securityContext, volumes } = pod.spec;
   const sysctl = forbiddenSysctl(pod, node.sysctls);
   if (sysctl) return { reason: 'SysctlForbidden', message: sysctl };
   if (hostUsers === false && !supports(node, handler, 'userNamespaces'))
@@ -37,8 +37,6 @@ export function checkPodSupport(pod: Pod, node: NodeSupport, handler: Handler): 
       'SupplementalGroupsPolicy=Strict',
       'it needs containerd 2.0, or use Merge',
     );
-  if (resourceClaims?.length || pod.status.extendedResourceClaimStatus)
-    return unsupported('ResourceClaims', 'preparing the devices of resourceClaims', 'mount the device with hostPath');
   const medium = volumes
     ?.map((v) => v.emptyDir?.medium)
     .find((one) => one && one !== 'Memory' && !isHugePagesMedium(one));

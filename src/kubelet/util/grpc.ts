@@ -1,4 +1,11 @@
-import { Client, credentials, status as grpcStatus, Metadata, type ServiceError } from '@grpc/grpc-js';
+import {
+  type ChannelOptions,
+  Client,
+  credentials,
+  status as grpcStatus,
+  Metadata,
+  type ServiceError,
+} from '@grpc/grpc-js';
 import type { MethodDefinition, PackageDefinition } from '@grpc/proto-loader';
 import { messageOf } from '../../utils/message-of.ts';
 
@@ -26,7 +33,7 @@ export function rpcMessage(error: unknown): string {
 }
 
 /** To a UNIX socket. Connects lazily and again after a loss. */
-export function openChannel(socket: string): Client {
+export function openChannel(socket: string, options: ChannelOptions = {}): Client {
   return new Client(`unix:${socket}`, credentials.createInsecure(), {
     'grpc.max_receive_message_length': 64 * 1024 * 1024,
     'grpc.initial_reconnect_backoff_ms': 100,
@@ -34,6 +41,7 @@ export function openChannel(socket: string): Client {
     'grpc.max_reconnect_backoff_ms': 1_000,
     'grpc.default_authority': 'localhost',
     'grpc.enable_retries': 0,
+    ...options,
   });
 }
 

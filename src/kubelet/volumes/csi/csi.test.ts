@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
@@ -18,6 +18,7 @@ import { csidrivers, csinodes, volumeattachments } from '../../../api/storage/v1
 import { attachmentName, uniqueVolumeName } from '../../../api/volume-attachments.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { silent } from '../../../utils/log.ts';
+import { PluginWatcher } from '../../plugins/watcher.ts';
 import type { VolumeManager } from '../types.ts';
 import { type FakeMounter, fakeMounter } from '../util/fake-mounter.ts';
 import { createVolumeManager } from '../volume-manager.ts';
@@ -35,6 +36,7 @@ let fixture: CoreFixture;
 let informers: InformerFactory;
 let mounter: FakeMounter;
 let csi: Awaited<ReturnType<typeof startCsi>>;
+let plugins: PluginWatcher;
 let manager: VolumeManager;
 const drivers: TestDriver[] = [];
 
@@ -56,7 +58,9 @@ async function start(): Promise<void> {
   const { client, clock } = fixture;
   informers = new InformerFactory(client, { clock, log: silent });
   const common = { client, clock, mounter, log: silent };
-  csi = await startCsi({ ...common, nodes: informers.informer(nodes), nodeName: 'node', rootDir: root });
+  plugins = new PluginWatcher({ ...common, rootDir: root });
+  await plugins.start();
+  csi = await startCsi({ ...common, plugins, nodes: informers.informer(nodes), nodeName: 'node', rootDir: root });
   manager = createVolumeManager({
     ...common,
     podsDir: join(root, 'pods'),
@@ -69,6 +73,7 @@ async function start(): Promise<void> {
 async function stop(): Promise<void> {
   await manager.stop();
   await csi.stop();
+  await plugins.stop();
   informers.stop();
 }
 
@@ -81,6 +86,9 @@ async function register(options: Partial<TestDriverOptions> = {}): Promise<TestD
 }
 
 const driversOfNode = async () => (await fixture.client.resource(csinodes).get('', 'node')).spec.drivers ?? [];
+
+const messages = async (reason: string) =>
+  (await fixture.client.resource(events).list('')).items.filter((e) => e.reason === reason).map((e) => e.message);
 
 async function announce(spec: object): Promise<void> {
   await fixture.client.resource(csidrivers).create('', { metadata: { name: driverName }, spec });
@@ -181,6 +189,28 @@ describe('registration', () => {
     driver.close();
     await eventually(async () => expect(await driversOfNode()).toEqual([]));
     expect((await fixture.client.resource(nodes).get('', 'node')).metadata.annotations).toBeUndefined();
+  });
+
+  it('keeps a driver across an agent restart, and drops one that left meanwhile', async () => {
+    const driver = await register();
+    await stop();
+    driver.close();
+    await start();
+    await fixture.clock.advance(29_000);
+    expect(await driversOfNode()).toHaveLength(1);
+    await fixture.clock.advance(1_000);
+    await eventually(async () => expect(await driversOfNode()).toEqual([]));
+  });
+
+  it('tells a driver that its topology collides with a label', async () => {
+    await fixture.client
+      .resource(nodes)
+      .patch('', 'node', { type: 'merge', body: { metadata: { labels: { rack: 'a' } } } });
+    const driver = new TestDriver({ name: driverName, info: { accessibleTopology: { segments: { rack: 'b' } } } });
+    drivers.push(driver);
+    await driver.listen(join(root, 'plugins_registry', 'disks.sock'));
+    await eventually(() => expect(driver.registrations[0]?.error).toContain('driver reported "rack":"b"'));
+    expect(await driversOfNode()).toEqual([]);
   });
 
   it('comes again with a node that was made anew', async () => {
@@ -314,10 +344,55 @@ describe('a persistent volume', () => {
     expect(await manager.mountedPods()).toEqual([]);
   });
 
+  it.each([
+    [['vol_data.json'], ['unpublish', 'unstage']],
+    [['vol_data.checkpoint'], ['unpublish', 'unstage']],
+    [['vol_data.json', 'vol_data.checkpoint'], []],
+  ])('is torn down after a restart with %j corrupted', async (files, calls) => {
+    await announce({ attachRequired: false });
+    await persistent();
+    const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'] });
+    await mount(pod('a'));
+    await stop();
+    for (const file of files) await writeFile(join(mountDir('a'), '..', file), '{"specVol');
+    driver.take();
+    driver.registrations.length = 0;
+    await start();
+    await eventually(() => expect(driver.registrations).not.toEqual([]));
+    await manager.unmount('a');
+    expect(driver.take()).toEqual(calls);
+    expect(await manager.mountedPods()).toEqual([]);
+    await eventually(async () =>
+      expect(await messages('CheckpointCorrupted')).toEqual([expect.stringContaining(String(files[0]))]),
+    );
+  });
+
+  it('names a hung driver in an event, and unpublishes only after the call has returned', async () => {
+    await announce({ attachRequired: false });
+    await persistent();
+    const hang = Promise.withResolvers();
+    const driver = await register({ does: (method) => (method === 'publish' ? hang.promise : undefined) });
+    const deleted = new AbortController();
+    const mounted = manager.mount(pod('a'), deleted.signal, async () => '');
+    await eventually(() => expect(driver.take()).toEqual(['publish']));
+    await fixture.clock.advance(10_000);
+    await eventually(async () =>
+      expect(await messages('PluginNotResponding')).toEqual([expect.stringContaining(`CSI driver ${driverName}`)]),
+    );
+    deleted.abort(new Error('deleted'));
+    await expect(mounted).rejects.toThrow('deleted');
+    const unmounted = manager.unmount('a');
+    await new Promise((resolve) => setTimeout(resolve, 50));
+    expect(driver.take()).toEqual([]);
+    hang.resolve(undefined);
+    await unmounted;
+    expect(driver.take()).toEqual(['unpublish']);
+  });
+
   it('grows while it is in use', async () => {
     await announce({ attachRequired: false });
     await persistent();
-    let problem: object | undefined = { code: status.INTERNAL, message: 'not now' };
+    let problem: Error | undefined = Object.assign(new Error('not now'), { code: status.INTERNAL });
     const driver = await register({
       capabilities: ['EXPAND_VOLUME'],
       does: (method) => {

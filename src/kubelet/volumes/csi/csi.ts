@@ -4,9 +4,10 @@ import type { Informer } from '../../../client/informer.ts';
 import { createEventRecorder } from '../../../client/recorder.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
+import type { PluginWatcher } from '../../plugins/watcher.ts';
+import { corruptionReporter } from '../../util/corrupted-checkpoint.ts';
 import type { Mounter } from '../util/mounter.ts';
 import { Attachments } from './attachment.ts';
-import { CsiNodeObject } from './csi-node.ts';
 import { CsiPaths } from './paths.ts';
 import { VolumeRecords } from './records.ts';
 import { Drivers } from './registration.ts';
@@ -19,6 +20,7 @@ export interface CsiOptions {
   readonly nodeName: string;
   /** The kubelet's directory. */
   readonly rootDir: string;
+  readonly plugins: Pick<PluginWatcher, 'handle'>;
   readonly mounter: Pick<Mounter, 'mountsBelow'>;
   readonly clock: Clock;
   readonly log: Logger;
@@ -26,19 +28,19 @@ export interface CsiOptions {
 
 /** Volumes of CSI drivers: lets drivers register, and mounts with them. */
 export async function startCsi(options: CsiOptions): Promise<{ readonly volumes: CsiVolumes; stop(): Promise<void> }> {
-  const { client, clock, log, mounter, nodeName, nodes, rootDir } = options;
+  const { client, clock, log, mounter, nodeName, nodes, plugins, rootDir } = options;
   const paths = new CsiPaths(rootDir);
-  const node = new CsiNodeObject(client, nodeName);
-  const drivers = new Drivers({ paths, node, nodes, nodeName, clock, log });
   const recorder = createEventRecorder({ client, component: 'kubelet', host: nodeName, clock, log });
-  const inUse = (await new VolumeRecords(paths).all()).filter(({ attachmentID }) => attachmentID);
+  const records = new VolumeRecords(paths, corruptionReporter(recorder, nodeName));
+  const inUse = (await records.all()).filter(({ attachmentID }) => attachmentID);
   const attachments = new Attachments({ client, nodes, nodeName, clock, inUse });
-  await drivers.start();
+  const drivers = new Drivers({ client, nodes, nodeName, clock, log });
+  plugins.handle('CSIPlugin', (plugin) => drivers.register(plugin));
   const repair = (seen: Node) =>
     void attachments.repair(seen).catch((error: unknown) => log.warn({ err: error }, 'cannot update volumesInUse'));
   const removeHandler = nodes.addHandler({ onAdd: repair, onUpdate: (_, seen) => repair(seen) });
   return {
-    volumes: new CsiVolumes({ client, nodeName, drivers, attachments, paths, recorder, mounter, clock }),
+    volumes: new CsiVolumes({ client, nodeName, drivers, attachments, paths, records, recorder, mounter, clock }),
     async stop() {
       removeHandler();
       await drivers.stop();

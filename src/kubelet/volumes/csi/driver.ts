@@ -1,6 +1,6 @@
-import type { Client } from '@grpc/grpc-js';
 import { loadProto } from '../../../utils/proto.ts';
-import { callUnary, methods, openChannel } from '../../util/grpc.ts';
+import { PluginConnection } from '../../plugins/connection.ts';
+import { methods } from '../../util/grpc.ts';
 import type { VolumeUsage } from '../util/volume-usage.ts';
 import { csiProto } from './schema.ts';
 
@@ -65,19 +65,19 @@ const TIMEOUT = 120_000;
 
 /** A CSI driver on this node, asked on its socket. All calls may be repeated, and reject with RpcError. */
 export class CsiDriver {
-  readonly #channel: Client;
+  readonly #connection: PluginConnection;
   readonly #seen: (path: string) => string;
   readonly #node = methods(loadProto('csi.v1', csiProto), 'csi.v1.Node');
   #capabilities: ReadonlySet<Capability> | undefined;
 
   /** `seen` makes a path of the node what it is in the driver's own file system. */
   constructor(socket: string, seen: (path: string) => string) {
-    this.#channel = openChannel(socket);
+    this.#connection = new PluginConnection(socket);
     this.#seen = seen;
   }
 
   close(): void {
-    this.#channel.close();
+    this.#connection.close();
   }
 
   async capabilities(): Promise<ReadonlySet<Capability>> {
@@ -135,6 +135,6 @@ export class CsiDriver {
   }
 
   #call<R>(name: string, request: object): Promise<R> {
-    return callUnary(this.#channel, this.#node, name, request, TIMEOUT);
+    return this.#connection.call(this.#node, name, request, TIMEOUT);
   }
 }

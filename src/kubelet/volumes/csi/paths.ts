@@ -1,9 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 
-/** Where the kubelet's directory is on nodes of other clusters, and in what is written for them. */
-export const STANDARD_ROOT = '/var/lib/kubelet';
-
 /** Where a volume's mounts lie, as the kubelet of Kubernetes has them: drivers look for things there. */
 export class CsiPaths {
   /** The kubelet's directory. */
@@ -13,24 +10,8 @@ export class CsiPaths {
     this.root = root;
   }
 
-  get registry(): string {
-    return join(this.root, 'plugins_registry');
-  }
-
   get pods(): string {
     return join(this.root, 'pods');
-  }
-
-  /**
-   * Where a path of a driver is on this node, and how the driver sees paths of the kubelet: drivers run in containers that
-   * have our directory where they expect the kubelet's.
-   */
-  ownPath(path: string): { readonly path: string; readonly seen: (path: string) => string } {
-    if (!path.startsWith(`${STANDARD_ROOT}/`) || this.root === STANDARD_ROOT) return { path, seen: (own) => own };
-    return {
-      path: this.root + path.slice(STANDARD_ROOT.length),
-      seen: (own) => (own.startsWith(`${this.root}/`) ? STANDARD_ROOT + own.slice(this.root.length) : own),
-    };
   }
 
   /** The directory of a volume that is staged once for all pods of the node. */

@@ -1,5 +1,11 @@
-import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { existsSync, mkdirSync } from 'node:fs';
+import { readdir, readFile, rm } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+import { isJsonObject } from '../../../schema/json.ts';
+import { ignoreErrno } from '../../../utils/errno.ts';
+import { replaceFile } from '../../../utils/replace-file.ts';
+import { readCheckpoint, writeCheckpoint } from '../../util/checkpoint-file.ts';
+import type { ReportCorruption } from '../../util/corrupted-checkpoint.ts';
 import type { CsiPaths } from './paths.ts';
 
 /** What must be known to take a pod's volume down when nobody remembers it: the kubelet's vol_data.json. */
@@ -13,34 +19,43 @@ export interface VolumeRecord {
   readonly attachmentID: string;
   readonly volumeLifecycleMode: 'Persistent' | 'Ephemeral';
   readonly volumeMode: 'Filesystem' | 'Block';
+  /** For events. Absent in records of earlier releases. */
+  readonly podName?: string;
+  readonly podNamespace?: string;
 }
 
-/** The records on disk, which are all that is remembered of a node's CSI volumes. */
+/**
+ * The records on disk, which are all that is remembered of a node's CSI volumes. Some drivers read vol_data.json, so its
+ * format is fixed; a copy with a checksum beside it makes up for the corruption of either.
+ */
 export class VolumeRecords {
   readonly #paths: CsiPaths;
+  readonly #reportCorruption: ReportCorruption;
+  /** Files that were reported as lost. */
+  readonly #lost = new Set<string>();
 
-  constructor(paths: CsiPaths) {
+  constructor(paths: CsiPaths, reportCorruption: ReportCorruption) {
     this.#paths = paths;
+    this.#reportCorruption = reportCorruption;
   }
 
-  async write(podUid: string, record: VolumeRecord): Promise<void> {
+  /** Synchronous, so that an unmount cannot miss a record that is being written. */
+  write(podUid: string, record: VolumeRecord): void {
     const path = this.#paths.record(podUid, record.specVolID);
-    await mkdir(dirname(path), { recursive: true, mode: 0o750 });
-    await writeFile(`${path}.new`, JSON.stringify(record), { mode: 0o600 });
-    await rename(`${path}.new`, path);
+    mkdirSync(dirname(path), { recursive: true, mode: 0o750 });
+    writeBoth(path, record);
+    this.#lost.delete(path);
   }
 
   async remove(podUid: string, { specVolID }: VolumeRecord): Promise<void> {
-    await rm(this.#paths.record(podUid, specVolID), { force: true });
+    const path = this.#paths.record(podUid, specVolID);
+    for (const file of [path, copyOf(path)]) await rm(file, { force: true });
   }
 
   async of(podUid: string): Promise<VolumeRecord[]> {
-    const found: VolumeRecord[] = [];
-    for (const name of await entries(this.#paths.volumes(podUid))) {
-      const text = await readFile(this.#paths.record(podUid, name), 'utf8').catch(ifMissing(undefined));
-      if (text !== undefined) found.push(JSON.parse(text) as VolumeRecord); // written by `write`, all or nothing
-    }
-    return found;
+    const names = await entries(this.#paths.volumes(podUid));
+    const records = await Promise.all(names.map((name) => this.#read(this.#paths.record(podUid, name))));
+    return records.filter((record) => record !== undefined);
   }
 
   /** Of all pods, or of all but one. */
@@ -48,13 +63,50 @@ export class VolumeRecords {
     const pods = (await entries(this.#paths.pods)).filter((uid) => uid !== except);
     return (await Promise.all(pods.map((uid) => this.of(uid)))).flat();
   }
+
+  /** Whether a pod has a volume of this name whose record is lost. It may be using the volume. */
+  isLost(volume: string): boolean {
+    return [...this.#lost].some((path) => basename(dirname(path)) === volume && existsSync(path));
+  }
+
+  async #read(path: string): Promise<VolumeRecord | undefined> {
+    const copy = await readCheckpoint<VolumeRecord>(copyOf(path)).catch(ignoreErrno('ENOTDIR'));
+    const text = await readFile(path, 'utf8').catch(ignoreErrno('ENOENT', 'ENOTDIR'));
+    if (text === undefined) return copy?.value;
+    const plain = decode(text);
+    const record = copy?.value ?? plain;
+    if (!record) {
+      if (!this.#lost.has(path)) this.#reportCorruption(path, 'it will be written again if its pod still runs');
+      this.#lost.add(path);
+    } else if (!plain || copy?.state === 'corrupted') {
+      this.#reportCorruption(plain ? copyOf(path) : path, 'it was restored from its copy');
+      writeBoth(path, record);
+    }
+    return record;
+  }
 }
 
-const entries = (dir: string): Promise<string[]> => readdir(dir).catch(ifMissing([]));
+const copyOf = (path: string): string => path.replace(/json$/, 'checkpoint');
 
-const ifMissing =
-  <T>(instead: T) =>
-  (error: NodeJS.ErrnoException): T => {
-    if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return instead;
-    throw error;
-  };
+function writeBoth(path: string, record: VolumeRecord): void {
+  writeCheckpoint(copyOf(path), record);
+  replaceFile(path, JSON.stringify(record));
+}
+
+function decode(text: string): VolumeRecord | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isRecord(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const isRecord = (value: unknown): value is VolumeRecord =>
+  isJsonObject(value) &&
+  ['specVolID', 'volumeHandle', 'driverName', 'attachmentID'].every((field) => typeof value[field] === 'string') &&
+  (value.volumeMode === 'Filesystem' || value.volumeMode === 'Block') &&
+  (value.volumeLifecycleMode === 'Persistent' || value.volumeLifecycleMode === 'Ephemeral');
+
+const entries = async (dir: string): Promise<string[]> =>
+  (await readdir(dir).catch(ignoreErrno('ENOENT', 'ENOTDIR'))) ?? [];

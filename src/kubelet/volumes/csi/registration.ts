@@ -1,146 +1,111 @@
-import { type FSWatcher, watch } from 'node:fs';
-import { mkdir, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import type { Node } from '../../../api/core/v1.gen.ts';
-import { runController } from '../../../client/controller.ts';
+import { type Node, nodes } from '../../../api/core/v1.gen.ts';
+import type { Client } from '../../../client/client.ts';
 import type { Informer } from '../../../client/informer.ts';
-import { WorkQueue } from '../../../client/work-queue.ts';
-import type { Clock } from '../../../utils/clock.ts';
+import type { Clock, Timer } from '../../../utils/clock.ts';
+import { KeyedLock } from '../../../utils/keyed-lock.ts';
 import type { Logger } from '../../../utils/log.ts';
-import { loadProto } from '../../../utils/proto.ts';
-import { callUnary, methods, openChannel } from '../../util/grpc.ts';
-import type { CsiNodeObject } from './csi-node.ts';
-import { CsiDriver } from './driver.ts';
-import type { CsiPaths } from './paths.ts';
-import { registrationProto } from './schema.ts';
+import type { Plugin } from '../../plugins/watcher.ts';
+import { reconcileCsiNode } from './csi-node.ts';
+import { CsiDriver, type NodeInfo } from './driver.ts';
+import { registrationProblem } from './node-record.ts';
 
-const TIMEOUT = 10_000;
-/** In the queue, where all others are names of sockets. */
-const NODE = '';
-
-interface PluginInfo {
-  readonly type: string;
-  readonly name: string;
-  /** The driver's own socket; "" where it is the one that was asked. */
-  readonly endpoint: string;
-  readonly supportedVersions: readonly string[];
-}
+/** After an agent restart, drivers have this long to register again before they are removed from the CSINode. */
+const RESTART_GRACE_MS = 30_000;
+const RETRY_MS = 2_000;
 
 export interface DriversOptions {
-  readonly paths: CsiPaths;
-  readonly node: CsiNodeObject;
-  /** Has the node that drivers register for. */
+  readonly client: Client;
   readonly nodes: Informer<Node>;
   readonly nodeName: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/**
- * The CSI drivers of a node: each registers with a socket in a directory that the kubelet watches, and is there as long as
- * its socket is.
- * https://kubernetes-csi.github.io/docs/node-driver-registrar.html
- */
+interface Instance {
+  readonly name: string;
+  readonly driver: CsiDriver;
+  readonly info: NodeInfo;
+}
+
+/** The node's CSI drivers, and their record in the API. https://kubernetes-csi.github.io/docs/node-driver-registrar.html */
 export class Drivers {
   readonly #options: DriversOptions;
-  readonly #queue: WorkQueue;
-  readonly #registration = methods(
-    loadProto('pluginregistration', registrationProto),
-    'pluginregistration.Registration',
-  );
-  /** By name. */
-  readonly #drivers = new Map<string, CsiDriver>();
-  /** The names of the drivers behind the sockets in the directory. */
-  readonly #sockets = new Map<string, string>();
-  #controller: { stop(): Promise<void> } | undefined;
-  #watcher: FSWatcher | undefined;
-  #removeHandler = () => {};
+  readonly #lock = new KeyedLock();
+  readonly #removeHandler: () => void;
+  /** Oldest first. A driver may have two instances during a rolling update. */
+  #instances: readonly Instance[] = [];
+  /** The drivers that have registered since the start; undefined once the grace period is over. */
+  #seen: Set<string> | undefined = new Set();
+  readonly #grace: Timer;
+  #retry: Timer | undefined;
+  #stopped = false;
 
   constructor(options: DriversOptions) {
     this.#options = options;
-    this.#queue = new WorkQueue({ name: 'csi-drivers', clock: options.clock });
-  }
-
-  async start(): Promise<void> {
-    const { log, node, nodeName, nodes, paths } = this.#options;
-    const dir = paths.registry;
-    await mkdir(dir, { recursive: true, mode: 0o755 });
-    this.#controller = runController({
-      name: 'csi-drivers',
-      queue: this.#queue,
-      workers: 1,
-      log,
-      reconcile: async (socket) => {
-        if (socket !== NODE) return this.#inspectSocket(socket);
-        await node.ensure();
-        // A node that was deleted and comes back knows nothing of its drivers.
-        for (const known of this.#sockets.keys()) this.#queue.add(known);
-      },
-    });
-    const check = ({ metadata }: Node) => {
-      if (metadata.name === nodeName) this.#queue.add(NODE);
-    };
-    this.#removeHandler = nodes.addHandler({
+    const check = ({ metadata }: Node) => metadata.name === options.nodeName && void this.#publishEventually();
+    this.#removeHandler = options.nodes.addHandler({
       onAdd: check,
       onUpdate: (before, now) => before.metadata.uid !== now.metadata.uid && check(now),
     });
-    this.#watcher = watch(dir, (_, file) => file && this.#queue.add(file));
-    for (const file of await readdir(dir)) this.#queue.add(file);
+    this.#grace = options.clock.after(RESTART_GRACE_MS, () => {
+      this.#seen = undefined;
+      void this.#publishEventually();
+    });
   }
 
   get(name: string): CsiDriver | undefined {
-    return this.#drivers.get(name);
+    return this.#instances.findLast((instance) => instance.name === name)?.driver;
+  }
+
+  /** Resolves once the API has the driver, with the function that deregisters it. */
+  async register({ name, socket, versions, toPluginPath }: Plugin): Promise<() => Promise<void>> {
+    const { client, nodeName } = this.#options;
+    if (!versions.some((version) => /^v?1(\.|$)/.test(version)))
+      throw new Error(`none of the versions [${versions.join(' ')}] of CSI driver ${name} is supported`);
+    const driver = new CsiDriver(socket, toPluginPath);
+    const deregister = () => {
+      driver.close();
+      this.#instances = this.#instances.filter((instance) => instance.driver !== driver);
+      return this.#publishEventually();
+    };
+    try {
+      const info = await driver.info();
+      const problem = registrationProblem(await client.resource(nodes).get('', nodeName), info);
+      if (problem) throw new Error(problem);
+      this.#instances = [...this.#instances, { name, driver, info }];
+      this.#seen?.add(name);
+      await this.#publish();
+    } catch (error) {
+      await deregister();
+      throw error;
+    }
+    return deregister;
   }
 
   async stop(): Promise<void> {
-    this.#watcher?.close();
+    this.#stopped = true;
     this.#removeHandler();
-    await this.#controller?.stop();
-    for (const driver of this.#drivers.values()) driver.close();
+    this.#grace.stop();
+    this.#retry?.stop();
+    for (const { driver } of this.#instances) driver.close();
+    await this.#publish();
   }
 
-  async #inspectSocket(file: string): Promise<void> {
-    const { log, node, paths } = this.#options;
-    const entries = await readdir(paths.registry, { withFileTypes: true });
-    const isThere = entries.some((entry) => entry.name === file && entry.isSocket()) && !file.startsWith('.');
-    const known = this.#sockets.get(file);
-    if (isThere) {
-      const name = await this.#register(join(paths.registry, file));
-      if (name) this.#sockets.set(file, name);
-    } else if (known !== undefined) {
-      log.info({ driver: known }, 'CSI driver deregistered');
-      this.#drivers.get(known)?.close();
-      this.#drivers.delete(known);
-      this.#sockets.delete(file);
-      await node.remove(known);
-    }
+  #publish(): Promise<void> {
+    const { client, nodeName } = this.#options;
+    return this.#lock.run(nodeName, async () => {
+      if (this.#stopped) return;
+      const registered = new Map(this.#instances.map(({ name, info }) => [name, info]));
+      await reconcileCsiNode(client, nodeName, registered, (name) => this.#seen?.has(name) === false);
+    });
   }
 
-  /** Answers with the driver's name; undefined for plugins of other kinds. */
-  async #register(socket: string): Promise<string | undefined> {
-    const { log, node, paths } = this.#options;
-    const channel = openChannel(socket);
-    const ask = <R>(name: string, request: object) => callUnary<R>(channel, this.#registration, name, request, TIMEOUT);
-    try {
-      const { type, name, endpoint, supportedVersions } = await ask<PluginInfo>('GetInfo', {});
-      if (type !== 'CSIPlugin') return undefined;
-      try {
-        if (!supportedVersions.some((version) => /^v?1(\.|$)/.test(version)))
-          throw new Error(`none of the versions [${supportedVersions.join(' ')}] of CSI driver ${name} is supported`);
-        const own = paths.ownPath(endpoint || socket);
-        const driver = new CsiDriver(own.path, own.seen);
-        await node.add(name, await driver.info());
-        this.#drivers.get(name)?.close();
-        this.#drivers.set(name, driver);
-      } catch (error) {
-        await ask('NotifyRegistrationStatus', { pluginRegistered: false, error: (error as Error).message });
-        throw error;
-      }
-      await ask('NotifyRegistrationStatus', { pluginRegistered: true, error: '' });
-      log.info({ driver: name }, 'CSI driver registered');
-      return name;
-    } finally {
-      channel.close();
-    }
+  async #publishEventually(): Promise<void> {
+    const { clock, log } = this.#options;
+    await this.#publish().catch((error: unknown) => {
+      log.warn({ err: error }, 'cannot update the CSINode, retrying');
+      this.#retry?.stop();
+      if (!this.#stopped) this.#retry = clock.after(RETRY_MS, () => void this.#publishEventually());
+    });
   }
 }

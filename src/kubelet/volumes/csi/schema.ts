@@ -1,8 +1,4 @@
-/**
- * The part of the container storage interface, v1, that a kubelet speaks, and how drivers register with it: field numbers
- * as in the CSI specification (csi.proto) and in k8s.io/kubelet (pkg/apis/pluginregistration/v1/api.proto). Fields that
- * Skiff does not use are left out, as protobuf allows; what is nested there is flat here, which is the same on the wire.
- */
+/** The node service of CSI v1, with the field numbers of csi.proto. Unused fields are left out, and nested types are flat. */
 export const csiProto = `
 service Node {
   rpc NodeStageVolume(NodeStageVolumeRequest) returns (Empty);
@@ -54,15 +50,4 @@ message NodeServiceCapability { NodeServiceRpc rpc = 1; }
 message NodeGetCapabilitiesResponse { repeated NodeServiceCapability capabilities = 1; }
 message Topology { map<string, string> segments = 1; }
 message NodeGetInfoResponse { string node_id = 1; int64 max_volumes_per_node = 2; Topology accessible_topology = 3; }
-`;
-
-export const registrationProto = `
-service Registration {
-  rpc GetInfo(InfoRequest) returns (PluginInfo);
-  rpc NotifyRegistrationStatus(RegistrationStatus) returns (RegistrationStatusResponse);
-}
-message InfoRequest {}
-message PluginInfo { string type = 1; string name = 2; string endpoint = 3; repeated string supported_versions = 4; }
-message RegistrationStatus { bool plugin_registered = 1; string error = 2; }
-message RegistrationStatusResponse {}
 `;

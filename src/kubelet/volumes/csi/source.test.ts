@@ -48,6 +48,7 @@ it.each([
   ['a disk with a file system', {}, undefined, true],
   ['a volume whose file system nobody knows', { fsType: '' }, undefined, false],
   ['ReadWriteOncePod', { accessModes: ['ReadWriteOncePod'] }, undefined, true],
+  ['an inline volume', { accessModes: [] }, undefined, true],
   ['what several nodes write to', { accessModes: ['ReadWriteMany'] }, undefined, false],
   ['what the driver says has owners', { fsType: '', accessModes: ['ReadWriteMany'] }, 'File', true],
   ['what the driver says has none', {}, 'None', false],

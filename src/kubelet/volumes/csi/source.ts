@@ -102,7 +102,8 @@ export function supportsFsGroup(
 ): boolean {
   if (isBlock || readOnly) return false;
   const policy = driver?.spec.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
-  if (policy === 'ReadWriteOnceWithFSType')
-    return fsType !== '' && accessModes.some((mode) => mode === 'ReadWriteOnce' || mode === 'ReadWriteOncePod');
-  return policy === 'File';
+  // An inline volume has no access modes.
+  const hasOneNode =
+    accessModes.length === 0 || accessModes.some((mode) => mode === 'ReadWriteOnce' || mode === 'ReadWriteOncePod');
+  return policy === 'File' || (policy === 'ReadWriteOnceWithFSType' && fsType !== '' && hasOneNode);
 }

@@ -7,7 +7,10 @@ import type { EventRecorder } from '../../../client/recorder.ts';
 import { quantityValue } from '../../../schema/quantity.ts';
 import type { Clock } from '../../../utils/clock.ts';
 import { KeyedLock } from '../../../utils/keyed-lock.ts';
+import { untilAborted } from '../../../utils/until-aborted.ts';
 import { podUid } from '../../container/pod.ts';
+import { rpcMessage } from '../../util/grpc.ts';
+import { reportIfSlow } from '../../util/slow-call.ts';
 import { VolumeError } from '../util/errors.ts';
 import type { Mounter } from '../util/mounter.ts';
 import { applyFsGroup } from '../util/ownership.ts';
@@ -18,7 +21,7 @@ import type { CsiDriver } from './driver.ts';
 import { expandVolume, needsExpansion } from './expansion.ts';
 import type { CsiPaths } from './paths.ts';
 import { driverObject, podInfo, secretData } from './pod-info.ts';
-import { type VolumeRecord, VolumeRecords } from './records.ts';
+import type { VolumeRecord, VolumeRecords } from './records.ts';
 import { type CsiSource, capabilityOf, supportsFsGroup } from './source.ts';
 
 /** How often drivers that want to be asked again are, and volumes are looked at that may have grown. */
@@ -30,6 +33,7 @@ export interface CsiVolumesOptions {
   readonly drivers: { get(name: string): CsiDriver | undefined };
   readonly attachments: Attachments;
   readonly paths: CsiPaths;
+  readonly records: VolumeRecords;
   readonly recorder: EventRecorder;
   readonly mounter: Pick<Mounter, 'mountsBelow'>;
   readonly clock: Clock;
@@ -56,7 +60,7 @@ export class CsiVolumes {
 
   constructor(options: CsiVolumesOptions) {
     this.#options = options;
-    this.#records = new VolumeRecords(options.paths);
+    this.#records = options.records;
     this.#tokens = new ServiceAccountTokens(options.client, options.clock, options.random ?? Math.random);
   }
 
@@ -68,9 +72,14 @@ export class CsiVolumes {
   ): Promise<{ readonly path: string; readonly refreshAt: number | undefined }> {
     const { clock, paths } = this.#options;
     const path = paths.target(podUid(pod), source.name, source.isBlock);
-    if (this.#published.get(path) ?? true) await this.#setUp(pod, source, path, signal);
-    const canGrow = !!source.persistent && (await this.#driver(source.driver).capabilities()).has('EXPAND_VOLUME');
-    if (canGrow && needsExpansion(source)) await this.#serialize(source, () => this.#grow(pod, source, path));
+    const update = async () => {
+      if (this.#published.get(path) ?? true) await this.#setUp(pod, source, path, signal);
+      const canGrow = !!source.persistent && (await this.#driver(source.driver).capabilities()).has('EXPAND_VOLUME');
+      if (canGrow && needsExpansion(source)) await this.#serialize(source, () => this.#grow(pod, source, path));
+      return canGrow;
+    };
+    // A call that is abandoned keeps the volume's lock, so the unmount still comes after it.
+    const canGrow = await untilAborted(update(), signal);
     return { path, refreshAt: canGrow || this.#published.get(path) ? clock.now() + REFRESH : undefined };
   }
 
@@ -85,17 +94,28 @@ export class CsiVolumes {
   /** Takes a pod's volumes down. Nothing of the pod may use them. */
   async unmount(podUid: string): Promise<void> {
     for (const record of await this.#records.of(podUid)) {
-      const { driverName: driver, specVolID, volumeHandle: handle, volumeMode } = record;
-      const path = this.#options.paths.target(podUid, specVolID, volumeMode === 'Block');
-      await this.#serialize({ driver, handle }, async () => {
-        await (await this.#driverBehind(driver, path))?.unpublish(handle, path);
-        this.#published.delete(path);
-        if (volumeMode === 'Block') await removeEmpty(dirname(path));
-        if (record.volumeLifecycleMode === 'Persistent') await this.#unstage(podUid, record);
-        await this.#records.remove(podUid, record);
-      });
+      const { driverName: driver, volumeHandle: handle, specVolID, podName, podNamespace } = record;
+      const pod = { apiVersion: 'v1', kind: 'Pod', name: podName, namespace: podNamespace, uid: podUid };
+      const done = this.#serialize({ driver, handle }, () => this.#tearDown(podUid, record));
+      if (!podName) await done;
+      else
+        await reportIfSlow(this.#options, pod, `CSI driver ${driver}`, done).catch((error: unknown) => {
+          const message = `UnmountVolume.TearDown failed for volume "${specVolID}" : ${rpcMessage(error)}`;
+          this.#options.recorder.event(pod, 'Warning', 'FailedUnmount', message);
+          throw error;
+        });
     }
     this.#tokens.forget(podUid);
+  }
+
+  async #tearDown(podUid: string, record: VolumeRecord): Promise<void> {
+    const { driverName, specVolID, volumeHandle, volumeMode } = record;
+    const path = this.#options.paths.target(podUid, specVolID, volumeMode === 'Block');
+    await (await this.#driverBehind(driverName, path))?.unpublish(volumeHandle, path);
+    this.#published.delete(path);
+    if (volumeMode === 'Block') await removeEmpty(dirname(path));
+    if (record.volumeLifecycleMode === 'Persistent') await this.#unstage(podUid, record);
+    await this.#records.remove(podUid, record);
   }
 
   async #setUp(pod: Pod, source: CsiSource, path: string, signal: AbortSignal): Promise<void> {
@@ -111,11 +131,22 @@ export class CsiVolumes {
       attachmentID: isAttached ? attachmentName(driver, handle, nodeName) : '',
       volumeLifecycleMode: persistent ? 'Persistent' : 'Ephemeral',
       volumeMode: isBlock ? 'Block' : 'Filesystem',
+      podName: pod.metadata.name,
+      podNamespace: pod.metadata.namespace,
+    };
+    // The pod's volumes may have been torn down while this waited for the lock.
+    const locked = (work: () => Promise<void>) => {
+      const done = this.#serialize(source, async () => {
+        signal.throwIfAborted();
+        await work();
+      });
+      return reportIfSlow(this.#options, pod, `CSI driver ${driver}`, done);
     };
     // From now on the volume is in use, whatever happens.
-    await this.#serialize(source, () => this.#records.write(podUid(pod), record));
+    await locked(async () => this.#records.write(podUid(pod), record));
+    signal.throwIfAborted();
     const context = isAttached ? await attachments.wait(driver, handle, signal) : {};
-    await this.#serialize(source, async () => {
+    await locked(async () => {
       const staging = await this.#stage(pod, source, context).catch((error: unknown) => {
         throw new VolumeError(isBlock ? 'MapVolume.SetUpDevice' : 'MountVolume.MountDevice', name, error);
       });
@@ -186,6 +217,7 @@ export class CsiVolumes {
     const { attachmentID, driverName, specVolID, volumeHandle, volumeMode } = record;
     const others = await this.#records.all(podUid);
     if (others.some((other) => other.driverName === driverName && other.volumeHandle === volumeHandle)) return;
+    if (this.#records.isLost(specVolID)) return;
     const path = paths.staging(driverName, volumeHandle, specVolID, volumeMode === 'Block');
     const driver = await this.#driverBehind(driverName, path);
     if ((await driver?.capabilities())?.has('STAGE_UNSTAGE_VOLUME')) await driver?.unstage(volumeHandle, path);

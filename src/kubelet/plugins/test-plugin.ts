@@ -1,0 +1,40 @@
+/** For tests: the gRPC server of a plugin, with the service that the plugin watcher calls. */
+import type { Server, UntypedServiceImplementation } from '@grpc/grpc-js';
+import { loadProto } from '../../utils/proto.ts';
+import { type Methods, methods } from '../util/grpc.ts';
+import { type PluginInfo, registrationProto } from './schema.ts';
+import { type SocketServer, serveSocket, unary } from './socket-server.ts';
+
+export class TestPlugin {
+  /** What the kubelet said about each registration. */
+  readonly registrations: { readonly pluginRegistered: boolean; readonly error: string }[] = [];
+  readonly #services: Parameters<Server['addService']>[] = [];
+  #server: SocketServer | undefined;
+
+  constructor(info: PluginInfo) {
+    this.serve(methods(loadProto('pluginregistration', registrationProto), 'pluginregistration.Registration'), {
+      GetInfo: unary(() => info),
+      NotifyRegistrationStatus: unary((status: TestPlugin['registrations'][number]) => {
+        this.registrations.push(status);
+        return {};
+      }),
+    });
+  }
+
+  serve(service: Methods, handlers: UntypedServiceImplementation): void {
+    this.#services.push([service, handlers]);
+  }
+
+  async listen(socket: string): Promise<void> {
+    this.close();
+    this.#server = await serveSocket(socket, (server) => {
+      for (const service of this.#services) server.addService(...service);
+    });
+  }
+
+  /** Removes the socket too. */
+  close(): void {
+    this.#server?.stop();
+    this.#server = undefined;
+  }
+}
