@@ -55,7 +55,12 @@ function details(object: KubeObject): Partial<Digest> {
   if (isKind(object, services)) {
     const { selector, ports = [], type } = object.spec;
     const selects = type !== 'ExternalName' && Object.keys(selector ?? {}).length > 0;
-    return { service: { selector: selects ? selector : undefined, ports: ports.map(({ port }) => port).join(', ') } };
+    return {
+      service: {
+        selector: selects ? selector : undefined,
+        ports: [...new Set(ports.map(({ port }) => port))].join(', '),
+      },
+    };
   }
   if (isKind(object, daemonsets)) {
     return { replicas: { ready: object.status.numberReady, desired: object.status.desiredNumberScheduled } };
@@ -68,7 +73,7 @@ function details(object: KubeObject): Partial<Digest> {
 
 function podDetails(pod: Pod): Digest['pod'] {
   const { metadata, spec, status } = pod;
-  const containers = status.containerStatuses ?? [];
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   const waiting = containers.find(({ state }) => state?.waiting?.reason)?.state?.waiting?.reason;
   return {
     labels: metadata.labels ?? {},

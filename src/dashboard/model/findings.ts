@@ -84,6 +84,26 @@ export function findProblems(
     const first = findings.get(key) ?? { ...problem, subject: one, workload, count: 0 };
     findings.set(key, { ...first, count: first.count + 1 });
   }
+  for (const finding of missingPods(topology, loaded)) findings.set(`missing ${findings.size}`, finding);
   const rank = ({ severity, layer }: Finding) => (severity === 'error' ? 0 : LAYERS.length) + LAYERS.indexOf(layer);
   return [...findings.values()].sort((a, b) => rank(a) - rank(b));
+}
+
+/** Workloads that lack pods although nothing holds them up. Only Deployments report a failure to create pods in their status. */
+function missingPods(topology: Topology, loaded: ReadonlySet<string>): Finding[] {
+  const short = topology.all.filter(
+    ({ replicas, kind, problem }) =>
+      /^(Stateful|Daemon)Set$/.test(kind) && !problem && replicas && replicas.ready < replicas.desired,
+  );
+  if (short.length === 0 || !loaded.has('Pod')) return [];
+  const byOwner = Map.groupBy(topology.pods, ({ owner }) => owner && refKey(owner));
+  return short.flatMap((subject): Finding[] => {
+    const [pods, desired] = [byOwner.get(refKey(subject)) ?? [], subject.replicas?.desired ?? 0];
+    if (pods.length >= desired || pods.some(({ pod }) => !pod?.ready)) return [];
+    const [cause, remedy] = [
+      `It has ${pods.length} of ${count(desired, 'pod')}.`,
+      'Its events say why no more are created.',
+    ];
+    return [{ layer: 'orchestration', severity: 'warning', reason: 'PodsMissing', cause, remedy, subject, count: 1 }];
+  });
 }

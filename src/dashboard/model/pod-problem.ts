@@ -31,7 +31,9 @@ export function podProblem(pod: Pod): Problem | undefined {
       layer: 'resources',
       severity: gated ? 'warning' : 'error',
       reason: scheduled.reason ?? 'Unschedulable',
-      cause: scheduled.message ?? 'No node is feasible.',
+      // The rest of the message is about preemption.
+      cause:
+        scheduled.message?.replace(/ (no new claims to deallocate, )?preemption: .*$/s, '') ?? 'No node is feasible.',
       remedy: gated ? 'Remove its scheduling gates.' : 'Change its requests, selectors or tolerations, or add a node.',
     };
   }

@@ -47,10 +47,7 @@ export function buildMap(
       .join(),
   );
   for (const [, group] of [...groups].sort(
-    ([a], [b]) =>
-      Number(a.startsWith(',')) - Number(b.startsWith(',')) ||
-      Number(a.startsWith(',,')) - Number(b.startsWith(',,')) ||
-      a.localeCompare(b),
+    ([a, [x = []]], [b, [y = []]]) => rankOf(x) - rankOf(y) || (a < b ? -1 : 1),
   )) {
     if (paths.length >= MAX_PATHS) {
       omitted += group.length;
@@ -77,6 +74,9 @@ export function buildMap(
 }
 
 type Path = readonly (Digest | undefined)[];
+
+/** Paths that start further left come first, and lone objects last. */
+const rankOf = (path: Path) => (path.filter(Boolean).length === 1 ? MAP_COLUMNS.length : 0) + path.findIndex(Boolean);
 
 function pathsOf(topology: Topology): Path[] {
   const resolve = (ref: ObjectRef): Digest => topology.find(ref) ?? ref;
@@ -115,7 +115,9 @@ function pathsOf(topology: Topology): Path[] {
 
 function describe(one: Digest, topology: Topology, loaded: ReadonlySet<string>, now: number): Step {
   const { pod, node, replicas, service, route, kind, name } = one;
-  const base = { key: refKey(one), ref: one, title: name };
+  // The pods of a workload differ in their last characters.
+  const title = pod && name.length > 20 ? `${name.slice(0, 11)}…${name.slice(-6)}` : name;
+  const base = { key: refKey(one), ref: one, title };
   if (!pod && !topology.find(one)) {
     const missing =
       kind === 'Service' && loaded.has(kind) && topology.all.some(({ namespace }) => namespace === one.namespace);

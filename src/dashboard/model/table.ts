@@ -4,6 +4,8 @@ import type { Column, Row } from './protocol.ts';
 /** A column of a list. `index` is that of the row's cells; the namespace has none. */
 export interface ListColumn extends Column {
   readonly index: number;
+  /** For a column that is not in the Table, such as CPU usage. */
+  readonly computed?: { value(row: Row): number | undefined; format(value: number): string };
 }
 
 export const NAMESPACE_COLUMN: ListColumn = {
@@ -28,6 +30,8 @@ function timeOf(row: Row, column: ListColumn): number | undefined {
 
 /** The server prints an age once. This keeps it current. */
 export function cellText(row: Row, column: ListColumn, now: number): string {
+  const value = column.computed?.value(row);
+  if (column.computed) return value === undefined ? '<none>' : column.computed.format(value);
   const time = timeOf(row, column);
   if (time !== undefined) return formatAge(now - time);
   const text = rawText(row, column);
@@ -40,6 +44,7 @@ export function cellText(row: Row, column: ListColumn, now: number): string {
 
 /** Orders digits by value, so that web-2 comes before web-10, and 900Mi before 1Gi. */
 function sortKey(row: Row, column: ListColumn): string | number {
+  if (column.computed) return column.computed.value(row) ?? -1;
   const time = timeOf(row, column);
   if (time !== undefined) return -time;
   const text = rawText(row, column);

@@ -49,3 +49,9 @@ export function chartData({ samples, step }: Usage, measures: readonly Measure[]
     ...measures.map((measure) => filled.map((sample) => sample[measure] ?? null)),
   ];
 }
+
+/** The same usage over a shorter range, if all samples fit into it. */
+export function withinLast(usage: Usage, length: number): Usage | undefined {
+  const from = usage.to - length;
+  return usage.samples.every(({ time }) => time >= from) ? { ...usage, from } : undefined;
+}

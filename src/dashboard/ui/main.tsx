@@ -9,6 +9,8 @@ import { App } from './shell/app.tsx';
 
 // A login URL pasted into an open tab changes only the fragment.
 addEventListener('hashchange', () => location.reload());
+// A login in another tab revives this one.
+addEventListener('storage', () => signedOut.value && location.reload());
 interceptLinks();
 try {
   await logIn();

@@ -15,7 +15,15 @@ export class KubeContexts {
   constructor(options: LoadConfigOptions, clock: Clock) {
     this.#options = options;
     this.#clock = clock;
-    loadConfig({ ...options, context: this.list().initial });
+    const { names, initial } = this.list();
+    if (!names.includes(initial)) {
+      const remedy =
+        names.length > 0
+          ? `Pass one of these with --context: ${names.slice(0, 20).join(', ')}`
+          : 'Start a cluster with "skiff up", or pass --kubeconfig.';
+      throw new Error(`The kubeconfig has no context${initial && ` "${initial}"`}. ${remedy}`);
+    }
+    loadConfig({ ...options, context: initial });
   }
 
   list(): Contexts {

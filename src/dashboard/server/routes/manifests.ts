@@ -97,7 +97,7 @@ function describeConflict({ path, mine, theirs }: Conflict, { kind }: KubeObject
   return kind === 'Secret' ? path : `${path}: now ${show(theirs)}, yours ${show(mine)}`;
 }
 
-/** Creates each object, or updates an existing one with server-side apply. */
+/** Creates or updates each object with server-side apply. */
 export async function applyManifests({ cluster, body }: RouteCall): Promise<WriteResult[]> {
   const objects = parseManifests(stringField(body, 'text'));
   const dryRun = body.dryRun !== false;
@@ -147,13 +147,18 @@ async function applyOne(
 ): Promise<WriteResult> {
   const { namespace = '', name } = object.metadata;
   const path = checkedApiPath(resourcePath(resource, namespace, name));
-  const live = name
-    ? await cluster.json<KubeObject>(path).catch((error: unknown) => {
-        // A user may be allowed to create what they cannot read.
-        if (isNotFound(error) || failureOf(error).code === 403) return undefined;
-        throw error;
-      })
-    : undefined;
-  if (live) return write(cluster, { method: 'PATCH', path, object, live, dryRun, force });
-  return write(cluster, { method: 'POST', path: resourcePath(resource, namespace), object, live, dryRun });
+  const create = () =>
+    write(cluster, { method: 'POST', path: resourcePath(resource, namespace), object, live: undefined, dryRun });
+  if (!name) return create();
+  let live: KubeObject | undefined;
+  try {
+    live = await cluster
+      .json<KubeObject>(path)
+      .catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error)));
+    return await write(cluster, { method: 'PATCH', path, object, live, dryRun, force });
+  } catch (error) {
+    // A user may be allowed to create what they cannot get or patch.
+    if (!live && [403, 405].includes(failureOf(error).code)) return create();
+    throw error;
+  }
 }

@@ -7,6 +7,9 @@ import { type Cluster, responseError } from '../kube/cluster.ts';
 const SHELL = ['sh', '-c', 'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh'];
 /** The channel that carries the final Status. */
 const STATUS_CHANNEL = 3;
+/** Output that the terminal has not drawn yet. A small window lets Ctrl+C stop a flood at once. */
+const WINDOW_BYTES = 256 << 10;
+const MAX_INPUT_BYTES = 16 << 20;
 
 /** Joins the browser to a shell in a container. Both sides speak channel.k8s.io: a message starts with its channel. */
 export async function serveExec(
@@ -42,7 +45,6 @@ export async function serveExec(
     shell.on('unexpected-response', (_, response) => void responseError(response).then(fail, fail));
     shell.on('error', fail).once('open', () => browser.resume());
     relay(browser, shell);
-    relay(shell, browser);
     shell.once('close', () => browser.close());
     browser.once('close', () => shell.terminate());
   } catch (error) {
@@ -50,10 +52,23 @@ export async function serveExec(
   }
 }
 
-function relay(from: WebSocket, to: WebSocket): void {
-  from.on('message', (data: Buffer) => {
-    if (to.readyState !== WebSocket.OPEN) return;
-    from.pause();
-    to.send(data, () => from.resume());
+/** A text message from the browser is the number of bytes that it has drawn. */
+function relay(browser: WebSocket, shell: WebSocket): void {
+  let unacknowledged = 0;
+  shell.on('message', (data: Buffer) => {
+    browser.send(data);
+    unacknowledged += data.length;
+    if (unacknowledged > WINDOW_BYTES) shell.pause();
+  });
+  browser.on('message', (data: Buffer, isBinary) => {
+    if (shell.readyState !== WebSocket.OPEN) return;
+    if (isBinary) {
+      shell.send(data);
+      if (shell.bufferedAmount > MAX_INPUT_BYTES)
+        shell.emit('error', new Error('The container does not read its input.'));
+      return;
+    }
+    unacknowledged -= Number(data.toString()) || 0;
+    if (unacknowledged <= WINDOW_BYTES) shell.resume();
   });
 }

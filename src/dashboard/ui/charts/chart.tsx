@@ -97,7 +97,7 @@ export function Chart({ title, usage, measures, format, binary, bars }: Props) {
               fill: color,
               width: 0,
               points: { show: false },
-              paths: uPlot.paths.bars?.({ size: [0.9, 12, 2] }),
+              paths: uPlot.paths.bars?.({ size: [0.7, 8, 2] }),
             };
           return {
             stroke: color,
@@ -118,7 +118,7 @@ export function Chart({ title, usage, measures, format, binary, bars }: Props) {
       chart.destroy();
     };
   }, [isDark.value]);
-  useLayoutEffect(() => plot.current?.setData(data), [usage]);
+  useLayoutEffect(() => plot.current?.setData(data), [usage.samples, usage.markers]);
 
   const [times, ...columns] = data;
   const readings = columns.map((values) => {

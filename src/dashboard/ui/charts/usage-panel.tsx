@@ -1,19 +1,21 @@
 import { ChartLine } from 'lucide-preact';
 import { events } from '../../../api/core/v1.gen.ts';
 import { formatBytes, formatCores } from '../../model/format.ts';
-import type { Marker, Usage } from '../../model/usage.ts';
+import { type Marker, type Usage, withinLast } from '../../model/usage.ts';
 import { eventTime } from '../components/events.tsx';
 import { Age, Card, Tabs } from '../components/layout.tsx';
 import { lazy } from '../components/lazy.tsx';
 import { Empty, FailureState, Loading } from '../components/states.tsx';
 import { info, servesGroup } from '../data/cluster.ts';
 import { param, withParams } from '../data/location.ts';
+import { METRICS_STEP_SECONDS } from '../data/use-metrics.ts';
 import { fieldIs, useObjects } from '../data/use-watch.ts';
-import { historyResource, LIVE_STEP_SECONDS, type UsageTarget, useHistory, useLiveUsage } from './use-usage.ts';
+import { historyResource, type UsageTarget, useHistory, useLiveUsage } from './use-usage.ts';
 
 const Chart = lazy(async () => (await import('./chart.tsx')).Chart);
 
 const RANGES = ['15m', '1h', '6h', '24h'];
+const SHORTEST_RANGE_SECONDS = 900;
 const LIVE_WINDOW_SECONDS = 300;
 const LISTED_MARKERS = 8;
 
@@ -40,16 +42,19 @@ function useLiveView(target: UsageTarget | undefined) {
     )
     .filter(({ time }) => time >= from)
     .sort((a, b) => a.time - b.time);
-  return { value: samples && { from, to, step: LIVE_STEP_SECONDS, samples, markers }, failure };
+  return { value: samples && { from, to, step: METRICS_STEP_SECONDS, samples, markers }, failure };
 }
 
 /** Charts from the cluster's history, or else from live metrics. An `optional` panel hides if there are neither. */
 export function UsagePanel({ target, optional }: { readonly target: UsageTarget; readonly optional?: boolean }) {
-  const range = RANGES.find((one) => one === param('range')) ?? '1h';
-  const history = useHistory(target, range);
+  const chosen = RANGES.find((one) => one === param('range'));
+  const history = useHistory(target, chosen ?? '1h');
+  // Something that has just started would be a sliver at the edge of an hour.
+  const recent = chosen ? undefined : history.value && withinLast(history.value, SHORTEST_RANGE_SECONDS);
+  const range = chosen ?? (recent ? '15m' : '1h');
   const stored = !!historyResource(target) && history.failure?.code !== 403;
   const live = useLiveView(stored ? undefined : target);
-  const { value: usage, failure } = stored ? history : live;
+  const { value: usage, failure } = stored ? { ...history, value: recent ?? history.value } : live;
   const served = stored || servesGroup('metrics.k8s.io');
   if (optional && (!served || (!stored && !usage?.samples.length))) return null;
 
@@ -98,7 +103,7 @@ function Charts({
   return (
     <>
       <div class="charts">
-        <Chart title="CPU" usage={usage} measures={['cpu']} format={formatCores} />
+        <Chart title="CPU cores" usage={usage} measures={['cpu']} format={formatCores} />
         <Chart title="Memory" usage={usage} measures={['memory']} format={formatBytes} binary />
         {stored && <Chart title="Network" usage={usage} measures={['received', 'sent']} format={rate} binary />}
         {stored && <Chart title="Restarts" usage={usage} measures={['restarts']} format={String} bars />}
@@ -116,9 +121,11 @@ function Charts({
             .slice(-LISTED_MARKERS)
             .reverse()
             .map(({ time, rollout, title, message }) => (
-              <li key={`${time} ${title}`} class="row">
+              <li key={`${time} ${title}`} class="row one-line">
                 <span class={`status ${rollout ? 'accent' : 'warning'}`}>{title}</span>
-                <span class="muted">{message}</span>
+                <span class="muted" title={message}>
+                  {message}
+                </span>
                 <span class="muted push">
                   <Age of={time * 1000} /> ago
                 </span>

@@ -1,11 +1,11 @@
 import { useMemo } from 'preact/hooks';
 import type { PodHistory } from '../../../api/history/v1.gen.ts';
-import { type NodeMetrics, nodes, type PodMetrics, pods } from '../../../api/metrics/v1beta1.gen.ts';
 import { query } from '../../../client/http/paths.ts';
-import { amountsOf, sumAmounts } from '../../model/amounts.ts';
+import { sumAmounts } from '../../model/amounts.ts';
 import { type Sample, sampleOf, seconds, type Usage } from '../../model/usage.ts';
-import { api, findResource, resourcePath, servesGroup } from '../data/cluster.ts';
+import { api, findResource, resourcePath } from '../data/cluster.ts';
 import { type Loaded, useAsync } from '../data/use-async.ts';
+import { METRICS_STEP_SECONDS, useMetrics } from '../data/use-metrics.ts';
 import { fieldIs } from '../data/use-watch.ts';
 
 export interface UsageTarget {
@@ -17,7 +17,6 @@ export interface UsageTarget {
   readonly labelSelector?: string;
 }
 
-export const LIVE_STEP_SECONDS = 15;
 const MAX_LIVE_SAMPLES = 240;
 
 export const historyResource = ({ kind }: UsageTarget) => findResource(`${kind}histories.history.skiff.dev`);
@@ -42,25 +41,20 @@ export function useHistory(target: UsageTarget, range: string): Loaded<Usage | u
       })),
     };
   };
-  return useAsync(load, [path], LIVE_STEP_SECONDS * 1000);
+  return useAsync(load, [path], METRICS_STEP_SECONDS * 1000);
 }
 
 /** Samples of metrics.k8s.io since the component was shown. There are none while nothing reports usage. */
 export function useLiveUsage(target: UsageTarget | undefined): Loaded<readonly Sample[]> {
-  const ofNodes = target?.kind === 'cluster' || target?.kind === 'node';
-  const fieldSelector = target?.kind === 'node' || target?.kind === 'pod' ? fieldIs('metadata.name', target.name) : '';
-  const path =
-    target && servesGroup('metrics.k8s.io')
-      ? resourcePath(ofNodes ? nodes : pods, target.namespace) +
-        query({ fieldSelector, labelSelector: target.labelSelector })
-      : undefined;
-  const samples = useMemo((): Sample[] => [], [path]);
-  const load = async (signal: AbortSignal) => {
-    const { items = [] } = path ? await api<{ items?: (NodeMetrics | PodMetrics)[] }>(path, { signal }) : {};
-    const usages = items.flatMap((one) => ('containers' in one ? one.containers.map(({ usage }) => usage) : one.usage));
-    if (usages.length > 0) samples.push({ time: Date.now() / 1000, ...sumAmounts(usages.map(amountsOf)) });
+  const { kind, namespace, name = '', labelSelector } = target ?? {};
+  const fieldSelector = kind === 'node' || kind === 'pod' ? fieldIs('metadata.name', name) : undefined;
+  const measured = kind && (kind === 'cluster' || kind === 'node' ? 'Node' : 'Pod');
+  const { value: usage, failure } = useMetrics(measured, { namespace, labelSelector, fieldSelector });
+  const samples = useMemo((): Sample[] => [], [kind, namespace, name]);
+  const value = useMemo(() => {
+    if (usage?.size && !failure) samples.push({ time: Date.now() / 1000, ...sumAmounts([...usage.values()]) });
     if (samples.length > MAX_LIVE_SAMPLES) samples.shift();
-    return [...samples];
-  };
-  return useAsync(load, [path], LIVE_STEP_SECONDS * 1000);
+    return usage && [...samples];
+  }, [usage]);
+  return { value, failure };
 }

@@ -10,12 +10,13 @@ export const eventTime = ({ series, lastTimestamp, eventTime, metadata }: Event)
 interface Props {
   readonly events: Objects<Event>;
   readonly limit: number;
-  readonly withObjects?: boolean;
+  /** For a narrow column with events of many objects. */
+  readonly compact?: boolean;
   readonly none: string;
 }
 
 /** The latest events, newest first. */
-export function EventList({ events: { items, loaded, failure }, limit, withObjects, none }: Props) {
+export function EventList({ events: { items, loaded, failure }, limit, compact, none }: Props) {
   if (failure && items.length === 0) return <FailureState failure={failure} />;
   if (items.length === 0) return loaded ? <p class="muted padded">{none}</p> : <Loading lines={2} />;
   const latest = items.map((event) => ({ event, time: eventTime(event) })).sort((a, b) => b.time - a.time);
@@ -28,13 +29,13 @@ export function EventList({ events: { items, loaded, failure }, limit, withObjec
           <li key={event.metadata.uid}>
             <div class="row">
               <span class={`status ${event.type === 'Warning' ? 'warning' : 'neutral'}`}>{event.reason}</span>
-              {withObjects && <ObjectLink to={{ group: groupOf(apiVersion), kind, namespace, name }} />}
               <span class="muted push">
                 {times > 1 && `${times}× · `}
                 <Age of={time} /> ago
               </span>
             </div>
-            <p class="muted">{event.message}</p>
+            {compact && <ObjectLink to={{ group: groupOf(apiVersion), kind, namespace, name }} />}
+            <p class={compact ? 'muted clamped' : 'muted'}>{event.message}</p>
           </li>
         );
       })}

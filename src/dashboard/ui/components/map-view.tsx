@@ -11,7 +11,7 @@ import { Empty, FailureState, Loading } from './states.tsx';
 const ROW = 62;
 const BOX_HEIGHT = 50;
 /** In percent of the width. */
-const [COLUMN, BOX_WIDTH] = [20.75, 17];
+const [COLUMN, BOX_WIDTH] = [21, 16];
 
 /** The boxes upstream and downstream of one. */
 function pathThrough(key: string, { edges }: ResourceMap): Set<string> {

@@ -1,42 +1,14 @@
 import { ArrowDown, ArrowUp } from 'lucide-preact';
 import { useMemo, useRef } from 'preact/hooks';
-import type { Resource, Row } from '../../model/protocol.ts';
-import { cellText, type ListColumn, NAMESPACE_COLUMN, RowSorter, toneOf } from '../../model/table.ts';
+import type { Resource } from '../../model/protocol.ts';
+import { cellText, type ListColumn, toneOf } from '../../model/table.ts';
 import { now, objectHref } from '../data/cluster.ts';
-import { param, setParams } from '../data/location.ts';
-import type { Collection } from '../data/use-watch.ts';
+import { setParams } from '../data/location.ts';
+import type { SortedTable } from './use-sorted-table.ts';
 import { useVirtualizer } from './use-virtualizer.ts';
 
 const ROW_HEIGHT = 38;
 const SAMPLED_ROWS = 100;
-
-export interface SortedTable {
-  readonly columns: readonly ListColumn[];
-  readonly rows: readonly Row[];
-  readonly sortedBy: ListColumn | undefined;
-  readonly descending: boolean;
-}
-
-/** The columns and rows of a Table watch, ordered by the URL parameter `sort`: a column's name, or "-" and the name. */
-export function useSortedTable(
-  collection: Collection<Row>,
-  resource: Resource,
-  options: { wide: boolean; namespaces: boolean },
-): SortedTable {
-  const { wide, namespaces } = options;
-  const columns = useMemo(() => {
-    const usual = (name: string) => resource.kind === 'Pod' && name === 'Node';
-    const shown = collection.columns
-      .map((column, index) => ({ ...column, index }))
-      .filter(({ priority, name }) => wide || !priority || usual(name));
-    return namespaces && resource.namespaced && shown.length > 0 ? shown.toSpliced(1, 0, NAMESPACE_COLUMN) : shown;
-  }, [collection.columns, wide, namespaces]);
-  const descending = param('sort').startsWith('-');
-  const sortedBy = columns.find(({ name }) => name === param('sort').replace(/^-/, '')) ?? columns[0];
-  const sorter = useMemo(() => sortedBy && new RowSorter(sortedBy, descending), [collection, sortedBy, descending]);
-  const rows = useMemo(() => sorter?.sort(collection.items) ?? [], [sorter, collection.version]);
-  return { columns, rows, sortedBy, descending };
-}
 
 const isStatus = ({ name }: ListColumn, { kind }: Resource) =>
   /^(Status|Phase)$/.test(name) || (kind === 'Event' && name === 'Type');
@@ -52,7 +24,7 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
   });
   const items = virtualizer.getVirtualItems();
   // Widths only grow, so that columns stay put while rows change.
-  const widths = useMemo(() => columns.map(({ name }) => name.length + 3), [columns]);
+  const widths = useMemo(() => columns.map(({ name }) => name.length + 3), [columns.length]);
   for (const row of [...rows.slice(0, SAMPLED_ROWS), ...items.flatMap(({ index }) => rows[index] ?? [])]) {
     for (const [i, column] of columns.entries()) {
       const length = cellText(row, column, now.value).length + (isStatus(column, resource) ? 3 : 0);
@@ -81,7 +53,7 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
             const Arrow = descending ? ArrowDown : ArrowUp;
             return (
               <div
-                key={column.index}
+                key={column.name}
                 role="columnheader"
                 aria-sort={sorted ? (descending ? 'descending' : 'ascending') : undefined}
               >
@@ -114,7 +86,7 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
                     const none = text === '<none>' || text === '<unset>';
                     return (
                       <div
-                        key={column.index}
+                        key={column.name}
                         role="cell"
                         title={text.length > 24 ? text : undefined}
                         class={none ? 'muted' : undefined}

@@ -1,21 +1,24 @@
-import { events } from '../../../api/core/v1.gen.ts';
+import { events, nodes } from '../../../api/core/v1.gen.ts';
 import { conditionsOf, isBadCondition } from '../../model/object-problem.ts';
 import type { Resource } from '../../model/protocol.ts';
 import { ownersOf, referencesOf } from '../../model/references.ts';
-import { type ObjectRef, refKey, refOf } from '../../model/resources.ts';
+import { isKind, type ObjectRef, refKey, refOf } from '../../model/resources.ts';
 import { cellText } from '../../model/table.ts';
 import type { Target } from '../actions/target.ts';
 import { EventList } from '../components/events.tsx';
 import { Age, Card, Facts, ObjectLink, SimpleTable } from '../components/layout.tsx';
-import { ResourceTable, useSortedTable } from '../components/resource-table.tsx';
+import { ResourceTable } from '../components/resource-table.tsx';
 import { FailureState, Loading } from '../components/states.tsx';
+import { useSortedTable } from '../components/use-sorted-table.ts';
 import { findResource, listHref, now } from '../data/cluster.ts';
 import { pageHref } from '../data/location.ts';
 import { type Filter, fieldIs, useObjects, useWatch } from '../data/use-watch.ts';
+import { ConnectionCheck } from './connection-check.tsx';
 import { Containers } from './containers.tsx';
 import { Data } from './data.tsx';
 import { Diagnosis } from './diagnosis.tsx';
 import { Fields } from './fields.tsx';
+import { NodeCapacity } from './node-capacity.tsx';
 import { relatedPods } from './selectors.ts';
 
 const WITH_OWN_VIEW = /^(Pod|Node|Namespace|ConfigMap|Secret|Deployment|StatefulSet|DaemonSet|ReplicaSet|Job|CronJob)$/;
@@ -41,9 +44,11 @@ export function Summary(target: Target) {
     <div class="columns">
       <div class="stack">
         <Diagnosis object={object} />
+        {isKind(object, nodes) && <NodeCapacity node={object} />}
         {pods && podFilter && <PodList resource={pods} filter={podFilter} />}
         <Containers object={object} />
         <Data object={object} />
+        <ConnectionCheck object={object} />
         {!(WITH_OWN_VIEW.test(resource.kind) && !resource.group.includes('.')) && <Fields object={object} />}
         {conditions.length > 0 && (
           <Card title="Conditions" flush>
@@ -65,7 +70,7 @@ export function Summary(target: Target) {
 
 function PodList({ resource, filter }: { readonly resource: Resource; readonly filter: Filter }) {
   const collection = useWatch('table', resource, filter);
-  const table = useSortedTable(collection, resource, { wide: false, namespaces: !filter.namespace });
+  const table = useSortedTable(collection, resource, filter);
   const { failure, loaded } = collection;
   return (
     <Card title="Pods" flush actions={loaded && <span class="count">{table.rows.length}</span>}>
@@ -97,7 +102,8 @@ function Details({ resource, object }: Target) {
     <Card title="Details">
       <Facts
         entries={[
-          ['Kind', `${object.kind} (${object.apiVersion})`],
+          ['Kind', object.kind],
+          ['API version', object.apiVersion],
           ...cells,
           ['Age', <Age key="age" of={creationTimestamp} />],
           ['Finalizers', finalizers?.join(', ')],
@@ -117,19 +123,8 @@ function Links({ resource, object }: Target) {
     </li>
   );
   const questions: (readonly [string, string])[] = [];
-  const explain = (topic: string, params: Record<string, string>) =>
-    pageHref(['explain', topic], { ...params, ns: namespace ?? '' });
   if (resource.group === '' && resource.kind === 'Pod') {
-    questions.push(
-      ['Explain its scheduling', explain('pod', { name })],
-      ['Check a connection from it', explain('traffic', { source: name })],
-    );
-  }
-  if (resource.group === '' && /^(Pod|Service)$/.test(resource.kind)) {
-    questions.push([
-      'Check a connection to it',
-      explain('traffic', { destination: `${resource.kind.toLowerCase()}/${name}` }),
-    ]);
+    questions.push(['Explain its scheduling', pageHref(['explain', 'pod'], { name, ns: namespace ?? '' })]);
   }
   const defined = resource.kind === 'CustomResourceDefinition' && findResource(name);
   if (defined) questions.push([`List ${defined.resource}`, listHref(defined)]);

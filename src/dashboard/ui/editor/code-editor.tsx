@@ -52,6 +52,7 @@ export function CodeEditor({ text, onChange }: Props) {
         }),
         editable ? editing : EditorState.readOnly.of(true),
         keymap.of([...defaultKeymap, ...searchKeymap]),
+        EditorView.lineWrapping,
         lineNumbers(),
         search({ top: true }),
         yaml(),

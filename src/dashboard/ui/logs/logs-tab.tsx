@@ -1,5 +1,5 @@
 import { Download, ScrollText } from 'lucide-preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Digest } from '../../model/digest.ts';
 import { count } from '../../model/format.ts';
 import type { LogLine } from '../../model/log-buffer.ts';
@@ -41,6 +41,7 @@ export function LogsTab({ name, filter }: { readonly name: string; readonly filt
   const sources = all.slice(0, MAX_SOURCES);
   const logs = useLogs(filter.namespace ?? '', sources, previous, Number(tail));
   const [pausedAt, setPausedAt] = useState<number>();
+  useEffect(() => setPausedAt(undefined), [logs]);
   const lines = useMemo(() => {
     const wanted = search.toLowerCase();
     return logs.buffer

@@ -121,7 +121,7 @@ function describeLayers(
           ratio({ ready: topology.pods.filter(({ pod }) => pod?.status === 'Running').length, total: pods.total }),
         ],
         ['Restarts', topology.pods.reduce((sum, { pod }) => sum + (pod?.restarts ?? 0), 0)],
-        ['Runtime', ofNodes('containerRuntimeVersion')],
+        ['Runtime', ofNodes('containerRuntimeVersion').replaceAll('://', ' ')],
       ],
     },
     applications: {

@@ -8,7 +8,7 @@ export function MapPage() {
   const search = param('q').trim().toLowerCase();
   return (
     <>
-      <PageHeader title="Map" subtitle="The way of a request, from a route to the node that serves it.">
+      <PageHeader title="Map" subtitle="How traffic flows from routes to the nodes that serve it.">
         <SearchBox label="Search by name" />
       </PageHeader>
       <MapView namespace={namespace.value} filterKey={search} matches={({ name }) => name.includes(search)} />

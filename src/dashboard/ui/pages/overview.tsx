@@ -1,16 +1,19 @@
 import { CircleCheck } from 'lucide-preact';
+import { useMemo } from 'preact/hooks';
 import { events } from '../../../api/core/v1.gen.ts';
-import { count, formatBytes, formatCores } from '../../model/format.ts';
-import type { Tone } from '../../model/table.ts';
+import { count } from '../../model/format.ts';
 import { totalsOf } from '../../model/totals.ts';
 import { UsagePanel } from '../charts/usage-panel.tsx';
-import { useLiveUsage } from '../charts/use-usage.ts';
+import { type UsageTarget, useLiveUsage } from '../charts/use-usage.ts';
 import { EventList } from '../components/events.tsx';
 import { Findings } from '../components/findings.tsx';
 import { Badge, Card, PageHeader } from '../components/layout.tsx';
 import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
+import { CapacityTiles, ReadinessTile } from '../components/tiles.tsx';
+import { TopPods } from '../components/top-pods.tsx';
 import { info, namespace } from '../data/cluster.ts';
 import { pageHref } from '../data/location.ts';
+import { MAX_POLLED_OBJECTS } from '../data/use-metrics.ts';
 import { useHealth } from '../data/use-topology.ts';
 import { useObjects } from '../data/use-watch.ts';
 
@@ -18,17 +21,11 @@ export function OverviewPage() {
   const scope = namespace.value;
   const { topology, settled, findings, failures } = useHealth(scope);
   const warnings = useObjects(events, { namespace: scope, fieldSelector: 'type=Warning' });
-  const target = scope
-    ? ({ kind: 'namespace', namespace: scope, name: scope } as const)
-    : ({ kind: 'cluster', namespace: '', name: 'cluster' } as const);
+  const target: UsageTarget = { kind: scope ? 'namespace' : 'cluster', namespace: scope, name: scope || 'cluster' };
   const used = useLiveUsage(target).value?.at(-1);
-  const { nodes, pods, workloads, requests, allocatable } = totalsOf(topology);
+  const totals = useMemo(() => totalsOf(topology), [topology]);
+  const counts = settled ? totals : undefined;
   const denied = failures.get('Pod');
-  const tone = findings.some(({ severity }) => severity === 'error')
-    ? 'error'
-    : findings.length > 0
-      ? 'warning'
-      : 'good';
   const unread = [...failures.keys()];
   return (
     <>
@@ -36,137 +33,57 @@ export function OverviewPage() {
         title="Overview"
         beside={
           settled &&
-          !denied && <Badge tone={tone}>{findings.length > 0 ? count(findings.length, 'problem') : 'Healthy'}</Badge>
+          !denied && (
+            <Badge tone={findings[0]?.severity ?? 'good'}>
+              {findings.length > 0 ? count(findings.length, 'problem') : 'Healthy'}
+            </Badge>
+          )
         }
         subtitle={`${info.value?.isSkiff ? 'Skiff, ' : ''}Kubernetes ${info.value?.version} at ${info.value?.server}`}
       />
       {denied ? (
         <div class="card">
           <FailureState failure={denied}>
-            <p>Select a namespace that you have access to.</p>
+            {denied.code === 403 && <p>Select a namespace that you have access to.</p>}
           </FailureState>
         </div>
       ) : (
         <>
           <div class="tiles" aria-busy={!settled}>
             {!failures.has('Node') && (
-              <Ratio title="Nodes" href={pageHref(['r', 'nodes'])} {...nodes} settled={settled} />
+              <ReadinessTile title="Nodes" href={pageHref(['r', 'nodes'])} counts={counts?.nodes} />
             )}
-            <Ratio title="Workloads" href={pageHref(['map'])} {...workloads} settled={settled} />
-            <Ratio title="Pods" href={pageHref(['r', 'pods'])} {...pods} settled={settled} />
-            <Capacity
-              title="CPU"
-              format={formatCores}
-              used={used?.cpu}
-              requested={requests.cpu}
-              allocatable={allocatable.cpu}
-            />
-            <Capacity
-              title="Memory"
-              format={formatBytes}
-              used={used?.memory}
-              requested={requests.memory}
-              allocatable={allocatable.memory}
-            />
+            <ReadinessTile title="Workloads" href={pageHref(['map'])} counts={counts?.workloads} />
+            <ReadinessTile title="Pods" href={pageHref(['r', 'pods'])} counts={counts?.pods} />
+            <CapacityTiles totals={totals} used={used} />
           </div>
           {unread.length > 0 && (
             <Notice tone="neutral">Left out, because you cannot list them: {unread.join(', ')}.</Notice>
           )}
           <div class="columns">
-            <Card title="Problems" flush actions={<a href={pageHref(['layers'])}>By layer</a>}>
-              {!settled ? (
-                <Loading />
-              ) : findings.length > 0 ? (
-                <Findings findings={findings} />
-              ) : (
-                <Empty title="No problems" icon={CircleCheck} tone="good">
-                  <p>No node, workload, volume claim or route reports a fault.</p>
-                </Empty>
-              )}
-            </Card>
-            <Card title="Recent warnings" flush actions={<a href={pageHref(['r', 'events'])}>All events</a>}>
-              <EventList
-                events={warnings}
-                limit={Math.min(8, Math.max(3, findings.length))}
-                withObjects
-                none="No recent Warning events."
-              />
-            </Card>
+            <div class="stack">
+              <Card title="Problems" flush actions={<a href={pageHref(['layers'])}>By layer</a>}>
+                {!settled ? (
+                  <Loading />
+                ) : findings.length > 0 ? (
+                  <Findings findings={findings} />
+                ) : (
+                  <Empty title="No problems" icon={CircleCheck} tone="good">
+                    <p>No node, workload, volume claim or route reports a fault.</p>
+                  </Empty>
+                )}
+              </Card>
+              <UsagePanel target={target} optional />
+            </div>
+            <div class="stack">
+              <Card title="Recent warnings" flush actions={<a href={pageHref(['r', 'events'])}>All events</a>}>
+                <EventList events={warnings} limit={4} compact none="No recent Warning events." />
+              </Card>
+              {settled && totals.pods.total <= MAX_POLLED_OBJECTS && <TopPods namespace={scope} />}
+            </div>
           </div>
-          <UsagePanel target={target} optional />
         </>
       )}
     </>
-  );
-}
-
-const Bar = ({ share, class: name }: { readonly share: number; readonly class: Tone | 'used' | 'requested' }) => (
-  <span class={name} style={{ width: `${Math.min(100, 100 * share) || 0}%` }} />
-);
-
-function Ratio({
-  title,
-  href,
-  ready,
-  total,
-  settled,
-}: {
-  readonly title: string;
-  readonly href: string;
-  readonly ready: number;
-  readonly total: number;
-  readonly settled: boolean;
-}) {
-  return (
-    <a class="card tile" href={href}>
-      <span class="muted">{title}</span>
-      <span>
-        <b>{settled ? ready.toLocaleString('en') : '–'}</b>{' '}
-        {settled && <span class="muted">of {total.toLocaleString('en')} ready</span>}
-      </span>
-      <span class="meter">
-        <Bar class="warning" share={settled && total > ready ? 1 : 0} />
-        <Bar class="good" share={settled ? ready / total : 0} />
-      </span>
-      <small>
-        {!settled
-          ? 'Loading'
-          : total > ready
-            ? `${(total - ready).toLocaleString('en')} not ready`
-            : total > 0
-              ? 'All ready'
-              : 'None yet'}
-      </small>
-    </a>
-  );
-}
-
-interface CapacityProps {
-  readonly title: string;
-  readonly format: (amount: number) => string;
-  readonly used: number | undefined;
-  readonly requested: number;
-  /** 0 if the user cannot list nodes. */
-  readonly allocatable: number;
-}
-
-function Capacity({ title, format, used, requested, allocatable }: CapacityProps) {
-  const whole = allocatable || Math.max(requested, used ?? 0);
-  const percent = allocatable ? ` (${Math.round((100 * requested) / allocatable)}%)` : '';
-  return (
-    <div class="card tile">
-      <span class="muted">{title}</span>
-      <span>
-        <b>{used === undefined ? '–' : format(used)}</b>{' '}
-        <span class="muted">{allocatable ? `of ${format(allocatable)}` : 'used'}</span>
-      </span>
-      <span class="meter">
-        <Bar class="requested" share={requested / whole} />
-        <Bar class="used" share={(used ?? 0) / whole} />
-      </span>
-      <small>
-        {format(requested)} requested{percent}
-      </small>
-    </div>
   );
 }

@@ -84,12 +84,7 @@ function Shell() {
             <span>{namespace.value || 'All namespaces'}</span>
             <ChevronDown size={14} />
           </button>
-          <button
-            type="button"
-            class="palette-button"
-            aria-label="Go to anything"
-            onClick={() => setOverlay('palette')}
-          >
+          <button type="button" class="palette-button" title="Go to anything" onClick={() => setOverlay('palette')}>
             <Search size={15} />
             <span class="wide-only">Go to anything</span>
             <kbd class="wide-only push">{navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl'} K</kbd>

@@ -1,31 +1,12 @@
 import { FitAddon } from '@xterm/addon-fit';
 import { Terminal } from '@xterm/xterm';
 import { openSocket } from '../data/session.ts';
-import { styleNonce, themeColor } from '../data/theme.ts';
+import { themeColor } from '../data/theme.ts';
+import { allowTerminalStyles } from './style-policy.ts';
 
 /** Channels of channel.k8s.io. */
 const [STDIN, STATUS, RESIZE] = [0, 3, 4];
 const INPUT_CHUNK_BYTES = 16_384;
-
-/** xterm.js styles through <style> elements and style attributes. This makes both acceptable to the CSP. */
-function policyDocument(): Document {
-  const createElement = (tag: string) => {
-    const element = document.createElement(tag);
-    if (tag === 'style') element.nonce = styleNonce();
-    const setAttribute = element.setAttribute.bind(element);
-    element.setAttribute = (name, value) => {
-      if (name === 'style') element.style.cssText = value;
-      else setAttribute(name, value);
-    };
-    return element;
-  };
-  return new Proxy(document, {
-    get(target, key) {
-      const value = key === 'createElement' ? createElement : Reflect.get(target, key);
-      return typeof value === 'function' ? value.bind(target) : value;
-    },
-  });
-}
 
 export interface ShellEvents {
   onOpen(): void;
@@ -38,8 +19,8 @@ export function startShell(
   target: Record<'context' | 'namespace' | 'pod' | 'container' | 'command', string>,
   events: ShellEvents,
 ): () => void {
+  const restoreStyles = allowTerminalStyles();
   const terminal = new Terminal({
-    documentOverride: policyDocument(),
     cursorBlink: true,
     fontFamily: themeColor('mono'),
     fontSize: 13,
@@ -62,6 +43,7 @@ export function startShell(
       socket.send(new Uint8Array([channel, ...bytes.subarray(at, at + INPUT_CHUNK_BYTES)]));
     }
   };
+  const acknowledge = (length: number) => socket.readyState === WebSocket.OPEN && socket.send(String(length));
   const resize = () => {
     fit.fit();
     send(RESIZE, JSON.stringify({ Width: terminal.cols, Height: terminal.rows }));
@@ -74,7 +56,7 @@ export function startShell(
   };
   socket.onmessage = ({ data }) => {
     const bytes = new Uint8Array(data);
-    if (bytes[0] !== STATUS) terminal.write(bytes.subarray(1));
+    if (bytes[0] !== STATUS) terminal.write(bytes.subarray(1), () => acknowledge(bytes.length));
     else if (bytes.length > 1)
       reason = JSON.parse(new TextDecoder().decode(bytes.subarray(1))).message ?? 'The shell exited.';
   };
@@ -87,5 +69,6 @@ export function startShell(
     socket.onclose = null;
     socket.close();
     terminal.dispose();
+    restoreStyles();
   };
 }

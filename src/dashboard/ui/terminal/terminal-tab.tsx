@@ -20,14 +20,15 @@ export function TerminalTab({ filter }: { readonly filter: Filter }) {
     .slice(0, MAX_CHOICES);
   const chosen = choices.find((one) => one === param('target')) ?? choices[0];
   const access = {
-    verb: 'create',
     group: '',
     resource: 'pods',
     subresource: 'exec',
     namespace,
     name: chosen?.split('/')[0],
   };
-  const allowed = useAccess(access);
+  // The WebSocket handshake is a GET, and Kubernetes checks create as well.
+  const needs = ['create', 'get'].map((verb) => ({ ...access, verb }));
+  const allowed = useAccess(...needs);
   const [session, setSession] = useState<{ pod: string; container: string; command: string }>();
   const [ended, setEnded] = useState<string>();
   const [open, setOpen] = useState(false);
@@ -48,7 +49,7 @@ export function TerminalTab({ filter }: { readonly filter: Filter }) {
     if (allowed === false) {
       return (
         <Empty title="You cannot open a terminal" icon={Lock}>
-          <p>{deniedText(access)}</p>
+          <p>{deniedText(...needs)}</p>
         </Empty>
       );
     }
@@ -75,7 +76,7 @@ export function TerminalTab({ filter }: { readonly filter: Filter }) {
         </button>
         {session && open && !ended && (
           <small class="push">
-            Connected to {session.pod}. <kbd>Shift Tab</kbd> leaves the terminal.
+            <kbd>Shift Tab</kbd> leaves the terminal.
           </small>
         )}
       </form>

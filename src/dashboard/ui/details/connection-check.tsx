@@ -1,0 +1,31 @@
+import { pods, services } from '../../../api/core/v1.gen.ts';
+import { networkpolicies } from '../../../api/networking/v1.gen.ts';
+import type { KubeObject } from '../../../api/resource.ts';
+import { isKind } from '../../model/resources.ts';
+import { Card } from '../components/layout.tsx';
+import { type Field, QuestionForm, trafficFields } from '../components/question-form.tsx';
+
+function fieldsFor(object: KubeObject): Field[] | undefined {
+  const { name } = object.metadata;
+  const text = (port: number | undefined, protocol = 'TCP') =>
+    port === undefined ? '' : `${port}${protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`}`;
+  if (isKind(object, services)) {
+    const [first] = object.spec.ports ?? [];
+    return trafficFields(`svc/${name}`, text(first?.port, first?.protocol));
+  }
+  if (isKind(object, pods) && object.status.podIP) {
+    const [first] = object.spec.containers.flatMap(({ ports = [] }) => ports);
+    return trafficFields(`pod/${name}`, text(first?.containerPort, first?.protocol));
+  }
+  return isKind(object, networkpolicies) ? trafficFields() : undefined;
+}
+
+/** "skiff explain traffic" on the page of a pod, a Service or a NetworkPolicy. */
+export function ConnectionCheck({ object }: { readonly object: KubeObject }) {
+  const fields = fieldsFor(object);
+  return fields ? (
+    <Card title="Does a NetworkPolicy block a connection?">
+      <QuestionForm topic="traffic" fields={fields} namespace={object.metadata.namespace} />
+    </Card>
+  ) : null;
+}
