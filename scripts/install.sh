@@ -36,6 +36,7 @@ if [ "$purpose" = test ]; then
   need skopeo skopeo
   need zstd zstd
   need curl curl
+  need chromium chromium
   need systemd-analyze systemd
 fi
 

@@ -94,3 +94,31 @@ export async function accessibilityViolations(page: Page): Promise<string[]> {
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .flatMap(({ id, nodes }) => nodes.map(({ html, failureSummary }) => [location.pathname, id, html, failureSummary].join(' '))))`);
 }
+
+export const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
+
+/** Clicks the button of the open dialog, or else of the page. */
+export const click = (page: Page, name: string): Promise<void> =>
+  page.getByRole('button', { name, exact: true }).last().click();
+
+export async function typeManifest(page: Page, text: string): Promise<void> {
+  await page.getByRole('textbox', { name: 'YAML' }).click();
+  await page.keyboard.press('Control+a');
+  await page.keyboard.insertText(text);
+}
+
+/** Replaces text in the editor. It uses the search, because lines out of view are not in the DOM. */
+export async function replaceText(page: Page, from: string, to: string): Promise<void> {
+  await page.getByRole('button', { name: 'Review changes' }).waitFor();
+  await page.getByRole('textbox', { name: 'YAML' }).press('Control+f');
+  await page.keyboard.type(from);
+  await page.keyboard.press('Enter');
+  await page.keyboard.press('Escape');
+  await page.keyboard.insertText(to);
+}
+
+export async function applyChanges(page: Page): Promise<void> {
+  await click(page, 'Review changes');
+  await click(page, 'Apply');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+}

@@ -55,7 +55,7 @@ export function whyNoProgram(...names: string[]): string | undefined {
 
 /** Every reason for which tests would skip on this machine. */
 export function missingTestTools(): string[] {
-  const programs = ['etcd', 'etcdctl', 'docker-registry', 'skopeo', 'zstd', 'curl', 'systemd-analyze'];
+  const programs = ['etcd', 'etcdctl', 'docker-registry', 'skopeo', 'zstd', 'curl', 'chromium', 'systemd-analyze'];
   return [
     whyNoContainers(),
     whyNoKubectl(),

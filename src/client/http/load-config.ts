@@ -31,7 +31,7 @@ export interface LoadConfigOptions {
  */
 export function loadConfig({ kubeconfig, context, env = process.env }: LoadConfigOptions = {}): ClientConfig {
   if (!kubeconfig && !env.KUBECONFIG && !context && env.KUBERNETES_SERVICE_HOST) return inClusterConfig(env);
-  const selected = selectContext(readDocuments(kubeconfig, env), context);
+  const selected = selectContext(readDocuments(kubeconfig, env, 'run inside a pod'), context);
   refuseFields(selected.cluster, ['proxy-url']);
   refuseFields(selected.user, ['auth-provider', 'username', 'as', 'as-uid', 'as-groups', 'as-user-extra']);
   const config = clientConfigOf(selected);
@@ -45,7 +45,7 @@ export function kubeconfigContexts({ kubeconfig, env = process.env }: LoadConfig
   names: string[];
   current: string | undefined;
 } {
-  const documents = readDocuments(kubeconfig, env);
+  const documents = readDocuments(kubeconfig, env, 'start a cluster with "skiff up"');
   const entries = documents.flatMap(({ root }) => (Array.isArray(root.contexts) ? root.contexts : []));
   const names = entries.flatMap((entry) => (isJsonObject(entry) && typeof entry.name === 'string' ? entry.name : []));
   const current = documents.map((one) => one.string(one.root, 'current-context')).find(Boolean);
@@ -55,6 +55,7 @@ export function kubeconfigContexts({ kubeconfig, env = process.env }: LoadConfig
 function readDocuments(
   kubeconfig: string | undefined,
   env: NonNullable<LoadConfigOptions['env']>,
+  remedy: string,
 ): [KubeconfigDocument, ...KubeconfigDocument[]] {
   const listed = env.KUBECONFIG ? env.KUBECONFIG.split(delimiter) : [join(env.HOME ?? homedir(), '.kube', 'config')];
   const files = kubeconfig ? [kubeconfig] : listed;
@@ -62,7 +63,7 @@ function readDocuments(
     .filter((file) => existsSync(file))
     .map((file) => new KubeconfigDocument(readBounded(file, MAX_KUBECONFIG_BYTES), file, dirname(resolve(file))));
   if (!first) {
-    throw new ConfigurationError(`no kubeconfig at ${files.join(', ')}: set KUBECONFIG to one, or run inside a pod`);
+    throw new ConfigurationError(`no kubeconfig at ${files.join(', ')}: set KUBECONFIG to one, or ${remedy}`);
   }
   return [first, ...others];
 }

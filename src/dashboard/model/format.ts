@@ -33,7 +33,7 @@ export function formatBytes(bytes: number): string {
 }
 
 export const formatCores = (cores: number): string =>
-  cores > 0 && cores < 1 ? `${rounded(cores * 1000)}m` : rounded(cores);
+  cores > 0 && cores < 1 ? `${rounded(Math.round(cores * 1e4) / 10)}m` : rounded(cores);
 
 export const count = (amount: number, noun: string): string =>
   `${amount.toLocaleString('en')} ${noun}${amount === 1 ? '' : 's'}`;

@@ -48,7 +48,7 @@ function sortKey(row: Row, column: ListColumn): string | number {
   const time = timeOf(row, column);
   if (time !== undefined) return -time;
   const text = rawText(row, column);
-  const [, amount, prefix] = /^(-?\d+(?:\.\d+)?)(?:([KMGTP])i)?$/.exec(text) ?? [];
+  const [, amount, prefix] = /^(-?\d+(?:\.\d+)?)(?:([KMGTP])i| \(.*)?$/.exec(text) ?? [];
   if (amount) return Number(amount) * 1024 ** (prefix ? 'KMGTP'.indexOf(prefix) + 1 : 0);
   return parseAge(text) ?? text.toLowerCase().replace(/\d+/g, (digits) => digits.padStart(12, '0'));
 }

@@ -18,7 +18,12 @@ export const isManifest = (value: unknown): value is KubeObject =>
 
 /** The objects in YAML or JSON text, read as Kubernetes reads it. Items of a List count as documents. */
 export function parseManifests(text: string): KubeObject[] {
-  const documents = text.replace(/\r\n?/g, '\n').split(/^(?=---(?:[ \t]|$))/m);
+  // The parser reads one document, so the text is cut at every marker.
+  const documents = text
+    .replace(/^\ufeff/, '')
+    .replace(/\r\n?/g, '\n')
+    .replace(/^(%.*|\.\.\.[ \t]*)$/gm, (line) => (line.startsWith('%') ? '' : '---'))
+    .split(/^(?=---(?:[ \t]|$))/m);
   if (documents.length > MAX_DOCUMENTS) throw new HttpError(400, `Apply at most ${MAX_DOCUMENTS} documents at once.`);
   let line = 0;
   const objects = documents.flatMap((document) => {

@@ -1,7 +1,7 @@
 import { isConflict, isNotFound } from '../../../api/errors.ts';
 import { apiVersionOf, groupResourceName, type KubeObject } from '../../../api/resource.ts';
 import { yamlText } from '../../../apiserver/http/encoding/yaml-text.ts';
-import { resourcePath, writeQuery } from '../../../client/http/paths.ts';
+import { query, resourcePath, writeQuery } from '../../../client/http/paths.ts';
 import { textAt } from '../../model/fields.ts';
 import { type Conflict, mergeEdit } from '../../model/merge.ts';
 import type { Resource, WriteResult } from '../../model/protocol.ts';
@@ -42,7 +42,7 @@ interface Write {
 async function write(cluster: Cluster, { method, path, object, live, dryRun, force }: Write): Promise<WriteResult> {
   const notes: string[] = [];
   const options = writeQuery({ dryRun, force, fieldManager: 'skiff-dashboard', fieldValidation: 'Strict' });
-  const written = await cluster.json<KubeObject>(path + options, {
+  const written = await cluster.json<KubeObject>(path + query(options), {
     method,
     contentType: method === 'PATCH' ? 'application/apply-patch+yaml' : 'application/json',
     body: JSON.stringify(object),

@@ -1,7 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import { chartData, type Marker, type Measure, type Usage } from '../../model/usage.ts';
-import { isDark, themeColor } from '../data/theme.ts';
+import { isDark, themeValue } from '../data/theme.ts';
 
 interface Props {
   readonly title: string;
@@ -23,7 +23,7 @@ const clock = (time: number, second?: '2-digit') =>
 function drawMarkers(plot: uPlot, markers: readonly Marker[]): void {
   const { ctx, bbox } = plot;
   const size = 4 * devicePixelRatio;
-  const [rolloutColor, warningColor] = [themeColor('marker'), themeColor('warning-dot')];
+  const [rolloutColor, warningColor] = [themeValue('marker'), themeValue('warning-dot')];
   ctx.save();
   ctx.setLineDash([size, size]);
   ctx.lineWidth = devicePixelRatio;
@@ -50,7 +50,7 @@ export function Chart({ title, usage, measures, format, binary, bars }: Props) {
     const parent = element.current;
     if (!parent) return;
     const axis = {
-      stroke: themeColor('muted'),
+      stroke: themeValue('muted'),
       font: `11px ${getComputedStyle(parent).fontFamily}`,
       ticks: { show: false },
     };
@@ -83,7 +83,7 @@ export function Chart({ title, usage, measures, format, binary, bars }: Props) {
         {
           ...axis,
           size: 70,
-          grid: { stroke: themeColor('border'), width: 1 },
+          grid: { stroke: themeValue('border'), width: 1 },
           values: (_, values) => values.map(format),
           ...((binary || bars) && { incrs: Array.from({ length: 56 }, (_, power) => 2 ** power) }),
         },
@@ -91,7 +91,7 @@ export function Chart({ title, usage, measures, format, binary, bars }: Props) {
       series: [
         {},
         ...measures.map((_, i): uPlot.Series => {
-          const color = themeColor(bars ? 'error-dot' : (COLORS[i] ?? ''));
+          const color = themeValue(bars ? 'error-dot' : (COLORS[i] ?? ''));
           if (bars)
             return {
               fill: color,

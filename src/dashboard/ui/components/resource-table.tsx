@@ -4,11 +4,20 @@ import type { Resource } from '../../model/protocol.ts';
 import { cellText, type ListColumn, toneOf } from '../../model/table.ts';
 import { now, objectHref } from '../data/cluster.ts';
 import { setParams } from '../data/location.ts';
+import { themeValue } from '../data/theme.ts';
 import type { SortedTable } from './use-sorted-table.ts';
 import { useVirtualizer } from './use-virtualizer.ts';
 
 const ROW_HEIGHT = 38;
-const SAMPLED_ROWS = 100;
+const SAMPLED_ROWS = 50;
+/** In pixels. A wider cell is cut if the window is too narrow for it. */
+const MAX_RESERVED_WIDTH = 290;
+const [CELL_PADDING, SORT_ARROW_WIDTH, STATUS_DOT_WIDTH] = [26, 8, 15];
+
+const ruler = document.createElement('canvas').getContext('2d');
+if (ruler) ruler.font = `500 13.5px ${themeValue('sans')}`;
+
+const textWidth = (text: string): number => Math.ceil(ruler?.measureText(text).width ?? text.length * 8);
 
 const isStatus = ({ name }: ListColumn, { kind }: Resource) =>
   /^(Status|Phase)$/.test(name) || (kind === 'Event' && name === 'Type');
@@ -24,15 +33,19 @@ export function ResourceTable({ resource, table }: { readonly resource: Resource
   });
   const items = virtualizer.getVirtualItems();
   // Widths only grow, so that columns stay put while rows change.
-  const widths = useMemo(() => columns.map(({ name }) => name.length + 3), [columns.length]);
-  for (const row of [...rows.slice(0, SAMPLED_ROWS), ...items.flatMap(({ index }) => rows[index] ?? [])]) {
-    for (const [i, column] of columns.entries()) {
-      const length = cellText(row, column, now.value).length + (isStatus(column, resource) ? 3 : 0);
-      widths[i] = Math.max(widths[i] ?? 0, Math.min(length, 56));
-    }
+  const widths = useMemo(() => columns.map(({ name }) => textWidth(name) + SORT_ARROW_WIDTH), [columns.length]);
+  const sample = [...rows.slice(0, SAMPLED_ROWS), ...items.flatMap(({ index }) => rows[index] ?? [])];
+  for (const [i, column] of columns.entries()) {
+    const texts = [...new Set(sample.map((row) => cellText(row, column, now.value)))];
+    const longest = texts
+      .sort((a, b) => b.length - a.length)
+      .slice(0, 5)
+      .map(textWidth);
+    const width = Math.max(0, ...longest) + (isStatus(column, resource) ? STATUS_DOT_WIDTH : 0);
+    widths[i] = Math.max(widths[i] ?? 0, Math.min(width, 2 * MAX_RESERVED_WIDTH));
   }
-  const minimums = widths.map((width) => Math.min(width, 34) * 7.4 + 24);
-  const gridTemplateColumns = widths.map((width, i) => `minmax(${minimums[i]}px, ${width}fr)`).join(' ');
+  const minimums = widths.map((width) => Math.min(width, MAX_RESERVED_WIDTH) + CELL_PADDING);
+  const gridTemplateColumns = widths.map((width, i) => `minmax(${minimums[i]}px, ${width + CELL_PADDING}fr)`).join(' ');
   const linked = Math.max(
     0,
     columns.findIndex(({ name }) => name === 'Name' || name === 'Reason'),

@@ -14,6 +14,8 @@ export interface SortedTable {
   readonly descending: boolean;
 }
 
+const NARROW_PX = 700;
+
 function usageColumns(usage: ReadonlyMap<string, Amounts> | undefined): ListColumn[] {
   const column = (name: string, measure: keyof Amounts, format: (value: number) => string): ListColumn => ({
     ...NAMESPACE_COLUMN,
@@ -44,6 +46,9 @@ export function useSortedTable(
         ({ priority, name }) => wide || !priority || (kind === 'Pod' && name === 'Node' && !filter.fieldSelector),
       );
     if (namespaced && !filter.namespace && shown.length > 0) shown.splice(1, 0, NAMESPACE_COLUMN);
+    // In a narrow window, only the first two columns are in view.
+    const status = innerWidth < NARROW_PX ? shown.findIndex(({ name }) => name === 'Status') : -1;
+    if (status > 1) shown.splice(1, 0, ...shown.splice(status, 1));
     return [...shown, ...usageColumns(metrics)];
   }, [collection.columns, wide, filter.namespace, metrics?.size && metrics]);
   const descending = param('sort').startsWith('-');

@@ -23,8 +23,8 @@ export function toggleTheme(): void {
   else localStorage.removeItem(STORAGE_KEY);
 }
 
-/** A colour of the theme, for canvases. */
-export const themeColor = (name: string): string =>
+/** A colour or font of the theme, for canvases. */
+export const themeValue = (name: string): string =>
   getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
 
 /** The Content-Security-Policy accepts generated style sheets only with this nonce. */

@@ -33,7 +33,7 @@ function State({ status }: { readonly status: ContainerStatus | undefined }) {
 }
 
 const amounts = ({ resources }: Container, name: string) =>
-  `${resources?.requests?.[name] ?? '–'} / ${resources?.limits?.[name] ?? '–'}`;
+  `${resources?.requests?.[name] ?? '–'}\u00a0/\u00a0${resources?.limits?.[name] ?? '–'}`;
 
 /** The containers of a pod, or of a workload's template. */
 export function Containers({ object }: { readonly object: KubeObject }) {

@@ -1,7 +1,7 @@
 import { FitAddon } from '@xterm/addon-fit';
 import { Terminal } from '@xterm/xterm';
 import { openSocket } from '../data/session.ts';
-import { themeColor } from '../data/theme.ts';
+import { themeValue } from '../data/theme.ts';
 import { allowTerminalStyles } from './style-policy.ts';
 
 /** Channels of channel.k8s.io. */
@@ -22,10 +22,10 @@ export function startShell(
   const restoreStyles = allowTerminalStyles();
   const terminal = new Terminal({
     cursorBlink: true,
-    fontFamily: themeColor('mono'),
+    fontFamily: themeValue('mono'),
     fontSize: 13,
     scrollback: 5000,
-    theme: { background: themeColor('console'), foreground: themeColor('console-text') },
+    theme: { background: themeValue('console'), foreground: themeValue('console-text') },
     // A container's output must not open pages.
     linkHandler: { activate() {} },
   });

@@ -1,0 +1,175 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type SignedInDashboard, signedInDashboard } from '../../../../test/support/dashboard.ts';
+import { configmaps, secrets, startCluster, type TestCluster } from '../../../testing/index.ts';
+
+let cluster: TestCluster;
+let ui: SignedInDashboard;
+beforeAll(async () => {
+  cluster = await startCluster({ https: true });
+  ui = await signedInDashboard(cluster.https?.kubeconfig ?? '');
+});
+afterAll(async () => {
+  await ui.close();
+  await cluster.stop();
+});
+
+const configMap = (name: string, data = '{a: one, b: one}') =>
+  `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata: ${data}\n`;
+const apply = (text: string, options = {}) =>
+  ui.call('manifest/apply', { text, namespace: 'default', dryRun: false, ...options });
+const dataOf = async (name: string) => (await cluster.client.resource(configmaps).get('default', name)).data;
+const change = (name: string, data: object) =>
+  cluster.client.resource(configmaps).patch('default', name, { type: 'merge', body: { data } });
+
+describe('create', () => {
+  test('a dry run shows the diff and writes nothing', async () => {
+    const [result] = await apply(configMap('dry'), { dryRun: true });
+    expect(result).toMatchObject({ outcome: 'created', resource: 'configmaps', namespace: 'default' });
+    expect(result.diff[0].lines).toContain('+  a: one');
+    await expect(dataOf('dry')).rejects.toThrow('not found');
+  });
+
+  test('applying again updates and prunes; a field of another manager is a conflict until it is overwritten', async () => {
+    await apply(configMap('again'));
+    expect(await apply(configMap('again'))).toMatchObject([{ outcome: 'unchanged' }]);
+    expect(await apply(configMap('again', '{a: two}'))).toMatchObject([{ outcome: 'updated' }]);
+    await change('again', { a: 'theirs' });
+    const [{ outcome, notes }] = await apply(configMap('again', '{a: mine}'));
+    expect([outcome, await dataOf('again')]).toEqual(['conflict', { a: 'theirs' }]);
+    await apply(configMap('again', '{a: mine}'), { overwrite: notes });
+    expect(await dataOf('again')).toEqual({ a: 'mine' });
+  });
+
+  test('a namespace, a CRD and an object that needs both go in one text', async () => {
+    const text = `apiVersion: v1
+kind: Namespace
+metadata: {name: fresh}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.example.com}
+spec: {group: example.com, scope: Namespaced, names: {plural: widgets, kind: Widget},
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer}}}}}]}
+---
+{apiVersion: example.com/v1, kind: Widget, metadata: {name: w, namespace: fresh}, size: 9007199254740993}`;
+    expect(await apply(text, { dryRun: true })).toMatchObject([
+      { outcome: 'created' },
+      { outcome: 'created' },
+      { outcome: 'unchecked' },
+    ]);
+    expect(await apply(text)).toMatchObject(Array(3).fill({ outcome: 'created' }));
+    expect(await ui.call('manifest/read', { path: '/apis/example.com/v1/namespaces/fresh/widgets/w' })).toContain(
+      'size: 9007199254740993',
+    );
+  });
+
+  test.each([
+    ['a byte order mark and CRLF', `\ufeff---\r\n${configMap('a').replaceAll('\n', '\r\n')}---\r\n# end\r\n`, 1],
+    ['a separator with a comment', `${configMap('a')}--- # next\n${configMap('b')}`, 2],
+    ['a directive and an end marker', `%YAML 1.1\n---\n${configMap('a')}...\n${configMap('b')}`, 2],
+    ['a separator inside a block scalar', configMap('a', '\n  x: |\n    ---\n    y'), 1],
+    [
+      'a JSON list',
+      JSON.stringify({
+        kind: 'List',
+        items: [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { generateName: 'a' } }],
+      }),
+      1,
+    ],
+  ])('reads %s', async (_, text, count) => {
+    expect(await apply(text, { dryRun: true })).toMatchObject(Array(count).fill({ outcome: 'created' }));
+  });
+
+  test.each([
+    ['# nothing', 'no object'],
+    [`${configMap('a')}---\nkind: Pod\n`, 'line 5 needs apiVersion'],
+    [`${configMap('a')}---\na: 1\na: 2\n`, 'line 7: key "a" already set'],
+    [`${configMap('a')}dat: {}`, 'dat'],
+    [configMap('a').replace('ConfigMap', 'Configmap'), 'does not serve kind Configmap in v1'],
+  ])('names the fault in %j', async (text, message) => {
+    const answer = await apply(text);
+    expect((answer[0]?.failure ?? answer).message).toContain(message);
+    await expect(dataOf('a')).rejects.toThrow('not found');
+  });
+});
+
+describe('edit', () => {
+  async function open(name: string) {
+    await apply(configMap(name));
+    const path = `/api/v1/namespaces/default/configmaps/${name}`;
+    const base: string = await ui.call('manifest/read', { path });
+    return (from: string, to: string, options = {}) =>
+      ui.call('manifest/edit', { path, base, text: base.replace(from, to), dryRun: false, ...options });
+  }
+
+  test('keeps what others changed meanwhile', async () => {
+    const save = await open('merge');
+    await change('merge', { b: 'theirs' });
+    const [{ diff }] = await save('a: one', 'a: mine');
+    expect(diff[0].lines.filter((line: string) => !line.startsWith(' '))).toEqual(['-  a: one', '+  a: mine']);
+    expect(await dataOf('merge')).toEqual({ a: 'mine', b: 'theirs' });
+  });
+
+  test('overwrites only the conflict that the user has seen', async () => {
+    const save = await open('clash');
+    await change('clash', { a: 'theirs' });
+    const [{ notes }] = await save('a: one', 'a: mine');
+    expect(notes).toEqual(['data.a: now "theirs", yours "mine"']);
+    await change('clash', { a: 'later' });
+    const [second] = await save('a: one', 'a: mine', { overwrite: notes });
+    expect([second.outcome, (await dataOf('clash'))?.a]).toEqual(['conflict', 'later']);
+    await save('a: one', 'a: mine', { overwrite: second.notes });
+    expect((await dataOf('clash'))?.a).toBe('mine');
+  });
+
+  test('refuses a rename, and an object that was recreated', async () => {
+    const save = await open('gone');
+    expect((await save('name: gone', 'name: other')).message).toContain('cannot change the kind, name');
+    await cluster.client.resource(configmaps).delete('default', 'gone');
+    await apply(configMap('gone'));
+    expect((await save('a: one', 'a: mine'))[0].failure.message).toContain('deleted and created again');
+  });
+});
+
+test("a Secret's values are in no YAML, diff or watch unless they are asked for", async () => {
+  const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': 'aHVudGVyMg==' };
+  await cluster.client
+    .resource(secrets)
+    .create('default', { metadata: { name: 's', annotations }, data: { key: 'aHVudGVyMg==' } });
+  const path = '/api/v1/namespaces/default/secrets';
+  const streams = await Promise.all(
+    (['object', 'table', 'digest'] as const).map((view) => ui.stream({ type: 'watch', view, path })),
+  );
+  for (const updates of streams) await expect.poll(() => updates).toContainEqual({ state: 'live' });
+  const diff = await apply('{apiVersion: v1, kind: Secret, metadata: {name: s}, data: {key: bmV3}}', {
+    dryRun: true,
+    overwrite: ['key'],
+  });
+  const shown = JSON.stringify([streams, diff, await ui.call('manifest/read', { path: `${path}/s` })]);
+  expect(shown).toContain('(hidden, changed)');
+  expect(shown).not.toContain('aHVudGVyMg');
+  expect(await ui.call('manifest/read', { path: `${path}/s`, reveal: true })).toContain('key: aHVudGVyMg==');
+});
+
+test.each([
+  [
+    'pods "p" is forbidden: User "ann" cannot get resource "pods/log" in API group "" in the namespace "shop"',
+    '--namespace=shop --verb=get --resource=pods/log --resource-name=p',
+  ],
+  [
+    'deployments.apps is forbidden: User "system:serviceaccount:a:b" cannot list resource "deployments" in API group "apps" at the cluster scope',
+    '--serviceaccount=a:b',
+  ],
+  ['forbidden: User "ann" cannot get path "/metrics"', '--non-resource-url=/metrics'],
+  [
+    'pods "p" is forbidden: exceeded quota: q, requested: pods=1, used: pods=2, limited: pods=2',
+    'kubectl patch resourcequota q --namespace=shop',
+  ],
+  ['admission webhook "w.example" denied the request: no', 'Denied by admission webhook w.example: no'],
+])('explains the denial %s', async (message, expected) => {
+  expect((await ui.call('explain/denied', { message, namespace: 'shop' })).join('\n')).toContain(expected);
+});
+
+test('another error is not explained as a denial', async () => {
+  expect(await ui.call('explain/denied', { message: 'pods "p" not found' })).toEqual([]);
+});
