@@ -5,6 +5,7 @@ import { cpuCheckpoint } from './cpu-manager/checkpoint.ts';
 import { CpuManager } from './cpu-manager/manager.ts';
 import { allowedCpus, readTopology } from './cpu-manager/topology.ts';
 import { readHostFile } from './node/machine.ts';
+import { corruptionReporter } from './util/corrupted-checkpoint.ts';
 
 export function createCpuManager(core: KubeletCore): CpuManager {
   const { options, cache, cgroups, cri, workers, recorder, clock, log } = core;
@@ -31,6 +32,7 @@ export function createCpuManager(core: KubeletCore): CpuManager {
     },
     setCpus: (id, cpusetCpus) => cri.updateContainerResources(id, { cpusetCpus }),
     recorder,
+    reportCorruption: corruptionReporter(recorder, options.nodeName),
     clock,
     log,
   });

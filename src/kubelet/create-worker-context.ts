@@ -94,6 +94,10 @@ async function createImageManager(
     clock,
     pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, policy, log, reportCorruption }),
     providers: credentialProviders,
+    async progress() {
+      const { transferProgress } = await import('./containerd/transfer-progress.ts');
+      return await transferProgress(runtime.socket, runtime.snapshotter);
+    },
     parallel: options.config.serializeImagePulls ? 1 : options.config.maxParallelImagePulls,
     pullSecrets: (pod) => pullSecrets(options.client, recorder, pod),
   });

@@ -16,6 +16,7 @@ import { startResolvConfSync } from './runtime/resolv-conf-sync.ts';
 import { startStaticPods } from './start-static-pods.ts';
 import { watchClockJumps } from './util/clock-jumps.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
+import { watchContainerd } from './watch-containerd.ts';
 
 export type { KubeletOptions };
 
@@ -53,6 +54,7 @@ export function startKubelet(options: KubeletOptions): Promise<Kubelet> {
     const context = await createWorkerContext(core, node);
     await startLoops(manager, core, node, context);
     watchHost(manager, core, node, backend);
+    watchContainerd(manager, core);
 
     return {
       backend,

@@ -23,14 +23,15 @@ export async function connectApi(cluster: SkiffCluster) {
     return JSON.parse(answer);
   }
   await eventually(() => send('GET', '/api/v1/namespaces/default/serviceaccounts/default').then(required));
+  const eventsOf = async (name: string) =>
+    (await send<{ items: Event[] }>('GET', `/api/v1/events?fieldSelector=involvedObject.name=${name}`))?.items ?? [];
   return {
     send,
     pod: (name: string) => send<Pod>('GET', `${PODS}/${name}`),
     /** "Reason: message" of each event of an object. */
-    async events(name: string): Promise<string[]> {
-      const list = await send<{ items: Event[] }>('GET', `/api/v1/events?fieldSelector=involvedObject.name=${name}`);
-      return (list?.items ?? []).map(({ reason, message }) => `${reason}: ${message}`);
-    },
+    events: async (name: string) => (await eventsOf(name)).map(({ reason, message }) => `${reason}: ${message}`),
+    eventCount: async (name: string, reason: string) =>
+      (await eventsOf(name)).reduce((sum, event) => sum + (event.reason === reason ? (event.count ?? 1) : 0), 0),
     close: () => proxy.kill('SIGKILL'),
   };
 }

@@ -9,6 +9,7 @@ import { NODE } from './test-node.ts';
 export const CHECKPOINTS = [
   'device-plugins.checkpoint',
   'dra.checkpoint',
+  'cpu_manager_state',
   'image-pulls.json',
   'pods/*/resources.json',
   'pods/*/volumes/kubernetes.io~csi/*/vol_data.json',
@@ -31,7 +32,8 @@ export async function corrupt(run: FaultRun, patterns: readonly string[], damage
   await run.healthy(pod);
   const identity = await pod.identity();
   await restartAgent(() => {
-    // It exists only after a pull.
+    // These exist only after a pull, and with the static CPU manager policy.
+    writeFileSync(join(rootDir, 'cpu_manager_state'), '{"entries":{},"checksum":2745614147}');
     writeFileSync(join(rootDir, 'image-pulls.json'), '{"grants":{},"intents":[]}');
     for (const pattern of patterns) {
       const files = globSync(pattern, { cwd: rootDir }).map((file) => join(rootDir, file));
@@ -43,7 +45,7 @@ export async function corrupt(run: FaultRun, patterns: readonly string[], damage
     const events = (await api.events(NODE)).filter((event) => event.startsWith('CheckpointCorrupted')).join('\n');
     // A CSI record and its copy are reported as one.
     for (const name of patterns.map((pattern) => basename(pattern).split('.')[0] ?? ''))
-      assert.ok(events.includes(`/${name}.`), `no event names ${name}:\n${events}`);
+      assert.ok(events.includes(name), `no event names ${name}:\n${events}`);
   });
   const next = run.workload();
   await next.create();

@@ -1,9 +1,12 @@
+import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { seededRandom } from '../../src/utils/seeded-random.ts';
 import { eventually } from '../e2e/skiff-cluster.ts';
 import { required } from './api.ts';
 import type { FaultRun } from './fault-run.ts';
 import { PLUGIN_CALLS } from './plugins.ts';
+import { NODE } from './test-node.ts';
+import type { Workload } from './workload.ts';
 
 const VICTIMS = [['agent'], ['containerd'], ['agent', 'containerd']] as const;
 /** Each begins a stretch of work in the runtime; the kill comes up to MAX_DELAY_MS later. */
@@ -36,10 +39,12 @@ export const describeKill = ({ victims, point, delayMs, force }: Kill): string =
 
 const isStretch = (point: Kill['point']): point is (typeof STRETCHES)[number] => STRETCHES.some((one) => one === point);
 
-/** Takes a pod through its life, with one kill on the way, and checks the node afterwards. */
-export async function lifeWithKill(run: FaultRun, { victims, point, delayMs, force }: Kill): Promise<void> {
+/** Takes pods through their life, with one kill on the way, and checks the node afterwards. The first to reach the point triggers it. */
+export async function lifeWithKill(run: FaultRun, { victims, point, delayMs, force }: Kill, count = 1): Promise<void> {
   const { node } = run;
   const pids = await eventually(async () => victims.map(node.pidOf));
+  const cause = victims[0] === 'agent' ? 'Starting' : 'ContainerRuntimeExited';
+  const eventsBefore = await node.api.eventCount(NODE, cause);
   const killed = Promise.withResolvers<void>();
   let isArmed = true;
   const fire = () => {
@@ -57,19 +62,22 @@ export async function lifeWithKill(run: FaultRun, { victims, point, delayMs, for
   const call = point === 'sandbox' || point === 'container start' ? calls[point] : isStretch(point) ? undefined : point;
   const disarm = call && node.plugins.during(call, fire);
 
-  const pod = run.workload();
-  await pod.create();
-  await run.healthy(pod);
-  if (point === 'RestartAllContainers') {
-    const rounds = pod.log().filter((line) => line === 'init').length;
-    pod.requestRestart();
-    fire();
-    await run.healthy(pod, rounds + 1);
-  }
-  await pod.delete(force);
-  if (point === 'deletion') fire();
-  await pod.gone();
+  const life = async (pod: Workload) => {
+    await pod.create();
+    await run.healthy(pod);
+    if (point === 'RestartAllContainers') {
+      const rounds = pod.log().filter((line) => line === 'init').length;
+      pod.requestRestart();
+      fire();
+      await run.healthy(pod, rounds + 1);
+    }
+    await pod.delete(force);
+    if (point === 'deletion') fire();
+    await pod.gone();
+  };
+  await Promise.all(Array.from({ length: count }, run.workload).map(life));
   await killed.promise;
   disarm?.();
   await run.check();
+  await eventually(async () => assert.ok((await node.api.eventCount(NODE, cause)) > eventsBefore, `no ${cause} event`));
 }

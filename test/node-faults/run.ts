@@ -17,7 +17,7 @@ const damages = ['emptied', 'truncated', 'zeroed', 'replaced'] satisfies (keyof 
 type Fault = readonly [string, (run: FaultRun) => Promise<void>];
 const faults: Fault[] = [
   ...seededKills(seed, count).map(
-    (kill, i): Fault => [`kill ${i + 1}: ${describeKill(kill)}`, (run) => lifeWithKill(run, kill)],
+    (kill, i): Fault => [`kill ${i + 1}: ${describeKill(kill)}`, (run) => lifeWithKill(run, kill, 3)],
   ),
   ...damages.map((damage): Fault => [`corrupt: all ${damage}`, (run) => corrupt(run, CHECKPOINTS, damage)]),
   ...CHECKPOINTS.map((file): Fault => [`corrupt: ${file}`, (run) => corrupt(run, [file], 'truncated')]),
@@ -31,6 +31,8 @@ const faults: Fault[] = [
 console.log(`seed ${seed}`);
 let failures = 0;
 let run: FaultRun | undefined;
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => void Promise.resolve(run?.node.remove()).finally(() => process.exit(1)));
 const chosen = faults.filter(([name]) => only.test(name));
 for (const [name, fault] of chosen) {
   run ??= await startFaultRun();

@@ -43,7 +43,7 @@ export async function startTestNode(programs?: string) {
       ...{ cluster, paths, api, plugins, ...directories, remove, pidOf },
       logTails: () =>
         [join(paths.logs, 'agent.log'), join(paths.containerd.dir, 'containerd.log')]
-          .flatMap((file) => readFileSync(file, 'utf8').split('\n').slice(-25))
+          .flatMap((file) => readFileSync(file, 'utf8').split('\n').slice(-12))
           .join('\n'),
       /** Resolves when the agent has been replaced. `meanwhile` runs while it is frozen, just before the kill. */
       async restartAgent(meanwhile?: () => unknown): Promise<void> {

@@ -54,6 +54,8 @@ export interface Containerd {
   readonly socket: string;
   /** Names of its runtime handlers. */
   readonly handlers: readonly string[];
+  /** Sets the function that is told how containerd ended, each time it does unasked. */
+  onExit(listener: (how: string) => void): void;
   /** Lets it run on but watches it no longer (the agent stops, containers go on). */
   detach(): void;
   /** Ends containerd; the containers' shims, and so the containers, go on. */
@@ -90,6 +92,7 @@ class Supervisor implements Containerd {
   #socketWatcher: FSWatcher | undefined;
   #idleSession: ClientHttp2Session | undefined;
   #watched = true;
+  #exitListener: ((how: string) => void) | undefined;
   #startedAt = 0;
   #backoff = INITIAL_BACKOFF_MS;
 
@@ -164,6 +167,10 @@ class Supervisor implements Containerd {
     } catch (error) {
       failed(error);
     }
+  }
+
+  onExit(listener: (how: string) => void): void {
+    this.#exitListener = listener;
   }
 
   detach(): void {
@@ -271,6 +278,7 @@ class Supervisor implements Containerd {
     const wait = this.#backoff;
     this.#backoff = Math.min(2 * wait, MAX_BACKOFF_MS);
     log.error({ how, retryInMs: wait }, 'containerd exited, restarting it; containers keep running');
+    this.#exitListener?.(how);
     clock.after(wait, () => {
       if (!this.#watched) return;
       this.#launch().catch((error: unknown) => this.#onExit(String(error)));

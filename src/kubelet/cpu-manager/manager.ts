@@ -12,6 +12,7 @@ import type { KubeletConfig } from '../config/settings.ts';
 import { podUid } from '../container/pod.ts';
 import type { LinuxContainerResources } from '../cri/types.ts';
 import { totalReservation } from '../node/allocatable.ts';
+import type { ReportCorruption } from '../util/corrupted-checkpoint.ts';
 import { SyncLoop } from '../util/sync-loop.ts';
 import { type Assignment, assignCpus, exclusiveCounts } from './assignment.ts';
 import type { Assignments, CpuCheckpoint } from './checkpoint.ts';
@@ -28,6 +29,7 @@ export interface CpuManagerOptions {
   readonly currentCpus: (pod: Pod) => Promise<Assignment>;
   readonly setCpus: (containerId: string, cpuset: string) => Promise<void>;
   readonly recorder: Pick<EventRecorder, 'event'>;
+  readonly reportCorruption?: ReportCorruption;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -144,6 +146,7 @@ export class CpuManager {
       restored = checkpoint.read();
     } catch (error) {
       log.warn(`the CPU manager's checkpoint is damaged (${messageOf(error)}); rebuilding it from running containers`);
+      this.#options.reportCorruption?.('cpu_manager_state', 'it is rebuilt from running containers');
     }
     this.#mustRelease = !this.#isStatic && restored !== undefined;
     for (const [uid, assignment] of restored ?? []) {

@@ -31,7 +31,7 @@ export interface LabelFilter {
 
 /** Ordinary calls take at most this long (kubelet's --runtime-request-timeout). */
 const CALL_TIMEOUT = 120_000;
-/** A pull may take as long as it makes progress; containerd itself gives up on one that stands still. */
+/** The image manager aborts a pull that stands still much earlier. */
 const PULL_TIMEOUT = 3_600_000;
 
 /** A container runtime, asked over gRPC (CRI v1) on a UNIX socket. Connects lazily and again after a loss. */
@@ -237,9 +237,15 @@ export class CriClient {
   }
 
   /** Answers with the reference of the image ("sha256:..."). */
-  async pullImage(image: string, auth: AuthConfig | undefined, sandboxConfig?: PodSandboxConfig): Promise<string> {
+  async pullImage(
+    image: string,
+    auth: AuthConfig | undefined,
+    sandboxConfig?: PodSandboxConfig,
+    signal?: AbortSignal,
+  ): Promise<string> {
     const request = { image: { image }, auth, sandboxConfig };
-    return (await this.#call<{ imageRef: string }>(this.#image, 'PullImage', request, PULL_TIMEOUT)).imageRef;
+    return (await this.#call<{ imageRef: string }>(this.#image, 'PullImage', request, PULL_TIMEOUT, undefined, signal))
+      .imageRef;
   }
 
   async removeImage(image: string): Promise<void> {
@@ -288,10 +294,11 @@ export class CriClient {
     request: object,
     timeoutMs = CALL_TIMEOUT,
     metadata = new Metadata(),
+    signal?: AbortSignal,
   ): Promise<R> {
     const started = performance.now();
     const finished = (failed: boolean) => () => this.onCall?.(name, performance.now() - started, failed);
-    const call = callUnary<R>(this.#channel, service, name, request, timeoutMs, metadata);
+    const call = callUnary<R>(this.#channel, service, name, request, timeoutMs, metadata, signal);
     if (service !== this.#snapshots) call.then(finished(false), finished(true));
     return call;
   }

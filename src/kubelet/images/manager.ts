@@ -10,6 +10,7 @@ import { KeyedBackoff } from '../util/backoff.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import { type Credential, credentialsFor } from './credentials.ts';
 import type { PullRecords } from './pull-records.ts';
+import { STALL_MS, withWatchdog } from './pull-watchdog.ts';
 
 /** The image of a container is not there. `reason` is that of the waiting state. */
 export class ImageError extends Error {
@@ -48,6 +49,8 @@ export interface ImageManagerOptions {
   readonly pullSecrets: (pod: Pod) => Promise<readonly Secret[]>;
   /** Their credentials are tried after the pod's own. */
   readonly providers?: { credentialsFor(pod: Pod, image: string): Promise<readonly Credential[]> };
+  /** See WatchdogOptions. Absent: stalled pulls are not detected. */
+  readonly progress?: () => Promise<string>;
   /** Pulls at the same time; others wait. */
   readonly parallel?: number;
 }
@@ -123,7 +126,9 @@ export class ImageManager {
     tell('Normal', 'Pulling', `Pulling image ${JSON.stringify(name)}`);
     const asked = clock.now();
     try {
-      const { found, started } = await this.#pull(image, await credentials(), sandbox);
+      const stalled = `Pulling image ${JSON.stringify(name)} has made no progress for ${STALL_MS / 1000}s; check its registry`;
+      const onStall = () => tell('Warning', 'PullStalled', stalled);
+      const { found, started } = await this.#pull(image, await credentials(), sandbox, onStall);
       allowed.add(found.id);
       const took = `${goMilliseconds(clock.now() - started)} (${goMilliseconds(clock.now() - asked)} including waiting)`;
       tell(
@@ -151,10 +156,27 @@ export class ImageManager {
     image: string,
     credentials: readonly Credential[],
     sandbox: PodSandboxConfig | undefined,
+    reportStall: () => void,
   ): Promise<{ found: Image; started: number }> {
-    const { cri, clock, pullRecords } = this.#options;
+    const { cri, clock, progress, pullRecords } = this.#options;
+    let hasSlot = true;
+    const freeSlot = () => {
+      if (!hasSlot) return;
+      hasSlot = false;
+      const next = this.#waiting.shift();
+      if (next) next();
+      else this.#free++;
+    };
+    // One hung registry must not hold up the pulls from others.
+    const onStall = () => {
+      reportStall();
+      freeSlot();
+    };
     const pull = async (credential: Credential | undefined) => {
-      const found = await cri.imageStatus(await cri.pullImage(image, credential?.auth, sandbox));
+      const start = (signal?: AbortSignal) => cri.pullImage(image, credential?.auth, sandbox, signal);
+      const found = await cri.imageStatus(
+        await (progress ? withWatchdog({ clock, progress, onStall }, start) : start()),
+      );
       if (!found) throw new Error(`image ${JSON.stringify(image)} disappeared after it was pulled`);
       return found;
     };
@@ -172,9 +194,7 @@ export class ImageManager {
       }
       throw failure;
     } finally {
-      const next = this.#waiting.shift();
-      if (next) next();
-      else this.#free++;
+      freeSlot();
     }
   }
 

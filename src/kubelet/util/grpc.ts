@@ -66,10 +66,11 @@ export function callUnary<R>(
   request: object,
   timeoutMs: number,
   metadata = new Metadata(),
+  signal?: AbortSignal,
 ): Promise<R> {
   const method = service[name] as MethodDefinition<object, object>;
   return new Promise((resolve, reject) => {
-    channel.makeUnaryRequest(
+    const call = channel.makeUnaryRequest(
       method.path,
       method.requestSerialize,
       method.responseDeserialize,
@@ -78,6 +79,7 @@ export function callUnary<R>(
       { deadline: Date.now() + timeoutMs },
       (error: ServiceError | null, answer?: object) => (error ? reject(rpcError(error)) : resolve(answer as R)),
     );
+    signal?.addEventListener('abort', () => call.cancel(), { once: true });
   });
 }
 

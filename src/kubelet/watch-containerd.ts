@@ -1,0 +1,21 @@
+import type { ComponentManager } from '../component-base/component.ts';
+import { idleShims } from './containerd/idle-shims.ts';
+import { LeakCollector } from './containerd/leak-collector.ts';
+import type { KubeletCore } from './core.ts';
+import { nodeReference } from './node/node-status.ts';
+
+/** For the containerd that Skiff runs: records an event when it dies, and cleans up after it. */
+export function watchContainerd(
+  manager: ComponentManager,
+  { runtime, recorder, options, clock, log }: KubeletCore,
+): void {
+  const { containerd } = runtime;
+  if (!containerd) return;
+  const collector = new LeakCollector(() => idleShims(containerd.socket), { clock, log });
+  manager.add('leak collector', collector).start();
+  containerd.onExit((how) => {
+    const message = `containerd has stopped (${how}) and is being restarted; containers keep running`;
+    recorder.event(nodeReference(options.nodeName), 'Warning', 'ContainerRuntimeExited', message);
+    collector.start();
+  });
+}
