@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CHECKPOINTS, corrupt } from '../node-faults/corruption.ts';
 import { checkDeviceStatus, checkStandardPaths } from '../node-faults/device-checks.ts';
@@ -33,5 +34,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())(
     );
 
     it('heals after every checkpoint is corrupted', () => corrupt(run, CHECKPOINTS, 'truncated'));
+
+    it('leaves nothing after skiff reset', async () => {
+      const { cluster } = run.node;
+      expect(await cluster.skiff('reset', '--yes')).toMatchObject({ code: 0, stderr: '' });
+      expect(existsSync(cluster.dataDir)).toBe(false);
+    });
   },
 );

@@ -59,7 +59,12 @@ const layout: readonly LayoutEntry[] = [
     'agent',
     file(/kubelet\.kubeconfig|(api-servers|network-config)\.json/, 'agent'),
     directory('pki', 'agent', file(/kubelet-(client|server)-current\.pem/, 'agent')),
-    directory('kubelet', 'agent', file('image-pulls.json', 'agent'), tree(/pods|plugins|plugins_registry/, 'agent')),
+    directory(
+      'kubelet',
+      'agent',
+      file(/image-pulls\.json|cpu_manager_state|(device-plugins|dra)\.checkpoint(\.corrupted)?/, 'agent'),
+      tree(/pods|plugins|plugins_registry|device-plugins|pod-resources/, 'agent'),
+    ),
     tree('pod-logs', 'agent'),
   ),
   directory('volumes', 'agent', tree('.rollback'), tree(/pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)),
