@@ -1,4 +1,6 @@
 import { FieldSet } from '../schema/field-set.ts';
+import { sourceOf } from '../schema/fields-v1.ts';
+import { isJsonObject } from '../schema/json.ts';
 import { timeToMs } from '../schema/time.ts';
 import { getOrCreate } from '../utils/get-or-create.ts';
 import type { ManagedFieldsEntry } from './meta/v1.gen.ts';
@@ -12,6 +14,8 @@ export interface ManagerEntry {
   readonly subresource: string;
   readonly time: string | undefined;
   readonly set: FieldSet;
+  /** The shape that the set is known to fit; see `reconcileWithSchema`. */
+  readonly fits?: object | undefined;
 }
 
 /** Owners by what makes them one: an applier keeps its identity over versions. */
@@ -21,12 +25,17 @@ export type Managers = Map<string, ManagerEntry>;
 export const managerKey = (owner: Pick<ManagerEntry, 'manager' | 'operation' | 'apiVersion' | 'subresource'>): string =>
   `${JSON.stringify(owner.manager)}\0${owner.operation}\0${owner.operation === 'Apply' ? '' : owner.apiVersion}\0${owner.subresource}`;
 
-/** Undefined where an entry cannot be read. */
-export function readManagers(entries: readonly ManagedFieldsEntry[] | undefined): Managers | undefined {
+/** Undefined where an entry cannot be read. Clients mostly send back the `stored` entries, which need no second check. */
+export function readManagers(
+  entries: readonly ManagedFieldsEntry[] | undefined,
+  stored?: readonly ManagedFieldsEntry[],
+): Managers | undefined {
   const managers: Managers = new Map();
-  for (const entry of entries ?? []) {
+  for (const [i, entry] of (entries ?? []).entries()) {
     const { operation, apiVersion = '', fieldsType } = entry;
-    const set = FieldSet.fromFieldsV1(entry.fieldsV1 ?? {});
+    const known = stored?.[i]?.fieldsV1;
+    const fields = (known && textOf(known) === (textOf(entry.fieldsV1) ?? '') ? known : entry.fieldsV1) ?? {};
+    const set = FieldSet.fromFieldsV1(fields);
     if ((operation !== 'Apply' && operation !== 'Update') || !apiVersion || fieldsType !== 'FieldsV1' || !set) {
       return undefined;
     }
@@ -37,11 +46,14 @@ export function readManagers(entries: readonly ManagedFieldsEntry[] | undefined)
       subresource: entry.subresource ?? '',
       time: entry.time,
       set: entry.fieldsV1 ? set : FieldSet.none,
+      fits: isJsonObject(fields) ? sourceOf(fields)?.fits : undefined,
     };
     managers.set(managerKey(owner), owner);
   }
   return managers;
 }
+
+const textOf = (fields: unknown): string | undefined => (isJsonObject(fields) ? sourceOf(fields)?.text : undefined);
 
 export function writeManagers(managers: Managers): ManagedFieldsEntry[] | undefined {
   if (managers.size === 0) return undefined;
@@ -56,11 +68,14 @@ export function writeManagers(managers: Managers): ManagedFieldsEntry[] | undefi
   return sorted.map(entryOf);
 }
 
-function entryOf({ manager, operation, apiVersion, time, set, subresource }: ManagerEntry): ManagedFieldsEntry {
+function entryOf({ manager, operation, apiVersion, time, set, subresource, fits }: ManagerEntry): ManagedFieldsEntry {
   const entry: Mutable<ManagedFieldsEntry> = manager ? { manager, operation, apiVersion } : { operation, apiVersion };
   if (time) entry.time = time;
   entry.fieldsType = 'FieldsV1';
-  entry.fieldsV1 = set.toFieldsV1();
+  const fields = set.toFieldsV1();
+  const source = sourceOf(fields);
+  if (source && fits) source.fits = fits;
+  entry.fieldsV1 = fields;
   if (subresource) entry.subresource = subresource;
   return entry;
 }

@@ -7,7 +7,7 @@ import { type Comparison, compareValues } from '../schema/compare-values.ts';
 import { configurationProblems } from '../schema/configuration-problems.ts';
 import { decode } from '../schema/decode.ts';
 import { deepEqual } from '../schema/equal.ts';
-import { FieldSet } from '../schema/field-set.ts';
+import { FieldSet, nameStep } from '../schema/field-set.ts';
 import { deepFreeze } from '../schema/freeze.ts';
 import { isJsonObject, type JsonObject } from '../schema/json.ts';
 import type { ObjectSchema } from '../schema/model.ts';
@@ -88,43 +88,39 @@ export class ApplyError extends Error {
 }
 
 /** Fields that nobody owns. */
-const unowned = new Set([
-  'name',
-  'namespace',
-  'creationTimestamp',
-  'selfLink',
-  'uid',
-  'clusterName',
-  'generation',
-  'managedFields',
-  'resourceVersion',
-]);
+const unowned = new Set(
+  [
+    'name',
+    'namespace',
+    'creationTimestamp',
+    'selfLink',
+    'uid',
+    'clusterName',
+    'generation',
+    'managedFields',
+    'resourceVersion',
+  ].map(nameStep),
+);
 
-/** By what they were made of: objects of a kind mostly have the same fields. */
-const strippedSets = new WeakMap<FieldSet, FieldSet>();
+/** Without the fields that nobody owns. */
+const stripped = (set: FieldSet): FieldSet =>
+  filtered(set, (step, child) => {
+    if (step === 'f:apiVersion' || step === 'f:kind') return FieldSet.none;
+    if (step !== 'f:metadata') return child;
+    return filtered(child, (name, field) => (unowned.has(name) ? FieldSet.none : field));
+  });
 
-function stripped(set: FieldSet): FieldSet {
-  if (set.steps.every((step) => step === 'f:status' || step === 'f:spec')) return set;
-  let kept = strippedSets.get(set);
-  if (!kept) {
-    kept = strip(set);
-    strippedSets.set(set, kept);
-  }
-  return kept;
-}
-
-function strip(set: FieldSet): FieldSet {
-  const metadata = set.children.get('f:metadata');
-  const children = [...set.children].filter(([step]) => step !== 'f:apiVersion' && step !== 'f:kind');
-  if (!metadata) return FieldSet.node(false, children);
-  const kept = FieldSet.node(
-    false,
-    [...metadata.children].filter(([step]) => !unowned.has(step.slice(2))),
-  );
-  return FieldSet.node(
-    false,
-    children.map(([step, child]) => [step, step === 'f:metadata' ? kept : child] as const),
-  );
+/** A set of the children that `keep` leaves; the node itself is no member. */
+function filtered(set: FieldSet, keep: (step: string, child: FieldSet) => FieldSet): FieldSet {
+  const steps: string[] = [];
+  const sets: FieldSet[] = [];
+  set.steps.forEach((step, i) => {
+    const kept = keep(step, set.sets[i] ?? FieldSet.none);
+    if (kept.empty) return;
+    steps.push(step);
+    sets.push(kept);
+  });
+  return FieldSet.of(false, steps, sets);
 }
 
 /** An object's metadata and the object without its managedFields. */
@@ -225,7 +221,7 @@ export function trackUpdate(
   let managers: Managers | undefined;
   if (by.subresource === '') {
     if (isReset(given)) managers = new Map();
-    else if (given?.length) managers = readManagers(given);
+    else if (given?.length) managers = readManagers(given, entriesOf(before));
   }
   managers ??= readManagers(entriesOf(before)) ?? new Map();
   // Objects that were never tracked stay untracked until somebody applies.
@@ -240,19 +236,11 @@ export function trackUpdate(
   }
 }
 
-/** By what they were made of: they are looked at with every write. */
-const reconciledSets = new WeakMap<FieldSet, { readonly shape: Shape; readonly set: FieldSet }>();
-
 /** Brings owners in line with a schema that was changed since they wrote. */
 function reconcileManagers(shape: Shape, managers: Managers, apiVersion: string): void {
   for (const [id, entry] of managers) {
-    if (entry.apiVersion !== apiVersion) continue;
-    let known = reconciledSets.get(entry.set);
-    if (known?.shape !== shape) {
-      known = { shape, set: reconcileWithSchema(shape, entry.set) };
-      reconciledSets.set(entry.set, known);
-    }
-    if (known.set !== entry.set) managers.set(id, { ...entry, set: known.set });
+    if (entry.apiVersion !== apiVersion || entry.fits === shape) continue;
+    managers.set(id, { ...entry, set: reconcileWithSchema(shape, entry.set), fits: shape });
   }
 }
 
@@ -269,6 +257,7 @@ function update(shape: Shape, before: JsonObject, after: JsonObject, managers: M
       subresource: by.subresource,
       time: formatTime(by.now),
       set,
+      fits: shape,
     };
     const id = managerKey(entry);
     left.set(id, { ...entry, set: set.union(left.get(id)?.set ?? FieldSet.none) });
@@ -316,6 +305,8 @@ export function applyConfiguration(
     subresource: by.subresource,
     time: formatTime(by.now),
     set: by.ignore ? applied.excluding(by.ignore) : applied,
+    // An applier's identity spans versions, but its set is replaced whole.
+    fits: shape,
   };
   const id = managerKey(self);
   const last = managers.get(id);

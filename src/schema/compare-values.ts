@@ -1,6 +1,6 @@
 /** How two values of a type differ, as sets of fields. The rules are those of sigs.k8s.io/structured-merge-diff. */
 import { deepEqual } from './equal.ts';
-import { FieldSet, hashBare, hashWith } from './field-set.ts';
+import { FieldSet, LEAF_TEXT, nodeText } from './field-set.ts';
 import { getOwn, isJsonObject } from './json.ts';
 import {
   anyMember,
@@ -25,61 +25,56 @@ export interface Comparison {
 
 const same: Comparison = { changed: none, removed: none };
 
-/** By parts that do not change: many objects share them, when they were made of one template. */
-const wholeSets = new WeakMap<object, { readonly shape: Shape; readonly set: FieldSet }>();
-
 /** A value with all that is in it: what comes or goes when the value does. */
-function wholeSet(shape: Shape, value: unknown): FieldSet {
-  if (shape.kind === 'leaf') return FieldSet.leaf;
-  if (typeof value !== 'object' || value === null || !Object.isFrozen(value)) return gatherSet(shape, value, true);
-  const known = wholeSets.get(value);
-  if (known?.shape === shape) return known.set;
-  const set = gatherSet(shape, value, true);
-  wholeSets.set(value, { shape, set });
-  return set;
-}
+const wholeSet = (shape: Shape, value: unknown): FieldSet => FieldSet.ofText(wholeText(shape, value, true));
 
-/**
- * What is being gathered, from the outermost value to the one at hand: most sets are known already, so arrays of their
- * own would be made for nothing. Each level has the part from where it began.
- */
-const gathered = { steps: [] as string[], sets: [] as FieldSet[], end: 0 };
-/** What is left of larger values is not kept. */
-const MAX_LEFT = 1000;
-
-/** Returns `hash` with the step and its set. */
-function gather(step: Step, set: FieldSet, hash: number): number {
-  const { steps, sets, end } = gathered;
-  steps[end] = step.text;
-  sets[end] = set;
-  gathered.end = end + 1;
-  return hashWith(hash, step.hash, set);
-}
-
-function gatherSet(shape: Shape, value: unknown, member: boolean): FieldSet {
-  const from = gathered.end;
-  try {
-    const hash = gatherParts(shape, value, hashBare(member));
-    return FieldSet.ofRange(member, gathered.steps, gathered.sets, from, gathered.end, hash);
-  } finally {
-    gathered.end = from;
-    if (from === 0 && gathered.steps.length > MAX_LEFT) gathered.steps.length = gathered.sets.length = 0;
-  }
-}
-
-/** Gathers the steps to a value's parts, and their sets; returns `hash` with them. */
-function gatherParts(shape: Shape, value: unknown, hash: number): number {
+/** The text of that set, written straight from the value. */
+function wholeText(shape: Shape, value: unknown, member: boolean): string {
+  if (shape.kind === 'leaf') return LEAF_TEXT;
+  const parts: Part[] = [];
   if (isList(shape)) {
-    for (const item of listOf(value)) hash = gather(knownStep(shape, item), wholeSet(itemsOf(shape), item), hash);
+    const items = itemsOf(shape);
+    for (const item of listOf(value)) parts.push({ step: knownStep(shape, item), text: wholeText(items, item, true) });
   } else if (isJsonObject(value)) {
     for (const name in value) {
       const below = value[name];
       if (below === undefined) continue;
-      const member = anyMember(shape, name);
-      hash = gather(member, wholeSet(member.shape, below), hash);
+      const step = anyMember(shape, name);
+      parts.push({ step, text: wholeText(step.shape, below, true) });
     }
   }
-  return hash;
+  sortParts(parts);
+  const members: string[] = [];
+  let last: Step | undefined;
+  for (const { step, text } of parts) {
+    // Elements with the same keys are owned as one leaf.
+    if (step.text === last?.text) members[members.length - 1] = step.key + LEAF_TEXT;
+    else members.push(step.key + text);
+    last = step;
+  }
+  return nodeText(member, members);
+}
+
+interface Part {
+  readonly step: Step;
+  readonly text: string;
+}
+
+/** Array.prototype.sort has a high fixed cost, and most nodes have a few children. */
+function sortParts(parts: Part[]): void {
+  if (parts.length > 16) {
+    parts.sort((a, b) => (a.step.text < b.step.text ? -1 : 1));
+    return;
+  }
+  for (let i = 1; i < parts.length; i++) {
+    const part = parts[i];
+    for (let at = i; part && at > 0; at--) {
+      const before = parts[at - 1];
+      if (!before || before.step.text <= part.step.text) break;
+      parts[at] = before;
+      parts[at - 1] = part;
+    }
+  }
 }
 
 /** What changed from one value to another; undefined is a value that is not there. */
@@ -122,20 +117,17 @@ class Gathered {
 interface Children {
   readonly steps: string[];
   readonly sets: FieldSet[];
-  hash: number;
 }
 
 function withChild(children: Children | undefined, step: Step, set: FieldSet): Children {
-  const hash = hashWith(children?.hash ?? hashBare(false), step.hash, set);
-  if (!children) return { steps: [step.text], sets: [set], hash };
+  if (!children) return { steps: [step.text], sets: [set] };
   children.steps.push(step.text);
   children.sets.push(set);
-  children.hash = hash;
   return children;
 }
 
 const setOf = (children: Children | undefined): FieldSet =>
-  children ? FieldSet.ofRange(false, children.steps, children.sets, 0, children.steps.length, children.hash) : none;
+  children ? FieldSet.of(false, children.steps, children.sets) : none;
 
 function compareObjects(shape: Shape, before: unknown, after: unknown): Comparison {
   const left = isJsonObject(before) ? before : {};
@@ -170,7 +162,7 @@ function compareLists(shape: ListShape, before: unknown, after: unknown): Compar
   if (deepEqual(before, after)) return same;
   // As in most new objects.
   if (isBareList(before) && !isBareList(after)) {
-    return { changed: gatherSet(shape, after, false), removed: none };
+    return { changed: FieldSet.ofText(wholeText(shape, after, false)), removed: none };
   }
   if (isBareList(after) && isBareList(before)) return leafChanged;
   const left = byStep(shape, before);

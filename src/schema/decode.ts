@@ -11,6 +11,7 @@ import { messageOf } from '../utils/message-of.ts';
 import { badBase64 } from './base64.ts';
 import { formatDuration, parseDuration } from './duration.ts';
 import { embeddedName } from './embedded.ts';
+import { compactFields } from './fields-v1.ts';
 import { noteGivenEmpty } from './given-empty.ts';
 import { typeOfField } from './go-aliases.ts';
 import { describe, goType, kindOf } from './go-type-names.ts';
@@ -464,8 +465,7 @@ function decodeSpecial(node: Node, value: unknown, context: Context, owner: Plan
       return undefined;
     }
     case FIELDS:
-      // Those of a stored object are known by their identity (see FieldSet), and nobody changes them.
-      return Object.isFrozen(value) ? value : cloneJson(value, context.depth);
+      return (isJsonObject(value) && compactFields(value)) || cloneJson(value, context.depth);
     case UNION:
       return decodeUnion(node, node.schema as ScalarSchema, value, context); // UNION is an operation of scalars
     default:

@@ -1,3 +1,4 @@
+import { sourceOf } from './fields-v1.ts';
 import { isJsonNumber, LargeInt } from './int64.ts';
 
 /**
@@ -17,6 +18,9 @@ export function deepEqual(a: unknown, b: unknown): boolean {
   if (Array.isArray(b)) return false;
   const left = a as Record<string, unknown>; // plain objects, by the checks above
   const right = b as Record<string, unknown>;
+  const text = sourceOf(left)?.text;
+  const other = text === undefined ? undefined : sourceOf(right);
+  if (other && (text === other.text || (other.canonical && sourceOf(left)?.canonical))) return text === other.text;
   let count = 0;
   for (const key in left) {
     const value = left[key];

@@ -3,85 +3,50 @@
  * ('k:{"name":"a"}'), values of sets ('v:"x"') and positions ("i:0"). A path is in the set when its node is a member.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
+import { canonicalFields, sourceOf, splitFields } from './fields-v1.ts';
+import { deepFreeze } from './freeze.ts';
 import { isJsonObject, type JsonObject, MAX_DEPTH, parseExactJson, setOwn } from './json.ts';
 import { quote } from './quote.ts';
 
-/**
- * Objects of a kind mostly have the same fields, so equal sets are mostly one object, with its JSON made once: a new
- * set is looked up by its hash. This is for speed only: sets may be equal and not the same. What was not asked for
- * since the table was last full is forgotten.
- */
-const MAX_KNOWN = 4_000;
-/** Larger ones are hardly seen twice. */
-const MAX_KNOWN_CHILDREN = 200;
-/** A set keeps all sets below it alive, so the table is bounded by their size too. */
-const MAX_KNOWN_BYTES = 2 * 1024 * 1024;
-const MAX_KNOWN_SET_BYTES = 32 * 1024;
-/** Among so few children one is found without a map, which every pod's own sets would have to keep. */
+/** Up to this many children are searched without a map. */
 const SEARCHED = 16;
-let known = new Map<number, FieldSet>();
-let knownBefore = new Map<number, FieldSet>();
-let knownBytes = 0;
+export const LEAF_TEXT = '{}';
+const MEMBER_START = '{".":{}';
 
-function remember(hash: number, set: FieldSet): void {
-  if (set.bytes > MAX_KNOWN_SET_BYTES) return;
-  if (known.size >= MAX_KNOWN || knownBytes >= MAX_KNOWN_BYTES) {
-    knownBytes = 0;
-    knownBefore = known;
-    known = new Map();
-  }
-  known.set(hash, set);
-  knownBytes += set.bytes;
+interface Children {
+  /** Each step once, in any order. */
+  readonly steps: readonly string[];
+  /** The set at each step; none is empty. */
+  readonly sets: readonly FieldSet[];
 }
 
-const mix = (hash: number, value: number): number => Math.imul(hash ^ value, 0x01000193);
+const noChildren: Children = { steps: [], sets: [] };
 
-/** Of longer steps so many characters from each end count. */
-const HASHED = 32;
-
-/** A step's part of the hash of a set: for those who have the same steps again and again. */
-export function stepHash(step: string): number {
-  const { length } = step;
-  let hash = length;
-  // Names of one list may differ in any place: those of variables have prefixes and suffixes in common.
-  const head = Math.min(length, HASHED);
-  for (let at = 2; at < head; at++) hash = mix(hash, step.charCodeAt(at));
-  for (let at = Math.max(head, length - HASHED); at < length; at++) hash = mix(hash, step.charCodeAt(at));
-  return hash;
-}
-
-/** The hash of a set without children; `hashWith` adds them one by one. */
-export const hashBare = (member: boolean): number => (member ? 1 : 2);
-export const hashWith = (hash: number, step: number, set: FieldSet): number => mix(mix(hash, step), set.hash);
-
-function hashOf(member: boolean, steps: readonly string[], sets: readonly FieldSet[]): number {
-  let hash = hashBare(member);
-  for (let i = 0; i < steps.length; i++) hash = hashWith(hash, stepHash(steps[i] ?? ''), sets[i] ?? FieldSet.none);
-  return hash;
-}
-
+/**
+ * A set has its children, its canonical JSON text, or both; each is derived from the other on demand, one level at a time.
+ * A write therefore only takes apart the paths that it touches.
+ */
 export class FieldSet {
   readonly member: boolean;
-  /** Of what is below this node: the steps, each once, and the set at each. */
-  readonly steps: readonly string[];
-  readonly sets: readonly FieldSet[];
-  readonly hash: number;
-  /** The approximate length of its JSON. */
-  readonly bytes: number;
-  #children: ReadonlyMap<string, FieldSet> | undefined;
-  #json: JsonObject | undefined;
+  #below: Children | undefined;
   #text: string | undefined;
+  #map: ReadonlyMap<string, FieldSet> | undefined;
+  #json: JsonObject | undefined;
 
-  private constructor(member: boolean, steps: readonly string[], sets: readonly FieldSet[], hash: number) {
+  private constructor(member: boolean, below: Children | undefined, text: string | undefined) {
     this.member = member;
-    this.steps = steps;
-    this.sets = sets;
-    this.hash = hash;
-    this.bytes = steps.reduce((sum, step, i) => sum + step.length + (sets[i]?.bytes ?? 0), '"":{},'.length);
+    this.#below = below;
+    this.#text = text;
   }
 
-  static readonly none = new FieldSet(false, [], [], 3);
-  static readonly leaf = new FieldSet(true, [], [], 4);
+  static readonly none = new FieldSet(false, noChildren, undefined);
+  static readonly leaf = new FieldSet(true, noChildren, LEAF_TEXT);
+
+  /** `text` must be what `nodeText` returns. */
+  static ofText(text: string): FieldSet {
+    // Steps start with a letter, so a dot there marks a member.
+    return text === LEAF_TEXT ? FieldSet.leaf : new FieldSet(text[2] === '.', undefined, text);
+  }
 
   /** A node with these children; empty ones are left out. */
   static node(member: boolean, children: Iterable<readonly [string, FieldSet]>): FieldSet {
@@ -90,70 +55,39 @@ export class FieldSet {
     return FieldSet.of(member, [...kept.keys()], [...kept.values()]);
   }
 
-  /** The same of arrays that are the set's from now on: no set empty; where a step comes again, it alone is a member. */
+  /** Takes the arrays over. The steps must differ, and no set may be empty. */
   static of(member: boolean, steps: readonly string[], sets: readonly FieldSet[]): FieldSet {
-    return FieldSet.#of(member, steps, sets, 0, steps.length, hashOf(member, steps, sets), true);
+    if (steps.length === 0) return member ? FieldSet.leaf : FieldSet.none;
+    return new FieldSet(member, { steps, sets }, undefined);
   }
 
-  /** The same of what the arrays have from `from` to `to` (exclusive), and its hash; they stay the caller's. */
-  static ofRange(
-    member: boolean,
-    steps: readonly string[],
-    sets: readonly FieldSet[],
-    from: number,
-    to: number,
-    hash: number,
-  ): FieldSet {
-    return FieldSet.#of(member, steps, sets, from, to, hash, false);
+  #expand(): Children {
+    const { keys = [], values = [] } = splitFields(this.#text ?? LEAF_TEXT, Number.POSITIVE_INFINITY) ?? {};
+    const from = this.member ? 1 : 0;
+    this.#below = { steps: keys.slice(from), sets: values.slice(from).map(FieldSet.ofText) };
+    return this.#below;
   }
 
-  static #of(
-    member: boolean,
-    steps: readonly string[],
-    sets: readonly FieldSet[],
-    from: number,
-    to: number,
-    hash: number,
-    owned: boolean,
-  ): FieldSet {
-    const size = to - from;
-    if (size === 0) return member ? FieldSet.leaf : FieldSet.none;
-    const recent = known.get(hash);
-    if (recent !== undefined && FieldSet.#is(recent, member, steps, sets, from, to)) return recent;
-    const older = knownBefore.get(hash);
-    let set = older !== undefined && FieldSet.#is(older, member, steps, sets, from, to) ? older : undefined;
-    if (!set) {
-      const ownSteps = owned ? steps : steps.slice(from, to);
-      const ownSets = owned ? sets : sets.slice(from, to);
-      if (size > 1 && new Set(ownSteps).size < size) return FieldSet.node(member, onceEach(ownSteps, ownSets));
-      set = new FieldSet(member, ownSteps, ownSets, hash);
-    }
-    if (size <= MAX_KNOWN_CHILDREN) remember(hash, set);
-    return set;
+  get steps(): readonly string[] {
+    return (this.#below ?? this.#expand()).steps;
   }
 
-  static #is(
-    set: FieldSet,
-    member: boolean,
-    steps: readonly string[],
-    sets: readonly FieldSet[],
-    from: number,
-    to: number,
-  ): boolean {
-    if (set.member !== member || set.steps.length !== to - from) return false;
-    for (let i = 0; i < set.steps.length; i++) {
-      if (set.sets[i] !== sets[from + i] || set.steps[i] !== steps[from + i]) return false;
-    }
-    return true;
+  get sets(): readonly FieldSet[] {
+    return (this.#below ?? this.#expand()).sets;
+  }
+
+  /** Known to be equal without looking at children. */
+  #same(other: FieldSet): boolean {
+    return this === other || (this.#text !== undefined && this.#text === other.#text);
   }
 
   get children(): ReadonlyMap<string, FieldSet> {
-    this.#children ??= new Map(this.steps.map((step, i) => [step, this.sets[i] ?? FieldSet.none]));
-    return this.#children;
+    this.#map ??= new Map(this.steps.map((step, i) => [step, this.sets[i] ?? FieldSet.none]));
+    return this.#map;
   }
 
   get empty(): boolean {
-    return !this.member && this.steps.length === 0;
+    return this === FieldSet.none;
   }
 
   at(step: string): FieldSet {
@@ -177,7 +111,7 @@ export class FieldSet {
   }
 
   union(other: FieldSet): FieldSet {
-    if (other.empty || other === this) return this;
+    if (other.empty || this.#same(other)) return this;
     if (this.empty) return other;
     const sets: FieldSet[] = [];
     let common = 0;
@@ -200,17 +134,22 @@ export class FieldSet {
 
   intersection(other: FieldSet): FieldSet {
     if (other.empty || this.empty) return FieldSet.none;
-    const children: [string, FieldSet][] = [];
-    other.steps.forEach((step, i) => {
-      const child = this.#near(step, i);
-      if (child) children.push([step, child.intersection(other.sets[i] ?? FieldSet.none)]);
-    });
-    return FieldSet.node(this.member && other.member, children);
+    if (this.#same(other)) return this;
+    const steps: string[] = [];
+    const sets: FieldSet[] = [];
+    for (let i = 0; i < other.steps.length; i++) {
+      const step = other.steps[i] ?? '';
+      const common = this.#near(step, i)?.intersection(other.sets[i] ?? FieldSet.none);
+      if (!common || common.empty) continue;
+      steps.push(step);
+      sets.push(common);
+    }
+    return FieldSet.of(this.member && other.member, steps, sets);
   }
 
   /** Members of this set that are not members of the other; what is below a member of the other stays. */
   difference(other: FieldSet): FieldSet {
-    if (this === other) return FieldSet.none;
+    if (this.#same(other)) return FieldSet.none;
     if (other.empty || this.empty) return this;
     const steps: string[] = [];
     const sets: FieldSet[] = [];
@@ -230,6 +169,7 @@ export class FieldSet {
 
   /** Without the other's members and all that is below them. */
   excluding(other: FieldSet): FieldSet {
+    if (this.empty) return this;
     let children: Map<string, FieldSet> | undefined;
     for (const [step, theirs] of other.children) {
       const child = this.#child(step);
@@ -244,10 +184,7 @@ export class FieldSet {
   }
 
   equals(other: FieldSet): boolean {
-    if (this === other) return true;
-    if (this.member !== other.member || this.children.size !== other.children.size) return false;
-    for (const [step, child] of this.children) if (!child.equals(other.at(step))) return false;
-    return true;
+    return this.member === other.member && this.text === other.text;
   }
 
   /** Every member's path as text, '.spec.containers[name="a"].image'; those of one object before what is below them. */
@@ -257,30 +194,22 @@ export class FieldSet {
     for (const step of sorted) yield* this.at(step).paths(prefix + stepText(step));
   }
 
-  /** The JSON form (FieldsV1); frozen, made once for a set. */
+  /** The canonical JSON text. */
+  get text(): string {
+    if (this.#text === undefined) {
+      const steps = this.#sortedSteps();
+      const members = steps.map((step, i) => stepKey(step) + (this.#near(step, i)?.text ?? LEAF_TEXT));
+      this.#text = nodeText(this.member, members);
+    }
+    return this.#text;
+  }
+
+  /** The JSON form (FieldsV1), frozen. */
   toFieldsV1(): JsonObject {
-    const json = this.#toJson();
-    if (!this.member) read.set(json, this);
-    return json;
-  }
-
-  #toJson(): JsonObject {
-    if (this.#json) return this.#json;
-    // Keys of elements may be new each time, as addresses are: V8 would make a class for each such object.
-    const out: JsonObject = this.steps.some((step) => !step.startsWith('f:')) ? Object.create(null) : {};
-    if (this.member && this.steps.length > 0) out['.'] = FieldSet.leaf.#toJson();
-    // A step begins with a letter and a colon: none is "__proto__".
-    for (const step of this.#sortedSteps()) out[step] = this.at(step).#toJson();
-    this.#json = Object.freeze(out);
-    return out;
-  }
-
-  /** The text of a JSON form, made once where a set made the form. */
-  static textOf(fields: JsonObject): string {
-    const set = read.get(fields);
-    if (!set || set.#json !== fields) return JSON.stringify(fields);
-    set.#text ??= JSON.stringify(fields);
-    return set.#text;
+    this.#json ??= this.member
+      ? deepFreeze<JsonObject>(JSON.parse(this.text))
+      : canonicalFields(this.text, this.#sortedSteps());
+    return this.#json;
   }
 
   #sortedSteps(): readonly string[] {
@@ -295,28 +224,31 @@ export class FieldSet {
   /** Reads the JSON form; undefined where it is not one. */
   static fromFieldsV1(value: unknown): FieldSet | undefined {
     if (!isJsonObject(value)) return undefined;
-    const known = read.get(value);
-    if (known) return known;
-    const root = readNode(value, 0);
+    const source = sourceOf(value);
+    if (source?.canonical) {
+      if (source.text === LEAF_TEXT) return FieldSet.none;
+      const set = FieldSet.ofText(source.text);
+      set.#json = value;
+      return set;
+    }
+    const root = readNode(source ? JSON.parse(source.text) : value, 0);
     // The root is no path; what has no members below it is empty.
-    const set = root && FieldSet.node(false, root.children);
-    // Stored objects do not change, and their owners are read again with every update.
-    if (set && Object.isFrozen(value)) read.set(value, set);
-    return set;
+    return root && FieldSet.node(false, root.children);
   }
 }
 
-/** Several elements of a list that have the same keys are owned as one. */
-function onceEach(steps: readonly string[], sets: readonly FieldSet[]): Map<string, FieldSet> {
-  const children = new Map<string, FieldSet>();
-  for (const [i, step] of steps.entries()) {
-    children.set(step, children.has(step) ? FieldSet.leaf : (sets[i] ?? FieldSet.none));
-  }
-  return children;
-}
+const plainStep = /^[\w:./-]*$/;
 
-/** The set of a JSON form that does not change: one that was read, or that a set made. */
-const read = new WeakMap<JsonObject, FieldSet>();
+/** What precedes a child's text in its parent's. */
+export const stepKey = (step: string): string => (plainStep.test(step) ? `"${step}":` : `${JSON.stringify(step)}:`);
+
+/** The text of a node. Each of `members` is a `stepKey` and the child's text, in the order of their steps. */
+export function nodeText(member: boolean, members: readonly string[]): string {
+  if (members.length === 0) return LEAF_TEXT;
+  let text = member ? `${MEMBER_START},${members[0]}` : `{${members[0]}`;
+  for (let i = 1; i < members.length; i++) text += `,${members[i]}`;
+  return `${text}}`;
+}
 
 function readNode(value: JsonObject, depth: number): FieldSet | undefined {
   if (depth > MAX_DEPTH) return undefined;

@@ -1,44 +1,36 @@
 import { formatDuration } from './duration.ts';
+import { fieldsOfText } from './fields-v1.ts';
+import { toBigInt } from './int64.ts';
 import { isJsonObject, type JsonObject, MAX_DEPTH, parseExactJson, setOwn } from './json.ts';
-import type { ObjectSchema, ProtoField, ScalarSchema, Schema } from './model.ts';
-import { ProtobufError, ProtoReader } from './protobuf-wire.ts';
+import type { Layout, WireType } from './protobuf-layout.ts';
+import { ProtobufError, type ProtoReader } from './protobuf-wire.ts';
 import { formatInstant, formatMicroInstant, type Instant } from './time.ts';
 
-const byTag = new WeakMap<ObjectSchema, Map<number, ProtoField>>();
-
-function fieldsByTag(schema: ObjectSchema): Map<number, ProtoField> {
-  let fields = byTag.get(schema);
-  if (!fields) {
-    if (!schema.proto) throw new ProtobufError(`${schema.name} has no protobuf form`);
-    fields = new Map(schema.proto.map((f) => [f.tag, f]));
-    byTag.set(schema, fields);
-  }
-  return fields;
-}
-
-export function readMessage(schema: ObjectSchema, reader: ProtoReader, out: JsonObject, depth: number): JsonObject {
+export function readMessage({ byTag }: Layout, reader: ProtoReader, out: JsonObject, depth: number): JsonObject {
   if (depth > MAX_DEPTH) throw new ProtobufError('exceeded max depth');
-  const fields = fieldsByTag(schema);
   while (reader.next()) {
-    const entry = fields.get(reader.tag);
-    if (!entry) {
+    const field = reader.tag < byTag.length ? byTag[reader.tag] : undefined;
+    if (!field) {
       reader.skip();
       continue;
     }
-    const { field, inline } = entry;
-    const node = field.schema;
-    if (inline) {
-      if (node.node === 'object') readMessage(node, new ProtoReader(reader.bytes()), out, depth + 1);
-    } else if (node.node === 'list' && !node.wrapped) {
-      readElements(node.items, reader, listIn(out, field.name), depth);
-    } else if (node.node === 'map') {
-      readEntry(node.values, new ProtoReader(reader.bytes()), mapIn(out, field.name), depth);
-    } else {
-      const value = readValue(node, reader, depth);
+    const { type } = field;
+    if (field.inline) readNested(type, reader, out, depth);
+    else if (type.kind === 'list') readElements(type.items, reader, listIn(out, field.name), depth);
+    else if (type.kind === 'map') readEntry(type.items, reader, mapIn(out, field.name), depth);
+    else {
+      const value = readValue(type, reader, depth);
       // Messages have every scalar; JSON has those that say something.
-      if (value !== null && (field.pointer || field.always || !isZero(value))) out[field.name] = value;
+      if (value !== null && (field.keepsZero || !isZero(value))) out[field.name] = value;
     }
   }
+  return out;
+}
+
+function readNested(type: WireType, reader: ProtoReader, out: JsonObject, depth: number): JsonObject {
+  const outer = reader.enter();
+  readMessage(type.layout, reader, out, depth + 1);
+  reader.leave(outer);
   return out;
 }
 
@@ -60,140 +52,156 @@ function mapIn(out: JsonObject, name: string): JsonObject {
   return map;
 }
 
-function readElements(node: Schema, reader: ProtoReader, list: unknown[], depth: number): void {
-  const packed = node.node === 'scalar' && (node.type === 'int32' || node.type === 'int64' || node.type === 'bool');
-  if (!packed || reader.wire !== 2) {
-    list.push(readValue(node, reader, depth));
+function readElements(type: WireType, reader: ProtoReader, list: unknown[], depth: number): void {
+  const { kind } = type;
+  if (reader.wire !== 2 || (kind !== 'int32' && kind !== 'int64' && kind !== 'bool')) {
+    list.push(readValue(type, reader, depth));
     return;
   }
-  const inner = new ProtoReader(reader.bytes());
-  while (!inner.done) list.push(node.type === 'bool' ? inner.rawVarint() !== 0n : inner.rawInteger());
+  const outer = reader.enter();
+  while (!reader.done) list.push(kind === 'bool' ? reader.rawInteger() !== 0 : reader.rawInteger());
+  reader.leave(outer);
 }
 
-function readEntry(node: Schema, reader: ProtoReader, map: JsonObject, depth: number): void {
+function readEntry(type: WireType, reader: ProtoReader, map: JsonObject, depth: number): void {
+  const outer = reader.enter();
   let key = '';
   let value: unknown;
   while (reader.next()) {
     if (reader.tag === 1) key = reader.string();
-    else if (reader.tag === 2) value = readValue(node, reader, depth);
+    else if (reader.tag === 2) value = readValue(type, reader, depth);
     else reader.skip();
   }
+  reader.leave(outer);
   setOwn(map, key, value ?? null);
 }
 
-function readValue(node: Schema, reader: ProtoReader, depth: number): unknown {
-  switch (node.node) {
-    case 'object':
-      return readMessage(node, new ProtoReader(reader.bytes()), {}, depth + 1);
-    case 'list': {
-      const inner = new ProtoReader(reader.bytes());
-      const list: unknown[] = [];
-      while (inner.next()) {
-        if (inner.tag === 1) list.push(readValue(node.items, inner, depth));
-        else inner.skip();
-      }
-      return list;
-    }
-    case 'map':
-      throw new ProtobufError('a map cannot be an element');
-    default:
-      return readScalar(node, reader, depth);
-  }
-}
-
-function readScalar(node: ScalarSchema, reader: ProtoReader, depth: number): unknown {
-  switch (node.type) {
+function readValue(type: WireType, reader: ProtoReader, depth: number): unknown {
+  switch (type.kind) {
     case 'string':
       return reader.string();
-    case 'bool':
-      return reader.varint() !== 0n;
+    case 'object':
+      return readNested(type, reader, {}, depth);
     case 'int32':
     case 'int64':
       return reader.integer();
+    case 'bool':
+      return reader.integer() !== 0;
     case 'double':
       return reader.double();
     case 'bytes':
       return reader.bytes().toString('base64');
-    default:
-      return readWrapped(node, new ProtoReader(reader.bytes()), depth);
+    case 'map':
+      throw new ProtobufError('a map cannot be an element');
+    default: {
+      const outer = reader.enter();
+      const value = readWrapped(type, reader, depth);
+      reader.leave(outer);
+      return value;
+    }
   }
 }
 
 /** Types that are messages of their own. */
-function readWrapped(node: ScalarSchema, reader: ProtoReader, depth: number): unknown {
-  switch (node.type) {
+function readWrapped(type: WireType, reader: ProtoReader, depth: number): unknown {
+  switch (type.kind) {
     case 'Quantity':
-      return readMembers(reader, { 1: (r) => r.string() })[1] ?? '0';
+      return readText(reader) ?? '0';
     case 'Time':
-    case 'MicroTime': {
-      const members = readMembers(reader, { 1: (r) => r.integer(), 2: (r) => r.integer() });
-      if (members[1] === undefined && members[2] === undefined) return null;
-      return timeText(node.type, Number(members[1] ?? 0), Number(members[2] ?? 0));
+    case 'MicroTime':
+      return readTime(type.kind, reader);
+    case 'IntOrString':
+      return readIntOrString(reader);
+    case 'Duration': {
+      let nanos = 0;
+      while (reader.next()) {
+        if (reader.tag === 1) nanos = reader.integer();
+        else reader.skip();
+      }
+      return formatDuration(toBigInt(nanos));
     }
-    case 'Duration':
-      return formatDuration(BigInt(String(readMembers(reader, { 1: (r) => r.integer() })[1] ?? 0)));
-    case 'IntOrString': {
-      const members = readMembers(reader, { 1: (r) => r.integer(), 2: (r) => r.integer(), 3: (r) => r.string() });
-      return members[1] === 1 ? (members[3] ?? '') : (members[2] ?? 0);
+    case 'list':
+    case 'wrapped list': {
+      const list: unknown[] = [];
+      while (reader.next()) {
+        if (reader.tag === 1) list.push(readValue(type.items, reader, depth));
+        else reader.skip();
+      }
+      return list;
     }
     case 'JSONSchemaPropsOrArray':
     case 'JSONSchemaPropsOrBool':
     case 'JSONSchemaPropsOrStringArray':
-      return readUnion(node, reader, depth);
+      return readUnion(type, reader, depth);
     default: {
-      const raw = readMembers(reader, { 1: (r) => r.bytes() })[1];
-      return Buffer.isBuffer(raw) && raw.length > 0 ? parseJson(raw) : null;
+      const text = readText(reader);
+      if (!text) return null;
+      return (type.kind === 'FieldsV1' && fieldsOfText(text)) || parseJson(text);
     }
   }
 }
 
-function readMembers(
-  reader: ProtoReader,
-  members: Readonly<Record<number, (reader: ProtoReader) => unknown>>,
-): Record<number, unknown> {
-  const out: Record<number, unknown> = {};
+/** A message whose first field is all there is. */
+function readText(reader: ProtoReader): string | undefined {
+  let text: string | undefined;
   while (reader.next()) {
-    const read = members[reader.tag];
-    if (read) out[reader.tag] = read(reader);
+    if (reader.tag === 1) text = reader.string();
     else reader.skip();
   }
-  return out;
+  return text;
 }
 
-function timeText(type: 'Time' | 'MicroTime', seconds: number, nanos: number): string {
+function readIntOrString(reader: ProtoReader): string | number {
+  let isString = false;
+  let integer = 0;
+  let text = '';
+  while (reader.next()) {
+    if (reader.tag === 1) isString = reader.integer() === 1;
+    else if (reader.tag === 2) integer = reader.integer();
+    else if (reader.tag === 3) text = reader.string();
+    else reader.skip();
+  }
+  return isString ? text : integer;
+}
+
+function readTime(kind: 'Time' | 'MicroTime', reader: ProtoReader): string | null {
+  let seconds: number | undefined;
+  let nanos = 0;
+  while (reader.next()) {
+    if (reader.tag === 1) seconds = Number(reader.integer());
+    else if (reader.tag === 2) {
+      nanos = Number(reader.integer());
+      seconds ??= 0;
+    } else reader.skip();
+  }
+  if (seconds === undefined) return null;
   // The years 1 to 9999, which is what the text form can say.
   if (!(seconds >= -62135596800 && seconds < 253402300800 && nanos >= 0 && nanos < 1e9)) {
     throw new ProtobufError('time is out of range');
   }
   const time: Instant = { seconds, micros: Math.floor(nanos / 1000) };
-  return type === 'Time' ? formatInstant(time) : formatMicroInstant(time);
+  return kind === 'Time' ? formatInstant(time) : formatMicroInstant(time);
 }
 
-function readUnion(node: ScalarSchema, reader: ProtoReader, depth: number): unknown {
-  const { of } = node;
-  if (!of) throw new ProtobufError(`${node.type} has no schema`);
+function readUnion(type: WireType, reader: ProtoReader, depth: number): unknown {
   let props: JsonObject | undefined;
   let list: unknown[] | undefined;
   let allows = false;
-  const single = node.type === 'JSONSchemaPropsOrBool' ? 2 : 1;
+  const single = type.kind === 'JSONSchemaPropsOrBool' ? 2 : 1;
   while (reader.next()) {
-    if (reader.tag === single) props = readMessage(of, new ProtoReader(reader.bytes()), {}, depth + 1);
-    else if (reader.tag === 1) allows = reader.varint() !== 0n;
+    if (reader.tag === single) props = readNested(type, reader, {}, depth);
+    else if (reader.tag === 1) allows = reader.integer() !== 0;
     else if (reader.tag === 2) {
       list ??= [];
-      list.push(
-        node.type === 'JSONSchemaPropsOrArray'
-          ? readMessage(of, new ProtoReader(reader.bytes()), {}, depth + 1)
-          : reader.string(),
-      );
+      list.push(type.kind === 'JSONSchemaPropsOrArray' ? readNested(type, reader, {}, depth) : reader.string());
     } else reader.skip();
   }
   return list ?? props ?? (single === 2 ? allows : null);
 }
 
-function parseJson(raw: Buffer): unknown {
+function parseJson(text: string): unknown {
   try {
-    return parseExactJson(raw.toString('utf8'));
+    return parseExactJson(text);
   } catch {
     throw new ProtobufError('a raw extension is not JSON');
   }

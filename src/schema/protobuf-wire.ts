@@ -11,6 +11,28 @@ export class ProtobufError extends Error {
 
 const truncated = () => new ProtobufError('unexpected EOF');
 
+/** Up to this length, a loop in JavaScript is faster than a call into Node. */
+const SHORT_STRING = 64;
+
+/** Recently read short strings by a hash of their bytes. Objects then share names, keys and enum values in memory. */
+const recentStrings: string[] = new Array(4096).fill('');
+
+function shortString(buffer: Buffer, start: number, end: number): string {
+  let hash = end - start;
+  for (let i = start; i < end; i++) hash = Math.imul(hash ^ (buffer[i] ?? 0), 0x01000193);
+  const slot = (hash ^ (hash >>> 16)) & (recentStrings.length - 1);
+  const recent = recentStrings[slot] ?? '';
+  if (recent.length === end - start) {
+    let i = 0;
+    while (i < recent.length && recent.charCodeAt(i) === buffer[start + i]) i++;
+    if (i === recent.length) return recent;
+  }
+  const text = buffer.toString('utf8', start, end);
+  // Bytes equal character codes only in ASCII. An invalid byte becomes U+FFFD, which equals no byte.
+  if (text.length === end - start) recentStrings[slot] = text;
+  return text;
+}
+
 /** Writes from the end of a growing buffer to its beginning: what is written last comes first. */
 export class ProtoWriter {
   #buffer: Buffer;
@@ -38,25 +60,24 @@ export class ProtoWriter {
   raw(bytes: Buffer): void {
     this.#reserve(bytes.length);
     this.#start -= bytes.length;
-    bytes.copy(this.#buffer, this.#start);
+    this.#buffer.set(bytes, this.#start);
   }
 
   #uint(value: number): void {
-    if (value < 0x80) {
-      this.#reserve(1);
-      this.#buffer[--this.#start] = value;
-      return;
-    }
-    let size = 1;
-    for (let v = value; v >= 0x80; v = Math.floor(v / 0x80)) size++;
-    this.#reserve(size);
-    this.#start -= size;
+    this.#reserve(8);
+    const buffer = this.#buffer;
+    if (value < 0x80) buffer[--this.#start] = value;
+    else if (value < 0x4000) {
+      buffer[--this.#start] = value >> 7;
+      buffer[--this.#start] = value | 0x80;
+    } else this.#longUint(value);
+  }
+
+  #longUint(value: number): void {
+    for (let v = value; v >= 1; v /= 0x80) this.#start--;
     let at = this.#start;
     let v = value;
-    while (v >= 0x80) {
-      this.#buffer[at++] = (v % 0x80) | 0x80;
-      v = Math.floor(v / 0x80);
-    }
+    for (; v >= 0x80; v = Math.floor(v / 0x80)) this.#buffer[at++] = (v % 0x80) | 0x80;
     this.#buffer[at] = v;
   }
 
@@ -88,12 +109,30 @@ export class ProtoWriter {
   }
 
   string(tag: number, value: string): void {
-    const size = Buffer.byteLength(value);
-    this.#reserve(size);
-    this.#start -= size;
-    this.#buffer.write(value, this.#start, size, 'utf8');
-    this.#uint(size);
-    this.#key(tag, 2);
+    const end = this.length;
+    if (value.length > SHORT_STRING || !this.#ascii(value)) {
+      const size = Buffer.byteLength(value);
+      this.#reserve(size);
+      this.#start -= size;
+      this.#buffer.write(value, this.#start, size, size === value.length ? 'latin1' : 'utf8');
+    }
+    this.message(tag, end);
+  }
+
+  /** False, with nothing written, if the string is not ASCII. */
+  #ascii(value: string): boolean {
+    const { length } = value;
+    this.#reserve(length);
+    const buffer = this.#buffer;
+    const start = this.#start - length;
+    let bits = 0;
+    for (let i = 0; i < length; i++) {
+      const code = value.charCodeAt(i);
+      bits |= code;
+      buffer[start + i] = code;
+    }
+    if (bits < 0x80) this.#start = start;
+    return bits < 0x80;
   }
 
   bytes(tag: number, value: Buffer): void {
@@ -111,41 +150,75 @@ export class ProtoWriter {
   finish(): Buffer {
     return this.#buffer.subarray(this.#start);
   }
+
+  /** Starts over in the same memory, which overwrites what `finish` returned. */
+  reset(): void {
+    this.#start = this.#buffer.length;
+  }
 }
 
 /** Reads one message's fields in order. Lengths are checked before anything is read; errors are ProtobufError. */
 export class ProtoReader {
   readonly #buffer: Buffer;
   #at = 0;
+  /** Where the message that is being read ends. */
+  #end: number;
   /** Of the field that `next` came to. */
   tag = 0;
   wire = 0;
 
   constructor(buffer: Buffer) {
     this.#buffer = buffer;
+    this.#end = buffer.length;
   }
 
   get done(): boolean {
-    return this.#at >= this.#buffer.length;
+    return this.#at >= this.#end;
+  }
+
+  /** Goes into the field, a nested message. Read all of it, then pass the result to `leave`. */
+  enter(): number {
+    const outer = this.#end;
+    const size = this.#size();
+    this.#end = this.#at + size;
+    return outer;
+  }
+
+  leave(outer: number): void {
+    this.#end = outer;
+  }
+
+  /** Reads the length of a length-delimited field. */
+  #size(): number {
+    this.#expect(2);
+    const size = this.#uint();
+    if (size > this.#end - this.#at) throw truncated();
+    return size;
+  }
+
+  #byte(): number {
+    if (this.#at >= this.#end) throw truncated();
+    return this.#buffer[this.#at++] ?? 0;
   }
 
   /** Goes to the next field; false at the end. The field must then be read or skipped. */
   next(): boolean {
     if (this.done) return false;
     const key = this.#uint();
-    this.tag = Math.floor(key / 8);
-    this.wire = key % 8;
+    this.wire = key & 7;
+    this.tag = (key - this.wire) / 8;
     if (this.tag === 0) throw new ProtobufError(`illegal tag 0 (wire type ${this.wire})`);
     return true;
   }
 
   /** An unsigned integer that fits a number. */
   #uint(): number {
-    let value = 0;
-    let scale = 1;
-    for (let i = 0; i < 8; i++) {
-      const byte = this.#buffer[this.#at++];
-      if (byte === undefined) throw truncated();
+    const first = this.#byte();
+    if (first < 0x80) return first;
+    let value = first & 0x7f;
+    let scale = 0x80;
+    for (let i = 1; i < 8; i++) {
+      const byte = this.#byte();
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
         if (!Number.isSafeInteger(value)) break;
@@ -159,8 +232,7 @@ export class ProtoReader {
   rawVarint(): bigint {
     let value = 0n;
     for (let shift = 0n; shift < 70n; shift += 7n) {
-      const byte = this.#buffer[this.#at++];
-      if (byte === undefined) throw truncated();
+      const byte = this.#byte();
       value |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return BigInt.asUintN(64, value);
     }
@@ -168,11 +240,15 @@ export class ProtoReader {
   }
 
   rawInteger(): number {
-    const byte = this.#buffer[this.#at];
-    if (byte !== undefined && byte < 0x80) {
-      this.#at++;
-      return byte;
+    const start = this.#at;
+    let value = 0;
+    // Seven bytes hold 49 bits, which a number represents exactly.
+    for (let i = 0, scale = 1; i < 7; i++, scale *= 0x80) {
+      const byte = this.#byte();
+      value += (byte & 0x7f) * scale;
+      if (byte < 0x80) return value;
     }
+    this.#at = start;
     return int64(BigInt.asIntN(64, this.rawVarint()));
   }
 
@@ -199,15 +275,19 @@ export class ProtoReader {
   }
 
   bytes(): Buffer {
-    this.#expect(2);
-    const size = this.#uint();
-    const at = this.#at;
-    this.#advance(size);
-    return this.#buffer.subarray(at, at + size);
+    const size = this.#size();
+    this.#at += size;
+    return this.#buffer.subarray(this.#at - size, this.#at);
   }
 
   string(): string {
-    return this.bytes().toString('utf8');
+    const size = this.#size();
+    if (size === 0) return '';
+    const start = this.#at;
+    this.#at += size;
+    return size <= SHORT_STRING
+      ? shortString(this.#buffer, start, this.#at)
+      : this.#buffer.toString('utf8', start, this.#at);
   }
 
   skip(): void {
@@ -219,7 +299,7 @@ export class ProtoReader {
   }
 
   #advance(size: number): void {
-    if (size > this.#buffer.length - this.#at) throw truncated();
+    if (size > this.#end - this.#at) throw truncated();
     this.#at += size;
   }
 }

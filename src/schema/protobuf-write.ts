@@ -1,119 +1,72 @@
 // Messages are written from the end to the beginning, so that the length of each is known when its header is due.
 
 import { parseDuration } from './duration.ts';
+import { fieldsText } from './fields-v1.ts';
 import { goJson } from './go-text.ts';
 import { LargeInt } from './int64.ts';
-import { getOwn, isJsonObject, type JsonObject, MAX_DEPTH } from './json.ts';
-import type { ObjectSchema, ProtoField, ScalarSchema, Schema } from './model.ts';
+import { isJsonObject, type JsonObject, MAX_DEPTH } from './json.ts';
+import type { Layout, WireType } from './protobuf-layout.ts';
 import { ProtobufError, type ProtoWriter } from './protobuf-wire.ts';
 import { isZeroTime, parseTime } from './time.ts';
 
-export function writeMessage(schema: ObjectSchema, object: JsonObject, writer: ProtoWriter, depth: number): void {
+export function writeMessage(layout: Layout, object: JsonObject, writer: ProtoWriter, depth: number): void {
   if (depth > MAX_DEPTH) throw new ProtobufError('exceeded max depth');
-  const fields = schema.proto;
-  if (!fields) throw new ProtobufError(`${schema.name} has no protobuf form`);
-  for (let i = fields.length - 1; i >= 0; i--) {
-    // biome-ignore lint/style/noNonNullAssertion: i is in range
-    const { tag, field, inline }: ProtoField = fields[i]!;
-    const node = field.schema;
-    if (inline) {
-      const end = writer.length;
-      if (node.node === 'object') writeMessage(node, object, writer, depth + 1);
-      writer.message(tag, end);
-      continue;
-    }
-    const value = getOwn(object, field.name);
-    if (value !== undefined && value !== null) writeValue(node, tag, value, writer, depth);
-    else if (!field.pointer) writeZero(node, tag, writer, depth);
+  const { fields, positions } = layout;
+  // Objects have few of their type's fields, and enumerating those is cheaper than probing for each.
+  const values: unknown[] = new Array(fields.length);
+  for (const name in object) {
+    const position = positions.get(name);
+    if (position !== undefined) values[position] = object[name];
+  }
+  let i = 0;
+  for (const field of fields) {
+    const value = field.inline ? object : values[i];
+    i++;
+    if (value !== undefined && value !== null) writeValue(field.type, field.tag, value, writer, depth);
+    else if (field.writesZero) writeZero(field.type, field.tag, writer, depth);
   }
 }
+
+const zeros: Partial<Record<WireType['kind'], unknown>> = {
+  object: {},
+  bool: false,
+  int32: 0,
+  int64: 0,
+  double: 0,
+  Quantity: '0',
+  Duration: '0s',
+  IntOrString: 0,
+};
 
 /** A field that is not behind a pointer and has no value. */
-function writeZero(node: Schema, tag: number, writer: ProtoWriter, depth: number): void {
-  if (node.node === 'list' || node.node === 'map') return;
-  if (node.node === 'object') {
-    writeValue(node, tag, {}, writer, depth);
-    return;
-  }
-  switch (node.type) {
-    case 'string':
-      writer.string(tag, '');
-      return;
-    case 'bool':
-    case 'int32':
-    case 'int64':
-      writer.varint(tag, 0);
-      return;
-    case 'double':
-      writer.double(tag, 0);
-      return;
-    case 'bytes':
-      return;
-    case 'Quantity':
-      writeValue(node, tag, '0', writer, depth);
-      return;
-    case 'Duration':
-      writeValue(node, tag, '0s', writer, depth);
-      return;
-    case 'IntOrString':
-      writeValue(node, tag, 0, writer, depth);
-      return;
-    default:
-      writer.message(tag, writer.length);
-      return;
-  }
+function writeZero(type: WireType, tag: number, writer: ProtoWriter, depth: number): void {
+  const { kind } = type;
+  if (kind === 'bytes' || kind === 'list' || kind === 'wrapped list' || kind === 'map') return;
+  const zero = kind === 'string' ? undefined : zeros[kind];
+  if (zero === undefined) writer.message(tag, writer.length);
+  else writeValue(type, tag, zero, writer, depth);
 }
 
-function writeValue(node: Schema, tag: number, value: unknown, writer: ProtoWriter, depth: number): void {
-  switch (node.node) {
-    case 'object': {
-      const end = writer.length;
-      writeMessage(node, object(value), writer, depth + 1);
-      writer.message(tag, end);
-      return;
-    }
-    case 'list': {
-      const list = array(value);
-      const end = writer.length;
-      for (let i = list.length - 1; i >= 0; i--)
-        writeElement(node.items, node.wrapped ? 1 : tag, list[i], writer, depth);
-      if (node.wrapped) writer.message(tag, end);
-      return;
-    }
-    case 'map': {
-      const map = object(value);
-      const keys = sortedKeys(map);
-      for (let i = keys.length - 1; i >= 0; i--) {
-        const key = keys[i] ?? '';
-        const end = writer.length;
-        writeElement(node.values, 2, map[key], writer, depth);
-        writer.string(1, key);
-        writer.message(tag, end);
-      }
-      return;
-    }
-    default:
-      writeScalar(node, tag, value, writer, depth);
-  }
-}
-
-function writeElement(node: Schema, tag: number, value: unknown, writer: ProtoWriter, depth: number): void {
-  if (value === undefined || value === null) writeZero(node, tag, writer, depth);
-  else writeValue(node, tag, value, writer, depth);
-}
-
-function writeScalar(node: ScalarSchema, tag: number, value: unknown, writer: ProtoWriter, depth: number): void {
-  const end = writer.length;
-  switch (node.type) {
+function writeValue(type: WireType, tag: number, value: unknown, writer: ProtoWriter, depth: number): void {
+  switch (type.kind) {
     case 'string':
       writer.string(tag, text(value));
       return;
-    case 'bool':
-      writer.varint(tag, value === true ? 1 : 0);
+    case 'object':
+      writeNested(type, tag, value, writer, depth);
+      return;
+    case 'list':
+      writeList(type.items, tag, array(value), writer, depth);
       return;
     case 'int32':
     case 'int64':
       writer.varint(tag, value instanceof LargeInt ? value.exact : number(value));
+      return;
+    case 'bool':
+      writer.varint(tag, value === true ? 1 : 0);
+      return;
+    case 'map':
+      writeMap(type.items, tag, object(value), writer, depth);
       return;
     case 'double':
       writer.double(tag, number(value));
@@ -121,75 +74,103 @@ function writeScalar(node: ScalarSchema, tag: number, value: unknown, writer: Pr
     case 'bytes':
       writer.bytes(tag, Buffer.from(text(value), 'base64'));
       return;
+    default: {
+      const end = writer.length;
+      writeWrapped(type, value, writer, depth);
+      writer.message(tag, end);
+    }
+  }
+}
+
+function writeNested(type: WireType, tag: number, value: unknown, writer: ProtoWriter, depth: number): void {
+  const end = writer.length;
+  writeMessage(type.layout, object(value), writer, depth + 1);
+  writer.message(tag, end);
+}
+
+function writeList(type: WireType, tag: number, list: readonly unknown[], writer: ProtoWriter, depth: number): void {
+  for (let i = list.length - 1; i >= 0; i--) writeElement(type, tag, list[i], writer, depth);
+}
+
+function writeMap(type: WireType, tag: number, map: JsonObject, writer: ProtoWriter, depth: number): void {
+  const keys = sortedKeys(map);
+  for (let i = keys.length - 1; i >= 0; i--) {
+    const key = keys[i] ?? '';
+    const end = writer.length;
+    writeElement(type, 2, map[key], writer, depth);
+    writer.string(1, key);
+    writer.message(tag, end);
+  }
+}
+
+function writeElement(type: WireType, tag: number, value: unknown, writer: ProtoWriter, depth: number): void {
+  if (value === undefined || value === null) writeZero(type, tag, writer, depth);
+  else writeValue(type, tag, value, writer, depth);
+}
+
+/** The content of a type that is a message of its own. */
+function writeWrapped(type: WireType, value: unknown, writer: ProtoWriter, depth: number): void {
+  switch (type.kind) {
     case 'Quantity':
       writer.string(1, text(value));
-      break;
+      return;
     case 'Time':
     case 'MicroTime': {
       const time = parseTime(text(value));
-      if (!isZeroTime(time)) {
-        writer.varint(2, node.type === 'Time' ? 0 : time.micros * 1000);
-        writer.varint(1, time.seconds);
-      }
-      break;
+      if (isZeroTime(time)) return;
+      writer.varint(2, type.kind === 'Time' ? 0 : time.micros * 1000);
+      writer.varint(1, time.seconds);
+      return;
     }
-    case 'Duration':
-      writer.varint(1, parseDuration(text(value)));
-      break;
+    case 'FieldsV1':
+      writer.string(1, isJsonObject(value) ? fieldsText(value) : JSON.stringify(value));
+      return;
     case 'IntOrString':
       writer.string(3, typeof value === 'string' ? value : '');
       writer.varint(2, typeof value === 'number' ? value : 0);
       writer.varint(1, typeof value === 'string' ? 1 : 0);
-      break;
+      return;
+    case 'Duration':
+      writer.varint(1, parseDuration(text(value)));
+      return;
+    case 'wrapped list':
+      writeList(type.items, 1, array(value), writer, depth);
+      return;
     case 'RawExtension':
       // Clients compare these bytes with what Go's encoder makes.
-      writer.bytes(1, Buffer.from(goJson(value)));
-      break;
-    case 'FieldsV1':
+      writer.string(1, goJson(value));
+      return;
     case 'JSON':
-      writer.bytes(1, Buffer.from(JSON.stringify(value)));
-      break;
-    case 'JSONSchemaPropsOrArray':
-      writeUnion(node, value, (list) => writeProps(node, 2, list, writer, depth), 1, writer, depth);
-      break;
-    case 'JSONSchemaPropsOrStringArray':
-      writeUnion(node, value, (item) => writer.string(2, text(item)), 1, writer, depth);
-      break;
-    case 'JSONSchemaPropsOrBool':
-      if (isJsonObject(value)) writeProps(node, 2, value, writer, depth);
-      writer.varint(1, value === false ? 0 : 1);
-      break;
+      writer.string(1, JSON.stringify(value));
+      return;
+    default:
+      writeUnion(type, value, writer, depth + 1);
   }
-  writer.message(tag, end);
 }
 
-function writeUnion(
-  node: ScalarSchema,
-  value: unknown,
-  element: (item: unknown) => void,
-  tag: number,
-  writer: ProtoWriter,
-  depth: number,
-): void {
-  if (!Array.isArray(value)) {
-    writeProps(node, tag, value, writer, depth);
-    return;
+function writeUnion(type: WireType, value: unknown, writer: ProtoWriter, depth: number): void {
+  if (type.kind === 'JSONSchemaPropsOrBool') {
+    if (isJsonObject(value)) writeNested(type, 2, value, writer, depth);
+    writer.varint(1, value === false ? 0 : 1);
+  } else if (!Array.isArray(value)) writeNested(type, 1, value, writer, depth);
+  else {
+    for (const item of value.toReversed()) {
+      if (type.kind === 'JSONSchemaPropsOrArray') writeNested(type, 2, item, writer, depth);
+      else writer.string(2, text(item));
+    }
   }
-  for (let i = value.length - 1; i >= 0; i--) element(value[i]);
 }
 
-function writeProps(node: ScalarSchema, tag: number, value: unknown, writer: ProtoWriter, depth: number): void {
-  if (node.of) writeValue(node.of, tag, value, writer, depth + 1);
-}
+const surrogate = /[\ud800-\udfff]/;
 
 /** Keys by their UTF-8 bytes, which is the order of UTF-16 units unless there are surrogates. */
 function sortedKeys(map: JsonObject): string[] {
   const keys = Object.keys(map);
   if (keys.length < 2) return keys;
-  if (keys.some((key) => /[\ud800-\udfff]/.test(key))) {
+  if (keys.some((key) => surrogate.test(key))) {
     return keys.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   }
-  return keys.sort();
+  return keys.every((key, i) => i === 0 || (keys[i - 1] ?? '') < key) ? keys : keys.sort();
 }
 
 const unfit = (value: unknown, what: string) => new ProtobufError(`${JSON.stringify(value)} is not ${what}`);

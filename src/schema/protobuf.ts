@@ -5,6 +5,7 @@
  */
 import type { JsonObject } from './json.ts';
 import type { ObjectSchema } from './model.ts';
+import { layoutOf } from './protobuf-layout.ts';
 import { readMessage } from './protobuf-read.ts';
 import { ProtobufError, ProtoReader, ProtoWriter } from './protobuf-wire.ts';
 import { writeMessage } from './protobuf-write.ts';
@@ -22,32 +23,56 @@ export interface ProtoEnvelope {
 }
 
 /** Whether bytes begin as a Kubernetes protobuf body does. */
-const isProto = (bytes: Buffer): boolean => bytes.subarray(0, 4).equals(MAGIC);
+const isProto = (bytes: Buffer): boolean => MAGIC.every((byte, i) => bytes[i] === byte);
 
-/** The object's message alone. */
-export function encodeProtoMessage(schema: ObjectSchema, object: object): Buffer {
-  const writer = new ProtoWriter(1024);
-  // Objects of a schema are plain JSON objects.
-  writeMessage(schema, object as JsonObject, writer, 0);
-  return writer.finish();
+interface TypeMeta {
+  readonly apiVersion: string;
+  readonly kind: string;
 }
 
-/** Puts a message into the envelope; `message` may be the concatenation of parts made before. */
-export function encodeProtoEnvelope(
-  gvk: { readonly apiVersion: string; readonly kind: string },
-  message: Buffer,
-): Buffer {
-  const writer = new ProtoWriter(message.length + 64);
+const SCRATCH_BYTES = 64 * 1024;
+let scratch: ProtoWriter | undefined;
+
+/** Runs `write` on a reused writer, and returns a copy of the exact size. */
+export function encoded(write: (writer: ProtoWriter) => void): Buffer {
+  const writer = scratch ?? new ProtoWriter(SCRATCH_BYTES);
+  scratch = undefined;
+  write(writer);
+  const view = writer.finish();
+  // Not from Node's pool: a result that is cached would keep its neighbours alive.
+  const bytes = Buffer.allocUnsafeSlow(view.length);
+  bytes.set(view);
+  writer.reset();
+  if (bytes.length < SCRATCH_BYTES - 8) scratch = writer;
+  return bytes;
+}
+
+export function writeProtoMessage(schema: ObjectSchema, object: object, writer: ProtoWriter): void {
+  // Objects of a schema are plain JSON objects.
+  writeMessage(layoutOf(schema), object as JsonObject, writer, 0);
+}
+
+/** Writes the envelope around the message that `write` writes. */
+export function writeProtoEnvelope(gvk: TypeMeta, writer: ProtoWriter, write: () => void): void {
   writer.string(4, '');
   writer.string(3, '');
-  writer.bytes(2, message);
-  const end = writer.length;
+  const messageEnd = writer.length;
+  write();
+  writer.message(2, messageEnd);
+  const typeEnd = writer.length;
   writer.string(2, gvk.kind);
   writer.string(1, gvk.apiVersion);
-  writer.message(1, end);
+  writer.message(1, typeEnd);
   writer.raw(MAGIC);
-  return writer.finish();
 }
+
+/** The object's message alone. */
+export const encodeProtoMessage = (schema: ObjectSchema, object: object): Buffer =>
+  encoded((writer) => writeProtoMessage(schema, object, writer));
+
+/** Puts a message into the envelope; `message` may be the concatenation of parts made before. */
+export const encodeProtoEnvelope = (gvk: TypeMeta, message: Buffer): Buffer =>
+  encoded((writer) => writeProtoEnvelope(gvk, writer, () => writer.raw(message)));
 
 /** Opens the envelope; what is in it decides which schema to decode `raw` with. Throws ProtobufError. */
 export function openProto(bytes: Buffer): ProtoEnvelope {
@@ -58,21 +83,23 @@ export function openProto(bytes: Buffer): ProtoEnvelope {
   const reader = new ProtoReader(bytes.subarray(MAGIC.length));
   let apiVersion = '';
   let kind = '';
-  let raw: Buffer = Buffer.alloc(0);
+  let raw: Buffer | undefined;
   while (reader.next()) {
-    if (reader.tag === 1) {
-      const meta = new ProtoReader(reader.bytes());
-      while (meta.next()) {
-        if (meta.tag === 1) apiVersion = meta.string();
-        else if (meta.tag === 2) kind = meta.string();
-        else meta.skip();
+    const { tag } = reader;
+    if (tag === 1) {
+      const outer = reader.enter();
+      while (reader.next()) {
+        if (reader.tag === 1) apiVersion = reader.string();
+        else if (reader.tag === 2) kind = reader.string();
+        else reader.skip();
       }
-    } else if (reader.tag === 2) raw = reader.bytes();
+      reader.leave(outer);
+    } else if (tag === 2) raw = reader.bytes();
     else reader.skip();
   }
-  return { apiVersion, kind, raw };
+  return { apiVersion, kind, raw: raw ?? Buffer.alloc(0) };
 }
 
 export function decodeProtoMessage(schema: ObjectSchema, message: Buffer): JsonObject {
-  return readMessage(schema, new ProtoReader(message), {}, 0);
+  return readMessage(layoutOf(schema), new ProtoReader(message), {}, 0);
 }

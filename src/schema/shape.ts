@@ -1,6 +1,6 @@
 /** A type as server-side apply sees it, and the steps that lead to the parts of its values. */
 import { getOrCreate } from '../utils/get-or-create.ts';
-import { nameStep, stepHash, valueStep } from './field-set.ts';
+import { nameStep, stepKey, valueStep } from './field-set.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from './json.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from './model.ts';
 
@@ -29,14 +29,14 @@ interface Key {
   readonly steps: Map<string, Step>;
 }
 
-/** A step and its part of the hash of a set. */
+/** A step, and its `stepKey`. */
 export interface Step {
   readonly text: string;
-  readonly hash: number;
+  readonly key: string;
 }
 
 /** Steps that are kept of a list. */
-const MAX_STEPS = 4000;
+const MAX_STEPS = 2000;
 
 export const leaf: Shape = { kind: 'leaf' };
 const deduced: Shape = { kind: 'deduced' };
@@ -110,7 +110,7 @@ function memberOf(shape: Shape & { kind: 'struct' }, name: string): Member | und
 
 function newMember(name: string, shape: Shape): Member {
   const text = nameStep(name);
-  return { text, hash: stepHash(text), shape };
+  return { text, key: stepKey(text), shape };
 }
 
 /** Of a struct or a map, whether or not the schema has it. */
@@ -141,19 +141,18 @@ function itemStep(keys: readonly Key[], item: unknown): string {
   return `${step}}`;
 }
 
-export const stepIn = (shape: ListShape, item: unknown): string =>
-  shape.kind === 'set' ? valueStep(item) : itemStep(shape.keys, item);
+export const stepIn = (shape: ListShape, item: unknown): string => knownStep(shape, item).text;
 
 const MAX_CACHED_NAME = 253;
 
-/** The same with its hash. */
+/** The same with its key. */
 export function knownStep(shape: ListShape, item: unknown): Step {
   const only = shape.kind === 'keyed' && shape.keys.length === 1 ? shape.keys[0] : undefined;
   const name = only && isJsonObject(item) ? getOwn(item, only.name) : undefined;
   const known = typeof name === 'string' ? only?.steps.get(name) : undefined;
   if (known) return known;
-  const text = stepIn(shape, item);
-  const step = { text, hash: stepHash(text) };
+  const text = shape.kind === 'set' ? valueStep(item) : itemStep(shape.keys, item);
+  const step = { text, key: stepKey(text) };
   if (only && typeof name === 'string' && name.length <= MAX_CACHED_NAME) {
     if (only.steps.size >= MAX_STEPS) only.steps.clear();
     only.steps.set(name, step);

@@ -3,6 +3,7 @@
  * answer are in the order of its type, keys of maps are sorted, and an empty list that is always written is null. Decoding
  * gives much of this form; defaults, admission and strategies add to it in whatever order they come.
  */
+import { sourceOf } from './fields-v1.ts';
 import { isJsonObject, type JsonObject, setOwn } from './json.ts';
 import type { ObjectSchema, Schema } from './model.ts';
 
@@ -17,10 +18,13 @@ export function storedForm<T extends object>(schema: ObjectSchema, object: T, st
 
 /**
  * A custom resource as Kubernetes writes it: for want of a type, its fields are in the order of their names at every
- * depth. Only metadata stays before the rest, where readers of the bytes look for it.
+ * depth. Only metadata stays before the rest, where readers of the bytes look for it. Members of `stored` are in this
+ * form already.
  */
-export function untypedForm<T extends UntypedObject>({ apiVersion, kind, metadata, ...rest }: T): T {
-  return { apiVersion, kind, metadata: untyped(metadata), ...mapForm(untyped, rest) } as T;
+export function untypedForm<T extends UntypedObject>({ apiVersion, kind, metadata, ...rest }: T, stored?: object): T {
+  const shared = new Set<unknown>(stored && Object.values(stored));
+  const members = mapForm((value) => (shared.has(value) ? value : untyped(value)), rest);
+  return { apiVersion, kind, metadata: untyped(metadata), ...members } as T;
 }
 
 interface UntypedObject {
@@ -30,7 +34,7 @@ interface UntypedObject {
 }
 
 function untyped(value: unknown): unknown {
-  if (isJsonObject(value)) return mapForm(untyped, value);
+  if (isJsonObject(value)) return sourceOf(value)?.canonical ? value : mapForm(untyped, value);
   if (!Array.isArray(value)) return value;
   const items = value.map(untyped);
   return items.some((item, i) => item !== value[i]) ? items : value;
@@ -118,11 +122,7 @@ function structForm(shape: Shape, value: JsonObject, stored?: JsonObject): JsonO
   return rebuilt(keys, value, changed);
 }
 
-/** Lists in stored form that do not change: those of bodies that come again, and of objects that are written again. */
-const formed = new WeakSet<readonly unknown[]>();
-
 function listForm(form: (value: unknown) => unknown, value: readonly unknown[]): readonly unknown[] {
-  if (formed.has(value)) return value;
   let out: unknown[] | undefined;
   for (let i = 0; i < value.length; i++) {
     const item = form(value[i]);
@@ -130,7 +130,6 @@ function listForm(form: (value: unknown) => unknown, value: readonly unknown[]):
     out ??= [...value];
     out[i] = item;
   }
-  if (!out && value.length > 0 && Object.isFrozen(value)) formed.add(value);
   return out ?? value;
 }
 

@@ -4,6 +4,10 @@ import { quote } from './quote.ts';
 const pattern =
   /^([0-9]{4})-([0-9]{2})-([0-9]{2})T([0-9]{2}):([0-9]{2}):([0-9]{2})(?:[.,]([0-9]+))?(Z|[+-][0-9]{2}:[0-9]{2})$/;
 
+/** Times as the server writes them, but for 29 February, which depends on the year. */
+const usual =
+  /^[12][0-9]{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1[0-9]|2[0-8]|(?<!02-)(?:29|30)|(?<=(?:0[13578]|1[02])-)31)T(?:[01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z$/;
+
 /** A moment: whole seconds since the epoch (may be negative) and microseconds within the second. */
 export interface Instant {
   readonly seconds: number;
@@ -19,6 +23,7 @@ class TimeError extends Error {
 
 /** Parses RFC 3339 with any zone and fraction. Throws TimeError in the words of Go's time.Parse. */
 export function parseTime(text: string): Instant {
+  if (text.length === 20 && usual.test(text)) return { seconds: timeToMs(text) / 1000, micros: 0 };
   const match = pattern.exec(text);
   if (!match) throw new TimeError(explain(text, false));
   const [, year, month, day, hour, minute, second, fraction = '', zone = 'Z'] = match;
@@ -118,9 +123,6 @@ export function formatMicroTime(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   return formatMicroInstant({ seconds, micros: Math.floor((ms - seconds * 1000) * 1000) });
 }
-
-/** Times as the server writes them, but for the last days of months, whose number differs. */
-const usual = /^[12][0-9]{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1[0-9]|2[0-8])T(?:[01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]Z$/;
 
 /** Of what was read lately: objects that are compared by age mostly come from the same few seconds. */
 const read = new Map<string, number>();

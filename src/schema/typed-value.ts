@@ -38,8 +38,13 @@ export function fieldSetOf(shape: Shape, value: unknown): FieldSet {
     case 'set':
     case 'keyed': {
       // An empty or absent list or object that is owned part by part has no parts to own.
-      for (const item of listOf(value)) add(stepIn(shape, item), fieldSetOf(itemsOf(shape), item), true);
-      break;
+      const children = new Map<string, FieldSet>();
+      for (const item of listOf(value)) {
+        const step = stepIn(shape, item);
+        // Elements with the same keys are owned as one leaf.
+        children.set(step, children.has(step) ? FieldSet.leaf : fieldSetOf(itemsOf(shape), item).asMember());
+      }
+      return FieldSet.of(false, [...children.keys()], [...children.values()]);
     }
     default:
       if (!isJsonObject(value)) return shape.kind === 'deduced' ? FieldSet.leaf : none;
@@ -47,7 +52,7 @@ export function fieldSetOf(shape: Shape, value: unknown): FieldSet {
         const item = value[name];
         if (item === undefined) continue;
         const member = anyMember(shape, name);
-        const bare = item === null || (isJsonObject(item) && Object.keys(item).length === 0);
+        const bare = item === null || (isJsonObject(item) && isBareObject(item));
         add(member.text, fieldSetOf(member.shape, item), bare || !isNamed(shape, name));
       }
   }

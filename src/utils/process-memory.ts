@@ -1,6 +1,6 @@
-import { createRequire } from 'node:module';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { libcFunction } from './libc.ts';
 import type { Logger } from './log.ts';
 import type { ProcessMemory } from './memory-reclaimer.ts';
 import { messageOf } from './message-of.ts';
@@ -16,11 +16,9 @@ export function collectGarbage(): void {
   gc?.();
 }
 
-/** Node has no binding for malloc_trim(3). */
 function loadMallocTrim(log: Pick<Logger, 'info'>): (padding: number) => void {
   try {
-    const koffi: typeof import('koffi') = createRequire(import.meta.url)('koffi');
-    return koffi.load('libc.so.6').func('int malloc_trim(size_t)');
+    return libcFunction('int malloc_trim(size_t)');
   } catch (error) {
     log.info(
       { error: messageOf(error) },

@@ -63,7 +63,7 @@ describe('a new version has the text it would have without an old one', () => {
     ['with metadata alone', { kind: 'A', apiVersion: 'v1', metadata }],
   ])('%s', (_, given) => {
     // Sorted metadata has the resourceVersion behind the owners.
-    for (const form of [(same: Mutable<KubeObject>) => same, untypedForm]) {
+    for (const form of [(same: Mutable<KubeObject>) => same, untypedForm<Mutable<KubeObject>>]) {
       const copy = (of: object) => form({ ...of } as Mutable<KubeObject>);
       const before = Entry.forWrite('/a', copy({ ...first, metadata: { ...owned } }));
       before.commit(7);

@@ -1,18 +1,20 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { compactFields } from '../../schema/fields-v1.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
-import { parseExactJson } from '../../schema/json.ts';
+import { isJsonObject, parseExactJson } from '../../schema/json.ts';
+import { jsonGrowth, jsonSize } from '../../schema/json-size.ts';
 import type { KeyValue, PutOperation } from '../../store/store.ts';
-import { jsonGrowth, jsonSize } from '../../utils/json-size.ts';
 import { Slab } from '../../utils/slab.ts';
 import type { Stored } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
-import { resourceVersionOffset } from './json-bytes.ts';
+import { metadataEnd, metadataStart, resourceVersionOffset } from './json-bytes.ts';
 import { changedSections } from './stored-text.ts';
 
 const VERSION = '"resourceVersion":"';
 /** For values until they are in the store. */
 const memory = new Slab();
 const noLabels: Readonly<Record<string, string>> = Object.freeze({});
+let lastSerial = 0;
 
 /** The stored text of an object, as `changedSections` cuts it. */
 export type Sections = readonly (string | Uint8Array)[];
@@ -26,10 +28,13 @@ export type Sections = readonly (string | Uint8Array)[];
  */
 export class Entry implements Stored {
   readonly key: string;
+  /** Unique in this process: a cache key that keeps nothing alive. */
+  readonly serial = ++lastSerial;
   #revision = 0;
   #json: Buffer | undefined;
   /** Where the digits of the resourceVersion start in the bytes. */
   #at = 0;
+  #metadataEnd = 0;
   /** Where the sections of the stored value end (see `changedSections`); not known of what was read from the store. */
   #ends: readonly number[] | undefined;
   /** Of the last state of what was deleted: the entry whose bytes it has but for the resourceVersion. */
@@ -138,6 +143,8 @@ export class Entry implements Stored {
     for (let i = 0; i < version.length; i++) json[at + i] = version.charCodeAt(i);
     this.#json = json;
     this.#at = at + VERSION.length;
+    // The third section ends before the brace that closes the metadata.
+    if (this.#ends?.[2]) this.#metadataEnd = this.#ends[2] + version.length + 1;
     this.#object = this.#held && new WeakRef(this.#held);
     this.#held = this.#sections = this.#value = undefined;
     return json;
@@ -181,6 +188,13 @@ export class Entry implements Stored {
     return this.#json;
   }
 
+  /** A view of the value of `metadata` in the JSON. */
+  get metadataJson(): Buffer {
+    const { json } = this;
+    this.#metadataEnd ||= metadataEnd(json);
+    return json.subarray(metadataStart(json), this.#metadataEnd);
+  }
+
   #withVersion(text: string): Buffer {
     const { json } = this;
     const start = this.#at - VERSION.length;
@@ -196,7 +210,7 @@ export class Entry implements Stored {
     let object = this.#parsed;
     if (!object) {
       // The bytes are this server's own: what it wrote, it decoded before.
-      object = deepFreeze(parseExactJson(this.json.toString()) as KubeObject);
+      object = deepFreeze(withCompactFields(parseExactJson(this.json.toString()) as Mutable<KubeObject>));
       this.#object = new WeakRef(object);
     }
     return object;
@@ -261,6 +275,13 @@ export class EntryPut implements PutOperation {
   get value(): Buffer {
     return this.decoded.value;
   }
+}
+
+function withCompactFields(object: Mutable<KubeObject>): KubeObject {
+  for (const entry of object.metadata.managedFields ?? []) {
+    if (isJsonObject(entry.fieldsV1)) entry.fieldsV1 = compactFields(entry.fieldsV1) ?? entry.fieldsV1;
+  }
+  return object;
 }
 
 const textOf = (object: KubeObject) => (): Sections => changedSections(object).map((text = '') => text);

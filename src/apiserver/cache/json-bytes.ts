@@ -44,18 +44,16 @@ export function metadataOffset(json: Buffer): number {
   return at;
 }
 
-/** A view of the value of `metadata`. */
-export function metadataBytes(json: Buffer): Buffer {
-  const at = metadataOffset(json);
-  return json.subarray(at + METADATA.length, memberEnd(json, at));
-}
+/** Where the value of `metadata` starts and ends. */
+export const metadataStart = (json: Buffer): number => metadataOffset(json) + METADATA.length;
+export const metadataEnd = (json: Buffer): number => memberEnd(json, metadataOffset(json));
 
 /**
  * Where `"resourceVersion":"N",` is inserted: after the uid, as in Kubernetes, or before it when the uid is the last
  * member, as in the sorted metadata of custom resources.
  */
 export function resourceVersionOffset(json: Buffer): number {
-  const metadata = metadataOffset(json) + METADATA.length;
+  const metadata = metadataStart(json);
   const uid = findMember(json, metadata, UID);
   if (uid < 0) return metadata + 1;
   const end = memberEnd(json, uid);

@@ -4,7 +4,7 @@ import { CompactedError, type Store } from '../../store/store.ts';
 import { BacklogBudget } from '../../utils/backlog.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import { turns } from '../../utils/turns.ts';
+import { Pacer } from '../../utils/turns.ts';
 import type {
   CoreWatch,
   CoreWatchSink,
@@ -30,8 +30,8 @@ const LAST_BOOKMARK_MS = 2_000;
 /** A watch without timeoutSeconds lasts this long, and up to twice as long, so that not all end together. */
 const MIN_WATCH_MS = 30 * 60_000;
 
-/** Objects matched against a selector before yielding to the event loop. */
-const OBJECTS_PER_TURN = 100;
+/** Objects matched against a selector between looks at the clock. */
+const OBJECTS_PER_CHECK = 50;
 
 /** What a reader sees of an entry where that is not the entry itself: another version of the kind. */
 export type View = (entry: Entry) => Stored;
@@ -132,6 +132,7 @@ export class Reader {
     const exact = revision !== undefined && revision > 0 && (match === 'Exact' || (!match && limit > 0));
     const [start, end] = cache.bounds(selection.namespace ?? namespace);
     if (exact) return this.#at(cache, start, end, selection, revision, limit);
+    if (selection.labels.length > 0) await cache.indexLabels(start, end, selection.labels);
     return fromCache(cache, start, end, selection, limit, this.#revisionOf(cache));
   }
 
@@ -341,15 +342,20 @@ async function fromCache(
     const remaining = last ? cache.count(start, end) - entries.length : 0;
     return { entries, revision, next: last && remaining > 0 ? `${last.key}\0` : undefined, remaining };
   }
-  const range = selection.name === undefined ? cache.range(start, end) : [...one(cache, selection, start, end)];
+  const range =
+    selection.name === undefined ? cache.candidates(start, end, selection.labels) : one(cache, selection, start, end);
   if (selection.all) return { entries: range, revision, next: undefined, remaining: 0 };
   const entries: Entry[] = [];
+  const pace = new Pacer();
+  // As in Kubernetes, a full page continues while any key follows, whether it matches or not.
+  const last = limit > 0 && selection.name === undefined ? range.at(-1) : undefined;
+  const lastIsFollowed = last !== undefined && cache.count(last.key, end) > 1;
   for (const [i, entry] of range.entries()) {
     // Judging an object may take parsing it; what is judged here stays as it was when the list was asked for.
-    if (i % OBJECTS_PER_TURN === OBJECTS_PER_TURN - 1) await turns.take();
+    if (i % OBJECTS_PER_CHECK === OBJECTS_PER_CHECK - 1 && pace.over) await pace.rest();
     if (!selection.matches(entry)) continue;
     entries.push(entry);
-    if (limit > 0 && entries.length === limit && i + 1 < range.length) {
+    if (limit > 0 && entries.length === limit && (i + 1 < range.length || lastIsFollowed)) {
       return { entries, revision, next: `${entry.key}\0`, remaining: range.length - i - 1 };
     }
   }

@@ -5,6 +5,7 @@ import { groupResourceName, type KubeObject } from '../../api/resource.ts';
 import { quote } from '../../schema/quote.ts';
 import type { ListParameters, ServedResource, Stored } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
+import type { LabelValue } from './label-index.ts';
 
 const NAME = 'metadata.name';
 const NAMESPACE = 'metadata.namespace';
@@ -18,6 +19,8 @@ export interface Selection {
   /** The only name, and the only namespace, that the selectors leave. */
   readonly name: string | undefined;
   readonly namespace: string | undefined;
+  /** Labels that must have one value: what an index can look up. */
+  readonly labels: readonly LabelValue[];
   matches(entry: Selectable): boolean;
 }
 
@@ -29,6 +32,7 @@ const everything: Selection = {
   exact: undefined,
   name: undefined,
   namespace: undefined,
+  labels: [],
   matches: () => true,
 };
 
@@ -56,6 +60,10 @@ export function compileSelection(
     exact: exact && { field: exact.field, value: exact.value },
     name: onlyName,
     namespace: onlyNamespace || undefined,
+    labels: labels.requirements.flatMap(({ key: label }) => {
+      const value = labels.exact(label);
+      return value === undefined ? [] : [{ label, value }];
+    }),
     matches: (entry) =>
       (onlyName === undefined || entry.key.endsWith(`/${onlyName}`)) &&
       labels.matches(labels.everything ? undefined : entry.labels) &&

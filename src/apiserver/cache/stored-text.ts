@@ -1,6 +1,6 @@
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import { FieldSet } from '../../schema/field-set.ts';
+import { fieldsText } from '../../schema/fields-v1.ts';
 import { goJson } from '../../schema/go-text.ts';
 import { isJsonObject } from '../../schema/json.ts';
 
@@ -38,6 +38,15 @@ export function changedSections(object: KubeObject, before?: KubeObject): (strin
   ];
 }
 
+/** `JSON.stringify(metadata)`, without parsing its FieldsV1 values. */
+export function metadataJson(metadata: KubeObject['metadata']): string {
+  const { managedFields } = metadata;
+  if (!managedFields) return JSON.stringify(metadata);
+  const text = JSON.stringify({ ...metadata, managedFields: 0 });
+  const mark = text.lastIndexOf(MANAGED_FIELDS) + MANAGED_FIELDS.length;
+  return text.slice(0, mark - 1) + ownersText(managedFields) + text.slice(mark);
+}
+
 // Nothing in metadata or in an entry has this form but the field itself: within strings quotes are escaped, and what
 // else has names that clients choose has strings for values.
 const MANAGED_FIELDS = '"managedFields":0';
@@ -51,7 +60,7 @@ function metadataText({ kind, apiVersion, metadata: given }: KubeObject, first: 
   return JSON.stringify(opening).slice(0, -2);
 }
 
-/** Sets of fields are mostly the same objects (see FieldSet), so that their text is made once. */
+/** FieldsV1 values have their text already. */
 function ownersText(entries: readonly ManagedFieldsEntry[] | undefined): string {
   if (!entries) return '';
   let text = '';
@@ -60,7 +69,7 @@ function ownersText(entries: readonly ManagedFieldsEntry[] | undefined): string 
     if (isJsonObject(entry.fieldsV1)) {
       const marked = JSON.stringify({ ...entry, fieldsV1: 0 });
       const at = marked.lastIndexOf(FIELDS) + FIELDS.length;
-      text += marked.slice(0, at - 1) + FieldSet.textOf(entry.fieldsV1) + marked.slice(at);
+      text += marked.slice(0, at - 1) + fieldsText(entry.fieldsV1) + marked.slice(at);
     } else text += JSON.stringify(entry);
   }
   return `[${text}]`;

@@ -1,10 +1,18 @@
+import { inRange } from '../../store/keys.ts';
 import { type Change, prefixEnd, type RangeResult } from '../../store/store.ts';
 import { reportGarbage } from '../../utils/memory-reclaimer.ts';
 import { SortedMap } from '../../utils/sorted-map.ts';
 import { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';
 import { EventRing } from './event-ring.ts';
+import { LabelIndex, type LabelValue } from './label-index.ts';
 import type { Watcher } from './watcher.ts';
+
+/** Fewer objects are scanned faster than they are indexed. */
+const MIN_INDEXED = 200;
+/** Indexing reads the labels of all objects, so a list must cover this share of them to start it. */
+const MIN_INDEXED_SHARE = 1 / 8;
+const MAX_NEW_INDEXES = 3;
 
 /** Watchers that an event with some property may concern, by that property's value. */
 type Buckets = Map<string, Set<Watcher>>;
@@ -21,6 +29,7 @@ export class WatchCache {
   readonly #select: (entry: Entry) => Readonly<Record<string, string>>;
   readonly #entries = new SortedMap<Entry>();
   #listed: { readonly start: string; readonly end: string; readonly entries: WeakRef<readonly Entry[]> } | undefined;
+  readonly #labels = new LabelIndex();
   readonly ring: EventRing;
   readonly #loadedAt: number;
   /** Taken in since. */
@@ -82,6 +91,23 @@ export class WatchCache {
     return entries;
   }
 
+  /** Indexes the labels, if a range is large enough to gain from it. */
+  async indexLabels(start: string, end: string, labels: readonly LabelValue[]): Promise<void> {
+    if (this.count(start, end) < Math.max(MIN_INDEXED, this.size * MIN_INDEXED_SHARE)) return;
+    const entries = () => this.range(this.prefix, this.end);
+    for (const { label } of labels.slice(0, MAX_NEW_INDEXES)) {
+      await this.#labels.build(label, entries, (key) => this.get(key));
+    }
+  }
+
+  /** The entries of a range, without some that do not have these labels. */
+  candidates(start: string, end: string, labels: readonly LabelValue[]): readonly Entry[] {
+    // Sorting more keys than this costs more than a scan.
+    const keys = labels.length > 0 ? this.#labels.find(labels, this.count(start, end) / 8) : undefined;
+    if (!keys) return this.range(start, end);
+    return keys.filter((key) => inRange(key, start, end)).flatMap((key) => this.get(key) ?? []);
+  }
+
   count(start: string, end: string): number {
     return this.#entries.count(start, end);
   }
@@ -109,6 +135,7 @@ export class WatchCache {
       if (!previous) return;
       this.#entries.delete(change.key);
     }
+    this.#labels.update(change.key, previous, current);
     const event = new CacheEvent(change.key, change.revision, current, previous);
     reportGarbage(event.bytes);
     this.ring.push(event);

@@ -25,8 +25,9 @@ import {
   readPatch,
   readReplacement,
 } from './encoding/bodies.ts';
+import { jsonListSegments, protobufListSegments, storedBytes } from './encoding/compressed-list.ts';
 import { isCustom, listBody, partialMetadata } from './encoding/encode.ts';
-import { listChunks, listDocument } from './encoding/list-chunks.ts';
+import { documentParts, listDocument } from './encoding/list-document.ts';
 import {
   checkRouteAccepts,
   checkTransform,
@@ -37,7 +38,7 @@ import {
   wantsPretty,
   withPretty,
 } from './encoding/negotiate.ts';
-import { encodeObject, encodeStatus, protobufListChunks } from './encoding/protobuf.ts';
+import { encodeObject, encodeStatus, protobufListParts } from './encoding/protobuf.ts';
 import { includeObject, objectTable, tableDocument } from './encoding/table.ts';
 import { deleteOptionsOfQuery, getOptions, listOptions, patchOptions, watchOptions, writeOptions } from './options.ts';
 import { authorize } from './request/authorize.ts';
@@ -50,9 +51,9 @@ import {
   respondJson,
   warningHeader,
 } from './request/response.ts';
-import { streamResponse } from './request/stream-response.ts';
+import { streamGzip, streamResponse } from './request/stream-response.ts';
 import type { Route } from './route.ts';
-import { joinChunks } from './transport/chunks.ts';
+import { joinParts } from './transport/chunks.ts';
 import { nameInSelector, type RequestInfo } from './transport/request-info.ts';
 import { serveWatch, type WatchServices } from './watch.ts';
 
@@ -352,7 +353,7 @@ function respondStored(
 }
 
 const metadataOf = ({ resource }: Target, stored: Stored, { metaVersion }: Representation): Buffer =>
-  Buffer.from(partialMetadata(resource, stored, metaVersion));
+  joinParts(partialMetadata(resource, stored, metaVersion));
 
 /** What an audit event says was answered: the object in the form asked for, in JSON. */
 function shownAs(
@@ -384,17 +385,33 @@ async function respondList(
   };
   const plain = { ...rep, mediaType: 'application/json', pretty: false } as const;
   request.observer?.answers(() =>
-    Buffer.concat([...listChunks(options ? tableDocument(found, options) : listDocument(found, plain), plain)]),
+    joinParts([...documentParts(options ? tableDocument(found, options) : listDocument(found, plain), plain)]),
   );
   const headers = commonHeaders(exchange, rep.mediaType);
   if (warnings.length > 0) headers.warning = warningHeader(warnings);
-  if (options) return streamResponse(exchange, 200, headers, listChunks(tableDocument(found, options), rep));
-  if (rep.mediaType === 'application/vnd.kubernetes.protobuf')
-    return streamResponse(exchange, 200, headers, await protobufListChunks(found, rep));
-  if (rep !== plainJson) return streamResponse(exchange, 200, headers, listChunks(listDocument(found, rep), rep));
+  if (options) return streamResponse(exchange, 200, headers, documentParts(tableDocument(found, options), rep));
+  const isProtobuf = rep.mediaType === 'application/vnd.kubernetes.protobuf';
+  if (
+    rep.as === '' &&
+    (isProtobuf || rep === plainJson) &&
+    acceptsGzip(exchange) &&
+    isWorthCompressing(found, isProtobuf)
+  )
+    return streamGzip(exchange, 200, headers, isProtobuf ? await protobufListSegments(found) : jsonListSegments(found));
+  if (isProtobuf) return streamResponse(exchange, 200, headers, await protobufListParts(found, rep));
+  if (rep !== plainJson) return streamResponse(exchange, 200, headers, documentParts(listDocument(found, rep), rep));
   const body = listBody(found);
-  if (acceptsGzip(exchange)) return streamResponse(exchange, 200, headers, joinChunks(body));
+  if (acceptsGzip(exchange)) return streamResponse(exchange, 200, headers, body);
   exchange.respond(200, headers, body);
+}
+
+/** Judged by the stored JSON, of which protobuf takes about two thirds. Smaller lists are measured as they are sent. */
+function isWorthCompressing({ items }: StoredList, isProtobuf: boolean): boolean {
+  let left = COMPRESS_FROM * (isProtobuf ? 1.5 : 1);
+  return items.some((item) => {
+    left -= storedBytes(item);
+    return left < 0;
+  });
 }
 
 function respondBytes(request: Request, status: number, bytes: Buffer, rep: Representation): void | Promise<void> {

@@ -21,7 +21,7 @@ import { type IncludeObject, includeObject, objectTable } from './encoding/table
 import type { Request } from './request/request.ts';
 import { commonHeaders, warningHeader } from './request/response.ts';
 import { Backpressure } from './request/stream-response.ts';
-import { CHUNK_BYTES } from './transport/chunks.ts';
+import { CHUNK_BYTES, joinParts } from './transport/chunks.ts';
 import type { ResponseStream } from './transport/exchange.ts';
 import { FrameWriter, MAX_STALLED_BYTES } from './transport/frame-writer.ts';
 import { openStream, watchProtocols } from './transport/websocket-stream.ts';
@@ -119,11 +119,11 @@ class LastFrame {
     this.#rep = rep;
   }
 
-  frame(type: WatchEventType, stored: Stored): Buffer {
+  frame(type: WatchEventType, stored: Stored, listed: boolean): Buffer {
     if (stored !== this.#stored || type !== this.#type) {
       const shown = type === 'BOOKMARK' && this.#rep.as === '' ? wholeBookmark(this.#resource, stored) : stored;
       const shared = type === 'ADDED' ? this.#largeAdded.get(stored)?.deref() : undefined;
-      this.#frame = shared ?? eventFrame(this.#resource, this.#rep, type, shown);
+      this.#frame = shared ?? eventFrame(this.#resource, this.#rep, type, shown, listed);
       if (type === 'ADDED' && this.#frame.length > CHUNK_BYTES) this.#largeAdded.set(stored, new WeakRef(this.#frame));
       this.#stored = stored;
       this.#type = type;
@@ -149,9 +149,16 @@ function jsonFrame(type: WatchEventType | 'ERROR', object: Buffer): Buffer {
   return Buffer.concat([starts[type], object, END]);
 }
 
-function eventFrame(resource: ServedResource, rep: Representation, type: WatchEventType, stored: Stored): Buffer {
-  if (rep.mediaType === 'application/vnd.kubernetes.protobuf') return protobufFrame(resource, rep, type, stored);
-  return jsonFrame(type, rep.as === '' ? stored.json : Buffer.from(partialMetadata(resource, stored, rep.metaVersion)));
+function eventFrame(
+  resource: ServedResource,
+  rep: Representation,
+  type: WatchEventType,
+  stored: Stored,
+  listed: boolean,
+): Buffer {
+  if (rep.mediaType === 'application/vnd.kubernetes.protobuf')
+    return protobufFrame(resource, rep, type, stored, listed);
+  return jsonFrame(type, rep.as === '' ? stored.json : joinParts(partialMetadata(resource, stored, rep.metaVersion)));
 }
 
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes */
@@ -187,7 +194,7 @@ export async function serveWatch(
           columnsSent = true;
           return jsonFrame(type, body.subarray(0, body.length - NEWLINE.length));
         }
-      : (type: WatchEventType, stored: Stored): Buffer => last.frame(type, stored);
+      : (type: WatchEventType, stored: Stored): Buffer => last.frame(type, stored, initial > 0 && type === 'ADDED');
   const frame = (type: WatchEventType, stored: Stored): Buffer => {
     const bytes = encode(type, stored);
     counts.events.value++;

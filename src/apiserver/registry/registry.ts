@@ -34,7 +34,7 @@ import type { RegistryHooks, Reservation } from './hooks.ts';
 import { dedupeOwnerReferences, runMutatingAdmission } from './mutating-admission.ts';
 import { maxStoredBytes, objectTooLarge } from './object-size.ts';
 import { resetFields } from './reset-fields.ts';
-import { checkVersion, isNoOpUpdate, MODIFIED, revisionOf } from './update-checks.ts';
+import { checkVersion, isNoOpUpdate, MODIFIED, revisionOf, withSharedParts } from './update-checks.ts';
 import { groupResourceOf, keyOf, setNamespace, type Write } from './write.ts';
 
 export interface RegistryOptions {
@@ -276,9 +276,10 @@ export class Registry {
       return old && isNoOpUpdate(saved, old.object) ? old : Entry.unstored(key, old?.revision ?? 0, saved);
     }
     const converted = write.versions ? await toStorage(object) : object;
+    const before = old?.object;
     const ttlSeconds = storage.strategy.ttlSeconds?.(object);
     for (let race = 0; race < MAX_RACES; race++) {
-      const saved = formed(storage, converted, old?.object);
+      const saved = formed(storage, before ? withSharedParts(converted, before) : converted, before);
       if (old && isNoOpUpdate(saved, old.object) && !(await this.store.stale?.(key))) return old;
       const entry = Entry.forWrite(key, saved, old);
       const put = new EntryPut(entry, old?.revision ?? 0, ttlSeconds, maxStoredBytes(saved, old));
@@ -475,7 +476,7 @@ export class Registry {
 
 /** Built-in kinds are stored in their types; custom resources have none. */
 const formed = (storage: ServedResource, object: Mutable<KubeObject>, old?: KubeObject): Mutable<KubeObject> =>
-  storage.custom ? untypedForm(object) : storedForm(storage.schema, object, old);
+  storage.custom ? untypedForm(object, old) : storedForm(storage.schema, object, old);
 
 const knowing = (context: StrategyContext, metadataProblems: readonly FieldError[]): StrategyContext =>
   metadataProblems.length === 0 ? context : { ...context, metadataProblems };

@@ -37,3 +37,16 @@ export function isNoOpUpdate(object: KubeObject, old: KubeObject): boolean {
     deepEqual(timeless, managedFields)
   );
 }
+
+/**
+ * The object with the stored version's spec, status or other top-level members wherever they are equal. Those need no
+ * ordering, serializing or freezing again, and informers see them as unchanged.
+ */
+export function withSharedParts<T extends KubeObject>(object: T, old: KubeObject): T {
+  const shared = { ...object };
+  for (const name of Object.keys(object)) {
+    const before: unknown = name === 'metadata' || !Object.hasOwn(old, name) ? undefined : Reflect.get(old, name);
+    if (typeof before === 'object' && deepEqual(Reflect.get(object, name), before)) Reflect.set(shared, name, before);
+  }
+  return shared;
+}

@@ -11,6 +11,7 @@ export class Batch {
   /** Who waits for the batch: writes, and answers that rest on its writes. */
   readonly #waiting: { done(): void; failed(error: Error): void }[] = [];
   bytes = 0;
+  readonly opened = performance.now();
 
   /** What `answer` makes once the batch is durable; it may read what the batch wrote. */
   wait<T>(answer: () => T): Promise<T> {

@@ -40,11 +40,15 @@ const EMPTY = Buffer.alloc(0);
 /** Writes that wait for the disk, at most. */
 const MAX_WAITING = 20_000;
 const MAX_WAITING_BYTES = 256 * 1024 * 1024;
-/** Writes that are not kept until the turn ends. */
+/** A batch is committed with this many writes, at this age, or after an event loop iteration that adds none. */
 const WORTH_A_COMMIT = 16;
+const MAX_LINGER_MS = 8;
 /** A watch that catches up is handed so many changes at a time. */
 const CATCH_UP_CHANGES = 1000;
 const CATCH_UP_BYTES = 2 * 1024 * 1024;
+
+const isRipe = (batch: Batch): boolean =>
+  batch.waiting >= WORTH_A_COMMIT || performance.now() - batch.opened >= MAX_LINGER_MS;
 
 export interface LmdbOptions {
   /** A directory of its own; made with mode 0700. */
@@ -326,14 +330,21 @@ export class LmdbStore implements Store {
   }
 
   /**
-   * Sees to it that what is collected is committed: after the transactions of this turn, or at once where these are
-   * enough to share a sync, so that the disk is at work while the rest of a long turn is.
+   * A commit costs as much CPU as several writes, and its watch events and responses share their system calls. So a
+   * batch stays open while writes keep coming, but not for a whole long turn: the disk should work meanwhile.
    */
   #schedule(): void {
     if (this.#running) return;
     if ((this.#collecting?.waiting ?? 0) >= WORTH_A_COMMIT) this.#run();
-    else this.#start ??= setImmediate(() => this.#run());
+    else this.#start ??= setImmediate(this.#linger, 0);
   }
+
+  /** `seen`: the writes that were waiting one iteration ago. */
+  readonly #linger = (seen: number): void => {
+    const batch = this.#collecting;
+    if (!batch || batch.waiting === seen || isRipe(batch)) this.#run();
+    else this.#start = setImmediate(this.#linger, batch.waiting);
+  };
 
   #run(): void {
     clearImmediate(this.#start);
@@ -355,7 +366,7 @@ export class LmdbStore implements Store {
       // A full disk has room again once history is compacted, so that is tried without the writes.
       if (!state && last.log.length === 0) return;
       // The next goes to disk while others hear of the last.
-      batch = this.#due();
+      batch = this.#collecting && !isRipe(this.#collecting) ? undefined : this.#due();
       durable = batch && this.#commit(batch);
       if (!state) continue;
       this.#watchers.deliver(last.changes, state.revision);

@@ -1,6 +1,7 @@
 import { tooLong } from '../operations.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { Environment } from './environment.ts';
+import { MappedPages } from './mapped-pages.ts';
 import type { OwnedFile } from './ownership.ts';
 import {
   decodeHeader,
@@ -37,6 +38,7 @@ export interface Writes {
 export class Tables {
   readonly #owned: OwnedFile;
   readonly #env: Environment;
+  readonly #pages: MappedPages;
   #read: ReadOptions;
   #commits = 0;
   #closed = false;
@@ -44,6 +46,7 @@ export class Tables {
   constructor(owned: OwnedFile) {
     this.#owned = owned;
     this.#env = owned.env;
+    this.#pages = new MappedPages(owned.env.file);
     this.#read = owned.read;
   }
 
@@ -93,6 +96,7 @@ export class Tables {
     this.#env.root.resetReadTxn();
     this.#read = { transaction: this.#env.root.useReadTransaction() };
     last.done();
+    this.#pages.committed(bytes);
   }
 
   /** The state to read in several turns; call `done` after. */

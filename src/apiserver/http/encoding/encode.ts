@@ -2,9 +2,12 @@ import { model } from '../../../api/model.ts';
 import { apiVersionOf, type KubeObject } from '../../../api/resource.ts';
 import { parseExactJson } from '../../../schema/json.ts';
 import { storedForm as typedForm } from '../../../schema/stored-form.ts';
-import { metadataBytes, metadataOffset } from '../../cache/json-bytes.ts';
+import { Entry } from '../../cache/entry.ts';
+import { metadataOffset } from '../../cache/json-bytes.ts';
+import { metadataJson } from '../../cache/stored-text.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList } from '../../interfaces/core.ts';
+import type { Part } from '../transport/chunks.ts';
 import { framedBodies } from '../transport/framed.ts';
 import type { Representation } from './negotiate.ts';
 import { yamlText } from './yaml-text.ts';
@@ -32,10 +35,10 @@ export function shownMetadata(
   { strategy, custom }: ServedResource,
   stored: Stored,
 ): KubeObject['metadata'] | undefined {
-  const { metadata } = stored.object;
-  if (custom) return typedForm(model.type('meta/v1.ObjectMeta'), metadata);
+  if (custom) return typedForm(model.type('meta/v1.ObjectMeta'), stored.object.metadata);
   const hidden = strategy.hiddenAnnotations;
   if (!hidden) return undefined;
+  const { metadata } = stored.object;
   const given = Object.entries(metadata.annotations ?? {});
   const left = given.filter(([name]) => !hidden.includes(name));
   if (left.length === given.length) return undefined;
@@ -43,11 +46,12 @@ export function shownMetadata(
 }
 
 /** `{"kind":"PartialObjectMetadata",...}` of an object, spliced from its bytes. */
-export function partialMetadata(resource: ServedResource, stored: Stored, version: string): string {
+export function partialMetadata(resource: ServedResource, stored: Stored, version: string): readonly Part[] {
   const origin = storedForm(stored);
   const shown = shownMetadata(resource, origin);
-  const metadata = shown ? JSON.stringify(shown) : metadataBytes(origin.json).toString();
-  return `{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/${version}","metadata":${metadata}}`;
+  const metadata =
+    !shown && origin instanceof Entry ? origin.metadataJson : metadataJson(shown ?? origin.object.metadata);
+  return [`{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/${version}","metadata":`, metadata, '}'];
 }
 
 /** What an item of a list says after its `{`, where it does not say its kind. */
@@ -56,21 +60,25 @@ export const itemJson = (json: Buffer): Buffer => json.subarray(metadataOffset(j
 /** A list of whole objects as the concatenation of their bytes: views of them, and what stands between. */
 export function listBody(list: StoredList): readonly Uint8Array[] {
   const { resource, items } = list;
-  const [kind, apiVersion, meta] = [listKindOf(resource), apiVersionOf(resource), listMeta(list, true)];
-  const custom = isCustom(resource);
   let parts = itemPartsOf.get(items);
   if (!parts) {
-    parts = custom ? itemParts(items, COMMA, (json) => json) : itemParts(items, COMMA_OPEN, itemJson);
-    if (!custom) parts.push(LIST_END);
+    parts = isCustom(resource) ? itemParts(items, COMMA, (json) => json) : itemParts(items, COMMA_OPEN, itemJson);
     itemPartsOf.set(items, parts);
   }
-  const body = framedBodies.of(items, parts);
-  if (custom) {
+  const [head, tail] = listEnds(list);
+  return [head, ...framedBodies.of(items, parts), tail];
+}
+
+/** What stands before the first item of such a list and after the last. */
+export function listEnds(list: StoredList): readonly [head: Buffer, tail: Buffer] {
+  const { resource, items } = list;
+  const [kind, apiVersion, meta] = [listKindOf(resource), apiVersionOf(resource), listMeta(list, true)];
+  if (isCustom(resource)) {
     const tail = `],"kind":"${kind}","metadata":${meta}}\n`;
-    return [Buffer.from(`{"apiVersion":"${apiVersion}","items":[`), ...body, Buffer.from(tail)];
+    return [Buffer.from(`{"apiVersion":"${apiVersion}","items":[`), Buffer.from(tail)];
   }
   const head = `{"kind":"${kind}","apiVersion":"${apiVersion}","metadata":${meta},"items":[`;
-  return [Buffer.from(items.length === 0 ? head : `${head}{`), ...body];
+  return [Buffer.from(items.length === 0 ? head : `${head}{`), LIST_END];
 }
 
 /** Items of one cache at one time, which are of one resource, are listed again and again while nothing changes. */

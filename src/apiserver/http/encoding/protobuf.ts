@@ -3,16 +3,29 @@ import type { Status } from '../../../api/meta/v1.gen.ts';
 import { model } from '../../../api/model.ts';
 import { apiVersionOf, parseApiVersion } from '../../../api/resource.ts';
 import type { ObjectSchema } from '../../../schema/model.ts';
-import { decodeProtoMessage, encodeProtoEnvelope, encodeProtoMessage, openProto } from '../../../schema/protobuf.ts';
-import { turns } from '../../../utils/turns.ts';
+import {
+  decodeProtoMessage,
+  encoded,
+  encodeProtoEnvelope,
+  encodeProtoMessage,
+  openProto,
+  writeProtoEnvelope,
+  writeProtoMessage,
+} from '../../../schema/protobuf.ts';
+import type { ProtoWriter } from '../../../schema/protobuf-wire.ts';
+import { Pacer } from '../../../utils/turns.ts';
+import { Entry } from '../../cache/entry.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList, WatchEventType } from '../../interfaces/core.ts';
-import { CHUNK_BYTES, joinChunks } from '../transport/chunks.ts';
 import { shownMetadata } from './encode.ts';
 import { mediaTypes, type Representation } from './negotiate.ts';
 
-/** Answers in protobuf. An object's message is made when somebody first asks for it and kept as long as the object. */
+/**
+ * Answers in protobuf. The message of an object that was listed, or of a large one, is kept as long as the object. Most
+ * versions are only sent when they are written, and those are not kept.
+ */
 const messages = new WeakMap<Stored, Buffer>();
+const LARGE_MESSAGE_BYTES = 32 * 1024;
 const metadataMessages = new WeakMap<Stored, Buffer>();
 
 interface Kind {
@@ -53,13 +66,30 @@ function metadataMessage(resource: ServedResource, stored: Stored): Buffer {
   return bytes;
 }
 
-export function encodeObject(resource: ServedResource, stored: Stored, rep: Representation): Buffer {
+/** Envelopes that were sent to watchers in this event loop iteration: the writer's response has the same. */
+const justSent = new Map<Stored, Buffer>();
+
+function writeObject(resource: ServedResource, stored: Stored, rep: Representation, writer: ProtoWriter): void {
   if (rep.as !== '') {
     const gvk = { apiVersion: `meta.k8s.io/${rep.metaVersion}`, kind: 'PartialObjectMetadata' };
-    return encodeProtoEnvelope(gvk, metadataMessage(resource, stored));
+    writeProtoEnvelope(gvk, writer, () => writer.raw(metadataMessage(resource, stored)));
+    return;
   }
-  return encodeProtoEnvelope(stored.object, message(resource, stored));
+  const kept = messages.get(stored);
+  const own = { apiVersion: apiVersionOf(resource), kind: resource.data.kind };
+  // A kept message spares parsing the object for its kind.
+  const gvk = kept && stored instanceof Entry ? own : stored.object;
+  writeProtoEnvelope(gvk, writer, () => {
+    if (kept) return writer.raw(kept);
+    const end = writer.length;
+    writeProtoMessage(schemaOf(resource, gvk), stored.object, writer);
+    const size = writer.length - end;
+    if (size >= LARGE_MESSAGE_BYTES) messages.set(stored, Buffer.from(writer.finish().subarray(0, size)));
+  });
 }
+
+export const encodeObject = (resource: ServedResource, stored: Stored, rep: Representation): Buffer =>
+  (rep.as === '' && justSent.get(stored)) || encoded((writer) => writeObject(resource, stored, rep, writer));
 
 const LIST_META = 1;
 const LIST_ITEMS = 2;
@@ -68,64 +98,84 @@ const LIST_ITEMS = 2;
  * A list's message is its objects' messages in a row, each behind its tag and length, and its own length comes before
  * them: all messages are made first, in turns, and then sent piece by piece.
  */
-export async function protobufListChunks(list: StoredList, rep: Representation): Promise<Generator<Buffer, void>> {
-  const { resource, resourceVersion, remainingItemCount } = list;
-  const meta = encodeProtoMessage(model.type('meta/v1.ListMeta'), {
-    resourceVersion,
-    continue: list.continue ?? '',
-    ...(list.continue && remainingItemCount !== undefined && { remainingItemCount }),
-  });
+export async function protobufListParts(list: StoredList, rep: Representation): Promise<Generator<Buffer, void>> {
   const messageOf = rep.as === '' ? message : metadataMessage;
   const items: Buffer[] = [];
-  let length = field(LIST_META, meta.length).length + meta.length;
-  let made = 0;
+  let length = 0;
+  const pace = new Pacer();
   for (const stored of list.items) {
-    const item = messageOf(resource, stored);
+    if (pace.over) await pace.rest();
+    const item = messageOf(list.resource, stored);
     items.push(item);
     length += field(LIST_ITEMS, item.length).length + item.length;
-    made += item.length;
-    if (made < CHUNK_BYTES) continue;
-    made = 0;
-    await turns.take();
   }
-  const gvk =
-    rep.as === ''
-      ? { apiVersion: apiVersionOf(resource), kind: `${resource.data.kind}List` }
-      : { apiVersion: `meta.k8s.io/${rep.metaVersion}`, kind: 'PartialObjectMetadataList' };
-  return joinChunks(listParts(gvk, length, meta, items));
+  const partial = { apiVersion: `meta.k8s.io/${rep.metaVersion}`, kind: 'PartialObjectMetadataList' };
+  return listParts(protobufListEnds(list, length, rep.as === '' ? undefined : partial), items);
 }
 
-function* listParts(gvk: Kind, length: number, meta: Buffer, items: readonly Buffer[]): Generator<Buffer, void> {
-  // The envelope of nothing is that of something but for the length, and what follows.
-  const empty = encodeProtoEnvelope(gvk, Buffer.alloc(0));
-  yield empty.subarray(0, empty.length - AFTER_RAW.length - field(ENVELOPE_RAW, 0).length);
-  yield field(ENVELOPE_RAW, length);
-  yield field(LIST_META, meta.length);
-  yield meta;
+function* listParts([head, tail]: readonly [Buffer, Buffer], items: readonly Buffer[]): Generator<Buffer, void> {
+  yield head;
   for (const item of items) {
     yield field(LIST_ITEMS, item.length);
     yield item;
   }
-  yield AFTER_RAW;
+  yield tail;
+}
+
+/** Some items as they stand in a list's message. */
+export const protobufItems = (resource: ServedResource, items: readonly Stored[]): Buffer =>
+  Buffer.concat(
+    items.flatMap((stored) => {
+      const item = messages.get(stored) ?? encodeProtoMessage(schemaOf(resource, stored.object), stored.object);
+      return [field(LIST_ITEMS, item.length), item];
+    }),
+  );
+
+/** What stands before and after the items of a list, which take `itemBytes`. */
+export function protobufListEnds(
+  { resource, resourceVersion, remainingItemCount, continue: next }: StoredList,
+  itemBytes: number,
+  gvk: Kind = { apiVersion: apiVersionOf(resource), kind: `${resource.data.kind}List` },
+): readonly [head: Buffer, tail: Buffer] {
+  const meta = encodeProtoMessage(model.type('meta/v1.ListMeta'), {
+    resourceVersion,
+    continue: next ?? '',
+    ...(next && remainingItemCount !== undefined && { remainingItemCount }),
+  });
+  const metaField = field(LIST_META, meta.length);
+  // The envelope of nothing is that of something but for the length, and what follows.
+  const empty = encodeProtoEnvelope(gvk, Buffer.alloc(0));
+  const start = empty.subarray(0, empty.length - AFTER_RAW.length - field(ENVELOPE_RAW, 0).length);
+  const length = field(ENVELOPE_RAW, metaField.length + meta.length + itemBytes);
+  return [Buffer.concat([start, length, metaField, meta]), AFTER_RAW];
 }
 
 const ENVELOPE_RAW = 2;
 /** Of the envelope: no content encoding and no content type. */
 const AFTER_RAW = Buffer.from([0x1a, 0, 0x22, 0]);
 
-/** A watch event: a WatchEvent message behind its length in four bytes; the object in it has an envelope of its own. */
+/** A watch event. `listed`: it is one of a watch's initial events, which every new watch asks for again. */
 export function protobufFrame(
   resource: ServedResource,
   rep: Representation,
   type: WatchEventType,
   stored: Stored,
+  listed: boolean,
 ): Buffer {
-  return frame(type, encodeObject(resource, stored, rep));
+  if (listed && rep.as === '') message(resource, stored);
+  let envelopeBytes = 0;
+  const bytes = frame(type, (writer) => {
+    writeObject(resource, stored, rep, writer);
+    envelopeBytes = writer.length;
+  });
+  if (!listed && rep.as === '') {
+    if (justSent.size === 0) setImmediate(() => justSent.clear());
+    justSent.set(stored, bytes.subarray(bytes.length - envelopeBytes));
+  }
+  return bytes;
 }
 
-export function protobufError(status: Status): Buffer {
-  return frame('ERROR', encodeStatus(status));
-}
+export const protobufError = (status: Status): Buffer => frame('ERROR', (writer) => writer.raw(encodeStatus(status)));
 
 export function encodeStatus(status: Status): Buffer {
   const schema = model.type('meta/v1.Status');
@@ -136,13 +186,19 @@ const EVENT_TYPE = 1;
 const EVENT_OBJECT = 2;
 const RAW_BYTES = 1;
 
-function frame(type: string, object: Buffer): Buffer {
-  const name = Buffer.from(type);
-  const raw = field(RAW_BYTES, object.length);
-  const parts = [field(EVENT_TYPE, name.length), name, field(EVENT_OBJECT, raw.length + object.length), raw, object];
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(parts.reduce((sum, part) => sum + part.length, 0));
-  return Buffer.concat([length, ...parts]);
+const LENGTH_PREFIX = Buffer.alloc(4);
+
+/** A WatchEvent message behind its length; the object in it has an envelope of its own. */
+function frame(type: string, writeEnvelope: (writer: ProtoWriter) => void): Buffer {
+  const bytes = encoded((writer) => {
+    writeEnvelope(writer);
+    writer.message(RAW_BYTES, 0);
+    writer.message(EVENT_OBJECT, 0);
+    writer.string(EVENT_TYPE, type);
+    writer.raw(LENGTH_PREFIX);
+  });
+  bytes.writeUInt32BE(bytes.length - LENGTH_PREFIX.length);
+  return bytes;
 }
 
 /** The header of a length-delimited field. */
@@ -162,5 +218,5 @@ export function decodeProtobuf(bytes: Buffer): object {
   const { apiVersion, kind, raw } = openProto(bytes);
   const schema = schemaOfKind(apiVersion, kind);
   if (!schema) throw errors.badRequest(`no kind "${kind}" is registered for version "${apiVersion}"`);
-  return { ...decodeProtoMessage(schema, raw), kind, apiVersion };
+  return Object.assign(decodeProtoMessage(schema, raw), { kind, apiVersion });
 }

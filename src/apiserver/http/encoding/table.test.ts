@@ -6,7 +6,7 @@ import type { ServedResource, Stored } from '../../interfaces/core.ts';
 import { table } from '../../strategies/testing.ts';
 import { wholeBookmark } from './bookmark.ts';
 import { partialMetadata } from './encode.ts';
-import { listChunks } from './list-chunks.ts';
+import { documentParts } from './list-document.ts';
 import { plainJson } from './negotiate.ts';
 import { type IncludeObject, objectTable, tableDocument } from './table.ts';
 
@@ -26,7 +26,7 @@ function stored(resource: ServedResource, fields: object, metadata: object = {})
 
 const rowsOf = (resource: ServedResource, ...items: Stored[]) => {
   const document = tableDocument({ resource, items, resourceVersion: '7' }, options);
-  return JSON.parse(Buffer.concat([...listChunks(document, plainJson)]).toString()).rows;
+  return JSON.parse([...documentParts(document, plainJson)].join('')).rows;
 };
 const rowOf = (resource: ServedResource, item: Stored, include = options.include) =>
   JSON.parse(objectTable(resource, item, { ...options, include }).toString()).rows[0];
@@ -77,14 +77,14 @@ test('an autoscaler in its older version has the row of what is stored', () => {
   expect(rowOf(v1, view, 'Object').object).toMatchObject({ apiVersion: 'autoscaling/v1' });
   // What that version says in annotations is none of the metadata.
   expect(view.object.metadata.annotations).toBeDefined();
-  expect(JSON.parse(partialMetadata(v1, view, 'v1')).metadata).toEqual({ name: 'x' });
+  expect(JSON.parse(partialMetadata(v1, view, 'v1').join('')).metadata).toEqual({ name: 'x' });
 });
 
 test('annotations that stand for fields are not shown', () => {
   const sets = served('apps', 'v1', 'daemonsets');
   const template = { 'deprecated.daemonset.template.generation': '1' };
   const shown = (annotations: object) =>
-    JSON.parse(partialMetadata(sets, stored(sets, {}, { annotations }), 'v1')).metadata.annotations;
+    JSON.parse(partialMetadata(sets, stored(sets, {}, { annotations }), 'v1').join('')).metadata.annotations;
   expect(shown(template)).toBeUndefined();
   expect(shown({ ...template, a: 'b' })).toEqual({ a: 'b' });
 });

@@ -4,8 +4,9 @@ import type { ColumnData } from '../../../schema/model.ts';
 import { quote } from '../../../schema/quote.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList } from '../../interfaces/core.ts';
+import { joinParts, type Part } from '../transport/chunks.ts';
 import { listMeta, partialMetadata } from './encode.ts';
-import type { LongDocument } from './list-chunks.ts';
+import type { LongDocument } from './list-document.ts';
 
 /** What each row of a table carries of its object. */
 export type IncludeObject = 'None' | 'Metadata' | 'Object';
@@ -42,21 +43,17 @@ function columnDefinitions(columns: readonly ColumnData[] = []): string {
   );
 }
 
-function row(resource: ServedResource, stored: Stored, include: IncludeObject, version: string, now: number): string {
+function row(resource: ServedResource, stored: Stored, include: IncludeObject, version: string, now: number): Part[] {
   const { strategy } = resource;
   const { object: shown } = storedForm(stored);
   const filled = strategy.tableCells?.(shown, now) ?? plainCells(shown);
   // Bookmarks are shown as well, and lack what every other object has.
   const cells = filled.map((cell) => (cell === undefined ? '' : cell));
   const object =
-    include === 'None'
-      ? 'null'
-      : include === 'Metadata'
-        ? partialMetadata(resource, stored, version)
-        : stored.json.toString();
+    include === 'Metadata' ? partialMetadata(resource, stored, version) : [include === 'None' ? 'null' : stored.json];
   const conditions = strategy.rowConditions?.(shown);
   const before = conditions ? `"conditions":${JSON.stringify(conditions)},` : '';
-  return `{"cells":${JSON.stringify(cells)},${before}"object":${object}}`;
+  return [`{"cells":${JSON.stringify(cells)},${before}"object":`, ...object, '}'];
 }
 
 /** Go's time that is none. */
@@ -108,8 +105,7 @@ export function objectTable(
   return table(meta, definitions, row(resource, stored, include, version, now), version);
 }
 
-function table(meta: string, columns: string, rows: string, version: string): Buffer {
-  return Buffer.from(
-    `{"kind":"Table","apiVersion":"meta.k8s.io/${version}","metadata":${meta},"columnDefinitions":${columns},"rows":[${rows}]}\n`,
-  );
+function table(meta: string, columns: string, rows: readonly Part[], version: string): Buffer {
+  const head = `{"kind":"Table","apiVersion":"meta.k8s.io/${version}","metadata":${meta},"columnDefinitions":${columns}`;
+  return joinParts([`${head},"rows":[`, ...rows, ']}\n']);
 }

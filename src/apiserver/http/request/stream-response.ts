@@ -1,7 +1,12 @@
-import { createGzip } from 'node:zlib';
 import { turns } from '../../../utils/turns.ts';
-import type { Exchange, ResponseHeaders, ResponseStream } from '../transport/exchange.ts';
-import { acceptsGzip, COMPRESS_FROM, GZIP_LEVEL, packedHeaders } from './response.ts';
+import { compressSegment, gzipStream, type Segment, type Segments } from '../encoding/gzip.ts';
+import { CHUNK_BYTES, Chunker, type Part } from '../transport/chunks.ts';
+import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
+import { acceptsGzip, COMPRESS_FROM, packedHeaders } from './response.ts';
+
+const plainChunker = new Chunker(CHUNK_BYTES);
+/** A body of one such chunk is not worth compressing. */
+const gzipChunker = new Chunker(COMPRESS_FROM);
 
 /**
  * Sends an answer of any length: a piece is made when the client has room for it and it is this answer's turn, so that
@@ -12,73 +17,66 @@ export async function streamResponse(
   exchange: Exchange,
   status: number,
   headers: ResponseHeaders,
-  pieces: Iterator<Uint8Array, void>,
+  parts: Iterable<Part>,
 ): Promise<void> {
-  const start: Uint8Array[] = [];
   const packing = acceptsGzip(exchange);
-  for (let size = 0; size <= (packing ? COMPRESS_FROM : 0); ) {
-    const { value } = pieces.next();
-    if (!value) {
-      exchange.respond(status, headers, start);
-      return;
-    }
-    start.push(value);
-    size += value.length;
-    await turns.take();
+  const chunks = (packing ? gzipChunker : plainChunker).chunks(parts);
+  const { value: first } = chunks.next();
+  if (first && first.length >= CHUNK_BYTES) await turns.take();
+  const { value: second } = chunks.next();
+  if (!first || !second) return exchange.respond(status, headers, first ? [first] : []);
+  const all = chain([first, second], chunks);
+  if (packing) return streamGzip(exchange, status, headers, compressed(all));
+  return send(exchange, status, headers, all, plainChunker);
+}
+
+export const streamGzip = (
+  exchange: Exchange,
+  status: number,
+  headers: ResponseHeaders,
+  segments: Segments,
+): Promise<void> => send(exchange, status, packedHeaders(headers), gzipStream(segments));
+
+async function* compressed(chunks: Iterable<Uint8Array>): AsyncGenerator<Segment, void> {
+  for (const chunk of chunks) {
+    const segment = await compressSegment(chunk);
+    gzipChunker.recycle(chunk);
+    yield segment;
   }
-  const second = pieces.next();
-  if (!packing && second.done) {
-    exchange.respond(status, headers, start);
-    return;
-  }
-  if (second.value) start.push(second.value);
-  if (exchange.method === 'HEAD') {
-    exchange.respond(status, headers, []);
-    return;
-  }
-  const stream = exchange.stream(status, packing ? packedHeaders(headers) : headers);
+}
+
+function* chain<T>(start: readonly T[], rest: Iterable<T>): Generator<T, void> {
+  yield* start;
+  yield* rest;
+}
+
+async function send(
+  exchange: Exchange,
+  status: number,
+  headers: ResponseHeaders,
+  pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  chunker?: Chunker,
+): Promise<void> {
+  if (exchange.method === 'HEAD') return exchange.respond(status, headers, []);
+  const stream = exchange.stream(status, headers);
+  const flow = new Backpressure(exchange);
+  stream.onDrain = flow.open;
+  let sinceTurn = 0;
   try {
-    await (packing ? pack(exchange, stream, chain(start, pieces)) : send(exchange, stream, chain(start, pieces)));
+    for await (const piece of pieces) {
+      if (!stream.write(piece)) await flow.opened();
+      if (exchange.closed) return;
+      if (stream.queued === 0) chunker?.recycle(piece);
+      sinceTurn += piece.length;
+      if (sinceTurn < CHUNK_BYTES) continue;
+      sinceTurn = 0;
+      await turns.take();
+    }
   } catch (error) {
     exchange.abort();
     throw error;
   }
-}
-
-function* chain(start: readonly Uint8Array[], rest: Iterator<Uint8Array, void>): Generator<Uint8Array, void> {
-  yield* start;
-  for (let next = rest.next(); next.value; next = rest.next()) yield next.value;
-}
-
-async function send(exchange: Exchange, stream: ResponseStream, pieces: Iterable<Uint8Array>): Promise<void> {
-  const flow = new Backpressure(exchange);
-  stream.onDrain = flow.open;
-  for (const piece of pieces) {
-    if (!stream.write(piece)) await flow.opened();
-    if (exchange.closed) return;
-    await turns.take();
-  }
   stream.end();
-}
-
-/** The same through gzip, which works beside the event loop. */
-async function pack(exchange: Exchange, stream: ResponseStream, pieces: Iterable<Uint8Array>): Promise<void> {
-  const gzip = createGzip({ level: GZIP_LEVEL });
-  const flow = new Backpressure(exchange);
-  gzip.on('data', (chunk: Buffer) => {
-    if (!stream.write(chunk)) gzip.pause();
-  });
-  stream.onDrain = () => gzip.resume();
-  gzip.on('drain', flow.open);
-  gzip.once('end', () => stream.end());
-  gzip.once('error', () => exchange.abort());
-  exchange.onClose(() => gzip.destroy());
-  for (const piece of pieces) {
-    if (exchange.closed) return;
-    if (!gzip.write(piece)) await flow.opened();
-    await turns.take();
-  }
-  if (!exchange.closed) gzip.end();
 }
 
 /** Waits until there is room, or nobody left to send to. */

@@ -1,17 +1,71 @@
 /** What is made of a long answer, and waits for the client, at a time. */
 export const CHUNK_BYTES = 64 * 1024;
 
-/** Parts gathered to pieces of some size. */
-export function* joinChunks(parts: Iterable<Uint8Array>): Generator<Buffer, void> {
-  let gathered: Uint8Array[] = [];
+/** A piece of a body: text, or bytes that exist already. */
+export type Part = string | Uint8Array;
+
+export function joinParts(parts: readonly Part[]): Buffer {
   let size = 0;
+  for (const part of parts) size += typeof part === 'string' ? Buffer.byteLength(part) : part.length;
+  const bytes = Buffer.allocUnsafe(size);
+  let at = 0;
   for (const part of parts) {
-    gathered.push(part);
-    size += part.length;
-    if (size < CHUNK_BYTES) continue;
-    yield Buffer.concat(gathered, size);
-    gathered = [];
-    size = 0;
+    if (typeof part === 'string') at += bytes.write(part, at);
+    else {
+      bytes.set(part, at);
+      at += part.length;
+    }
   }
-  if (size > 0) yield Buffer.concat(gathered, size);
+  return bytes;
+}
+
+const MAX_SPARE_BYTES = 1024 * 1024;
+
+/**
+ * Cuts a body into chunks of one size, in buffers that can be reused. V8 starts a full collection for every few dozen
+ * megabytes of new buffers, however short their lives, and that would cost more than the long response itself.
+ */
+export class Chunker {
+  readonly #size: number;
+  readonly #spare: ArrayBufferLike[] = [];
+
+  constructor(size: number) {
+    this.#size = size;
+  }
+
+  *chunks(parts: Iterable<Part>): Generator<Buffer, void> {
+    const size = this.#size;
+    let chunk = this.#take();
+    let at = 0;
+    for (const part of parts) {
+      // UTF-8 takes at most three bytes for a UTF-16 unit.
+      if (typeof part === 'string' && part.length * 3 < size - at) {
+        at += chunk.write(part, at);
+        continue;
+      }
+      let rest = typeof part === 'string' ? Buffer.from(part) : part;
+      while (rest.length >= size - at) {
+        chunk.set(rest.subarray(0, size - at), at);
+        rest = rest.subarray(size - at);
+        yield chunk;
+        [chunk, at] = [this.#take(), 0];
+      }
+      chunk.set(rest, at);
+      at += rest.length;
+    }
+    const last = Buffer.from(chunk.subarray(0, at));
+    this.recycle(chunk);
+    if (at > 0) yield last;
+  }
+
+  /** Takes back a chunk to which nothing refers any more. */
+  recycle(chunk: Uint8Array): void {
+    if (chunk.length === this.#size && this.#spare.length * this.#size < MAX_SPARE_BYTES)
+      this.#spare.push(chunk.buffer);
+  }
+
+  #take(): Buffer {
+    const spare = this.#spare.pop();
+    return spare ? Buffer.from(spare) : Buffer.allocUnsafeSlow(this.#size);
+  }
 }

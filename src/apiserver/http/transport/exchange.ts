@@ -54,6 +54,8 @@ export interface Upgrade {
 
 /** An answer of which the length is not known, or too long to hold in memory. */
 export interface ResponseStream {
+  /** Written bytes that the stream still refers to. Absent where it cannot tell, so that they must never change. */
+  readonly queued?: number;
   /**
    * False when the reader is behind: write no more until `onDrain` (what was written is kept). `partial`: the next chunk
    * belongs to the same WebSocket message.

@@ -1,11 +1,15 @@
 import { expect, test } from 'vitest';
 import { turns } from '../../../utils/turns.ts';
 import { TestServer } from '../test-server.ts';
-import { type LongDocument, listChunks } from './list-chunks.ts';
+import { CHUNK_BYTES, Chunker } from '../transport/chunks.ts';
+import { documentParts, type LongDocument } from './list-document.ts';
 import { plainJson, type Representation, withPretty } from './negotiate.ts';
 import { yamlText } from './yaml-text.ts';
 
 const yaml: Representation = { ...plainJson, mediaType: 'application/yaml' };
+
+const listChunks = (long: LongDocument, rep: Representation) =>
+  new Chunker(CHUNK_BYTES).chunks(documentParts(long, rep));
 
 const document = (length: number): LongDocument => ({
   fields: [
@@ -15,15 +19,16 @@ const document = (length: number): LongDocument => ({
   ],
   array: 'items',
   length,
-  item: (i) =>
+  item: (i) => [
     JSON.stringify({ metadata: { name: `object-${i}`, labels: {} }, data: { text: 'x'.repeat(1000), list: [i] } }),
+  ],
 });
 
 test.each([0, 1, 500])('%i items, piece by piece, are the document in one piece', (length) => {
   const long = document(length);
   const whole = {
     ...Object.fromEntries(long.fields.map(([name, value]) => [name, JSON.parse(value)])),
-    items: Array.from({ length }, (_, i) => JSON.parse(long.item(i))),
+    items: Array.from({ length }, (_, i) => JSON.parse(long.item(i).join(''))),
   };
   const text = (rep: Representation) => Buffer.concat([...listChunks(long, rep)]).toString();
   expect(text(plainJson)).toBe(`${JSON.stringify(whole)}\n`);

@@ -1,7 +1,7 @@
 import { apiVersionOf } from '../../../api/resource.ts';
 import { parseExactJson } from '../../../schema/json.ts';
 import type { Stored, StoredList } from '../../interfaces/core.ts';
-import { CHUNK_BYTES } from '../transport/chunks.ts';
+import { joinParts, type Part } from '../transport/chunks.ts';
 import { isCustom, itemJson, listKindOf, listMeta, partialMetadata } from './encode.ts';
 import type { Representation } from './negotiate.ts';
 import { yamlText } from './yaml-text.ts';
@@ -19,7 +19,7 @@ export interface LongDocument {
   /** An array without elements is written as null. */
   readonly nullable?: boolean;
   /** JSON of one item. */
-  item(index: number): string;
+  item(index: number): readonly Part[];
 }
 
 export function listDocument(list: StoredList, rep: Representation): LongDocument {
@@ -41,27 +41,21 @@ export function listDocument(list: StoredList, rep: Representation): LongDocumen
       const stored = items[index] as Stored;
       if (partial) return partialMetadata(resource, stored, rep.metaVersion);
       const { json } = stored;
-      return bare ? `{${itemJson(json).toString()}` : json.toString();
+      return bare ? ['{', itemJson(json)] : [json];
     },
   };
 }
 
 /** The document in the form that was negotiated, piece by piece: each is made when it is asked for. */
-export function* listChunks(document: LongDocument, rep: Representation): Generator<Buffer, void> {
-  let text = '';
-  for (const part of rep.mediaType === 'application/yaml' ? yaml(document) : json(document, rep.pretty)) {
-    text += part;
-    if (text.length < CHUNK_BYTES) continue;
-    yield Buffer.from(text);
-    text = '';
-  }
-  if (text !== '') yield Buffer.from(text);
-}
+export const documentParts = (document: LongDocument, rep: Representation): Generator<Part, void> =>
+  rep.mediaType === 'application/yaml' ? yaml(document) : json(document, rep.pretty);
+
+const textOf = (parts: readonly Part[]): string => joinParts(parts).toString();
 
 function* json(
   { fields, more = [], array, length, nullable, item }: LongDocument,
   pretty: boolean,
-): Generator<string, void> {
+): Generator<Part, void> {
   const some = (list: Fields) => list.map(([name, value]) => `"${name}":${value}`);
   if (nullable && length === 0) {
     const text = `{${[...some(fields), `"${array}":null`, ...some(more)].join()}}`;
@@ -70,13 +64,16 @@ function* json(
   }
   if (!pretty) {
     yield `{${some(fields).join()},"${array}":[`;
-    for (let i = 0; i < length; i++) yield i === 0 ? item(i) : `,${item(i)}`;
+    for (let i = 0; i < length; i++) {
+      if (i > 0) yield ',';
+      yield* item(i);
+    }
     yield `${[']', ...some(more)].join()}}\n`;
     return;
   }
   const lines = (list: Fields) => list.map(([name, value]) => `  "${name}": ${indented(value, '  ')}`);
   yield `{\n${lines(fields).join(',\n')},\n  "${array}": [`;
-  for (let i = 0; i < length; i++) yield `${i === 0 ? '' : ','}\n    ${indented(item(i), '    ')}`;
+  for (let i = 0; i < length; i++) yield `${i === 0 ? '' : ','}\n    ${indented(textOf(item(i)), '    ')}`;
   yield [length === 0 ? ']' : '\n  ]', ...lines(more)].join(',\n');
   yield '\n}';
 }
@@ -91,7 +88,7 @@ function* yaml({ fields, more = [], array, length, nullable, item }: LongDocumen
     else if (length === 0) yield `${name}: ${nullable ? 'null' : '[]'}\n`;
     else {
       yield `${name}:\n`;
-      for (let i = 0; i < length; i++) yield yamlText([parseExactJson(item(i))]);
+      for (let i = 0; i < length; i++) yield yamlText([parseExactJson(textOf(item(i)))]);
     }
   }
 }

@@ -1,3 +1,5 @@
+import { sourceOf } from './fields-v1.ts';
+
 const SCALAR_BYTES = 5;
 /** Two quotes, a colon and a comma. */
 const KEY_OVERHEAD = 4;
@@ -10,8 +12,11 @@ export function jsonSize(value: unknown): number {
   if (typeof value === 'string') return value.length + 2;
   let size = 2;
   if (Array.isArray(value)) for (let i = 0; i < value.length; i++) size += jsonSize(value[i]) + 1;
-  else if (isRecord(value)) for (const key in value) size += key.length + KEY_OVERHEAD + jsonSize(value[key]);
-  else return SCALAR_BYTES;
+  else if (isRecord(value)) {
+    const lazy = sourceOf(value);
+    if (lazy) return lazy.text.length;
+    for (const key in value) size += key.length + KEY_OVERHEAD + jsonSize(value[key]);
+  } else return SCALAR_BYTES;
   return size;
 }
 
@@ -26,7 +31,8 @@ export function jsonGrowth(before: unknown, after: unknown): number {
     for (let i = after.length; i < before.length; i++) growth -= jsonSize(before[i]) + 1;
     return growth;
   }
-  if (!isRecord(before) || !isRecord(after)) return jsonSize(after) - jsonSize(before);
+  if (!isRecord(before) || !isRecord(after) || sourceOf(before) || sourceOf(after))
+    return jsonSize(after) - jsonSize(before);
   for (const key in after) {
     growth += Object.hasOwn(before, key)
       ? jsonGrowth(before[key], after[key])

@@ -1,0 +1,45 @@
+import { readFileSync, realpathSync } from 'node:fs';
+import { libcFunction } from '../../utils/libc.ts';
+
+const MADV_DONTNEED = 4;
+/** Pages are unmapped after commits of this many bytes. */
+const RELEASE_AFTER_BYTES = 3 * 1024 * 1024;
+
+/** The address ranges, in the text of /proc/PID/maps, that are read-only shared mappings of a file. */
+export function mappingsOf(maps: string, file: string): (readonly [start: bigint, end: bigint])[] {
+  return maps.split('\n').flatMap((line) => {
+    const [, start, end, path] = /^(\w+)-(\w+) r--s \S+ \S+ \d+ +(.*)$/.exec(line) ?? [];
+    return path === file ? [[BigInt(`0x${start}`), BigInt(`0x${end}`)] as const] : [];
+  });
+}
+
+/**
+ * Keeps the store's file out of the process's resident set. The watch cache serves reads, so a page is rarely needed twice,
+ * but compaction and the kernel's fault-around would in time map all of them, and the OOM killer counts mapped pages.
+ * They stay in the page cache.
+ */
+export class MappedPages {
+  readonly #file: string;
+  #written = 0;
+  /** Null where the platform has no such call; the pages then stay mapped. */
+  #madvise: ReturnType<typeof libcFunction> | null | undefined;
+
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  /** Call this only while the file is open and no commit runs, so that the mappings cannot change. */
+  committed(bytes: number): void {
+    this.#written += bytes;
+    if (this.#written < RELEASE_AFTER_BYTES || this.#madvise === null) return;
+    this.#written = 0;
+    try {
+      this.#madvise ??= libcFunction('int madvise(uintptr_t, size_t, int)');
+      for (const [start, end] of mappingsOf(readFileSync('/proc/self/maps', 'utf8'), realpathSync(this.#file))) {
+        this.#madvise(start, end - start, MADV_DONTNEED);
+      }
+    } catch {
+      this.#madvise ??= null;
+    }
+  }
+}
