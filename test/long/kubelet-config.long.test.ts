@@ -60,10 +60,14 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('kubelet configuration', { 
       crashLoopBackOff: { maxContainerRestartPeriod: '1s' },
     });
     await node.create('crashes', { command: ['false'] });
-    await node.create('talks', {
-      command: ['sh', '-c', 'while sleep 1; do seq 100; done'],
-      resources: { limits: { cpu: '100m', 'ephemeral-storage': '1' } },
-    });
+    await node.create(
+      'talks',
+      {
+        command: ['sh', '-c', 'while sleep 1; do seq 100; done'],
+        resources: { limits: { cpu: '100m', 'ephemeral-storage': '1' } },
+      },
+      { nodeName: 'node-a' },
+    );
     await node.ready('talks');
     const { status } = JSON.parse(await node.kubectl('get node node-a -o json'));
     expect([status.images.length, status.capacity.pods, status.capacity['ephemeral-storage']]).toEqual([

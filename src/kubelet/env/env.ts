@@ -16,6 +16,7 @@ import type { Informer } from '../../client/informer.ts';
 import { quote } from '../../schema/quote.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { containerSpec } from '../container/pod.ts';
+import { isStaticPod } from '../container/static-pod.ts';
 import { expand } from '../util/expand.ts';
 import { metadataField, type NodeAllocatable, resourceField } from './downward-api.ts';
 import { envFileValue } from './env-file.ts';
@@ -40,7 +41,8 @@ export function createEnvResolver(options: EnvOptions): ResolveEnv {
   return async (pod, name, sources) => {
     const container = containerSpec(pod, name);
     if (!container) throw new ContainerConfigError(`container ${name} not found`);
-    if (!options.services.synced) {
+    // A static pod must start without the API server, and then gets no Service variables.
+    if (!options.services.synced && !isStaticPod(pod)) {
       throw new ContainerConfigError('services have not yet been read at least once, cannot construct envvars');
     }
     return new Resolution(options, pod, container, sources).run();
