@@ -120,13 +120,14 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('kubelet configuration', { 
       node.signal('server', 'SIGCONT');
     }
     await node.ready('web-node-a');
-    const containerID = await node.get('pod/web-node-a', '..containerID');
+    const identity = () => node.get('pod/web-node-a', "..['containerID','startTime','uid']");
+    const before = (await identity()).split(' ').sort();
     writeFileSync(node.file('manifests/web.json'), '{"kind": ');
     await becomes(() => node.kubectl('events -A --types=Warning'), /InvalidStaticPod.*web.json/);
     serve('three');
     await node.restartAgent();
     await becomes(() => node.sh('web-node-a', 'cat /tmp/index.html'), 'three');
-    expect(await node.get('pod/web-node-a', '..containerID')).toBe(containerID);
+    expect((await identity()).split(' ').sort()).toEqual(before);
     await node.restartAgent({ staticPodPath: '' });
     await becomes(() => node.kubectl('get pods -o name'), /^$/);
     expect([await answer(), readdirSync(join(node.paths.agentDir, 'kubelet', 'pods'))]).toEqual(['down', []]);

@@ -58,7 +58,7 @@ export class StatusManager {
   /** The pod with the status that was last set for it, and the conditions of others as the server has them. */
   current(pod: Pod): Pod {
     const entry = this.#entries.get(podUid(pod));
-    if (!entry) return pod;
+    if (!entry) return isStaticPod(pod) ? withStatusOf(this.#mirrorOf(pod), pod) : pod;
     const own = entry.status.conditions ?? [];
     const others = pod.status?.conditions?.filter(
       ({ type }) => !OWN_CONDITIONS.has(type) && !own.some((c) => c.type === type),
@@ -150,6 +150,10 @@ export class StatusManager {
     }
   }
 }
+
+/** A new agent continues a static pod's status, so that the pod stays Ready. One that had ended gets another try. */
+const withStatusOf = (mirror: Pod | undefined, pod: Pod): Pod =>
+  mirror && !isPodTerminal(mirror) ? { ...pod, status: mirror.status } : pod;
 
 const isNewer = (a: Pod, b: Pod): boolean => Number(a.metadata.resourceVersion) > Number(b.metadata.resourceVersion);
 
