@@ -1,8 +1,33 @@
-import { fieldErrors, type Path } from '../../schema/field-error.ts';
+import { fieldErrors } from '../../schema/field-error.ts';
 import { compareQuantities, quantityMilliValue, quantityValue } from '../../schema/quantity.ts';
-import type { ResourceRequirements } from '../core/v1.gen.ts';
+import type { ResourceClaim, ResourceRequirements } from '../core/v1.gen.ts';
 import { qualifiedNameProblems } from '../names.ts';
-import { checkLabel1123, checkNonNegativeQuantity, checkQualifiedName, type FieldErrorList } from './values.ts';
+import { quantityOf } from '../pod-resources.ts';
+import {
+  forbiddenIf,
+  invalidIf,
+  missing,
+  missingIf,
+  report,
+  satisfies,
+  unsupported,
+  withDetail,
+} from './constraints.ts';
+import { dnsLabel, nonNegativeQuantity, qualifiedName } from './formats.ts';
+import {
+  at,
+  custom,
+  define,
+  derived,
+  each,
+  eachEntry,
+  firstError,
+  optional,
+  type Rule,
+  rules,
+  when,
+  withContext,
+} from './rules.ts';
 
 const containerResources = ['cpu', 'memory', 'ephemeral-storage'];
 const integerResources = [
@@ -36,58 +61,53 @@ export function isExtended(name: string): boolean {
   return qualifiedNameProblems(`requests.${name}`).length === 0;
 }
 
-/** Any resource, of containers or quotas. */
-export function checkResourceName(name: string, path: Path, found: FieldErrorList): boolean {
-  const before = found.length;
-  checkQualifiedName(name, path, found);
-  if (found.length > before) return false;
-  if (!name.includes('/') && !isStandard(name)) {
-    found.push(fieldErrors.invalid(path, name, 'must be a standard resource type or fully qualified'));
-  }
-  return found.length === before;
-}
-
-export function checkContainerResourceName(name: string, path: Path, found: FieldErrorList): void {
-  checkResourceName(name, path, found);
-  if (!name.includes('/')) {
-    if (!containerResources.includes(name) && !isHugePages(name)) {
-      found.push(fieldErrors.invalid(path, name, 'must be a standard resource for containers'));
-    }
-  } else if (!isNative(name) && !isExtended(name)) {
-    found.push(fieldErrors.invalid(path, name, "doesn't follow extended resource name standard"));
-  }
-}
-
-function checkPodResourceName(name: string, path: Path, found: FieldErrorList): void {
-  if (!checkResourceName(name, path, found)) return;
-  if (name !== 'cpu' && name !== 'memory' && !isHugePages(name)) {
-    found.push(fieldErrors.notSupported(path, name, ['cpu', 'hugepages-', 'memory']));
-  }
-}
-
 export const isStandardQuota = (name: string): boolean =>
   quotaResources.has(name) || /^(requests\.)?hugepages-/.test(name);
 
-export function checkQuotaResourceName(name: string, path: Path, found: FieldErrorList): void {
-  const before = found.length;
-  checkQualifiedName(name, path, found);
-  if (name.includes('/')) return;
-  if (found.length === before && !isStandard(name)) {
-    found.push(fieldErrors.invalid(path, name, 'must be a standard resource type or fully qualified'));
-  }
-  if (!isStandardQuota(name)) {
-    found.push(fieldErrors.invalid(path, name, 'must be a standard resource for quota'));
-  }
-}
+const isCompute = (name: string): boolean => name === 'cpu' || name === 'memory';
+const isBare = (name: string): boolean => !name.includes('/');
 
-export function checkQuantity(name: string, amount: string, path: Path, found: FieldErrorList): void {
-  checkNonNegativeQuantity(amount, path, found);
-  if ((integerResources.includes(name) || isExtended(name)) && quantityMilliValue(amount) % 1000n !== 0n) {
-    found.push(fieldErrors.invalid(path, amount, 'must be an integer'));
-  }
-}
+export const resourceName = define<string>(() =>
+  firstError(
+    qualifiedName,
+    invalidIf((name) => isBare(name) && !isStandard(name), 'must be a standard resource type or fully qualified'),
+  ),
+);
 
-/** "hugepages-2Mi" are had by the page. */
+export const containerResourceName = define<string>(() =>
+  when(
+    (name) => !containerResources.includes(name),
+    [
+      resourceName,
+      invalidIf((name) => isBare(name) && !isHugePages(name), 'must be a standard resource for containers'),
+      invalidIf((name) => !isNative(name) && !isExtended(name), "doesn't follow extended resource name standard"),
+    ],
+  ),
+);
+
+export const podResourceName = define<string>(() =>
+  firstError(
+    resourceName,
+    when((name) => !isCompute(name) && !isHugePages(name), unsupported(['cpu', 'hugepages-', 'memory'])),
+  ),
+);
+
+export const quotaResourceName = define<string>(() => [
+  resourceName,
+  invalidIf((name) => isBare(name) && !isStandardQuota(name), 'must be a standard resource for quota'),
+]);
+
+/** An amount, whose parent is the name of its resource. */
+export const resourceAmount = define<string, unknown, string>(() => [
+  nonNegativeQuantity,
+  invalidIf(
+    (amount, name) =>
+      (integerResources.includes(name) || isExtended(name)) && quantityMilliValue(amount) % 1000n !== 0n,
+    'must be an integer',
+  ),
+]);
+
+/** Huge pages are allocated whole. */
 function isWholePages(name: string, amount: string): boolean {
   try {
     const page = name.slice('hugepages-'.length);
@@ -98,102 +118,98 @@ function isWholePages(name: string, amount: string): boolean {
   }
 }
 
-type Kind = 'container' | 'pod';
-const lists = ['limits', 'requests'] as const;
+const wholePages = define<string, unknown, string>(() =>
+  invalidIf(
+    (amount, name) => isHugePages(name) && !isWholePages(name, amount),
+    (amount, name) => `${amount} is not positive integer multiple of ${name}`,
+  ),
+);
 
-/** Of a container, of a whole pod, and what a pod adds to its containers. */
-export function checkResources(
-  resources: ResourceRequirements | undefined,
-  claims: ReadonlySet<string> | undefined,
-  path: Path,
-  found: FieldErrorList,
-  kind: Kind = 'container',
-): void {
-  if (!resources) return;
-  let compute = false;
-  let pages = false;
-  for (const child of lists) {
-    const list = resources[child];
-    if (!list) continue;
-    const listPath = path.child(child);
-    for (const name of Object.keys(list)) {
-      const amount = list[name] ?? '';
-      const at = listPath.key(name);
-      if (kind === 'pod') checkPodResourceName(name, at, found);
-      else checkContainerResourceName(name, at, found);
-      checkQuantity(name, amount, at, found);
-      if (child === 'requests') checkAgainstLimit(name, amount, limitOf(resources, name), path, found);
-      if (name === 'cpu' || name === 'memory') compute = true;
-      if (isHugePages(name)) {
-        pages = true;
-        if (!isWholePages(name, amount)) {
-          found.push(fieldErrors.invalid(at, amount, `${amount} is not positive integer multiple of ${name}`));
-        }
-      }
-    }
-  }
-  if (pages && !compute) found.push(fieldErrors.forbidden(path, 'HugePages require cpu or memory'));
-  if (resources.claims) checkClaims(resources.claims, claims ?? new Set(), path.child('claims'), found);
+type Amounts = Readonly<Record<string, string>>;
+
+/** A request, whose parent is its name. The context is the limits. */
+const withinLimit = define<string, Amounts, string>(() =>
+  when(
+    (amount, name, limits) => amount !== quantityOf(limits, name),
+    when(
+      (_, name, limits) => quantityOf(limits, name),
+      at(
+        '..',
+        satisfies((amount, name, limits) => {
+          const order = compareQuantities(amount, limits[name] ?? amount);
+          if (order === 0 || (order < 0 && mayOvercommit(name))) return undefined;
+          return `must be ${mayOvercommit(name) ? 'less than or equal' : 'equal'} to ${name} limit of ${limits[name]}`;
+        }),
+      ),
+      at(
+        '../../limits',
+        missingIf((_, name) => !mayOvercommit(name), 'Limit must be set for non overcommitable resources'),
+      ),
+    ),
+  ),
+);
+
+const noLimits: Amounts = {};
+const limitsOf = (_: unknown, { limits }: ResourceRequirements): Amounts => limits ?? noLimits;
+
+function lists({ limits, requests }: ResourceRequirements, is: (name: string) => boolean): boolean {
+  for (const name in limits) if (is(name)) return true;
+  for (const name in requests) if (is(name)) return true;
+  return false;
 }
 
-/** Names are the client's: "constructor" is one like any other. */
-const limitOf = ({ limits = {} }: Pick<ResourceRequirements, 'limits'>, name: string): string | undefined =>
-  Object.hasOwn(limits, name) ? limits[name] : undefined;
-
-function checkAgainstLimit(
-  name: string,
-  amount: string,
-  limit: string | undefined,
-  path: Path,
-  found: FieldErrorList,
-): void {
-  const at = path.child('requests');
-  if (limit === undefined) {
-    if (mayOvercommit(name)) return;
-    found.push(fieldErrors.required(path.child('limits'), 'Limit must be set for non overcommitable resources'));
-    return;
-  }
-  const order = compareQuantities(amount, limit);
-  if (order !== 0 && !mayOvercommit(name)) {
-    found.push(fieldErrors.invalid(at, amount, `must be equal to ${name} limit of ${limit}`));
-  } else if (order > 0) {
-    found.push(fieldErrors.invalid(at, amount, `must be less than or equal to ${name} limit of ${limit}`));
-  }
+/** The limits and requests of a container or a pod. */
+export function resourceLists(name: Rule<string>): Rule<ResourceRequirements> {
+  return rules(
+    {
+      limits: eachEntry(name, [resourceAmount, wholePages]),
+      requests: withContext(limitsOf, eachEntry(name, [resourceAmount, withinLimit, wholePages])),
+    },
+    forbiddenIf(
+      (resources) => lists(resources, isHugePages) && !lists(resources, isCompute),
+      'HugePages require cpu or memory',
+    ),
+  );
 }
 
-function checkClaims(
-  claims: NonNullable<ResourceRequirements['claims']>,
-  known: ReadonlySet<string>,
-  path: Path,
-  found: FieldErrorList,
-): void {
-  const seen = new Set<string>();
-  for (const [i, { name, request }] of claims.entries()) {
-    const at = path.index(i);
-    if (!name) {
-      found.push(fieldErrors.required(at));
-      continue;
-    }
-    if (seen.has(name)) found.push(fieldErrors.duplicate(at, name));
-    else {
-      if (request) checkLabel1123(request, at.child('request'), found);
-      const key = request ? `${name}/${request}` : name;
-      if (seen.has(key)) found.push(fieldErrors.duplicate(at, key));
-      else if (!request) {
-        // Once for each part of it that is used already.
-        for (const other of seen) if (other.startsWith(`${name}/`)) found.push(fieldErrors.duplicate(at, name));
-      }
-      seen.add(key);
-    }
-    if (!known.has(name)) {
-      const names = known.size > 0 ? `: ${[...known].sort().join(', ')}` : ' which is empty';
-      const { body, ...error } = fieldErrors.notFound(at, name);
-      found.push({ ...error, body: `${body}: must be one of the names in pod.spec.resourceClaims${names}` });
-    }
-  }
+/** Kubernetes reports errors in an overhead under `limits`. */
+export const overhead = define<Amounts>(() =>
+  derived((limits): ResourceRequirements => ({ limits }), resourceLists(containerResourceName)),
+);
+
+export interface ClaimScope {
+  /** The names in `spec.resourceClaims`. */
+  readonly claims: ReadonlySet<string>;
 }
 
-/** spec.overhead, and a runtime class's: complaints are told as of limits. */
-export function checkOverhead(overhead: Readonly<Record<string, string>>, path: Path, found: FieldErrorList): void {
-  checkResources({ limits: overhead }, undefined, path, found);
-}
+/** A container uses a claim either whole, or request by request. */
+const usedOnce = custom<ResourceClaim, { readonly used: Map<string, Set<string>> }>(
+  ({ name, request = '' }, _, { used }, cursor) => {
+    const requests = used.get(name) ?? new Set();
+    const overlaps = requests.has('') || (request === '' && requests.size > 0);
+    if (overlaps || requests.has(request)) {
+      cursor.errors.push(fieldErrors.duplicate(cursor.path, overlaps ? name : `${name}/${request}`));
+    }
+    used.set(name, requests.add(request));
+  },
+);
+
+const declared = define<ResourceClaim, ClaimScope>(() =>
+  when(
+    ({ name }, _, { claims }) => !claims.has(name),
+    report((path, { name }, _, { claims }) => {
+      const names = claims.size > 0 ? `: ${[...claims].sort().join(', ')}` : ' which is empty';
+      return withDetail(
+        fieldErrors.notFound(path, name),
+        `must be one of the names in pod.spec.resourceClaims${names}`,
+      );
+    }),
+  ),
+);
+
+export const claimReferences = define<readonly ResourceClaim[], ClaimScope>(() =>
+  withContext(
+    (_list: unknown, _: unknown, { claims }: ClaimScope) => ({ claims, used: new Map<string, Set<string>>() }),
+    each(when(({ name }) => name, [{ request: optional(dnsLabel) }, usedOnce, declared], missing())),
+  ),
+);

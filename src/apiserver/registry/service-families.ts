@@ -1,114 +1,130 @@
-import type { Service } from '../../api/core/v1.gen.ts';
+/** https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services */
+import type { Service, ServiceSpec } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { Mutable } from '../../api/resource.ts';
+import { countSet, invalid, invalidIf } from '../../api/validation/constraints.ts';
+import {
+  at,
+  define,
+  derived,
+  each,
+  firstError,
+  optional,
+  type Rule,
+  validate,
+  when,
+  whenParent,
+} from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { Path } from '../../schema/field-error.ts';
 import { familyOf } from '../../utils/ip.ts';
 import type { IpRange } from './ip-range.ts';
-import { validateClusterIps } from './service-cluster-ips.ts';
+import { consistentClusterIps } from './service-cluster-ips.ts';
 
-const SPEC = Path.of('spec');
-const POLICY = SPEC.child('ipFamilyPolicy');
+type Family = IpRange['family'];
 
-/**
- * Settles a Service's ipFamilyPolicy and ipFamilies by what it asks for and what the cluster has.
- * https://kubernetes.io/docs/concepts/services-networking/dual-stack/#services
- */
+interface Scope {
+  readonly old: ServiceSpec | undefined;
+  /** The cluster's families, the primary first. */
+  readonly configured: readonly Family[];
+}
+
+const stackLists = [
+  { field: 'clusterIPs', one: 'cluster IP', many: 'cluster IPs' },
+  { field: 'ipFamilies', one: 'IP family', many: 'IP families' },
+] as const;
+
+const count = (spec: ServiceSpec | undefined, field: 'clusterIPs' | 'ipFamilies'): number => spec?.[field]?.length ?? 0;
+const isSingle = ({ ipFamilyPolicy }: ServiceSpec): boolean => ipFamilyPolicy === 'SingleStack';
+
+/** A headless Service without a selector uses nothing of the cluster's ranges, so it may have any family. */
+const isUnbound = ({ clusterIP, selector = {} }: ServiceSpec): boolean =>
+  clusterIP === 'None' && countSet(selector) === 0;
+
+/** The family of each cluster IP that `ipFamilies` does not cover. */
+const impliedFamilies = (spec: ServiceSpec) =>
+  (spec.clusterIPs ?? []).map((ip, i) => (i < count(spec, 'ipFamilies') ? undefined : familyOf(ip)));
+
+const satisfiable = define<ServiceSpec, Scope>(() =>
+  firstError(
+    [
+      stackLists.map(({ field, one, many }) => ({
+        ipFamilyPolicy: whenParent(
+          isSingle,
+          invalidIf(
+            (_, spec) => count(spec, field) > 1,
+            `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${many} are specified`,
+          ),
+          invalidIf(
+            (_, spec, { old }) => count(spec, field) === 1 && count(old, field) > 1,
+            `must be 'SingleStack' to release the secondary ${one}`,
+          ),
+        ),
+      })),
+      at(
+        'clusterIPs',
+        derived(
+          (spec, _, { configured }) =>
+            impliedFamilies(spec).map((family) => (family && !configured.includes(family) ? family : '')),
+          each(
+            optional(
+              invalid(
+                (family) => `${family} is not configured on this cluster`,
+                (_, spec) => spec.clusterIPs,
+              ),
+            ),
+          ),
+        ),
+      ),
+    ],
+    when(isUnbound, [], {
+      ipFamilyPolicy: invalidIf(
+        (policy, _, { configured }) => policy === 'RequireDualStack' && configured.length < 2,
+        'this cluster is not configured for dual-stack services',
+      ),
+      ipFamilies: each(
+        invalidIf(
+          (family, _, { configured }) => !configured.some((one) => one === family),
+          'not configured on this cluster',
+        ),
+      ),
+    }),
+  ),
+);
+
+/** The families that were asked for, then the cluster's, as far as the policy takes them. */
+function chooseFamilies(spec: ServiceSpec, configured: readonly Family[]) {
+  const others: readonly Family[] = isUnbound(spec) || configured.length === 0 ? ['IPv4', 'IPv6'] : [];
+  const ranked = new Set([...(spec.ipFamilies ?? []), ...impliedFamilies(spec), ...configured, ...others]);
+  return [...ranked].filter((family) => family !== undefined).slice(0, isSingle(spec) ? 1 : 2);
+}
+
+/** PreferDualStack is resolved once: a cluster that gains a family later does not change the Service. */
+const isResolved = (spec: ServiceSpec, old: ServiceSpec): boolean =>
+  spec.ipFamilyPolicy === 'PreferDualStack' &&
+  (old.ipFamilyPolicy ?? spec.ipFamilyPolicy) === spec.ipFamilyPolicy &&
+  old.type === spec.type &&
+  stackLists.every(({ field }) => deepEqual(spec[field] ?? [], old[field] ?? []));
+
+/** Sets a Service's ipFamilyPolicy and ipFamilies. Throws Invalid if the cluster cannot give what it asks for. */
 export function initFamilies(
   service: Mutable<Service>,
-  old: Service | undefined,
+  stored: Service | undefined,
   ranges: readonly Pick<IpRange, 'family'>[],
 ): void {
   const { spec } = service;
-  if (!spec || spec.type === 'ExternalName') return;
-  if (old && keepsPreference(spec, old.spec)) return;
-  const headless = spec.clusterIP === 'None';
-  const selectorless = Object.keys(spec.selector ?? {}).length === 0;
-  spec.ipFamilyPolicy ??= old?.spec?.ipFamilyPolicy ?? (headless && selectorless ? 'RequireDualStack' : 'SingleStack');
-  refuse(service, validateClusterIps(spec, old?.spec));
-  const found: FieldError[] = [];
-  const single = spec.ipFamilyPolicy === 'SingleStack';
-  if (old?.spec) settleUpdate(spec, old.spec, single, found);
-  if (single) {
-    if ((spec.clusterIPs?.length ?? 0) > 1) {
-      const why = "must be 'RequireDualStack' or 'PreferDualStack' when multiple cluster IPs are specified";
-      found.push(fieldErrors.invalid(POLICY, spec.ipFamilyPolicy, why));
-    }
-    if ((spec.ipFamilies?.length ?? 0) > 1) {
-      const why = "must be 'RequireDualStack' or 'PreferDualStack' when multiple IP families are specified";
-      found.push(fieldErrors.invalid(POLICY, spec.ipFamilyPolicy, why));
-    }
-  }
-  const families = [...(spec.ipFamilies ?? [])];
-  const configured = (family: string): boolean => ranges.some((range) => range.family === family);
-  for (const [i, ip] of (headless ? [] : (spec.clusterIPs ?? [])).entries()) {
-    const family = familyOf(ip);
-    if (i < families.length || family === undefined) continue;
-    if (configured(family)) families.push(family);
-    else {
-      const path = SPEC.child('clusterIPs').index(i);
-      found.push(fieldErrors.invalid(path, spec.clusterIPs, `${family} is not configured on this cluster`));
-    }
-  }
-  refuse(service, found);
-  const fallback = ranges[0]?.family ?? 'IPv4';
-  if (headless && selectorless) {
-    if (families.length === 0) families.push(fallback);
-    if (families.length < 2 && !single) families.push(families[0] === 'IPv4' ? 'IPv6' : 'IPv4');
-    spec.ipFamilies = families;
-    return;
-  }
-  if (spec.ipFamilyPolicy === 'RequireDualStack' && ranges.length < 2) {
-    const why = 'this cluster is not configured for dual-stack services';
-    found.push(fieldErrors.invalid(POLICY, spec.ipFamilyPolicy, why));
-  }
-  for (const [i, family] of families.entries()) {
-    if (configured(family)) continue;
-    found.push(fieldErrors.invalid(SPEC.child('ipFamilies').index(i), family, 'not configured on this cluster'));
-  }
-  refuse(service, found);
-  if (families.length === 0) families.push(fallback);
-  if (!single && families.length === 1 && ranges.length === 2) families.push(families[0] === 'IPv4' ? 'IPv6' : 'IPv4');
-  spec.ipFamilies = families;
-}
-
-/** An update to a single stack drops the second address; any other may not lose one. */
-function settleUpdate(
-  spec: Mutable<NonNullable<Service['spec']>>,
-  old: NonNullable<Service['spec']>,
-  single: boolean,
-  found: FieldError[],
-): void {
-  if (single) {
-    if (deepEqual(spec.clusterIPs, old.clusterIPs)) spec.clusterIPs = spec.clusterIPs?.slice(0, 1);
-    if (deepEqual(spec.ipFamilies, old.ipFamilies)) spec.ipFamilies = spec.ipFamilies?.slice(0, 1);
-    return;
-  }
-  const lost = (now: readonly string[] = [], before: readonly string[] = []): boolean =>
-    now.length > 0 && now.length < before.length;
-  if (lost(spec.clusterIPs, old.clusterIPs)) {
-    const why = "must be 'SingleStack' to release the secondary cluster IP";
-    found.push(fieldErrors.invalid(POLICY, spec.ipFamilyPolicy, why));
-  }
-  if (lost(spec.ipFamilies, old.ipFamilies)) {
-    const why = "must be 'SingleStack' to release the secondary IP family";
-    found.push(fieldErrors.invalid(POLICY, spec.ipFamilyPolicy, why));
-  }
-}
-
-/** Of a Service that would like to be dual-stack and says nothing new about it. */
-function keepsPreference(spec: NonNullable<Service['spec']>, old: Service['spec']): boolean {
-  const same = (a: readonly string[] = [], b: readonly string[] = []): boolean => a.join() === b.join();
-  return (
-    old !== undefined &&
-    spec.ipFamilyPolicy === 'PreferDualStack' &&
-    (old.ipFamilyPolicy ?? spec.ipFamilyPolicy) === spec.ipFamilyPolicy &&
-    old.type === spec.type &&
-    same(old.clusterIPs, spec.clusterIPs) &&
-    same(old.ipFamilies, spec.ipFamilies)
-  );
-}
-
-function refuse(service: Service, found: readonly FieldError[]): void {
-  if (found.length > 0) throw errors.invalid({ group: '', kind: 'Service' }, service.metadata.name, found);
+  const old = stored?.spec;
+  if (!spec || spec.type === 'ExternalName' || (old && isResolved(spec, old))) return;
+  const enforce = <C>(rule: Rule<ServiceSpec, C>, context: C) => {
+    const found = validate(rule, spec, context, Path.of('spec'));
+    if (found.length > 0) throw errors.invalid({ group: '', kind: 'Service' }, service.metadata.name, found);
+  };
+  spec.ipFamilyPolicy ??= old?.ipFamilyPolicy ?? (isUnbound(spec) ? 'RequireDualStack' : 'SingleStack');
+  enforce(consistentClusterIps, old);
+  // Changing the policy alone releases the second family.
+  for (const { field } of stackLists)
+    if (isSingle(spec) && deepEqual(spec[field], old?.[field])) spec[field]?.splice(1);
+  const configured = ranges.map(({ family }) => family);
+  enforce(satisfiable, { old, configured });
+  spec.ipFamilies = chooseFamilies(spec, configured);
 }

@@ -1,75 +1,75 @@
-import type { Service, ServiceSpec } from '../../api/core/v1.gen.ts';
+import type { Service, ServicePort, ServiceSpec } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { Mutable } from '../../api/resource.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { needsHealthCheck } from '../validation/service.ts';
 
-/** Where node ports come from, and why one that was asked for cannot be had. */
+/** `next` takes a free node port. `check` takes a given one, or says why it cannot. */
 export interface NodePorts {
   readonly next: () => number;
   readonly check: (port: number) => string | undefined;
 }
 
-/** Whether each of its ports has one on every node, unless it asks for none. */
+/** Whether the type of Service can have node ports. */
 export const hasNodePorts = ({ type }: ServiceSpec): boolean => type === 'NodePort' || type === 'LoadBalancer';
 
-/** Whether ports that name none are given one. */
+/** Whether ports without a node port get one. */
 export const needsNodePorts = (spec: ServiceSpec): boolean =>
   hasNodePorts(spec) && (spec.type !== 'LoadBalancer' || spec.allocateLoadBalancerNodePorts !== false);
 
-/**
- * Gives the ports of a Service node ports, in their order, and one for health checks. Throws for the first that cannot be
- * had. What the Service has no use for is left to validation.
- */
+/** A port's request for a node port. Requests with the same key get the same one. */
+interface Request {
+  readonly key: string | number;
+  readonly wanted: number | undefined;
+}
+
+/** On create, the protocols of one port number share a node port: the first that any of them names. */
+function sharedRequests(ports: readonly ServicePort[]): Request[] {
+  const named = new Map(
+    ports
+      .filter(({ nodePort }) => nodePort)
+      .map(({ port, nodePort }) => [port, nodePort] as const)
+      .reverse(),
+  );
+  return ports.map(({ port, nodePort }) => {
+    const wanted = nodePort || named.get(port);
+    return { key: `${port}/${wanted}`, wanted };
+  });
+}
+
+/** On update, ports share a node port only by naming it. */
+const separateRequests = (ports: readonly ServicePort[]): Request[] =>
+  ports.map(({ nodePort }, i) => ({ key: nodePort || `new ${i}`, wanted: nodePort || undefined }));
+
+function assignPorts({ metadata, spec }: Mutable<Service>, old: Service | undefined, from: NodePorts): void {
+  const ports = spec.ports ?? [];
+  const granted = new Map<Request['key'], number>(old?.spec.ports?.map(({ nodePort = 0 }) => [nodePort, nodePort]));
+  const listeners = new Set<string>();
+  for (const [i, { key, wanted }] of (old ? separateRequests : sharedRequests)(ports).entries()) {
+    const port = ports[i];
+    if (!port || !(port.nodePort || needsNodePorts(spec))) continue;
+    const refusal = wanted && !granted.has(key) && from.check(wanted);
+    if (refusal) {
+      const error = fieldErrors.invalid(Path.of('spec', 'ports').index(i).child('nodePort'), wanted, refusal);
+      throw errors.invalid({ group: '', kind: 'Service' }, metadata.name, [error]);
+    }
+    port.nodePort = granted.get(key) ?? wanted ?? from.next();
+    granted.set(key, port.nodePort);
+    // On create, validation reports this.
+    const listener = `{${port.protocol} ${port.nodePort}}`;
+    if (old && listeners.has(listener)) throw errors.unknown(`duplicate nodePort: ${listener}`);
+    listeners.add(listener);
+  }
+}
+
+/** Allocates a Service's node ports, and throws for the first that is not available. Unneeded ones are left to validation. */
 export function allocateNodePorts(service: Mutable<Service>, old: Service | undefined, from: NodePorts): void {
   const { spec } = service;
-  if (hasNodePorts(spec)) {
-    if (old) updateNodePorts(service, old, from);
-    else createNodePorts(service, from);
-  }
-  // One that is there may not change.
+  if (hasNodePorts(spec)) assignPorts(service, old, from);
+  // An existing health check port is immutable.
   if (!needsHealthCheck(spec) || (old && needsHealthCheck(old.spec))) return;
   const { healthCheckNodePort: wanted } = spec;
   const why = wanted ? from.check(wanted) : undefined;
   if (why) throw errors.internal(`failed to allocate requested HealthCheck NodePort ${wanted}: ${why}`);
   spec.healthCheckNodePort ||= from.next();
-}
-
-function takeNodePort(service: Service, i: number, wanted: number, { check }: NodePorts): void {
-  const why = check(wanted);
-  if (why === undefined) return;
-  const problem = fieldErrors.invalid(Path.of('spec', 'ports').index(i).child('nodePort'), wanted, why);
-  throw errors.invalid({ group: '', kind: 'Service' }, service.metadata.name, [problem]);
-}
-
-/** Protocols of one port share a node port. */
-function createNodePorts(service: Mutable<Service>, from: NodePorts): void {
-  const ports = service.spec.ports ?? [];
-  const given = new Map<number, number>();
-  for (const [i, port] of ports.entries()) {
-    if (!port.nodePort && !needsNodePorts(service.spec)) continue;
-    const before = given.get(port.port);
-    if (before === undefined) {
-      const wanted = port.nodePort || ports.find((other) => other.port === port.port && other.nodePort)?.nodePort;
-      if (wanted) takeNodePort(service, i, wanted, from);
-      port.nodePort = wanted || from.next();
-      given.set(port.port, port.nodePort);
-    } else if (!port.nodePort) port.nodePort = before;
-    else if (port.nodePort !== before) takeNodePort(service, i, port.nodePort, from);
-  }
-}
-
-/** An update shares none by itself, and leaves those that share one as they are. */
-function updateNodePorts(service: Mutable<Service>, old: Service, from: NodePorts): void {
-  const had = new Set(old.spec.ports?.map(({ nodePort }) => nodePort));
-  const seen = new Set<string>();
-  for (const [i, port] of (service.spec.ports ?? []).entries()) {
-    if (!port.nodePort && !needsNodePorts(service.spec)) continue;
-    if (port.nodePort && !had.has(port.nodePort)) takeNodePort(service, i, port.nodePort, from);
-    port.nodePort ||= from.next();
-    had.add(port.nodePort);
-    const shown = `{${port.protocol} ${port.nodePort}}`;
-    if (seen.has(shown)) throw errors.unknown(`duplicate nodePort: ${shown}`);
-    seen.add(shown);
-  }
 }

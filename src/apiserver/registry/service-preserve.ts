@@ -1,43 +1,40 @@
 import type { ServiceSpec } from '../../api/core/v1.gen.ts';
 import type { Mutable } from '../../api/resource.ts';
+import { deepEqual } from '../../schema/equal.ts';
 import { needsHealthCheck } from '../validation/service.ts';
 import { needsNodePorts } from './service-node-ports.ts';
 
-/**
- * An update that leaves out what was allocated keeps it, so that who made a Service from a manifest can send the manifest
- * again; and clusterIP and clusterIPs follow each other, for clients that know only the first.
- */
+/** Ports are matched by name. A node port that another port now names has moved there. */
+function portsWithOldNodePorts({ ports }: ServiceSpec, old: ServiceSpec) {
+  const named = new Set(ports?.map(({ nodePort }) => nodePort));
+  const free = new Map(old.ports?.map(({ name = '', nodePort }) => [name, named.has(nodePort) ? undefined : nodePort]));
+  return ports?.map((port) => {
+    const nodePort = port.nodePort || free.get(port.name ?? '');
+    return nodePort ? { ...port, nodePort } : port;
+  });
+}
+
+/** Clients that know only clusterIP send clusterIPs back unchanged, or not at all. Then the list follows clusterIP. */
+function clusterIpsFor(
+  clusterIP: string,
+  given: readonly string[],
+  old: ServiceSpec,
+  inherits: boolean,
+): readonly string[] {
+  const stored = old.clusterIPs ?? [];
+  if (clusterIP === (old.clusterIP ?? '')) return given.length > 0 ? given : stored;
+  const untouched = deepEqual(given, stored) || (inherits && given.length === 0);
+  return untouched ? [clusterIP].filter(Boolean) : given;
+}
+
+/** An update that omits what was allocated keeps it, so that a manifest can be sent again. */
 export function preserveAllocated(spec: Mutable<ServiceSpec>, old: ServiceSpec): void {
-  if (spec.type !== 'ExternalName' && old.type !== 'ExternalName') {
-    if (!spec.clusterIP) spec.clusterIP = old.clusterIP;
-    if (!spec.clusterIPs?.length) keepIps(spec, old);
-  }
-  if (needsNodePorts(spec) && needsNodePorts(old)) keepNodePorts(spec, old);
-  if (needsHealthCheck(spec) && needsHealthCheck(old)) spec.healthCheckNodePort ||= old.healthCheckNodePort;
-  alignIps(spec, old);
-}
-
-function keepIps(spec: Mutable<ServiceSpec>, { clusterIPs }: ServiceSpec): void {
-  if (clusterIPs?.length) spec.clusterIPs = [...clusterIPs];
-}
-
-/** Ports are known by their names: whatever else of one has changed, its node port stays. */
-function keepNodePorts(spec: Mutable<ServiceSpec>, old: ServiceSpec): void {
-  const asked = new Set(spec.ports?.map(({ nodePort }) => nodePort));
-  const before = new Map(old.ports?.map(({ name = '', nodePort }) => [name, nodePort]));
-  for (const port of spec.ports ?? []) {
-    const kept = before.get(port.name ?? '');
-    if (!port.nodePort && kept && !asked.has(kept)) port.nodePort = kept;
-  }
-}
-
-function alignIps(spec: Mutable<ServiceSpec>, old: ServiceSpec): void {
-  const [now = '', before = ''] = [spec.clusterIP, old.clusterIP];
-  if (now === before) {
-    if (!spec.clusterIPs?.length) keepIps(spec, old);
-    return;
-  }
-  if ((spec.clusterIPs ?? []).join() !== (old.clusterIPs ?? []).join()) return;
-  if (now === '') delete spec.clusterIPs;
-  else spec.clusterIPs = [now];
+  const stillUses = (uses: (spec: ServiceSpec) => boolean) => uses(spec) && uses(old);
+  const inheritsIps = stillUses(({ type }) => type !== 'ExternalName');
+  if (inheritsIps) spec.clusterIP ||= old.clusterIP;
+  const ips = clusterIpsFor(spec.clusterIP ?? '', spec.clusterIPs ?? [], old, inheritsIps);
+  if (ips.length > 0) spec.clusterIPs = [...ips];
+  else delete spec.clusterIPs;
+  if (spec.ports && stillUses(needsNodePorts)) spec.ports = portsWithOldNodePorts(spec, old);
+  if (stillUses(needsHealthCheck)) spec.healthCheckNodePort ||= old.healthCheckNodePort;
 }

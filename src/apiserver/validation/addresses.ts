@@ -1,40 +1,68 @@
+/** Addresses and ranges, and the kinds IPAddress and ServiceCIDR. */
 import { isIP } from 'node:net';
 import type { IPAddress, ServiceCIDR } from '../../api/networking/v1.gen.ts';
+import { IMMUTABLE, immutable, invalid, invalidIf, required } from '../../api/validation/constraints.ts';
+import { dnsSubdomain, ipAddress } from '../../api/validation/formats.ts';
 import {
-  addAll,
-  addressProblem,
-  BAD_CIDR,
-  checkSubdomain,
-  type FieldErrorList,
-  IMMUTABLE,
-  required,
-} from '../../api/validation/values.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
+  define,
+  derived,
+  each,
+  firstError,
+  optional,
+  orElse,
+  orEmpty,
+  paired,
+  type Rule,
+  type Update,
+  updateValidator,
+  validator,
+  when,
+} from '../../api/validation/rules.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { quote } from '../../schema/quote.ts';
-import { addressNumber, addressText, familyOf, familyOfRange, looseAddress } from '../../utils/ip.ts';
-import { pathSegment } from '../metadata/names.ts';
+import { addressNumber, familyOfRange, looseAddress } from '../../utils/ip.ts';
+import { pathSegmentName } from './path-segment.ts';
 
-const SPEC = Path.of('spec');
-const NAME = Path.of('metadata', 'name');
+const notCanonical = (canonical: string): string => `must be in canonical form (${quote(canonical)})`;
 
-/** What is wrong with an address of which there is to be one spelling only. */
-export function ipProblem(value: string): string | undefined {
-  const canonical = looseAddress(value) ?? value;
-  return addressProblem(value) ?? (canonical === value ? undefined : `must be in canonical form (${quote(canonical)})`);
-}
+/** The value is spelled as `canonical` returns it. */
+const spelledAs = (canonical: (value: string) => string): Rule<string> =>
+  invalidIf(
+    (value) => value !== canonical(value),
+    (value) => notCanonical(canonical(value)),
+  );
+
+export const canonicalIp = define<string>(() =>
+  firstError(
+    ipAddress,
+    spelledAs((value) => looseAddress(value) ?? value),
+  ),
+);
+
+const notIn = (pattern: RegExp, detail: string | ((ip: string) => string)): Rule<string> =>
+  invalidIf((ip) => pattern.test(looseAddress(ip) ?? ''), detail);
+
+/** The address of one other machine. */
+export const routableAddress = define<string>(() =>
+  firstError(
+    notIn(/^$/, 'must be a valid IP address'),
+    notIn(/^(?:0\.0\.0\.0|::)$/, (ip) => `may not be unspecified (${ip})`),
+    notIn(/^127\.|^::1$/, 'may not be in the loopback range (127.0.0.0/8, ::1/128)'),
+    notIn(/^169\.254\.|^fe[89ab]/, 'may not be in the link-local range (169.254.0.0/16, fe80::/10)'),
+    notIn(/^224\.0\.0\.|^ff[0-9a-f]2:/, 'may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'),
+  ),
+);
 
 interface Range {
   readonly address: string;
-  /** The address in its one spelling: an IPv4 address may have been in IPv6's clothes. */
+  /** The canonical address, which is IPv4 for an IPv4-mapped one. */
   readonly plain: string;
   readonly prefix: string;
   /** Bits of an address as it is written. */
   readonly width: number;
 }
 
-/** "10.9.8.7/24", however it is spelled; undefined when it is nothing of the sort. */
+/** "10.9.8.7/24", however it is spelled; undefined if it is no range. */
 function readRange(value: string): Range | undefined {
   const [address = '', prefix = '', ...more] = value.split('/');
   const plain = looseAddress(address);
@@ -43,127 +71,125 @@ function readRange(value: string): Range | undefined {
   return { address, plain, prefix, width };
 }
 
-/** What is wrong with a range; whether it is spelled as it should be is for `canonicalRange`. */
-export function cidrProblem(value: string): string | undefined {
-  const range = readRange(value);
-  if (!range) return BAD_CIDR;
-  const { address, plain, prefix, width } = range;
-  if (isIP(address) === 0 || prefix !== String(Number(prefix)))
-    return 'must not have leading 0s in IP or prefix length';
-  if (isIP(address) !== isIP(plain)) return 'must not have an IPv4-mapped IPv6 address';
-  const host = BigInt(width - Number(prefix));
-  const number = addressNumber(address) ?? 0n;
-  return (number >> host) << host === number ? undefined : 'must not have bits set beyond the prefix length';
-}
+export const isCidr = (value: string): boolean => readRange(value) !== undefined;
+export const parsableCidr = define<string>(() =>
+  invalidIf((value) => !isCidr(value), 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'),
+);
 
-export function checkCidr(value: string, path: Path, found: FieldErrorList): void {
-  const problem = cidrProblem(value);
-  if (problem !== undefined) found.push(fieldErrors.invalid(path, value, problem));
-}
+const rangeWith = (test: (range: Range) => boolean, detail: string): Rule<string> =>
+  derived(
+    readRange,
+    invalidIf(test, detail, (_, value) => value),
+  );
 
-/** An address with the length of its network's prefix, as an interface has it ("10.9.8.7/24"), in its one spelling. */
-export function checkInterfaceAddress(value: string, path: Path, found: FieldErrorList): void {
-  const range = readRange(value);
-  if (!range) {
-    const why = 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)';
-    found.push(fieldErrors.invalid(path, value, why));
-    return;
-  }
-  const { plain, width } = range;
-  const prefix = Number(range.prefix);
-  const length = width === 128 && isIP(plain) === 4 && prefix >= 96 ? prefix - 96 : prefix;
-  const canonical = `${plain}/${length}`;
-  if (value !== canonical)
-    found.push(fieldErrors.invalid(path, value, `must be in canonical form (${quote(canonical)})`));
-}
+export const cidr = define<string>(() =>
+  firstError(
+    parsableCidr,
+    rangeWith(
+      ({ address, prefix }) => isIP(address) === 0 || /^0./.test(prefix),
+      'must not have leading 0s in IP or prefix length',
+    ),
+    rangeWith(({ address, plain }) => isIP(address) !== isIP(plain), 'must not have an IPv4-mapped IPv6 address'),
+    rangeWith(
+      ({ address, prefix, width }) => BigInt.asUintN(width - Number(prefix), addressNumber(address) ?? 0n) !== 0n,
+      'must not have bits set beyond the prefix length',
+    ),
+  ),
+);
 
-/** The one spelling of a good range. */
 function canonicalRange(value: string): string {
-  const [address = '', prefix = ''] = value.split('/');
-  const family = familyOf(address) ?? 'IPv4';
-  return `${addressText(addressNumber(address) ?? 0n, family)}/${prefix}`;
+  const range = readRange(value);
+  if (!range) return value;
+  const prefix = Number(range.prefix);
+  const mapped = range.width === 128 && isIP(range.plain) === 4 && prefix >= 96;
+  return `${range.plain}/${mapped ? prefix - 96 : prefix}`;
 }
+
+/** An address with the prefix length of its network, like 10.9.8.7/24. */
+export const interfaceAddress = define<string>(() => [
+  invalidIf((value) => !isCidr(value), 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)'),
+  spelledAs(canonicalRange),
+]);
 
 /** https://kubernetes.io/docs/reference/networking/virtual-ips/#ip-address-objects */
-export function validateIpAddress({ metadata, spec }: IPAddress): FieldErrorList {
-  const found: FieldErrorList = [];
-  const problem = ipProblem(metadata.name);
-  if (problem) found.push(fieldErrors.invalid(NAME, metadata.name, problem));
-  const at = SPEC.child('parentRef');
-  if (!spec.parentRef) {
-    found.push(fieldErrors.required(at));
-    return found;
-  }
-  const { group, resource, namespace, name } = spec.parentRef;
-  if (group) checkSubdomain(group, at.child('group'), found);
-  if (required(resource, at, 'resource', found)) checkPathSegment(resource, at.child('resource'), found);
-  if (required(name, at, 'name', found)) checkPathSegment(name, at.child('name'), found);
-  if (namespace) checkPathSegment(namespace, at.child('namespace'), found);
-  return found;
-}
+const addressObject = define<IPAddress>(() => ({
+  metadata: { name: orEmpty(canonicalIp) },
+  spec: {
+    parentRef: required({
+      group: optional(dnsSubdomain),
+      resource: required(pathSegmentName),
+      name: required(pathSegmentName),
+      namespace: pathSegmentName,
+    }),
+  },
+}));
 
-/** Something that becomes a step of a path. */
-export const checkPathSegment = (value: string, path: Path, found: FieldErrorList): void =>
-  addAll(found, path, value, pathSegment(value, false));
+export const validateIpAddress = validator<IPAddress>(() => addressObject);
+export const validateIpAddressUpdate = updateValidator<IPAddress>(() => [
+  addressObject,
+  {
+    spec: {
+      parentRef: immutable(
+        ({ old }) => old.spec.parentRef,
+        (ref) => ({
+          Group: ref.group ?? '',
+          Resource: ref.resource ?? '',
+          Namespace: ref.namespace ?? '',
+          Name: ref.name ?? '',
+        }),
+      ),
+    },
+  },
+]);
 
-export function validateIpAddressUpdate(address: IPAddress, old: IPAddress): FieldErrorList {
-  const found = validateIpAddress(address);
-  const ref = address.spec.parentRef;
-  if (!deepEqual(ref, old.spec.parentRef)) {
-    const shown = ref && {
-      Group: ref.group ?? '',
-      Resource: ref.resource ?? '',
-      Namespace: ref.namespace ?? '',
-      Name: ref.name ?? '',
-    };
-    found.push(fieldErrors.invalid(SPEC.child('parentRef'), shown ?? null, IMMUTABLE));
-  }
-  return found;
-}
+const serviceRanges = define<readonly string[]>(() => [
+  each(firstError(cidr, spelledAs(canonicalRange))),
+  invalidIf(
+    ([first = '', second = '']) => familyOfRange(first) !== undefined && familyOfRange(first) === familyOfRange(second),
+    'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64',
+  ),
+]);
 
-const CIDRS = SPEC.child('cidrs');
+export const validateServiceCidr = validator<ServiceCIDR>(() => ({
+  spec: {
+    cidrs: required(
+      firstError(
+        invalidIf(
+          ({ length }) => length > 2,
+          'may only hold up to 2 values',
+          (CIDRs) => ({ CIDRs }),
+        ),
+        serviceRanges,
+      ),
+      'at least one CIDR required',
+    ),
+  },
+}));
 
-/** One range of each family at most. */
-export function validateServiceCidr({ spec }: ServiceCIDR): FieldErrorList {
-  const found: FieldErrorList = [];
-  const cidrs = spec.cidrs ?? [];
-  if (cidrs.length === 0) found.push(fieldErrors.required(CIDRS, 'at least one CIDR required'));
-  else if (cidrs.length > 2) {
-    found.push(fieldErrors.invalid(CIDRS, { CIDRs: cidrs }, 'may only hold up to 2 values'));
-  } else checkCidrs(cidrs, found);
-  return found;
-}
+const addsFamily = (now: readonly string[], _: unknown, { old }: Update<ServiceCIDR>) =>
+  now.length === 2 && old.spec.cidrs?.length === 1;
 
-function checkCidrs(cidrs: readonly string[], found: FieldErrorList): void {
-  for (const [i, cidr] of cidrs.entries()) {
-    const at = CIDRS.index(i);
-    const problem = cidrProblem(cidr);
-    const canonical = problem === undefined ? canonicalRange(cidr) : cidr;
-    if (problem) found.push(fieldErrors.invalid(at, cidr, problem));
-    else if (canonical !== cidr) {
-      found.push(fieldErrors.invalid(at, cidr, `must be in canonical form (${quote(canonical)})`));
-    }
-  }
-  const [first, second] = cidrs.map(familyOfRange);
-  if (cidrs.length === 2 && first !== undefined && first === second) {
-    const why = 'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64';
-    found.push(fieldErrors.invalid(CIDRS, cidrs, why));
-  }
-}
-
-/** A second family may be added; what is there stays. */
-export function validateServiceCidrUpdate(cidr: ServiceCIDR, old: ServiceCIDR): FieldErrorList {
-  const found: FieldErrorList = [];
-  const before = old.spec.cidrs ?? [];
-  const now = cidr.spec.cidrs ?? [];
-  const grows = before.length === 1 && now.length === 2;
-  if (before.length !== now.length && !grows) {
-    found.push(fieldErrors.invalid(CIDRS, asGiven(cidr.spec, 'cidrs'), IMMUTABLE));
-    return found;
-  }
-  for (const [i, range] of before.entries()) {
-    if (now[i] !== range) found.push(fieldErrors.invalid(CIDRS.index(i), now[i], IMMUTABLE));
-  }
-  if (grows) checkCidrs(now, found);
-  return found;
-}
+export const validateServiceCidrUpdate = updateValidator<ServiceCIDR>(() => ({
+  spec: {
+    cidrs: orElse(
+      [],
+      when(
+        (now, spec, update) => addsFamily(now, spec, update) || now.length === (update.old.spec.cidrs?.length ?? 0),
+        [
+          derived(
+            (now: readonly string[], _: unknown, { old }: Update<ServiceCIDR>) => paired(now, old.spec.cidrs),
+            each(
+              invalidIf(
+                ({ object, old }) => object !== old,
+                IMMUTABLE,
+                ({ object }) => object,
+              ),
+            ),
+          ),
+          when(addsFamily, serviceRanges),
+        ],
+        invalid(IMMUTABLE, (_, spec) => asGiven(spec, 'cidrs')),
+      ),
+    ),
+  },
+}));

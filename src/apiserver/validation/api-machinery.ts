@@ -1,74 +1,68 @@
+/** https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/apiserver-aggregation/ */
 import type { APIService } from '../../api/apiregistration/v1.gen.ts';
-import { dns1035LabelProblems } from '../../api/names.ts';
+import { between, invalid, invalidIf, oneOf, required } from '../../api/validation/constraints.ts';
+import { dns1035Label, dnsSubdomain } from '../../api/validation/formats.ts';
 import {
-  addAll,
-  checkOptionalEnum,
-  checkSubdomain,
-  type FieldErrorList,
-  portProblems,
-} from '../../api/validation/values.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
+  define,
+  each,
+  optional,
+  orEmpty,
+  validator,
+  type Write,
+  when,
+  whenParent,
+} from '../../api/validation/rules.ts';
 import { quote } from '../../schema/quote.ts';
 import { pathSegment } from '../metadata/names.ts';
+import { servicePort } from './webhook-client.ts';
 
-const SPEC = Path.of('spec');
+const expectedName = ({ spec: { version = '', group = '' } }: APIService): string => `${version}.${group}`;
 
-/** https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/apiserver-aggregation/ */
-export function validateApiService({ metadata, spec }: APIService): FieldErrorList {
-  const found: FieldErrorList = [];
-  const { group = '', version = '', service, caBundle, insecureSkipTLSVerify } = spec;
-  const wanted = `${version}.${group}`;
-  for (const field of ['generateName', 'name'] as const) {
-    const name = metadata[field];
-    // What is wrong with it as a name is told already.
-    if (!name || name === wanted || pathSegment(name, false).length > 0) continue;
-    const why = `must be \`spec.version+"."+spec.group\`: ${quote(wanted)}`;
-    found.push(fieldErrors.invalid(Path.of('metadata', field), name, why));
-  }
-  if (group === '' && version !== 'v1') {
-    const why = 'only v1 may have an empty group and it better be legacy kube';
-    found.push(fieldErrors.required(SPEC.child('group'), why));
-  }
-  if (group) checkSubdomain(group, SPEC.child('group'), found);
-  addAll(found, SPEC.child('version'), version, dns1035LabelProblems(version));
-  for (const [field, most] of [
-    ['groupPriorityMinimum', 20_000],
-    ['versionPriority', 1000],
-  ] as const) {
-    const value = spec[field];
-    if (value >= 1 && value <= most) continue;
-    found.push(fieldErrors.invalid(SPEC.child(field), value, `must be positive and less than ${most}`));
-  }
-  const insecure = SPEC.child('insecureSkipTLSVerify');
-  if (!service) {
-    if (caBundle) {
-      const size = `${Buffer.byteLength(caBundle, 'base64')} bytes`;
-      found.push(fieldErrors.invalid(SPEC.child('caBundle'), size, 'local APIServices may not have a caBundle'));
-    }
-    if (insecureSkipTLSVerify) {
-      found.push(fieldErrors.invalid(insecure, true, 'local APIServices may not have insecureSkipTLSVerify'));
-    }
-    return found;
-  }
-  const at = SPEC.child('service');
-  if (!service.namespace) found.push(fieldErrors.required(at.child('namespace')));
-  if (!service.name) found.push(fieldErrors.required(at.child('name')));
-  const problems = portProblems(service.port ?? 443);
-  if (problems.length > 0) {
-    found.push(fieldErrors.invalid(at.child('port'), service.port, `port is not valid: ${problems.join(', ')}`));
-  }
-  if (insecureSkipTLSVerify && caBundle) {
-    found.push(fieldErrors.invalid(insecure, true, 'may not be true if caBundle is present'));
-  }
-  return found;
-}
+/** A name that is no path segment has been reported with the metadata. */
+const name = define<string, Write<APIService>>(() =>
+  invalidIf(
+    (given, _, { object }) => given && given !== expectedName(object) && pathSegment(given, false).length === 0,
+    (_given, _, { object }) => `must be \`spec.version+"."+spec.group\`: ${quote(expectedName(object))}`,
+  ),
+);
 
-export function validateApiServiceStatus({ status }: APIService): FieldErrorList {
-  const found: FieldErrorList = [];
-  const statuses = ['True', 'False', 'Unknown'];
-  for (const [i, condition] of (status.conditions ?? []).entries()) {
-    const at = Path.of('status', 'conditions').index(i).child('status');
-    checkOptionalEnum(condition.status ?? '', statuses, at, found);
-  }
-  return found;
-}
+const priority = (max: number) => between(1, max, `must be positive and less than ${max}`);
+
+export const validateApiService = validator<APIService>(() => ({
+  metadata: { generateName: name, name },
+  spec: [
+    {
+      group: whenParent(
+        ({ version }) => version === 'v1',
+        optional(dnsSubdomain),
+        required(dnsSubdomain, 'only v1 may have an empty group and it better be legacy kube'),
+      ),
+      version: orEmpty(dns1035Label),
+      groupPriorityMinimum: priority(20_000),
+      versionPriority: priority(1000),
+    },
+    when(
+      ({ service }) => service,
+      {
+        service: { namespace: required(), name: required(), port: servicePort },
+        insecureSkipTLSVerify: invalidIf(
+          (insecure, { caBundle }) => insecure && caBundle,
+          'may not be true if caBundle is present',
+        ),
+      },
+      {
+        caBundle: optional(
+          invalid(
+            'local APIServices may not have a caBundle',
+            (bundle) => `${Buffer.byteLength(bundle, 'base64')} bytes`,
+          ),
+        ),
+        insecureSkipTLSVerify: optional(invalid('local APIServices may not have insecureSkipTLSVerify')),
+      },
+    ),
+  ],
+}));
+
+export const validateApiServiceStatus = validator<APIService>(() => ({
+  status: { conditions: each({ status: oneOf('True', 'False', 'Unknown') }) },
+}));

@@ -1,122 +1,135 @@
 import type { ConfigMap, Secret } from '../../api/core/v1.gen.ts';
-import { addAll, checkImmutable, configKeyProblems, type FieldErrorList } from '../../api/validation/values.ts';
+import {
+  forbiddenIf,
+  immutable,
+  invalidIf,
+  missingIf,
+  report,
+  required,
+  satisfies,
+  WHOLE_OBJECT,
+} from '../../api/validation/constraints.ts';
+import { configKey } from '../../api/validation/formats.ts';
+import {
+  at,
+  cases,
+  define,
+  eachEntry,
+  entry,
+  firstError,
+  isEmpty,
+  orElse,
+  orEmpty,
+  type Rule,
+  type Update,
+  updateValidator,
+  validator,
+  when,
+  whenParent,
+} from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
+import { kindOf } from '../../schema/go-type-names.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 
-const DATA = Path.of('data');
-const _SPEC = Path.of('spec');
-/** What v1.36 calls a configuration map as a whole. */
-const WHOLE = Path.root.key('');
+type Data = Readonly<Record<string, string>>;
+
 const MAX_SIZE = 1024 * 1024;
-const FIXED = 'field is immutable when `immutable` is set';
+const FROZEN = 'field is immutable when `immutable` is set';
 
-/** Bytes behind base64 text; null, which bytes may be where a map holds them, stands for none. */
-const decodedLength = (text: string | null): number => (text === null ? 0 : Buffer.byteLength(text, 'base64'));
+/** A value of bytes may be null. */
+const sizeOf = (data: Data = {}, encoding: BufferEncoding): number =>
+  Object.values(data).reduce((sum, value) => sum + Buffer.byteLength(value ?? '', encoding), 0);
+const tooLarge = define<unknown>(() => report((path) => fieldErrors.tooLong(path, MAX_SIZE)));
 
-export function validateConfigMap({ data = {}, binaryData = {} }: ConfigMap): FieldErrorList {
-  const found: FieldErrorList = [];
-  let size = 0;
-  for (const [key, value] of Object.entries(data)) {
-    addAll(found, DATA.key(key), key, configKeyProblems(key));
-    if (Object.hasOwn(binaryData, key)) {
-      found.push(fieldErrors.invalid(DATA.key(key), key, 'duplicate of key present in binaryData'));
-    }
-    size += Buffer.byteLength(value);
-  }
-  for (const [key, value] of Object.entries(binaryData)) {
-    addAll(found, Path.of('binaryData').key(key), key, configKeyProblems(key));
-    size += decodedLength(value);
-  }
-  if (size > MAX_SIZE) found.push(fieldErrors.tooLong(WHOLE, MAX_SIZE));
-  return found;
-}
+const staysImmutable = define<boolean>(() => orElse(false, forbiddenIf(isEmpty, FROZEN)));
 
-export function validateConfigMapUpdate(map: ConfigMap, old: ConfigMap): FieldErrorList {
-  const found: FieldErrorList = [];
-  if (old.immutable) {
-    if (!map.immutable) found.push(fieldErrors.forbidden(Path.of('immutable'), FIXED));
-    if (!deepEqual(map.data ?? {}, old.data ?? {})) found.push(fieldErrors.forbidden(DATA, FIXED));
-    // Here, as with the data of secrets, an empty map is another than none.
-    if (!deepEqual(asGiven(map, 'binaryData'), old.binaryData ?? null)) {
-      found.push(fieldErrors.forbidden(Path.of('binaryData'), FIXED));
-    }
-  }
-  return [...found, ...validateConfigMap(map)];
-}
+/** For maps of bytes, Kubernetes tells an empty map from none. */
+const frozenBytes = <T extends object>(field: keyof T & string): Rule<T, Update<T>> =>
+  at(
+    field,
+    forbiddenIf((object, _, { old }) => !deepEqual(asGiven(object, field), old[field] ?? null), FROZEN),
+  );
 
-/** Keys that secrets of some types must have. */
-const requiredKeys: ReadonlyMap<string, readonly string[]> = new Map([
-  ['kubernetes.io/ssh-auth', ['ssh-privatekey']],
-  ['kubernetes.io/tls', ['tls.crt', 'tls.key']],
+const configMap = define<ConfigMap>(() => [
+  {
+    data: eachEntry([
+      configKey,
+      invalidIf((key, { binaryData = {} }) => Object.hasOwn(binaryData, key), 'duplicate of key present in binaryData'),
+    ]),
+    binaryData: eachEntry(configKey),
+  },
+  when(
+    ({ data, binaryData }) => sizeOf(data, 'utf8') + sizeOf(binaryData, 'base64') > MAX_SIZE,
+    at(WHOLE_OBJECT, tooLarge),
+  ),
 ]);
 
-/** https://kubernetes.io/docs/concepts/configuration/secret/#secret-types */
-export function validateSecret({ data = {}, type = '', metadata }: Secret): FieldErrorList {
-  const found: FieldErrorList = [];
-  let size = 0;
-  for (const [key, value] of Object.entries(data)) {
-    addAll(found, DATA.key(key), key, configKeyProblems(key));
-    size += decodedLength(value);
-  }
-  if (size > MAX_SIZE) found.push(fieldErrors.tooLong(DATA, MAX_SIZE));
-  for (const key of requiredKeys.get(type) ?? []) {
-    // A key of SSH has to say something.
-    const enough = type === 'kubernetes.io/ssh-auth' ? Boolean(data[key]) : Object.hasOwn(data, key);
-    if (!enough) found.push(fieldErrors.required(DATA.key(key)));
-  }
-  switch (type) {
-    case 'kubernetes.io/service-account-token': {
-      const annotation = 'kubernetes.io/service-account.name';
-      if (!metadata.annotations?.[annotation]) {
-        found.push(fieldErrors.required(Path.of('metadata', 'annotations').key(annotation)));
-      }
-      break;
-    }
-    case 'kubernetes.io/dockercfg':
-      checkJson(data, '.dockercfg', found);
-      break;
-    case 'kubernetes.io/dockerconfigjson':
-      checkJson(data, '.dockerconfigjson', found);
-      break;
-    case 'kubernetes.io/basic-auth':
-      if (!Object.hasOwn(data, 'username') && !Object.hasOwn(data, 'password')) {
-        found.push(fieldErrors.required(DATA.key('username')), fieldErrors.required(DATA.key('password')));
-      }
-      break;
-    default:
-  }
-  return found;
-}
+export const validateConfigMap = validator<ConfigMap>(() => configMap);
+export const validateConfigMapUpdate = updateValidator<ConfigMap>(() => [
+  whenParent(
+    (_, { old }) => old.immutable,
+    [
+      {
+        immutable: staysImmutable,
+        data: orElse(
+          {},
+          forbiddenIf((data, _, { old }) => !deepEqual(data, old.data ?? {}), FROZEN),
+        ),
+      },
+      frozenBytes<ConfigMap>('binaryData'),
+    ],
+  ),
+  configMap,
+]);
 
-function checkJson(data: Readonly<Record<string, string | null>>, key: string, found: FieldErrorList): void {
-  const encoded = data[key];
-  if (encoded === undefined) {
-    found.push(fieldErrors.required(DATA.key(key)));
-    return;
-  }
-  const text = Buffer.from(encoded ?? '', 'base64').toString();
-  const problem = jsonSyntaxError(text) ?? notObject(text);
-  if (problem !== undefined) {
-    found.push(fieldErrors.invalid(DATA.key(key), '<secret contents redacted>', problem));
-  }
-}
+const hasKey = (key: string): Rule<Data> =>
+  at(
+    Path.of('data').key(key),
+    missingIf((data) => !Object.hasOwn(data, key)),
+  );
 
-/** Null is as good as an object to Go. */
-function notObject(text: string): string | undefined {
+function jsonObjectProblem(encoded: string): string | undefined {
+  const text = Buffer.from(encoded, 'base64').toString();
+  const problem = jsonSyntaxError(text);
+  if (problem !== undefined) return problem;
+  // Go decodes null into a map.
   const value: unknown = JSON.parse(text);
   if (typeof value === 'object' && !Array.isArray(value)) return undefined;
-  const kind = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value;
-  return `json: cannot unmarshal ${kind} into Go value of type map[string]interface {}`;
+  return `json: cannot unmarshal ${kindOf(value)} into Go value of type map[string]interface {}`;
 }
 
-export function validateSecretUpdate(secret: Secret, old: Secret): FieldErrorList {
-  const found: FieldErrorList = [];
-  checkImmutable(secret.type, old.type, Path.of('type'), found);
-  if (old.immutable) {
-    if (!secret.immutable) found.push(fieldErrors.forbidden(Path.of('immutable'), FIXED));
-    if (!deepEqual(asGiven(secret, 'data'), old.data ?? null)) found.push(fieldErrors.forbidden(DATA, FIXED));
-  }
-  return [...found, ...validateSecret(secret)];
-}
+const hasJson = (key: string): Rule<Data> =>
+  firstError(hasKey(key), entry(key, orEmpty(satisfies(jsonObjectProblem, () => '<secret contents redacted>'))));
+
+/** https://kubernetes.io/docs/concepts/configuration/secret/#secret-types */
+const secret = define<Secret>(() => [
+  {
+    data: orElse(
+      {},
+      eachEntry(configKey),
+      when((data) => sizeOf(data, 'base64') > MAX_SIZE, tooLarge),
+      cases((_, { type }) => type, {
+        'kubernetes.io/ssh-auth': entry('ssh-privatekey', required()),
+        'kubernetes.io/tls': [hasKey('tls.crt'), hasKey('tls.key')],
+        'kubernetes.io/dockercfg': hasJson('.dockercfg'),
+        'kubernetes.io/dockerconfigjson': hasJson('.dockerconfigjson'),
+        'kubernetes.io/basic-auth': when(
+          (data) => !('username' in data || 'password' in data),
+          [hasKey('username'), hasKey('password')],
+        ),
+      }),
+    ),
+  },
+  when(({ type }) => type === 'kubernetes.io/service-account-token', {
+    metadata: { annotations: entry('kubernetes.io/service-account.name', required()) },
+  }),
+]);
+
+export const validateSecret = validator<Secret>(() => secret);
+export const validateSecretUpdate = updateValidator<Secret>(() => [
+  { type: immutable(({ old }) => old.type) },
+  whenParent((_, { old }) => old.immutable, [{ immutable: staysImmutable }, frozenBytes<Secret>('data')]),
+  secret,
+]);

@@ -1,84 +1,83 @@
 import type { CronJob } from '../../api/batch/v1.gen.ts';
 import { parseSchedule } from '../../api/cron-schedule.ts';
-import { checkEnum, checkNonNegative, type FieldErrorList } from '../../api/validation/values.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { invalid, invalidIf, oneOf, required, satisfies, unsupported } from '../../api/validation/constraints.ts';
+import { maxCharacters, nonNegative } from '../../api/validation/formats.ts';
+import {
+  define,
+  firstError,
+  isEmpty,
+  optional,
+  updateValidator,
+  validator,
+  type Write,
+  when,
+  whenParent,
+} from '../../api/validation/rules.ts';
 import { timeZoneProblem } from '../../utils/local-time.ts';
-import { checkJobSpec } from './batch.ts';
+import { messageOf } from '../../utils/message-of.ts';
+import { jobSpec } from './job-spec.ts';
 
-const SPEC = Path.of('spec');
-/** Jobs are called after their CronJob and the minute they are of. */
-const MAX_NAME = 52;
-
-export function validateCronJob(cronJob: CronJob): FieldErrorList {
-  const found: FieldErrorList = [];
-  checkCronJob(cronJob, undefined, found);
-  // Clients may leave the name out, and are told elsewhere.
-  const { name = '' } = cronJob.metadata;
-  if (name.length > MAX_NAME) {
-    const why = `must be no more than ${MAX_NAME} characters`;
-    found.push(fieldErrors.invalid(Path.of('metadata', 'name'), name, why));
-  }
-  return found;
-}
-
-export function validateCronJobUpdate(cronJob: CronJob, old: CronJob): FieldErrorList {
-  const found: FieldErrorList = [];
-  checkCronJob(cronJob, old, found);
-  return found;
-}
-
-function checkCronJob({ spec }: CronJob, old: CronJob | undefined, found: FieldErrorList): void {
-  if (!spec.schedule) found.push(fieldErrors.required(SPEC.child('schedule')));
-  else checkSchedule(spec, old?.spec.schedule?.includes('TZ') ?? false, found);
-  checkNonNegative(spec.startingDeadlineSeconds, SPEC, 'startingDeadlineSeconds', found);
-  if (spec.timeZone !== undefined && spec.timeZone !== old?.spec.timeZone) checkTimeZone(spec.timeZone, found);
-  checkEnum(spec.concurrencyPolicy, ['Allow', 'Forbid', 'Replace'], SPEC.child('concurrencyPolicy'), found);
-  const path = SPEC.child('jobTemplate', 'spec');
-  const job = spec.jobTemplate.spec;
-  checkJobSpec(job, path, found);
-  if (job.selector) {
-    found.push(fieldErrors.invalid(path.child('selector'), job.selector, '`selector` will be auto-generated'));
-  }
-  if (job.manualSelector) {
-    found.push(fieldErrors.notSupported(path.child('manualSelector'), true, ['nil', 'false']));
-  }
-  checkNonNegative(spec.successfulJobsHistoryLimit, SPEC, 'successfulJobsHistoryLimit', found);
-  checkNonNegative(spec.failedJobsHistoryLimit, SPEC, 'failedJobsHistoryLimit', found);
-}
-
-/** `zoned`: the schedule has always named its time zone, as it once could. */
-function checkSchedule({ schedule, timeZone }: CronJob['spec'], zoned: boolean, found: FieldErrorList): void {
-  const at = SPEC.child('schedule');
+function scheduleProblem(schedule: string): string | undefined {
   try {
     parseSchedule(schedule, 'UTC');
+    return undefined;
   } catch (error) {
-    found.push(fieldErrors.invalid(at, schedule, (error as Error).message));
-  }
-  if (!schedule.includes('TZ')) return;
-  if (!zoned) {
-    const why = 'cannot use TZ or CRON_TZ in schedule, use timeZone field instead';
-    found.push(fieldErrors.invalid(at, schedule, why));
-  } else if (timeZone !== undefined) {
-    found.push(fieldErrors.invalid(at, schedule, 'cannot use both timeZone field and TZ or CRON_TZ in schedule'));
+    return messageOf(error);
   }
 }
 
-/** A step of a time zone's name: the tz database begins each with a capital letter. */
-const zoneStep = /^[A-Za-z._0-9+][-A-Za-z._0-9+]{0,13}$/;
+const isZoneSegment = (segment: string): boolean => /^(?!\.\.?$)[A-Za-z._0-9+][-A-Za-z._0-9+]{0,13}$/.test(segment);
 
-function checkTimeZone(zone: string, found: FieldErrorList): void {
-  const at = SPEC.child('timeZone');
-  const wrong = (why: string): void => {
-    found.push(fieldErrors.invalid(at, zone, why));
-  };
-  if (zone === '') {
-    wrong('timeZone must be nil or non-empty string');
-    return;
-  }
-  const named = zone.split('/').every((step) => step !== '.' && step !== '..' && zoneStep.test(step));
-  if (named && zone.toLowerCase() === 'local') {
-    wrong('timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones');
-  }
-  const problem = named ? timeZoneProblem(zone) : `unknown time zone ${zone}`;
-  if (problem) wrong(problem);
-}
+const timeZone = define<string>(() =>
+  firstError(
+    invalidIf(isEmpty, 'timeZone must be nil or non-empty string'),
+    invalidIf(
+      (zone) => !zone.split('/').every(isZoneSegment),
+      (zone) => `unknown time zone ${zone}`,
+    ),
+    [
+      invalidIf(
+        (zone) => zone.toLowerCase() === 'local',
+        'timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones',
+      ),
+      satisfies(timeZoneProblem),
+    ],
+  ),
+);
+
+const cronJob = define<CronJob, Write<CronJob>>(() => ({
+  spec: {
+    schedule: required([
+      satisfies(scheduleProblem),
+      when(
+        (schedule) => schedule.includes('TZ'),
+        whenParent(
+          (_, { old }) => old?.spec.schedule.includes('TZ'),
+          invalidIf(
+            (_, spec) => spec.timeZone !== undefined,
+            'cannot use both timeZone field and TZ or CRON_TZ in schedule',
+          ),
+          invalid('cannot use TZ or CRON_TZ in schedule, use timeZone field instead'),
+        ),
+      ),
+    ]),
+    startingDeadlineSeconds: nonNegative,
+    timeZone: when((zone, _, { old }) => zone !== old?.spec.timeZone, timeZone),
+    concurrencyPolicy: required(oneOf('Allow', 'Forbid', 'Replace')),
+    jobTemplate: {
+      spec: [
+        jobSpec,
+        {
+          selector: invalid('`selector` will be auto-generated'),
+          manualSelector: optional(unsupported(['nil', 'false'])),
+        },
+      ],
+    },
+    successfulJobsHistoryLimit: nonNegative,
+    failedJobsHistoryLimit: nonNegative,
+  },
+}));
+
+/** A Job's name is the CronJob's with a suffix of 11 characters. */
+export const validateCronJob = validator<CronJob>(() => [cronJob, { metadata: { name: maxCharacters(52) } }]);
+export const validateCronJobUpdate = updateValidator<CronJob>(() => cronJob);

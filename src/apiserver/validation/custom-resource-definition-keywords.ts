@@ -1,174 +1,261 @@
-/** Keywords of a schema: which there may be, and what goes with what. */
-
-import { isSchema, type JsonSchema } from '../../api/crd/structural.ts';
-import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
+/** Rules for the keywords of one subschema. They do not descend. */
+import type { ValidationRule } from '../../api/apiextensions/v1.gen.ts';
+import { isSchema, type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
+import {
+  countSet,
+  forbidden,
+  forbiddenIf,
+  invalid,
+  invalidIf,
+  missing,
+  missingIf,
+  oneOf,
+  present,
+  required,
+} from '../../api/validation/constraints.ts';
+import {
+  asContext,
+  at,
+  cases,
+  custom,
+  define,
+  derived,
+  each,
+  firstError,
+  isEmpty,
+  optional,
+  orEmpty,
+  type Rule,
+  type Rules,
+  rules,
+  when,
+  whenParent,
+} from '../../api/validation/rules.ts';
 import { asGiven } from '../../schema/given-empty.ts';
+import { fieldPath } from '../custom/schema/field-path.ts';
 import { goItems } from '../custom/schema/go-schema.ts';
+import { itemsOf, propertyOf } from '../custom/schema/positions.ts';
+import { unsupportedKeyword } from '../custom/schema/structural-problems.ts';
+import { type Edge, edgesTo, type Site } from './schema-sites.ts';
 
-const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
+const LIST_TYPE = 'x-kubernetes-list-type';
+const MAP_TYPE = 'x-kubernetes-map-type';
+const MAP_KEYS = 'x-kubernetes-list-map-keys';
+const EMBEDDED = 'x-kubernetes-embedded-resource';
 
-interface Where {
-  readonly validTypes: boolean;
-  readonly noDefaults: string | undefined;
-  readonly insideMeta: boolean;
-}
+const notAtomic = define<unknown, unknown, JsonSchema>(() =>
+  invalid(`must be atomic as item of a list with ${LIST_TYPE}=set`, (_, items) => items[LIST_TYPE] ?? null),
+);
 
-type Found = FieldError[];
+/** Reported at the items; the context is the list. */
+const ofItems = (part: Rules<JsonSchema, JsonSchema>): Rule<JsonSchema> =>
+  asContext(at('items', derived(itemsOf, part)));
 
-const count = (values: object | undefined): number => (values ? Object.keys(values).length : 0);
-
-/** Keywords that Kubernetes does not have, or not everywhere. */
-export function checkKeywords(schema: JsonSchema, path: Path, where: Where, found: Found): void {
-  const { type = '', items } = schema;
-  const forbid = (name: string, why: string) => found.push(fieldErrors.forbidden(path.child(name), why));
-  if (where.validTypes && type !== '' && !TYPES.includes(type)) {
-    found.push(fieldErrors.notSupported(path.child('type'), type, TYPES));
-  }
-  if (schema.default !== undefined && where.noDefaults !== undefined) {
-    forbid('default', `must not be set ${where.noDefaults}`);
-  }
-  if (schema.id) forbid('id', 'id is not supported');
-  if (schema.additionalItems !== undefined) forbid('additionalItems', 'additionalItems is not supported');
-  if (count(schema.patternProperties) > 0) forbid('patternProperties', 'patternProperties is not supported');
-  if (count(schema.definitions) > 0) forbid('definitions', 'definitions is not supported');
-  if (asGiven(schema, 'dependencies') !== null) forbid('dependencies', 'dependencies is not supported');
-  if (schema.$ref !== undefined) forbid('$ref', '$ref is not supported');
-  if (type === 'null') forbid('type', 'type cannot be set to null, use nullable as an alternative');
-  if (items && !isSchema(items) && items.length > 0) forbid('items', 'items must be a schema object and not an array');
-  if (where.insideMeta && schema['x-kubernetes-embedded-resource']) {
-    forbid('x-kubernetes-embedded-resource', 'must not be used inside of resource meta');
-  }
-  if (schema.uniqueItems) {
-    forbid('uniqueItems', 'uniqueItems cannot be set to true since the runtime complexity becomes quadratic');
-  }
-  const { additionalProperties: additional } = schema;
-  if (additional !== undefined && additional !== true && count(schema.properties) > 0) {
-    forbid('additionalProperties', 'additionalProperties and properties are mutual exclusive');
-  }
-}
-
-interface ListRules {
-  readonly atomicSets: boolean;
-  readonly listKeys: boolean;
-}
-
-/** x-kubernetes-preserve-unknown-fields, and types of maps and lists. */
-export function checkListKeys(schema: JsonSchema, path: Path, rules: ListRules, found: Found): void {
-  if (schema['x-kubernetes-preserve-unknown-fields'] === false) {
-    const at = path.child('x-kubernetes-preserve-unknown-fields');
-    found.push(fieldErrors.invalid(at, false, 'must be true or undefined'));
-  }
-  const mapType = schema['x-kubernetes-map-type'];
-  if (mapType !== undefined) {
-    checkType(schema, 'object', 'x-kubernetes-map-type', path, found);
-    if (mapType !== 'atomic' && mapType !== 'granular') {
-      found.push(fieldErrors.notSupported(path.child('x-kubernetes-map-type'), mapType, ['atomic', 'granular']));
+/** Rules for the properties that are the keys of a map list. Their parent is the schema of the items. */
+const ofKeys = (part: Rules<JsonSchema, string, JsonSchema>) => {
+  const rule = rules<JsonSchema, string, JsonSchema>(part);
+  return custom<JsonSchema, JsonSchema>((items, _, list, cursor) => {
+    for (const key of list[MAP_KEYS] ?? []) {
+      cursor.enter(`properties[${key}]`);
+      rule.run(propertyOf(items, key), items, key, cursor);
+      cursor.leave();
     }
-  }
-  const listType = schema['x-kubernetes-list-type'];
-  if (listType !== undefined) {
-    if (checkType(schema, 'array', 'x-kubernetes-list-type', path, found) && rules.atomicSets && listType === 'set') {
-      checkSetItems(schema, path.child('items'), found);
-    }
-    if (listType !== 'atomic' && listType !== 'set' && listType !== 'map') {
-      found.push(fieldErrors.notSupported(path.child('x-kubernetes-list-type'), listType, ['atomic', 'set', 'map']));
-    }
-  }
-  if ((schema['x-kubernetes-list-map-keys'] ?? []).length > 0 && listType !== 'map') {
-    const at = path.child('x-kubernetes-list-type');
-    const why = 'must be map if x-kubernetes-list-map-keys is non-empty';
-    found.push(listType === undefined ? fieldErrors.required(at, why) : fieldErrors.invalid(at, listType, why));
-  }
-  if (listType === 'map') checkMapList(schema, path, found);
-  if (rules.listKeys) found.push(...listItemProblems(schema, path));
+  });
+};
+
+const KEY_PROPERTY = `this property is in ${MAP_KEYS}, so it`;
+const notNullable: Rules<JsonSchema, JsonSchema> = {
+  nullable: optional(forbidden((_value, _, list) => `cannot be nullable when ${LIST_TYPE} is ${list[LIST_TYPE]}`)),
+};
+
+/** Rules that Kubernetes added later. An update is exempt from one that the stored definition breaks anywhere. */
+export const ratcheted = {
+  knownType: define<JsonSchema>(() => ({
+    type: optional(oneOf('array', 'boolean', 'integer', 'number', 'object', 'string')),
+  })),
+  atomicSetItems: define<JsonSchema>(() =>
+    when(
+      (list) => list[LIST_TYPE] === 'set',
+      ofItems(
+        cases(({ type }) => type, {
+          array: { [LIST_TYPE]: when((type) => type !== 'atomic', notAtomic) },
+          object: { [MAP_TYPE]: orEmpty(when((type) => type !== 'atomic', notAtomic)) },
+        }),
+      ),
+    ),
+  ),
+  definiteKeys: define<JsonSchema>(() =>
+    cases((list) => list[LIST_TYPE], {
+      set: ofItems(notNullable),
+      map: ofItems([
+        notNullable,
+        ofKeys([
+          when(
+            (property, items, key) => property.default === undefined && !items.required?.includes(key),
+            at('default', missing(`${KEY_PROPERTY} must have a default or be a required property`)),
+          ),
+          { nullable: optional(forbidden(`${KEY_PROPERTY} cannot be nullable`)) },
+        ]),
+      ]),
+    }),
+  ),
+};
+
+export interface KeywordScope {
+  readonly site: Site;
+  /** The ratcheted rules that do not apply. */
+  readonly waived: ReadonlySet<Rule<JsonSchema>>;
 }
 
-function checkType({ type = '' }: JsonSchema, wanted: string, keyword: string, path: Path, found: Found): boolean {
-  if (type === wanted) return true;
-  const why = `must be ${wanted} if ${keyword} is specified`;
-  const at = path.child('type');
-  found.push(type === '' ? fieldErrors.required(at, why) : fieldErrors.invalid(at, type, why));
-  return false;
+const unlessWaived = (rule: Rule<JsonSchema>): Rule<JsonSchema, KeywordScope> =>
+  whenParent((_, { waived }) => !waived.has(rule), rule);
+
+/** Whether an edge leads to the apiVersion, kind or metadata of a Kubernetes object. */
+const entersHeader = ({ parent, keyword, key }: Edge): boolean =>
+  keyword === 'properties' &&
+  (key === 'metadata' || key === 'kind' || key === 'apiVersion') &&
+  (!parent.from || parent.schema[EMBEDDED] === true);
+
+function placeWithoutDefaults({ site }: KeywordScope): string | undefined {
+  const edges = edgesTo(site);
+  const header = edges.findIndex(entersHeader);
+  if (header < 0) return undefined;
+  if (edges.slice(header).some(({ keyword }) => keyword === 'additionalProperties'))
+    return 'inside additionalProperties applying to object metadata';
+  return header === 0 ? `in top-level ${edges[0]?.key}` : undefined;
 }
 
-/** Elements of sets are compared whole. */
-function checkSetItems({ items }: JsonSchema, path: Path, found: Found): void {
-  const keyword = items && isSchema(items) ? nonAtomic(items) : undefined;
-  if (keyword === undefined || !items || !isSchema(items)) return;
-  const why = 'must be atomic as item of a list with x-kubernetes-list-type=set';
-  found.push(fieldErrors.invalid(path.child(keyword), items['x-kubernetes-list-type'] ?? null, why));
+const notSupported = (keyword: string): Rule<unknown> => forbidden(`${keyword} is not supported`);
+const hasEntries = (map: object | undefined): boolean => map !== undefined && countSet(map) > 0;
+
+export const openApiKeywords = define<JsonSchema, KeywordScope>(() => [
+  unlessWaived(ratcheted.knownType),
+  {
+    default: forbiddenIf(
+      (_value, _, scope) => placeWithoutDefaults(scope),
+      (_value, _, scope) => `must not be set ${placeWithoutDefaults(scope)}`,
+    ),
+    id: optional(notSupported('id')),
+    additionalItems: notSupported('additionalItems'),
+    patternProperties: when(hasEntries, notSupported('patternProperties')),
+    definitions: when(hasEntries, notSupported('definitions')),
+  },
+  when((schema) => asGiven(schema, 'dependencies') !== null, at('dependencies', notSupported('dependencies'))),
+  {
+    $ref: notSupported('$ref'),
+    type: forbiddenIf((type) => type === 'null', 'type cannot be set to null, use nullable as an alternative'),
+    items: forbiddenIf(
+      (items) => !isSchema(items) && items.length > 0,
+      'items must be a schema object and not an array',
+    ),
+    [EMBEDDED]: forbiddenIf(
+      (embedded, _, { site }) => embedded && edgesTo(site).some(entersHeader),
+      'must not be used inside of resource meta',
+    ),
+    uniqueItems: optional(
+      forbidden('uniqueItems cannot be set to true since the runtime complexity becomes quadratic'),
+    ),
+    additionalProperties: forbiddenIf(
+      (additional, { properties }) => additional !== true && hasEntries(properties),
+      'additionalProperties and properties are mutual exclusive',
+    ),
+  },
+]);
+
+const exactly = (wanted: string, detail: string): Rule<string> => invalidIf((value) => value !== wanted, detail);
+
+function typeFor(keyword: typeof LIST_TYPE | typeof MAP_TYPE, type: string): Rule<JsonSchema> {
+  const detail = `must be ${type} if ${keyword} is specified`;
+  return when((schema) => schema[keyword] !== undefined, { type: required(exactly(type, detail), detail) });
 }
 
-function nonAtomic(items: JsonSchema): string | undefined {
-  const [list, map] = [items['x-kubernetes-list-type'], items['x-kubernetes-map-type']];
-  if (items.type === 'array' && list !== undefined && list !== 'atomic') return 'x-kubernetes-list-type';
-  return items.type === 'object' && map !== 'atomic' ? 'x-kubernetes-map-type' : undefined;
-}
+const IS_MAP = `if ${LIST_TYPE} is map`;
+const PARENT_IS_MAP = `if parent array's ${LIST_TYPE} is map`;
+const NEEDS_MAP = `must be map if ${MAP_KEYS} is non-empty`;
 
-/** Whether a list is a set of things that are not compared whole. */
-export const hasNonAtomicSet = ({ items, 'x-kubernetes-list-type': listType }: JsonSchema): boolean =>
-  listType === 'set' && items !== undefined && isSchema(items) && nonAtomic(items) !== undefined;
+const mapList = define<JsonSchema>(() => [
+  { [MAP_KEYS]: required([], `must not be empty ${IS_MAP}`) },
+  firstError(
+    {
+      items: [
+        present(`must have a schema ${IS_MAP}`),
+        derived(
+          (items) => (isSchema(items) ? undefined : goItems(items)),
+          invalid(`must only have a single schema ${IS_MAP}`),
+        ),
+      ],
+    },
+    ofItems({ type: orEmpty(exactly('object', `must be object ${PARENT_IS_MAP}`)) }),
+    [
+      ofItems(
+        ofKeys(
+          at(
+            'type',
+            invalidIf(
+              ({ type }) => type === 'array' || type === 'object',
+              `must be a scalar type ${PARENT_IS_MAP}`,
+              (_, items) => items.type,
+            ),
+          ),
+        ),
+      ),
+      {
+        [MAP_KEYS]: [
+          invalidIf(
+            (keys, list) => keys.some((key) => !propertyOf(itemsOf(list) ?? {}, key)),
+            'entries must all be names of item properties',
+          ),
+          invalidIf((keys) => new Set(keys).size < keys.length, 'must not contain duplicate entries'),
+        ],
+      },
+    ],
+  ),
+]);
 
-function checkMapList(schema: JsonSchema, path: Path, found: Found): void {
-  const { items, 'x-kubernetes-list-map-keys': keys = [] } = schema;
-  const keysAt = path.child('x-kubernetes-list-map-keys');
-  if (keys.length === 0) {
-    found.push(fieldErrors.required(keysAt, 'must not be empty if x-kubernetes-list-type is map'));
-  }
-  const at = path.child('items');
-  if (!items) {
-    found.push(fieldErrors.required(at, 'must have a schema if x-kubernetes-list-type is map'));
-    return;
-  }
-  if (!isSchema(items)) {
-    found.push(
-      fieldErrors.invalid(at, goItems(items), 'must only have a single schema if x-kubernetes-list-type is map'),
-    );
-    return;
-  }
-  if (items.type !== 'object') {
-    const why = "must be object if parent array's x-kubernetes-list-type is map";
-    found.push(fieldErrors.invalid(at.child('type'), items.type ?? '', why));
-    return;
-  }
-  const seen = new Set<string>();
-  for (const key of keys) {
-    const property = propertyOf(items, key);
-    if (!property) found.push(fieldErrors.invalid(keysAt, keys, 'entries must all be names of item properties'));
-    else if (property.type === 'array' || property.type === 'object') {
-      const why = "must be a scalar type if parent array's x-kubernetes-list-type is map";
-      found.push(fieldErrors.invalid(at.child('properties').key(key).child('type'), items.type, why));
-    }
-    if (seen.has(key)) found.push(fieldErrors.invalid(keysAt, keys, 'must not contain duplicate entries'));
-    seen.add(key);
-  }
-}
+const blank = (text: string): boolean => text !== '' && text.trim() === '';
+const multiline = (text: string): boolean => /[\n\r]/.test(text);
+const NOT_BLANK = 'must be non-empty if specified';
+const ONE_LINE = 'must not contain line breaks';
 
-const propertyOf = ({ properties = {} }: JsonSchema, name: string): JsonSchema | undefined =>
-  Object.hasOwn(properties, name) ? properties[name] : undefined;
+/** What can be said of a CEL rule without compiling it. */
+const celRule = define<ValidationRule, KeywordScope>(() => [
+  firstError(
+    { rule: missingIf((rule) => rule.trim() === '', 'rule is not specified') },
+    { message: [invalidIf(blank, NOT_BLANK), invalidIf((message) => multiline(message.trim()), ONE_LINE)] },
+    {
+      message: whenParent(
+        ({ rule }) => multiline(rule.trim()),
+        required([], 'message must be specified if rule contains line breaks'),
+      ),
+    },
+  ),
+  {
+    messageExpression: missingIf(blank, `messageExpression ${NOT_BLANK}`),
+    reason: oneOf('FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'),
+    fieldPath: optional(
+      invalidIf(blank, NOT_BLANK),
+      invalidIf(multiline, ONE_LINE),
+      invalidIf(
+        (path, _, { site: { schema } }) =>
+          !unsupportedKeyword(schema) && typeof fieldPath(path, structuralOf(schema), { arrays: true }) === 'string',
+        'must be a valid path',
+      ),
+    ),
+  },
+]);
 
-/** Elements of sets and maps are there, and so are the keys that tell them apart. */
-export function listItemProblems(schema: JsonSchema, path: Path): FieldError[] {
-  const { items, 'x-kubernetes-list-type': listType, 'x-kubernetes-list-map-keys': keys = [] } = schema;
-  const found: Found = [];
-  if (!items || !isSchema(items) || (listType !== 'set' && listType !== 'map')) return found;
-  const at = path.child('items');
-  if (items.nullable) {
-    found.push(
-      fieldErrors.forbidden(at.child('nullable'), `cannot be nullable when x-kubernetes-list-type is ${listType}`),
-    );
-  }
-  if (listType === 'set') return found;
-  const what = 'this property is in x-kubernetes-list-map-keys, so it';
-  for (const key of keys) {
-    const property = propertyOf(items, key);
-    if (!property) continue;
-    const where = at.child('properties').key(key);
-    if (!items.required?.includes(key) && property.default === undefined) {
-      const why = `${what} must have a default or be a required property`;
-      found.push(fieldErrors.required(where.child('default'), why));
-    }
-    if (property.nullable) found.push(fieldErrors.forbidden(where.child('nullable'), `${what} cannot be nullable`));
-  }
-  return found;
-}
+export const extensionKeywords = define<JsonSchema, KeywordScope>(() => [
+  { 'x-kubernetes-preserve-unknown-fields': invalidIf(isEmpty, 'must be true or undefined') },
+  typeFor(MAP_TYPE, 'object'),
+  { [MAP_TYPE]: oneOf('atomic', 'granular') },
+  firstError(typeFor(LIST_TYPE, 'array'), unlessWaived(ratcheted.atomicSetItems)),
+  {
+    [LIST_TYPE]: [
+      oneOf('atomic', 'set', 'map'),
+      whenParent((list) => list[MAP_KEYS]?.length, [present(NEEDS_MAP), exactly('map', NEEDS_MAP)]),
+    ],
+  },
+  when((list) => list[LIST_TYPE] === 'map', mapList),
+  unlessWaived(ratcheted.definiteKeys),
+  { 'x-kubernetes-validations': each(celRule) },
+]);

@@ -1,210 +1,144 @@
 /** Rules that claims, classes and slices of devices share. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
-
-import { dns1123LabelProblems, dns1123SubdomainProblems, labelValueProblems } from '../../api/names.ts';
 import type { Device, DeviceConfiguration, DeviceSelector } from '../../api/resource/v1.gen.ts';
-import { addAll, checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
+import {
+  invalid,
+  invalidIf,
+  maxBytes,
+  maxItems,
+  oneOf,
+  present,
+  required,
+  unique,
+} from '../../api/validation/constraints.ts';
+import { dnsSubdomain, matchesQuoted, qualifiedName } from '../../api/validation/formats.ts';
+import {
+  at,
+  cases,
+  custom,
+  define,
+  derived,
+  each,
+  firstError,
+  isEmpty,
+  type Nested,
+  type Rule,
+  rules,
+  when,
+} from '../../api/validation/rules.ts';
 import { compileDeviceSelector } from '../../cel/devices.ts';
-import { fieldErrors, type Path } from '../../schema/field-error.ts';
+import { fieldErrors } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { isJsonObject } from '../../schema/json.ts';
+import { csiDriverName } from './volume-sources.ts';
 
-const MAX_SELECTORS = 32;
 export const MAX_CONFIG = 32;
-const MAX_DRIVER = 63;
-const MAX_POOL = 253;
-const MAX_IDENTIFIER = 32;
-const MAX_EXPRESSION = 10 * 1024;
-const MAX_PARAMETERS = 10 * 1024;
-const MAX_BINDING_CONDITIONS = 4;
 
-type Check<T> = (item: T, path: Path, found: FieldErrorList) => void;
+/** The items are validated only if there are at most `max`. */
+export const listOfAtMost = <T, C, P>(max: number, ...parts: readonly Nested<T, C, P>[]): Rule<readonly T[], C, P> =>
+  firstError(
+    maxItems(max),
+    parts.map((part) => each<T, C, P>(part)),
+  );
 
-/** Each item, unless there are too many. */
-export function checkList<T>(
-  items: readonly T[] | undefined,
-  max: number | undefined,
-  check: Check<T>,
-  path: Path,
-  found: FieldErrorList,
-): boolean {
-  const count = items?.length ?? 0;
-  if (max !== undefined && count > max) {
-    found.push(fieldErrors.tooMany(path, count, max));
-    return false;
-  }
-  for (const [i, item] of (items ?? []).entries()) check(item, path.index(i), found);
-  return true;
-}
-
-/** Each item, and none twice: `key` is what tells them apart, and what a complaint shows. */
-export function checkSet<T>(
-  items: readonly T[] | undefined,
-  max: number | undefined,
-  check: Check<T>,
-  key: (item: T) => unknown,
-  path: Path,
-  found: FieldErrorList,
-): void {
-  if (!checkList(items, max, check, path, found)) return;
-  const seen = new Set<string>();
-  for (const [i, item] of (items ?? []).entries()) {
-    const own = key(item);
-    const text = JSON.stringify(own);
-    if (seen.has(text)) found.push(fieldErrors.duplicate(path.index(i), own));
-    seen.add(text);
-  }
-}
-
-/** Keys longer than this are shown without their middle. */
-export function checkMap<T>(
-  map: Readonly<Record<string, T>> | undefined,
-  limits: { readonly max?: number; readonly shownKey: number },
-  checkKey: Check<string>,
-  checkItem: Check<T>,
-  path: Path,
-  found: FieldErrorList,
-): void {
-  const entries = Object.entries(map ?? {});
-  if (limits.max !== undefined && entries.length > limits.max) {
-    found.push(fieldErrors.tooMany(path, entries.length, limits.max));
-    return;
-  }
-  for (const [key, item] of entries) {
-    checkKey(key, path, found);
-    checkItem(item, path.key(shortened(key, limits.shownKey)), found);
-  }
-}
-
-function shortened(key: string, max: number): string {
-  if (key.length <= max) return key;
-  const rest = max - 3;
-  return `${key.slice(0, (rest + 1) >> 1)}...${key.slice(key.length - (rest >> 1))}`;
-}
-
-export const checkLabel: Check<string> = (name, path, found) => addAll(found, path, name, dns1123LabelProblems(name));
-export const checkLabelValue: Check<string> = (value, path, found) =>
-  addAll(found, path, value, labelValueProblems(value));
-
-export const checkDriver: Check<string> = (name, path, found) => {
-  if (name === '') {
-    found.push(fieldErrors.required(path));
-    return;
-  }
-  if (name.length > MAX_DRIVER) found.push(fieldErrors.tooLong(path, MAX_DRIVER));
-  addAll(found, path, name, dns1123SubdomainProblems(name.toLowerCase()));
-};
-
-export const checkPool: Check<string> = (name, path, found) => {
-  if (name === '') {
-    found.push(fieldErrors.required(path));
-    return;
-  }
-  if (name.length > MAX_POOL) found.push(fieldErrors.tooLong(path, MAX_POOL));
-  for (const part of name.split('/')) addAll(found, path, part, dns1123SubdomainProblems(part));
-};
-
-const identifier = /^[A-Za-z_][A-Za-z0-9_]*$/;
-
-const checkIdentifier: Check<string> = (id, path, found) => {
-  if (id.length > MAX_IDENTIFIER) found.push(fieldErrors.tooLong(path, MAX_IDENTIFIER));
-  if (identifier.test(id)) return;
-  const why =
-    "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')";
-  found.push(fieldErrors.invalid(path, id, why));
-};
-
-/** Of an attribute or a capacity: an identifier, with the domain it belongs to or without. */
-export const checkDeviceName: Check<string> = (name, path, found) => {
-  const parts = name.split('/');
-  const [first = '', second = ''] = parts;
-  if (parts.length === 1) checkIdentifier(first, path, found);
-  if (parts.length !== 2) return;
-  if (first === '') found.push(fieldErrors.invalid(path, '', 'the domain must not be empty'));
-  else checkDriver(first, path, found);
-  if (second === '') found.push(fieldErrors.invalid(path, '', 'the name must not be empty'));
-  else checkIdentifier(second, path, found);
-};
-
-export const checkFullName: Check<string> = (name, path, found) => {
-  checkDeviceName(name, path, found);
-  if (name.includes('/')) return;
-  const why = 'a fully qualified name must be a domain and a name separated by a slash';
-  found.push(fieldErrors.invalid(path, name, why));
-};
-
-export function checkSelectors(
-  selectors: readonly DeviceSelector[] | undefined,
-  path: Path,
-  found: FieldErrorList,
-): void {
-  checkList(selectors, MAX_SELECTORS, checkSelector, path, found);
-}
-
-const checkSelector: Check<DeviceSelector> = ({ cel }, path, found) => {
-  const at = path.child('cel');
-  if (!cel) {
-    found.push(fieldErrors.required(at));
-    return;
-  }
-  const expression = cel.expression ?? '';
-  const where = at.child('expression');
-  if (Buffer.byteLength(expression) > MAX_EXPRESSION) {
-    found.push(fieldErrors.tooLong(where, MAX_EXPRESSION));
-    return;
-  }
-  const compiled = compileDeviceSelector(expression);
-  if ('problem' in compiled) found.push(fieldErrors.invalid(where, expression, compiled.problem));
-  else if ('tooComplex' in compiled) found.push(fieldErrors.forbidden(where, 'too complex, exceeds cost limit'));
-};
-
-export const checkConfiguration: Check<DeviceConfiguration> = ({ opaque }, path, found) => {
-  const at = path.child('opaque');
-  if (!opaque) {
-    found.push(fieldErrors.required(at));
-    return;
-  }
-  checkDriver(opaque.driver ?? '', at.child('driver'), found);
-  checkRaw(opaque.parameters, MAX_PARAMETERS, at.child('parameters'), found);
-};
-
-/** An object of somebody else's making. */
-export function checkRaw(value: unknown, max: number, path: Path, found: FieldErrorList): void {
-  if (value === undefined || value === null) {
-    found.push(fieldErrors.required(path));
-    return;
-  }
-  if (Buffer.byteLength(JSON.stringify(value)) > max) found.push(fieldErrors.tooLong(path, max));
-  else if (!isJsonObject(value)) {
-    found.push(fieldErrors.invalid(path, '<value omitted>', 'must be a valid JSON object'));
-  }
-}
-
-type BindingConditions = Pick<Device, 'bindingConditions' | 'bindingFailureConditions'>;
-
-/** What must hold, and what must not, before a pod is bound to a node with the device. */
-export function checkBindingConditions(device: BindingConditions, path: Path, found: FieldErrorList): void {
-  const { bindingConditions: conditions, bindingFailureConditions: failures } = device;
-  const [holds, fails] = [path.child('bindingConditions'), path.child('bindingFailureConditions')];
-  checkList(conditions, MAX_BINDING_CONDITIONS, checkQualifiedName, holds, found);
-  checkList(failures, MAX_BINDING_CONDITIONS, checkQualifiedName, fails, found);
-  for (const [list, at] of [
-    [conditions ?? [], holds],
-    [failures ?? [], fails],
-  ] as const) {
-    for (const [i, condition] of list.entries()) {
-      if (list.indexOf(condition) < i) found.push(fieldErrors.duplicate(at.index(i), condition));
-      if (list !== conditions && conditions?.includes(condition)) {
-        const why = 'bindingFailureConditions must not overlap with bindingConditions';
-        found.push(fieldErrors.invalid(at.index(i), condition, why));
-      }
+/** Shortens long keys in paths. Errors in a key are reported at the map. */
+export function boundedKeys<T, C>(
+  shownLength: number,
+  key: Rule<string>,
+  value: Nested<T, C, unknown> = [],
+): Rule<Readonly<Record<string, T>>, C> {
+  const valueRule = rules<T, C>(value);
+  const [head, tail] = [Math.ceil((shownLength - 3) / 2), Math.floor((shownLength - 3) / 2)];
+  return custom((map, parent, context, cursor) => {
+    for (const [name, item] of Object.entries(map)) {
+      key.onValue(name, parent, context, cursor);
+      cursor.enterKey(name.length > shownLength ? `${name.slice(0, head)}...${name.slice(-tail)}` : name);
+      valueRule.run(item, parent, context, cursor);
+      cursor.leaveKey();
     }
-  }
-  if (!conditions?.length && failures?.length) {
-    const why = 'bindingConditions are required to use bindingFailureConditions';
-    found.push(fieldErrors.invalid(holds, asGiven(device, 'bindingConditions'), why));
-  }
-  if (!failures?.length && conditions?.length) {
-    const why = 'bindingFailureConditions are required to use bindingConditions';
-    found.push(fieldErrors.invalid(fails, asGiven(device, 'bindingFailureConditions'), why));
-  }
+  });
 }
+
+export const poolName = define<string>(() =>
+  required([maxBytes(253), derived((name) => name.split('/'), each(at('..', dnsSubdomain)))]),
+);
+export const deviceTaintEffect = oneOf('NoExecute', 'NoSchedule', 'None');
+
+const identifier = define<string>(() => [
+  maxBytes(32),
+  matchesQuoted(
+    "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_'",
+    '[A-Za-z_][A-Za-z0-9_]*',
+    'my_name',
+    'MY_NAME',
+    'MyName',
+  ),
+]);
+
+const namePart = (index: number, what: string, rule: Rule<string>): Rule<string> =>
+  derived((name) => name.split('/')[index], when(isEmpty, invalid(`the ${what} must not be empty`), rule));
+
+/** `name` or `domain/name`. Kubernetes accepts anything with more slashes. */
+export const attributeName = define<string>(() =>
+  cases((name) => String(name.split('/').length), {
+    1: identifier,
+    2: [namePart(0, 'domain', csiDriverName), namePart(1, 'name', identifier)],
+  }),
+);
+
+const withinCost = custom<string>((expression, _parent, _context, cursor) => {
+  const compiled = compileDeviceSelector(expression);
+  if ('problem' in compiled) cursor.invalid(expression, compiled.problem);
+  else if ('tooComplex' in compiled)
+    cursor.errors.push(fieldErrors.forbidden(cursor.path, 'too complex, exceeds cost limit'));
+});
+
+export const deviceSelectors = define<readonly DeviceSelector[]>(() =>
+  listOfAtMost(32, {
+    cel: required({ expression: firstError(maxBytes(10 * 1024), withinCost) }),
+  }),
+);
+
+/** A driver's own JSON. */
+export const opaqueData = define<unknown>(() =>
+  firstError(
+    derived((value) => JSON.stringify(value), maxBytes(10 * 1024)),
+    invalidIf(
+      (value) => !isJsonObject(value),
+      'must be a valid JSON object',
+      () => '<value omitted>',
+    ),
+  ),
+);
+
+export const deviceConfiguration = define<DeviceConfiguration>(() => ({
+  opaque: required({ driver: csiDriverName, parameters: [present(), opaqueData] }),
+}));
+
+type Binding = Pick<Device, 'bindingConditions' | 'bindingFailureConditions'>;
+
+const conditionTypes = define<readonly string[]>(() => listOfAtMost(4, qualifiedName));
+const neededBy = (field: keyof Binding, other: keyof Binding): Rule<Binding> =>
+  at(
+    field,
+    invalidIf(
+      (device) => device[other]?.length && !device[field]?.length,
+      `${field} are required to use ${other}`,
+      (device) => asGiven(device, field),
+    ),
+  );
+
+export const bindingConditions = define<Binding>(() => [
+  { bindingConditions: conditionTypes, bindingFailureConditions: conditionTypes },
+  {
+    bindingConditions: each(unique()),
+    bindingFailureConditions: each(
+      unique(),
+      invalidIf(
+        (type, device) => device.bindingConditions?.includes(type),
+        'bindingFailureConditions must not overlap with bindingConditions',
+      ),
+    ),
+  },
+  neededBy('bindingConditions', 'bindingFailureConditions'),
+  neededBy('bindingFailureConditions', 'bindingConditions'),
+]);

@@ -1,9 +1,20 @@
 import type { ObjectFieldSelector, ResourceFieldSelector } from '../../api/core/v1.gen.ts';
-import { checkQualifiedName, type FieldErrorList } from '../../api/validation/values.ts';
-import { fieldErrors, type Path } from '../../schema/field-error.ts';
+import { invalid, invalidIf, oneOf, required } from '../../api/validation/constraints.ts';
+import { qualifiedName } from '../../api/validation/formats.ts';
+import {
+  at,
+  cases,
+  derived,
+  firstError,
+  type Rule,
+  type Rules,
+  rules,
+  when,
+  whenParent,
+} from '../../api/validation/rules.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 
-/** Fields of pods that the v1 API knows by a path, whether or not a use of it takes them. */
+/** The field paths of a v1 pod. Variables and volumes each support a subset. */
 const known: ReadonlySet<string> = new Set([
   'metadata.annotations',
   'metadata.labels',
@@ -25,62 +36,67 @@ const containerFields = ['cpu', 'ephemeral-storage', 'memory'];
 const resourceFields = ['limits', 'requests'].flatMap((kind) => containerFields.map((name) => `${kind}.${name}`));
 const byteDivisors = ['1', '1k', '1M', '1G', '1T', '1P', '1E', '1Ki', '1Mi', '1Gi', '1Ti', '1Pi', '1Ei'];
 
-/** A field of the pod for its containers to see; `allowed` sorted, as complaints list it. */
-export function checkFieldRef(
-  ref: ObjectFieldSelector,
-  allowed: readonly string[],
-  path: Path,
-  found: FieldErrorList,
-): void {
-  const { apiVersion, fieldPath } = ref;
-  if (!apiVersion) {
-    found.push(fieldErrors.required(path.child('apiVersion')));
-    return;
-  }
-  if (!fieldPath) {
-    found.push(fieldErrors.required(path.child('fieldPath')));
-    return;
-  }
-  const wrong = (why: string): void => {
-    found.push(fieldErrors.invalid(path.child('fieldPath'), fieldPath, `error converting fieldPath: ${why}`));
-  };
-  const [, base, key] = /^(.+?)\['(.*)'\]$/s.exec(fieldPath) ?? [];
-  if (apiVersion !== 'v1') wrong(`unsupported pod version: ${apiVersion}`);
-  else if (base !== undefined && key !== undefined) {
-    if (base === 'metadata.annotations') checkQualifiedName(key.toLowerCase(), path, found);
-    else if (base === 'metadata.labels') checkQualifiedName(key, path, found);
-    else wrong(`field label does not support subscript: ${fieldPath}`);
-  } else if (!known.has(fieldPath)) wrong(`field label not supported: ${fieldPath}`);
-  else {
-    const field = fieldPath === 'spec.host' ? 'spec.nodeName' : fieldPath;
-    if (!allowed.includes(field)) found.push(fieldErrors.notSupported(path.child('fieldPath'), field, allowed));
-  }
+const subscript = /^(.+?)\['(.*)'\]$/s;
+const subscriptOf = (fieldPath: string): string => subscript.exec(fieldPath)?.[2] ?? '';
+
+const unconvertible = (reason: string): Rule<string> =>
+  invalid((fieldPath) => `error converting fieldPath: ${reason}: ${fieldPath}`);
+
+/** A reference to a field of the pod. */
+export function podField(...supported: readonly string[]): Rule<ObjectFieldSelector> {
+  const whole: Rule<string> = when(
+    (fieldPath) => known.has(fieldPath),
+    derived((fieldPath) => (fieldPath === 'spec.host' ? 'spec.nodeName' : fieldPath), oneOf(...supported)),
+    unconvertible('field label not supported'),
+  );
+  return firstError(
+    { apiVersion: required() },
+    {
+      fieldPath: required(
+        whenParent(
+          ({ apiVersion }) => apiVersion !== 'v1',
+          invalid((_, { apiVersion }) => `error converting fieldPath: unsupported pod version: ${apiVersion}`),
+          cases(
+            (fieldPath) => (fieldPath.endsWith(']') ? subscript.exec(fieldPath)?.[1] : ''),
+            {
+              '': whole,
+              'metadata.annotations': at(
+                '..',
+                derived((path) => subscriptOf(path).toLowerCase(), qualifiedName),
+              ),
+              'metadata.labels': at('..', derived(subscriptOf, qualifiedName)),
+            },
+            unconvertible('field label does not support subscript'),
+          ),
+        ),
+      ),
+    },
+  );
 }
 
-/** A container's resource; in volumes it must say which container's. */
-export function checkResourceFieldRef(
-  ref: ResourceFieldSelector,
-  volume: boolean,
-  path: Path,
-  found: FieldErrorList,
-): void {
-  const { containerName, resource, divisor } = ref;
-  if (volume && !containerName) found.push(fieldErrors.required(path.child('containerName')));
-  else if (!resource) found.push(fieldErrors.required(path.child('resource')));
-  else if (!resourceFields.includes(resource) && !/^(limits|requests)\.hugepages-/.test(resource)) {
-    found.push(fieldErrors.notSupported(path.child('resource'), resource, resourceFields));
-  }
-  if (divisor === undefined || compareQuantities(divisor, '0') === 0) return;
-  const refuse = (allowed: string, what: string): void => {
-    const why = `only divisor's values ${allowed} are supported with the ${what} resource`;
-    found.push(fieldErrors.invalid(path.child('divisor'), resource, why));
-  };
-  const [, name = ''] = /^(?:limits|requests)\.(.*)$/.exec(resource ?? '') ?? [];
-  if (name === 'cpu') {
-    if (divisor !== '1m' && divisor !== '1') refuse('1m and 1', 'cpu');
-  } else if (!byteDivisors.includes(divisor)) {
-    if (name === 'memory') refuse(byteDivisors.join(', '), 'memory');
-    else if (name === 'ephemeral-storage') refuse(byteDivisors.join(', '), 'local ephemeral storage');
-    else if (name.startsWith('hugepages-')) refuse(byteDivisors.join(', '), 'hugepages');
-  }
-}
+const divisors = (allowed: readonly string[], what: string, listed = allowed.join(', ')) =>
+  rules<ResourceFieldSelector>({
+    divisor: invalidIf(
+      (divisor) => !allowed.includes(divisor) && compareQuantities(divisor, '0') !== 0,
+      `only divisor's values ${listed} are supported with the ${what} resource`,
+      (_, { resource }) => resource,
+    ),
+  });
+
+const resourceKind = ({ resource }: ResourceFieldSelector) =>
+  /^(?:limits|requests)\.(hugepages-|.*$)/.exec(resource)?.[1];
+
+/** A reference to a container's limit or request. */
+export const containerResourceField = (containerName: Rules<string>) =>
+  rules<ResourceFieldSelector>(
+    firstError(
+      { containerName },
+      { resource: required(when((_, field) => resourceKind(field) !== 'hugepages-', oneOf(...resourceFields))) },
+    ),
+    cases(resourceKind, {
+      cpu: divisors(['1m', '1'], 'cpu', '1m and 1'),
+      memory: divisors(byteDivisors, 'memory'),
+      'ephemeral-storage': divisors(byteDivisors, 'local ephemeral storage'),
+      'hugepages-': divisors(byteDivisors, 'hugepages'),
+    }),
+  );

@@ -1,72 +1,83 @@
-import type { Event, ObjectReference } from '../../api/core/v1.gen.ts';
-import { dns1123SubdomainProblems } from '../../api/names.ts';
-import {
-  addAll,
-  checkImmutable,
-  checkQualifiedName,
-  checkSubdomain,
-  type FieldErrorList,
-} from '../../api/validation/values.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-
-const MAX_TEXT = 128;
-const MAX_MESSAGE = 1024;
-
 /**
- * Events are one kind under two groups: `strict` is events.k8s.io, which asks for more than the core group did.
+ * Events are one kind in two groups. events.k8s.io is `strict`: it asks for more than the core group.
  * https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
  */
-export function validateEvent(event: Event, strict: boolean): FieldErrorList {
-  const found: FieldErrorList = [];
-  checkEvent(event, strict, found);
-  if (!strict) return found;
-  if (event.metadata.name) checkSubdomain(event.metadata.name, Path.of('metadata', 'name'), found);
-  checkSeries(event, found);
-  if (!event.eventTime) found.push(fieldErrors.required(Path.of('eventTime')));
-  const type = event.type ?? '';
-  if (type !== 'Normal' && type !== 'Warning') {
-    found.push(fieldErrors.invalid(Path.of('type'), '', `has invalid value: ${type}`));
-  }
-  const { firstTimestamp, lastTimestamp, count, source } = event;
-  const old = { firstTimestamp, lastTimestamp, count, source: source?.component || source?.host };
-  for (const [field, value] of Object.entries(old)) {
-    if (value) found.push(fieldErrors.invalid(Path.of(field), '', 'needs to be unset'));
-  }
-  return found;
+import type { Event, EventSeries, ObjectReference } from '../../api/core/v1.gen.ts';
+import { emptyString, immutable, invalid, invalidIf, required } from '../../api/validation/constraints.ts';
+import { dnsSubdomain, qualifiedName } from '../../api/validation/formats.ts';
+import {
+  at,
+  define,
+  derived,
+  optional,
+  orElse,
+  orEmpty,
+  type Rule,
+  rules,
+  updateValidator,
+  validator,
+  when,
+} from '../../api/validation/rules.ts';
+import { deepEqual } from '../../schema/equal.ts';
+import type { FieldError } from '../../schema/field-error.ts';
+
+const short = (max: number): Rule<string> =>
+  invalidIf((text) => Buffer.byteLength(text) > max, `can have at most ${max} characters`, emptyString);
+const shortText = define<string>(() => required(short(128)));
+
+/** Events about cluster-scoped objects are kept in the default namespace. */
+function inRightNamespace({ metadata: { namespace = '' }, involvedObject, eventTime }: Event): boolean {
+  if (involvedObject?.namespace) return Boolean(eventTime) || involvedObject.namespace === namespace;
+  return namespace === 'default' || namespace === (eventTime ? 'kube-system' : '');
 }
 
-export function validateEventUpdate(event: Event, old: Event, strict: boolean): FieldErrorList {
-  const found: FieldErrorList = [];
-  checkEvent(event, strict, found);
-  if (!strict) return found;
-  if (!deepEqual(event.series, old.series)) checkSeries(event, found);
-  const fixed = (field: string, value: unknown, before: unknown): void =>
-    checkImmutable(value, before, Path.of(field), found);
-  fixed('involvedObject', shownReference(event.involvedObject), shownReference(old.involvedObject));
-  fixed('reason', event.reason ?? '', old.reason ?? '');
-  fixed('message', event.message ?? '', old.message ?? '');
-  fixed('source', shownSource(event), shownSource(old));
-  fixed('firstTimestamp', event.firstTimestamp ?? null, old.firstTimestamp ?? null);
-  fixed('lastTimestamp', event.lastTimestamp ?? null, old.lastTimestamp ?? null);
-  fixed('count', event.count ?? 0, old.count ?? 0);
-  // Asked twice, and answered twice.
-  fixed('reason', event.reason ?? '', old.reason ?? '');
-  fixed('type', event.type ?? '', old.type ?? '');
-  fixed('eventTime', event.eventTime ?? null, old.eventTime ?? null);
-  fixed('action', event.action ?? '', old.action ?? '');
-  fixed(
-    'related',
-    event.related ? shownReference(event.related) : null,
-    old.related ? shownReference(old.related) : null,
+/** An event with an eventTime must say who reports it. */
+const anyEvent = (reporterField: string) =>
+  rules<Event>(
+    when(inRightNamespace, [], { involvedObject: { namespace: orEmpty(invalid('does not match event.namespace')) } }),
+    when(({ eventTime }) => eventTime, {
+      reportingComponent: at(`../${reporterField}`, orEmpty(required(), qualifiedName)),
+      reportingInstance: shortText,
+      action: shortText,
+      reason: shortText,
+      message: short(1024),
+    }),
+    { metadata: at('..', { namespace: orEmpty(dnsSubdomain) }) },
   );
-  fixed('reportingController', event.reportingComponent ?? '', old.reportingComponent ?? '');
-  fixed('reportingInstance', event.reportingInstance ?? '', old.reportingInstance ?? '');
-  return found;
-}
 
-/** As messages show them, by the names that the fields have in Go. */
-const shownReference = (ref: ObjectReference | undefined): unknown => ({
+const coreEvent = validator<Event>(() => anyEvent('reportingComponent'));
+const strictEvent = define<Event>(() => anyEvent('reportingController'));
+
+const series = define<EventSeries>(() => ({
+  count: orElse(
+    0,
+    invalidIf((count) => count < 2, 'should be at least 2', emptyString),
+  ),
+  lastObservedTime: required(),
+}));
+const unset = define<unknown>(() => optional(invalid('needs to be unset', emptyString)));
+
+const strictCreate = validator<Event>(() => [
+  strictEvent,
+  {
+    metadata: { name: optional(dnsSubdomain) },
+    series,
+    eventTime: required(),
+    type: orEmpty(
+      invalidIf(
+        (type) => type !== 'Normal' && type !== 'Warning',
+        (type) => `has invalid value: ${type}`,
+        emptyString,
+      ),
+    ),
+    firstTimestamp: unset,
+    lastTimestamp: unset,
+    count: unset,
+    source: derived(({ component, host }) => component || host, unset),
+  },
+]);
+
+const goReference = (ref: ObjectReference | undefined) => ({
   Kind: ref?.kind ?? '',
   Namespace: ref?.namespace ?? '',
   Name: ref?.name ?? '',
@@ -76,42 +87,39 @@ const shownReference = (ref: ObjectReference | undefined): unknown => ({
   FieldPath: ref?.fieldPath ?? '',
 });
 
-const shownSource = ({ source }: Event): unknown => ({ Component: source?.component ?? '', Host: source?.host ?? '' });
+/** The immutable fields, as errors show them. Kubernetes lists `reason` twice. */
+const fixedFields: readonly (readonly [path: string, value: (event: Event) => unknown])[] = [
+  ['involvedObject', (event) => goReference(event.involvedObject)],
+  ['reason', (event) => event.reason ?? ''],
+  ['message', (event) => event.message ?? ''],
+  ['source', ({ source }) => ({ Component: source?.component ?? '', Host: source?.host ?? '' })],
+  ['firstTimestamp', (event) => event.firstTimestamp],
+  ['lastTimestamp', (event) => event.lastTimestamp],
+  ['count', (event) => event.count ?? 0],
+  ['reason', (event) => event.reason ?? ''],
+  ['type', (event) => event.type ?? ''],
+  ['eventTime', (event) => event.eventTime],
+  ['action', (event) => event.action ?? ''],
+  ['related', ({ related }) => related && goReference(related)],
+  ['reportingController', (event) => event.reportingComponent ?? ''],
+  ['reportingInstance', (event) => event.reportingInstance ?? ''],
+];
 
-function checkSeries({ series }: Event, found: FieldErrorList): void {
-  if (!series) return;
-  if ((series.count ?? 0) < 2) found.push(fieldErrors.invalid(Path.of('series.count'), '', 'should be at least 2'));
-  if (!series.lastObservedTime) found.push(fieldErrors.required(Path.of('series.lastObservedTime')));
-}
+const strictUpdate = updateValidator<Event>(() => [
+  strictEvent,
+  { series: when((now, _, { old }) => !deepEqual(now, old.series), series) },
+  fixedFields.map(([path, value]) =>
+    at(
+      path,
+      derived(
+        value,
+        immutable(({ old }) => value(old)),
+      ),
+    ),
+  ),
+]);
 
-/** What holds for both groups. Events with an eventTime are those of the newer kind, and say who reports what. */
-function checkEvent(event: Event, strict: boolean, found: FieldErrorList): void {
-  const namespace = event.metadata.namespace ?? '';
-  const about = event.involvedObject?.namespace ?? '';
-  const home = namespace === 'default' || (event.eventTime ? namespace === 'kube-system' : namespace === '');
-  const agrees = about === '' ? home : Boolean(event.eventTime) || namespace === about;
-  if (!agrees) {
-    const at = Path.of('involvedObject', 'namespace');
-    found.push(fieldErrors.invalid(at, about, 'does not match event.namespace'));
-  }
-  if (event.eventTime) checkReport(event, strict, found);
-  addAll(found, Path.of('namespace'), namespace, dns1123SubdomainProblems(namespace));
-}
-
-function checkReport(event: Event, strict: boolean, found: FieldErrorList): void {
-  const at = Path.of(strict ? 'reportingController' : 'reportingComponent');
-  const { reportingComponent = '', message = '' } = event;
-  if (!reportingComponent) found.push(fieldErrors.required(at));
-  checkQualifiedName(reportingComponent, at, found);
-  for (const field of ['reportingInstance', 'action', 'reason'] as const) {
-    const value = event[field] ?? '';
-    if (value === '') found.push(fieldErrors.required(Path.of(field)));
-    checkLength(value, MAX_TEXT, field, found);
-  }
-  checkLength(message, MAX_MESSAGE, 'message', found);
-}
-
-function checkLength(value: string, most: number, field: string, found: FieldErrorList): void {
-  if (Buffer.byteLength(value) <= most) return;
-  found.push(fieldErrors.invalid(Path.of(field), '', `can have at most ${most} characters`));
-}
+export const validateEvent = (event: Event, strict: boolean): FieldError[] =>
+  (strict ? strictCreate : coreEvent)(event);
+export const validateEventUpdate = (event: Event, old: Event, strict: boolean): FieldError[] =>
+  strict ? strictUpdate(event, old) : coreEvent(event);

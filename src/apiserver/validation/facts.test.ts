@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { CronJob } from '../../api/batch/v1.gen.ts';
+import { type Rule, validate } from '../../api/validation/rules.ts';
 import type { FieldErrorList } from '../../api/validation/values.ts';
 import { Path } from '../../schema/field-error.ts';
-import { cidrProblem, ipProblem } from './addresses.ts';
+import { canonicalIp, cidr } from './addresses.ts';
 import { validateCronJob } from './cron-job.ts';
 import { checkDomainPrefixedPath } from './domain-path.ts';
 import { overlap, parseIndexes } from './job-indexes.ts';
@@ -31,13 +32,16 @@ describe('indexes of a Job', () => {
 });
 
 describe('addresses and ranges', () => {
+  const details = (rule: Rule<string>, text: string) =>
+    validate(rule, text, undefined).map(({ body }) => body.replace(`Invalid value: "${text}": `, ''));
+
   it.each([
     ['10.0.0.1', undefined],
     ['010.0.0.1', 'must not have leading 0s'],
     ['::ffff:1.2.3.4', 'must not be an IPv4-mapped IPv6 address'],
     ['FD00::1', 'must be in canonical form ("fd00::1")'],
     ['x', 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'],
-  ])('address %j', (text, problem) => expect(ipProblem(text)).toBe(problem));
+  ])('address %j', (text, problem) => expect(details(canonicalIp, text)).toEqual(problem ? [problem] : []));
 
   it.each([
     ['10.0.0.0/8', undefined],
@@ -45,7 +49,7 @@ describe('addresses and ranges', () => {
     ['10.0.0.1/8', 'must not have bits set beyond the prefix length'],
     ['10.0.0.0/08', 'must not have leading 0s in IP or prefix length'],
     ['10.0.0.0/33', 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'],
-  ])('range %j', (text, problem) => expect(cidrProblem(text)).toBe(problem));
+  ])('range %j', (text, problem) => expect(details(cidr, text)).toEqual(problem ? [problem] : []));
 });
 
 it('a domain-prefixed path is complained of part by part', () => {

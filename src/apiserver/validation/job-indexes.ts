@@ -21,6 +21,11 @@ export function parseIndexes(text: string, completions: number): number | Indexe
   return total;
 }
 
+export function indexesProblem(field: string, text: string, completions: number): string | undefined {
+  const parsed = parseIndexes(text, completions);
+  return typeof parsed === 'number' ? undefined : `error parsing ${field}: ${parsed.problem}`;
+}
+
 const falling = (previous: number, current: number): IndexesProblem => ({
   problem: `non-increasing order, previous: ${previous}, current: ${current}`,
 });

@@ -1,192 +1,221 @@
-import type { Job } from '../../api/batch/v1.gen.ts';
-import { checkNonNegative, type FieldErrorList, IMMUTABLE } from '../../api/validation/values.ts';
+/** https://kubernetes.io/docs/concepts/workloads/controllers/job/#managedby */
+import type { Job, JobStatus } from '../../api/batch/v1.gen.ts';
+import {
+  IMMUTABLE,
+  immutable,
+  invalid,
+  invalidIf,
+  invalidWithoutValue,
+  present,
+  satisfies,
+  uniqueIn,
+} from '../../api/validation/constraints.ts';
+import { atMost, nonNegative } from '../../api/validation/formats.ts';
+import {
+  at,
+  define,
+  each,
+  firstError,
+  isEmpty,
+  orElse,
+  type Rule,
+  type Rules,
+  type Update,
+  updateValidator,
+  when,
+  whenParent,
+  withContext,
+} from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { timeToMs } from '../../schema/time.ts';
-import { invalidWhole } from './batch.ts';
-import { overlap, parseIndexes } from './job-indexes.ts';
+import { indexesProblem, overlap } from './job-indexes.ts';
 
-const STATUS = Path.of('status');
-const CONDITIONS = STATUS.child('conditions');
+type JobUpdate = Update<Job>;
+type Fact = (status: JobStatus) => unknown;
 
-type Status = Job['status'];
+const condition =
+  (type: string, value = 'True') =>
+  (status: JobStatus): boolean =>
+    status.conditions?.some((one) => one.type === type && one.status === value) ?? false;
+const field =
+  (name: keyof JobStatus): Fact =>
+  (status) =>
+    status[name];
 
-const is = ({ conditions }: Status, type: string, value = 'True'): boolean =>
-  conditions?.some((condition) => condition.type === type && condition.status === value) ?? false;
-const isFinished = (status: Status): boolean => is(status, 'Complete') || is(status, 'Failed');
+const complete = condition('Complete');
+const failed = condition('Failed');
+const failing = condition('FailureTarget');
+const succeeding = condition('SuccessCriteriaMet');
+const finished = (status: JobStatus): boolean => complete(status) || failed(status);
+const active: Fact = (status) => status.active ?? 0;
 
-/** What differs between two states of a Job: rules are held up only where something changed that they are about. */
-function changes(status: Status, old: Status) {
-  const condition = (type: string): boolean => is(status, type) !== is(old, type);
-  const field = (name: keyof Status): boolean => !deepEqual(status[name], old[name]);
-  return {
-    complete: condition('Complete'),
-    failed: condition('Failed'),
-    failureTarget: condition('FailureTarget'),
-    success: condition('SuccessCriteriaMet'),
-    finished: isFinished(status) !== isFinished(old),
-    active: (status.active ?? 0) !== (old.active ?? 0),
-    completedIndexes: (status.completedIndexes ?? '') !== (old.completedIndexes ?? ''),
-    field,
-  };
-}
+/** Applies only if one of the facts has changed, so that a stored status does not block unrelated updates. */
+const onChange = (facts: readonly Fact[], part: Rules<JobStatus, JobUpdate>): Rule<JobStatus, JobUpdate> =>
+  when((status, _, { old }) => facts.some((fact) => !deepEqual(fact(status), fact(old.status))), part);
 
-/** https://kubernetes.io/docs/concepts/workloads/controllers/job/#managedby */
-export function validateJobStatusUpdate(job: Job, { status: old }: Job): FieldErrorList {
-  const found: FieldErrorList = [];
-  const { status } = job;
-  for (const name of ['active', 'succeeded', 'failed', 'ready', 'terminating'] as const) {
-    checkNonNegative(status[name], STATUS, name, found);
-  }
-  checkUncounted(status, found);
-  const changed = changes(status, old);
-  checkCompletion(status, changed, found);
-  checkFinished(job, changed, found);
-  checkIndexes(job, changed, found);
-  checkPods(status, changed, found);
-  checkEnds(job, found);
-  checkSteps(job, old, found);
-  return found;
-}
+/** Refuses a set of conditions. */
+const never = (
+  test: (status: JobStatus, old: JobStatus, job: Job) => unknown,
+  detail: string,
+): Rule<JobStatus, JobUpdate> =>
+  when((status, _, { old, object }) => test(status, old.status, object), at('conditions', invalidWithoutValue(detail)));
 
-type Changes = ReturnType<typeof changes>;
+const uncountedUids = define<readonly string[], Set<unknown>>(() =>
+  each(
+    firstError(
+      invalidIf(isEmpty, 'must not be empty'),
+      uniqueIn((seen) => seen),
+    ),
+  ),
+);
 
-const whole = (why: string, found: FieldErrorList): void => {
-  found.push(invalidWhole(CONDITIONS, why));
-};
+const indexes = (name: string): Rule<string, JobUpdate> =>
+  satisfies((text, _, { object: { spec } }) =>
+    spec.completions === undefined ? undefined : indexesProblem(name, text, spec.completions),
+  );
+const limitsPerIndex = (_: unknown, { object }: JobUpdate) => object.spec.backoffLimitPerIndex !== undefined;
 
-function checkUncounted({ uncountedTerminatedPods: pods }: Status, found: FieldErrorList): void {
-  const seen = new Set<string>();
-  for (const end of ['succeeded', 'failed'] as const) {
-    for (const [i, uid] of (pods?.[end] ?? []).entries()) {
-      const at = STATUS.child('uncountedTerminatedPods', end).index(i);
-      if (uid === '') found.push(fieldErrors.invalid(at, uid, 'must not be empty'));
-      else if (seen.has(uid)) found.push(fieldErrors.duplicate(at, uid));
-      seen.add(uid);
-    }
-  }
-}
+const consistent = define<JobStatus, JobUpdate>(() => [
+  onChange(
+    [complete, failed],
+    never((now) => complete(now) && failed(now), 'cannot set Complete=True and Failed=true conditions'),
+  ),
+  onChange(
+    [complete, failing],
+    never((now) => complete(now) && failing(now), 'cannot set Complete=True and FailureTarget=true conditions'),
+  ),
+  onChange([complete, field('completionTime')], {
+    completionTime: whenParent(
+      complete,
+      present('completionTime is required for Complete jobs'),
+      invalid('cannot set completionTime when there is no Complete=True condition'),
+    ),
+  }),
+  onChange([field('startTime'), field('completionTime')], {
+    completionTime: invalidIf(
+      (end, { startTime }) => startTime && timeToMs(end) < timeToMs(startTime),
+      'must be equal to or after `startTime`',
+    ),
+  }),
+  onChange(
+    [failed, field('failedIndexes')],
+    never(
+      (now) => failed(now) && !failing(now),
+      'cannot set Failed=True condition without the FailureTarget=true condition',
+    ),
+  ),
+  onChange(
+    [complete, succeeding],
+    never(
+      (now) => complete(now) && !succeeding(now),
+      'cannot set Complete=True condition without the SuccessCriteriaMet=true condition',
+    ),
+  ),
+  when(finished, [
+    onChange([finished, active], { active: atMost(0, 'active>0 is invalid for finished job') }),
+    onChange([finished, field('startTime')], {
+      startTime: whenParent(
+        (_, { object: { spec } }) => !spec.suspend || spec.completions !== 0,
+        present('startTime is required for finished job'),
+      ),
+    }),
+    onChange([finished, field('uncountedTerminatedPods')], {
+      uncountedTerminatedPods: invalidIf(
+        (pods) => pods.failed?.length || pods.succeeded?.length,
+        'must be empty for finished job',
+        (pods) => ({ Succeeded: asGiven(pods, 'succeeded'), Failed: asGiven(pods, 'failed') }),
+      ),
+    }),
+  ]),
+  onChange([field('completedIndexes')], { completedIndexes: indexes('completedIndexes') }),
+  onChange([field('failedIndexes')], { failedIndexes: whenParent(limitsPerIndex, indexes('failedIndexes')) }),
+  onChange([field('completedIndexes')], {
+    completedIndexes: invalidIf(
+      (text, _, { object }) => text && object.spec.completionMode !== 'Indexed',
+      'cannot set non-empty completedIndexes when non-indexed completion mode',
+    ),
+  }),
+  onChange([field('failedIndexes')], {
+    failedIndexes: whenParent(
+      limitsPerIndex,
+      [],
+      invalid('cannot set non-null failedIndexes when backoffLimitPerIndex is null'),
+    ),
+  }),
+  onChange([field('completedIndexes'), field('failedIndexes')], {
+    failedIndexes: satisfies((text, { completedIndexes = '' }, { object: { spec } }) => {
+      const both = spec.completions === undefined ? undefined : overlap(completedIndexes, text, spec.completions);
+      return both === undefined ? undefined : `failedIndexes and completedIndexes overlap at index: ${both}`;
+    }),
+  }),
+  onChange([finished, field('terminating')], {
+    terminating: whenParent(finished, atMost(0, 'terminating>0 is invalid for finished job')),
+  }),
+  onChange([field('ready'), active], {
+    ready: invalidIf((ready, status) => ready > (status.active ?? 0), 'cannot set more ready pods than active'),
+  }),
+  never((now) => succeeding(now) && failed(now), 'cannot set SuccessCriteriaMet=True and Failed=true conditions'),
+  never(
+    (now) => succeeding(now) && failing(now),
+    'cannot set SuccessCriteriaMet=True and FailureTarget=true conditions',
+  ),
+  never(
+    (now, _, { spec }) => spec.successPolicy && complete(now) && !succeeding(now),
+    'cannot set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True',
+  ),
+]);
 
-/** What a Job says of its end agrees with itself. */
-function checkCompletion(status: Status, changed: Changes, found: FieldErrorList): void {
-  const { startTime, completionTime } = status;
-  const complete = is(status, 'Complete');
-  const ended = changed.field('completionTime');
-  const at = STATUS.child('completionTime');
-  if ((changed.complete || changed.failed) && complete && is(status, 'Failed')) {
-    whole('cannot set Complete=True and Failed=true conditions', found);
-  }
-  if ((changed.complete || changed.failureTarget) && complete && is(status, 'FailureTarget')) {
-    whole('cannot set Complete=True and FailureTarget=true conditions', found);
-  }
-  if ((changed.complete || ended) && completionTime !== undefined && !complete) {
-    const why = 'cannot set completionTime when there is no Complete=True condition';
-    found.push(fieldErrors.invalid(at, completionTime, why));
-  }
-  if ((changed.complete || ended) && completionTime === undefined && complete) {
-    found.push(fieldErrors.required(at, 'completionTime is required for Complete jobs'));
-  }
-  const moved = changed.field('startTime');
-  if ((moved || ended) && startTime && completionTime && timeToMs(completionTime) < timeToMs(startTime)) {
-    found.push(fieldErrors.invalid(at, completionTime, 'must be equal to or after `startTime`'));
-  }
-  if ((changed.failed || changed.field('failedIndexes')) && is(status, 'Failed') && !is(status, 'FailureTarget')) {
-    whole('cannot set Failed=True condition without the FailureTarget=true condition', found);
-  }
-  if ((changed.complete || changed.success) && complete && !is(status, 'SuccessCriteriaMet')) {
-    whole('cannot set Complete=True condition without the SuccessCriteriaMet=true condition', found);
-  }
-}
+const counter = (name: 'failed' | 'succeeded'): Rule<number, JobUpdate> =>
+  orElse(
+    0,
+    invalidIf((count, _, { old }) => count < (old.status[name] ?? 0), `cannot decrease the ${name} counter`),
+  );
 
-/** A finished Job has begun, and all its pods are counted. */
-function checkFinished({ spec, status }: Job, changed: Changes, found: FieldErrorList): void {
-  if (!isFinished(status)) return;
-  const { active = 0, startTime, uncountedTerminatedPods: uncounted } = status;
-  if ((changed.finished || changed.active) && active > 0) {
-    found.push(fieldErrors.invalid(STATUS.child('active'), active, 'active>0 is invalid for finished job'));
-  }
-  const never = spec.suspend === true && spec.completions === 0;
-  if ((changed.finished || changed.field('startTime')) && !never && startTime === undefined) {
-    found.push(fieldErrors.required(STATUS.child('startTime'), 'startTime is required for finished job'));
-  }
-  const counted = changed.finished || changed.field('uncountedTerminatedPods');
-  if (counted && (uncounted?.failed?.length || uncounted?.succeeded?.length)) {
-    const shown = { Succeeded: asGiven(uncounted, 'succeeded'), Failed: asGiven(uncounted, 'failed') };
-    found.push(fieldErrors.invalid(STATUS.child('uncountedTerminatedPods'), shown, 'must be empty for finished job'));
-  }
-}
+const resumes = (status: JobStatus, old: JobStatus) =>
+  condition('Suspended')(old) && condition('Suspended', 'False')(status);
 
-function checkPods(status: Status, changed: Changes, found: FieldErrorList): void {
-  const { active = 0, terminating = 0, ready } = status;
-  if ((changed.finished || changed.field('terminating')) && terminating > 0 && isFinished(status)) {
-    const why = 'terminating>0 is invalid for finished job';
-    found.push(fieldErrors.invalid(STATUS.child('terminating'), terminating, why));
-  }
-  if ((changed.field('ready') || changed.active) && ready !== undefined && ready > active) {
-    found.push(fieldErrors.invalid(STATUS.child('ready'), ready, 'cannot set more ready pods than active'));
-  }
-}
+const irreversible = define<JobStatus, JobUpdate>(() => [
+  ['Failed', 'Complete', 'FailureTarget'].map((type) =>
+    never(
+      (now, old) => condition(type)(old) && !condition(type)(now),
+      `cannot disable the terminal ${type}=True condition`,
+    ),
+  ),
+  {
+    failed: counter('failed'),
+    // Scaling an elastic Job down drops succeeded indexes.
+    succeeded: whenParent(
+      (_, { object: { spec } }) => spec.completionMode !== 'Indexed' || spec.completions !== spec.parallelism,
+      counter('succeeded'),
+    ),
+    completionTime: invalidIf((time, _, { old }) => time !== (old.status.completionTime ?? time), IMMUTABLE),
+    startTime: whenParent(
+      (status, { object, old }) => old.status.startTime && !object.spec.suspend && !resumes(status, old.status),
+      immutable(({ old }) => old.status.startTime, undefined, 'field is immutable for unsuspended job once set'),
+    ),
+  },
+  never((now, old) => succeeding(old) && !succeeding(now), 'cannot disable the SuccessCriteriaMet=True condition'),
+  never(
+    (now, old) => complete(old) && !succeeding(old) && succeeding(now),
+    'cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions',
+  ),
+]);
 
-function checkIndexes({ spec, status }: Job, changed: Changes, found: FieldErrorList): void {
-  const { completedIndexes = '', failedIndexes } = status;
-  const { completions, backoffLimitPerIndex } = spec;
-  const failed = failedIndexes !== undefined && changed.field('failedIndexes');
-  const wrong = (field: 'completedIndexes' | 'failedIndexes', why: string): void => {
-    found.push(fieldErrors.invalid(STATUS.child(field), status[field] ?? '', why));
-  };
-  const parse = (field: 'completedIndexes' | 'failedIndexes'): void => {
-    const parsed = parseIndexes(status[field] ?? '', completions ?? 0);
-    if (typeof parsed !== 'number') wrong(field, `error parsing ${field}: ${parsed.problem}`);
-  };
-  if (changed.completedIndexes && completions !== undefined) parse('completedIndexes');
-  if (failed && completions !== undefined && backoffLimitPerIndex !== undefined) parse('failedIndexes');
-  if (changed.completedIndexes && completedIndexes !== '' && spec.completionMode !== 'Indexed') {
-    wrong('completedIndexes', 'cannot set non-empty completedIndexes when non-indexed completion mode');
-  }
-  if (failed && backoffLimitPerIndex === undefined) {
-    wrong('failedIndexes', 'cannot set non-null failedIndexes when backoffLimitPerIndex is null');
-  }
-  if (failedIndexes === undefined || completions === undefined || !(failed || changed.completedIndexes)) return;
-  const both = overlap(completedIndexes, failedIndexes, completions);
-  if (both !== undefined) wrong('failedIndexes', `failedIndexes and completedIndexes overlap at index: ${both}`);
-}
-
-/** A Job ends in one way. */
-function checkEnds({ spec, status }: Job, found: FieldErrorList): void {
-  const success = is(status, 'SuccessCriteriaMet');
-  if (success && is(status, 'Failed')) whole('cannot set SuccessCriteriaMet=True and Failed=true conditions', found);
-  if (success && is(status, 'FailureTarget')) {
-    whole('cannot set SuccessCriteriaMet=True and FailureTarget=true conditions', found);
-  }
-  if (spec.successPolicy && !success && is(status, 'Complete')) {
-    whole('cannot set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True', found);
-  }
-}
-
-/** Counts only grow, and what is done is done. */
-function checkSteps({ spec, status }: Job, old: Status, found: FieldErrorList): void {
-  for (const type of ['Failed', 'Complete', 'FailureTarget']) {
-    if (is(old, type) && !is(status, type)) whole(`cannot disable the terminal ${type}=True condition`, found);
-  }
-  const elastic = spec.completionMode === 'Indexed' && spec.completions === spec.parallelism;
-  for (const name of elastic ? (['failed'] as const) : (['failed', 'succeeded'] as const)) {
-    const value = status[name] ?? 0;
-    if (value >= (old[name] ?? 0)) continue;
-    found.push(fieldErrors.invalid(STATUS.child(name), value, `cannot decrease the ${name} counter`));
-  }
-  const { completionTime, startTime } = status;
-  if (completionTime && old.completionTime && completionTime !== old.completionTime) {
-    found.push(fieldErrors.invalid(STATUS.child('completionTime'), completionTime, IMMUTABLE));
-  }
-  const resumes = is(old, 'Suspended') && is(status, 'Suspended', 'False');
-  if (old.startTime && startTime !== old.startTime && !resumes && !spec.suspend) {
-    const why = 'field is immutable for unsuspended job once set';
-    found.push(fieldErrors.invalid(STATUS.child('startTime'), startTime ?? null, why));
-  }
-  const [had, has] = [is(old, 'SuccessCriteriaMet'), is(status, 'SuccessCriteriaMet')];
-  if (had && !has) whole('cannot disable the SuccessCriteriaMet=True condition', found);
-  if (is(old, 'Complete') && !had && has) {
-    whole('cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions', found);
-  }
-}
+export const validateJobStatusUpdate = updateValidator<Job>(() => ({
+  status: [
+    {
+      active: nonNegative,
+      succeeded: nonNegative,
+      failed: nonNegative,
+      ready: nonNegative,
+      terminating: nonNegative,
+      uncountedTerminatedPods: withContext(() => new Set<unknown>(), {
+        succeeded: uncountedUids,
+        failed: uncountedUids,
+      }),
+    },
+    consistent,
+    irreversible,
+  ],
+}));

@@ -1,93 +1,122 @@
+/** https://kubernetes.io/docs/concepts/policy/limit-range/ */
 import type { LimitRange, LimitRangeItem } from '../../api/core/v1.gen.ts';
-import { qualifiedNameProblems } from '../../api/names.ts';
 import { quantityOf } from '../../api/pod-resources.ts';
-import { checkContainerResourceName, checkResourceName, mayOvercommit } from '../../api/validation/resources.ts';
-import { addAll, type FieldErrorList } from '../../api/validation/values.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
+import { forbidden, missing, unique } from '../../api/validation/constraints.ts';
+import { matches, qualifiedName } from '../../api/validation/formats.ts';
+import { containerResourceName, mayOvercommit, resourceName } from '../../api/validation/resources.ts';
+import {
+  at,
+  custom,
+  define,
+  each,
+  eachEntry,
+  firstError,
+  validator,
+  when,
+  whenParent,
+} from '../../api/validation/rules.ts';
+import { fieldErrors } from '../../schema/field-error.ts';
 import { compareQuantities, quantityNumber } from '../../schema/quantity.ts';
 
-const LIMITS = Path.of('spec', 'limits');
-const limitTypes = ['Pod', 'Container', 'PersistentVolumeClaim'];
-type List = 'max' | 'min' | 'default' | 'defaultRequest' | 'maxLimitRequestRatio';
+const lists = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'] as const;
+type List = (typeof lists)[number];
 
-/** https://kubernetes.io/docs/concepts/policy/limit-range/ */
-export function validateLimitRange({ spec }: LimitRange): FieldErrorList {
-  const found: FieldErrorList = [];
-  const types = new Set<string>();
-  for (const [i, item] of (spec.limits ?? []).entries()) {
-    const { type } = item;
-    const at = LIMITS.index(i);
-    const problems = qualifiedNameProblems(type);
-    addAll(found, at.child('type'), type, problems);
-    if (problems.length === 0 && !type.includes('/') && !limitTypes.includes(type)) {
-      found.push(fieldErrors.invalid(at.child('type'), type, 'must be a standard limit type or fully qualified'));
-    }
-    if (types.has(type)) found.push(fieldErrors.duplicate(at.child('type'), type));
-    types.add(type);
-    checkLimit(item, at, found);
-  }
-  return found;
+const words: Readonly<Partial<Record<List, string>>> = {
+  min: 'min',
+  max: 'max',
+  default: 'default',
+  defaultRequest: 'default request',
+};
+
+interface Ordering {
+  readonly low: List;
+  readonly high: List;
+  /** The list that the error is reported in, and the one whose amount it shows. */
+  readonly field: List;
+  readonly shown: List;
+  readonly highWord?: string;
 }
 
-function checkLimit(item: LimitRangeItem, path: Path, found: FieldErrorList): void {
-  const names = new Set<string>();
-  const checkNames = (list: List): void => {
-    for (const name of Object.keys(item[list] ?? {})) {
-      names.add(name);
-      const at = path.child(list).key(name);
-      if (item.type === 'Pod' || item.type === 'Container') checkContainerResourceName(name, at, found);
-      else checkResourceName(name, at, found);
-    }
-  };
-  checkNames('max');
-  checkNames('min');
-  for (const list of ['default', 'defaultRequest'] as const) {
-    if (item.type !== 'Pod') checkNames(list);
-    else if (item[list])
-      found.push(fieldErrors.forbidden(path.child(list), "may not be specified when `type` is 'Pod'"));
-  }
-  if (item.type === 'PersistentVolumeClaim' && !item.min?.storage && !item.max?.storage) {
-    const why = 'either minimum or maximum storage value is required, but neither was provided';
-    found.push(fieldErrors.required(path.child('limits'), why));
-  }
-  checkNames('maxLimitRequestRatio');
-  for (const name of names) checkAmounts(item, name, path, found);
-}
+/** min <= defaultRequest <= default <= max */
+const orderings: readonly Ordering[] = [
+  { low: 'min', high: 'max', field: 'min', shown: 'min' },
+  { low: 'min', high: 'defaultRequest', field: 'defaultRequest', shown: 'defaultRequest' },
+  { low: 'defaultRequest', high: 'max', field: 'defaultRequest', shown: 'defaultRequest' },
+  {
+    low: 'defaultRequest',
+    high: 'default',
+    field: 'defaultRequest',
+    shown: 'defaultRequest',
+    highWord: 'default limit',
+  },
+  { low: 'min', high: 'default', field: 'default', shown: 'min' },
+  { low: 'default', high: 'max', field: 'default', shown: 'max' },
+];
 
-/** min <= defaultRequest <= default <= max, and the ratio within what min and max allow. */
-function checkAmounts(item: LimitRangeItem, name: string, path: Path, found: FieldErrorList): void {
-  const amount = (list: List): string | undefined => quantityOf(item[list] ?? {}, name);
-  const ofPods = item.type === 'Pod';
-  const [min, max, ratio] = [amount('min'), amount('max'), amount('maxLimitRequestRatio')];
-  const [limit, request] = ofPods ? [] : [amount('default'), amount('defaultRequest')];
-  const wrong = (list: List, shown: string, why: string): void => {
-    found.push(fieldErrors.invalid(path.child(list).key(name), shown, why));
-  };
-  const isMore = (a: string, b: string): boolean => compareQuantities(a, b) > 0;
-  if (min && max && isMore(min, max)) wrong('min', min, `min value ${min} is greater than max value ${max}`);
-  if (request && min && isMore(min, request)) {
-    wrong('defaultRequest', request, `min value ${min} is greater than default request value ${request}`);
+/** The conflicts among one resource's amounts. */
+function* conflicts(
+  item: LimitRangeItem,
+  name: string,
+): Generator<[field: List, shown: string | undefined, detail: string]> {
+  const amount = (list: List) =>
+    item.type === 'Pod' && list.startsWith('default') ? undefined : quantityOf(item[list] ?? {}, name);
+  for (const { low, high, field, shown, highWord = words[high] } of orderings) {
+    const [a, b] = [amount(low), amount(high)];
+    if (a && b && compareQuantities(a, b) > 0)
+      yield [field, amount(shown), `${words[low]} value ${a} is greater than ${highWord} value ${b}`];
   }
-  if (request && max && isMore(request, max)) {
-    wrong('defaultRequest', request, `default request value ${request} is greater than max value ${max}`);
-  }
-  if (request && limit && isMore(request, limit)) {
-    wrong('defaultRequest', request, `default request value ${request} is greater than default limit value ${limit}`);
-  }
-  // Of the default, Kubernetes shows what it is held against.
-  if (limit && min && isMore(min, limit)) {
-    wrong('default', min, `min value ${min} is greater than default value ${limit}`);
-  }
-  if (limit && max && isMore(limit, max)) {
-    wrong('default', max, `default value ${limit} is greater than max value ${max}`);
-  }
-  if (ratio && isMore('1', ratio)) wrong('maxLimitRequestRatio', ratio, `ratio ${ratio} is less than 1`);
-  const most = min && max ? quantityNumber(max) / quantityNumber(min) : undefined;
-  if (ratio && most !== undefined && quantityNumber(ratio) > most) {
-    wrong('maxLimitRequestRatio', ratio, `ratio ${ratio} is greater than max/min = ${most.toFixed(6)}`);
-  }
+  const [max, min, limit, request, ratio] = lists.map(amount);
+  const widest = min && max ? quantityNumber(max) / quantityNumber(min) : Infinity;
+  if (ratio && compareQuantities(ratio, '1') < 0)
+    yield ['maxLimitRequestRatio', ratio, `ratio ${ratio} is less than 1`];
+  if (ratio && quantityNumber(ratio) > widest)
+    yield ['maxLimitRequestRatio', ratio, `ratio ${ratio} is greater than max/min = ${widest.toFixed(6)}`];
   if (limit && request && !mayOvercommit(name) && compareQuantities(limit, request) !== 0) {
-    const why = `default value ${limit} must equal to defaultRequest value ${request} in ${name}`;
-    wrong('defaultRequest', request, why);
+    yield [
+      'defaultRequest',
+      request,
+      `default value ${limit} must equal to defaultRequest value ${request} in ${name}`,
+    ];
   }
 }
+
+const consistentAmounts = custom<LimitRangeItem>((item, _parent, _context, cursor) => {
+  for (const name of new Set(lists.flatMap((list) => Object.keys(item[list] ?? {})))) {
+    for (const [field, shown, detail] of conflicts(item, name)) {
+      cursor.errors.push(fieldErrors.invalid(cursor.path.child(field).key(name), shown, detail));
+    }
+  }
+});
+
+const names = define<Readonly<Record<string, string>>, unknown, LimitRangeItem>(() =>
+  eachEntry(whenParent(({ type }) => type === 'Pod' || type === 'Container', containerResourceName, resourceName)),
+);
+const defaults = define<Readonly<Record<string, string>>, unknown, LimitRangeItem>(() =>
+  whenParent(({ type }) => type === 'Pod', forbidden("may not be specified when `type` is 'Pod'"), names),
+);
+
+export const validateLimitRange = validator<LimitRange>(() => ({
+  spec: {
+    limits: each(
+      {
+        type: [
+          firstError(
+            qualifiedName,
+            matches(/\/|^(?:Pod|Container|PersistentVolumeClaim)$/, 'must be a standard limit type or fully qualified'),
+          ),
+          unique(),
+        ],
+        max: names,
+        min: names,
+        default: defaults,
+        defaultRequest: defaults,
+      },
+      when(
+        ({ type, min, max }) => type === 'PersistentVolumeClaim' && !min?.storage && !max?.storage,
+        at('limits', missing('either minimum or maximum storage value is required, but neither was provided')),
+      ),
+      { maxLimitRequestRatio: names },
+      consistentAmounts,
+    ),
+  },
+}));

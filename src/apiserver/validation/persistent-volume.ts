@@ -1,199 +1,197 @@
+/** https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
 import type {
-  CSIPersistentVolumeSource,
+  NodeSelectorRequirement,
   PersistentVolume,
   PersistentVolumeSpec,
   SecretReference,
+  VolumeNodeAffinity,
 } from '../../api/core/v1.gen.ts';
-import { checkNodeSelector } from '../../api/validation/pod-scheduling.ts';
 import {
-  checkLabel1123,
-  checkNoBacksteps,
-  checkSubdomain,
-  type FieldErrorList,
+  countSet,
+  emptyString,
+  forbidden,
+  forbiddenIf,
   IMMUTABLE,
+  immutable,
+  invalidIf,
+  missing,
+  missingIf,
+  oneOf,
+  present,
   required,
-} from '../../api/validation/values.ts';
+  unsupported,
+} from '../../api/validation/constraints.ts';
+import { dnsLabel, dnsSubdomain, noBacksteps, positiveQuantity } from '../../api/validation/formats.ts';
+import { nodeSelector } from '../../api/validation/pod-scheduling.ts';
+import {
+  at,
+  define,
+  eachEntry,
+  type Fields,
+  firstError,
+  ifPresent,
+  isEmpty,
+  optional,
+  orElse,
+  rules,
+  union,
+  updateValidator,
+  validator,
+  when,
+  withContext,
+} from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
-import { compareQuantities } from '../../schema/quantity.ts';
 import { sorted } from '../../schema/sorted-keys.ts';
 import { goValue } from './go-value.ts';
-import { checkAccessModes, checkAmount, checkVolumeMode } from './persistent-volume-claim.ts';
-import { checkDriver, checkHostPath } from './pod-volumes.ts';
+import { accessModes, storageAmount, volumeMode } from './persistent-volume-claim.ts';
 import { specDiff } from './spec-diff.ts';
-import { checkSharedSource } from './volume-sources.ts';
+import {
+  csiDriverName,
+  hasLongPortal,
+  iscsiTarget,
+  LONG_PORTAL,
+  secondSource,
+  sharedSources,
+  sourcesWithSecret,
+} from './volume-sources.ts';
 
-const SPEC = Path.of('spec');
+const { cinder, storageos } = sourcesWithSecret(rules({ name: required(), namespace: required() }));
+const csiSecret = define<SecretReference>(() => ({ name: required(dnsSubdomain), namespace: required(dnsLabel) }));
 
-/** In the order in which Kubernetes looks at them. */
-const sources = [
-  'hostPath',
-  'gcePersistentDisk',
-  'awsElasticBlockStore',
-  'glusterfs',
-  'flocker',
-  'nfs',
-  'rbd',
-  'quobyte',
-  'cephfs',
-  'iscsi',
-  'cinder',
-  'fc',
-  'flexVolume',
-  'azureFile',
-  'vsphereVolume',
-  'photonPersistentDisk',
-  'portworxVolume',
-  'azureDisk',
-  'scaleIO',
-  'local',
-  'storageos',
-  'csi',
-] as const satisfies readonly (keyof PersistentVolumeSpec)[];
+/** The context is the volume's name. */
+const sources: Fields<PersistentVolumeSpec, string> = {
+  hostPath: sharedSources.hostPath,
+  gcePersistentDisk: sharedSources.gcePersistentDisk,
+  awsElasticBlockStore: sharedSources.awsElasticBlockStore,
+  glusterfs: [
+    sharedSources.glusterfs,
+    {
+      endpointsNamespace: firstError(
+        invalidIf(isEmpty, 'if the endpointnamespace is set, it must be a valid namespace name'),
+        dnsLabel,
+      ),
+    },
+  ],
+  flocker: sharedSources.flocker,
+  nfs: sharedSources.nfs,
+  rbd: sharedSources.rbd,
+  quobyte: sharedSources.quobyte,
+  cephfs: sharedSources.cephfs,
+  iscsi: [
+    {
+      targetPortal: [
+        required(),
+        at(
+          '../targetportal',
+          invalidIf((_, iscsi, name) => hasLongPortal(name, iscsi), LONG_PORTAL),
+        ),
+      ],
+    },
+    iscsiTarget('must be valid format', { name: required() }),
+  ],
+  cinder,
+  fc: sharedSources.fc,
+  flexVolume: sharedSources.flexVolume,
+  azureFile: [sharedSources.azureFile, { secretNamespace: missingIf(isEmpty) }],
+  vsphereVolume: sharedSources.vsphereVolume,
+  photonPersistentDisk: sharedSources.photonPersistentDisk,
+  portworxVolume: sharedSources.portworxVolume,
+  azureDisk: sharedSources.azureDisk,
+  scaleIO: sharedSources.scaleIO,
+  local: [
+    { path: required(noBacksteps) },
+    at(
+      '../nodeAffinity',
+      missingIf((_, spec) => !spec.nodeAffinity, 'Local volume requires node affinity'),
+    ),
+  ],
+  storageos,
+  csi: {
+    driver: csiDriverName,
+    volumeHandle: required(),
+    controllerPublishSecretRef: csiSecret,
+    controllerExpandSecretRef: csiSecret,
+    nodePublishSecretRef: csiSecret,
+    nodeExpandSecretRef: csiSecret,
+  },
+};
 
-const reclaimPolicies: readonly string[] = ['Delete', 'Recycle', 'Retain'];
+const source = define<PersistentVolumeSpec, string>(() => [
+  union({
+    members: sources,
+    // Kubernetes accepts a flexVolume beside an earlier source.
+    further: (field) => (field === 'flexVolume' ? undefined : secondSource(field)),
+    none: missing('must specify a volume type'),
+  }),
+  {
+    persistentVolumeReclaimPolicy: forbiddenIf(
+      (policy, { hostPath }) => policy === 'Recycle' && hostPath && /^\/[./]*$/.test(hostPath.path),
+      "may not be 'recycle' for a hostPath mount of '/'",
+    ),
+  },
+]);
 
-/** https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
-export function validatePersistentVolume({ metadata, spec }: PersistentVolume): FieldErrorList {
-  const found: FieldErrorList = [];
-  checkAccessModes(spec.accessModes, SPEC, found, '');
-  checkCapacity(spec, found);
-  const policy = spec.persistentVolumeReclaimPolicy;
-  const policyPath = SPEC.child('persistentVolumeReclaimPolicy');
-  if (policy && !reclaimPolicies.includes(policy)) {
-    found.push(fieldErrors.notSupported(policyPath, policy, reclaimPolicies));
-  }
-  if (spec.nodeAffinity) {
-    const affinity = SPEC.child('nodeAffinity', 'required');
-    if (spec.nodeAffinity.required) checkNodeSelector(spec.nodeAffinity.required, affinity, found);
-    else found.push(fieldErrors.required(affinity, 'must specify required node constraints'));
-  }
-  checkSource(spec, metadata.name, SPEC, found);
-  checkRecycling(spec, SPEC, found);
-  if (spec.storageClassName) checkSubdomain(spec.storageClassName, SPEC.child('storageClassName'), found);
-  checkVolumeMode(spec.volumeMode, SPEC, found);
-  if (spec.volumeAttributesClassName !== undefined) {
-    const at = SPEC.child('volumeAttributesClassName');
-    if (spec.volumeAttributesClassName === '') found.push(fieldErrors.required(at, 'an empty string is disallowed'));
-    else checkSubdomain(spec.volumeAttributesClassName, at, found);
-    if (!spec.csi) {
-      const why = 'has to be specified when using volumeAttributesClassName';
-      found.push(fieldErrors.required(SPEC.child('csi'), why));
-    }
-  }
-  return found;
-}
+const persistentVolume = define<PersistentVolume>(() => ({
+  spec: [
+    {
+      accessModes: required(accessModes),
+      capacity: orElse(
+        {},
+        missingIf((capacity) => countSet(capacity) === 0),
+        when(
+          (capacity) => Object.keys(capacity).join() !== 'storage',
+          unsupported(['storage'], (_, spec) => sorted(asGiven(spec, 'capacity'))),
+        ),
+        eachEntry([], [storageAmount, positiveQuantity('must be greater than zero')]),
+      ),
+      persistentVolumeReclaimPolicy: optional(oneOf('Delete', 'Recycle', 'Retain')),
+      nodeAffinity: { required: required(nodeSelector, 'must specify required node constraints') },
+    },
+    withContext((_: unknown, { metadata }: PersistentVolume) => metadata.name, source),
+    {
+      storageClassName: optional(dnsSubdomain),
+      volumeMode,
+      volumeAttributesClassName: ifPresent(
+        required(dnsSubdomain, 'an empty string is disallowed'),
+        at(
+          '../csi',
+          missingIf((_, { csi }) => !csi, 'has to be specified when using volumeAttributesClassName'),
+        ),
+      ),
+    },
+  ],
+}));
 
-/** What a volume cannot have that stands within a VolumeAttachment, where neither claims nor the scheduler see it. */
-export function checkInlineVolume(spec: PersistentVolumeSpec, path: Path, found: FieldErrorList): void {
-  const context = 'in the context of inline volumes';
-  const forbid = (field: string, isSet: boolean, why = 'may not be specified') => {
-    if (isSet) found.push(fieldErrors.forbidden(path.child(field), `${why} ${context}`));
-  };
-  const { capacity, persistentVolumeReclaimPolicy: policy, volumeMode } = spec;
-  forbid('claimRef', spec.claimRef !== undefined);
-  forbid('capacity', Object.keys(capacity ?? {}).length > 0);
-  if (!spec.csi) found.push(fieldErrors.required(path.child('csi'), `has to be specified ${context}`));
-  checkAccessModes(spec.accessModes, path, found, '');
-  forbid('persistentVolumeReclaimPolicy', !!policy && policy !== 'Retain', 'may only be Retain');
-  forbid('nodeAffinity', spec.nodeAffinity !== undefined);
-  checkSource(spec, '', path, found);
-  checkRecycling(spec, path, found);
-  forbid('storageClassName', !!spec.storageClassName);
-  const otherMode = volumeMode !== undefined && volumeMode !== 'Filesystem';
-  forbid('volumeMode', otherMode, 'may not specify volumeMode other than Filesystem');
-}
+export const validatePersistentVolume = validator<PersistentVolume>(() => persistentVolume);
 
-/** Nobody is to wipe the node. */
-function checkRecycling(spec: PersistentVolumeSpec, path: Path, found: FieldErrorList): void {
-  if (spec.persistentVolumeReclaimPolicy !== 'Recycle') return;
-  if (!spec.hostPath || !/^\/+(?:\.?\/*)*$/.test(spec.hostPath.path)) return;
-  const why = "may not be 'recycle' for a hostPath mount of '/'";
-  found.push(fieldErrors.forbidden(path.child('persistentVolumeReclaimPolicy'), why));
-}
+const INLINE = 'in the context of inline volumes';
+const notInline = define<unknown>(() => optional(forbidden(`may not be specified ${INLINE}`)));
 
-function checkCapacity(spec: PersistentVolumeSpec, found: FieldErrorList): void {
-  const { capacity } = spec;
-  const at = SPEC.child('capacity');
-  const amounts = Object.entries(capacity ?? {});
-  if (amounts.length === 0) found.push(fieldErrors.required(at));
-  if (capacity?.storage === undefined || amounts.length > 1) {
-    found.push(fieldErrors.notSupported(at, sorted(asGiven(spec, 'capacity')), ['storage']));
-  }
-  for (const [name, amount] of amounts) {
-    checkAmount(amount, at.key(name), found);
-    if (compareQuantities(amount, '0') > 0) continue;
-    found.push(fieldErrors.invalid(at.key(name), amount, 'must be greater than zero'));
-  }
-}
+/** A volume inside a VolumeAttachment, which neither claims nor the scheduler see. */
+export const inlineVolume = define<PersistentVolumeSpec>(() => [
+  {
+    claimRef: notInline,
+    capacity: notInline,
+    csi: present(`has to be specified ${INLINE}`),
+    accessModes: required(accessModes),
+    persistentVolumeReclaimPolicy: forbiddenIf(
+      (policy) => policy && policy !== 'Retain',
+      `may only be Retain ${INLINE}`,
+    ),
+    nodeAffinity: notInline,
+  },
+  withContext(emptyString, source),
+  {
+    storageClassName: notInline,
+    volumeMode: forbiddenIf(
+      (mode) => mode !== 'Filesystem',
+      `may not specify volumeMode other than Filesystem ${INLINE}`,
+    ),
+  },
+]);
 
-function checkSource(spec: PersistentVolumeSpec, name: string, path: Path, found: FieldErrorList): void {
-  let any = false;
-  for (const source of sources) {
-    if (spec[source] === undefined) continue;
-    if (any && source !== 'flexVolume') {
-      const shown = source === 'cephfs' ? 'cephFS' : source;
-      found.push(fieldErrors.forbidden(path.child(shown), 'may not specify more than 1 volume type'));
-    } else checkOne(source, spec, name, path, found);
-    any = true;
-  }
-  if (!any) found.push(fieldErrors.required(path, 'must specify a volume type'));
-}
-
-function checkOne(
-  source: (typeof sources)[number],
-  spec: PersistentVolumeSpec,
-  name: string,
-  path: Path,
-  found: FieldErrorList,
-): void {
-  checkSharedSource(spec, source, { persistent: true, name }, path, found);
-  const { hostPath, glusterfs, azureFile, local, csi } = spec;
-  if (source === 'hostPath' && hostPath) checkHostPath(hostPath, path.child('hostPath'), found);
-  if (source === 'glusterfs' && glusterfs?.endpointsNamespace !== undefined) {
-    const at = path.child('glusterfs', 'endpointsNamespace');
-    if (glusterfs.endpointsNamespace) checkLabel1123(glusterfs.endpointsNamespace, at, found);
-    else {
-      const why = 'if the endpointnamespace is set, it must be a valid namespace name';
-      found.push(fieldErrors.invalid(at, '', why));
-    }
-  }
-  if (source === 'azureFile' && azureFile?.secretNamespace === '') {
-    found.push(fieldErrors.required(path.child('azureFile', 'secretNamespace')));
-  }
-  if (source === 'local' && local) {
-    if (required(local.path, path.child('local'), 'path', found)) {
-      checkNoBacksteps(local.path, path.child('local', 'path'), found);
-    }
-    if (!spec.nodeAffinity) {
-      found.push(fieldErrors.required(path.child('nodeAffinity'), 'Local volume requires node affinity'));
-    }
-  }
-  if (source === 'csi' && csi) checkCsi(csi, path.child('csi'), found);
-}
-
-function checkCsi(csi: CSIPersistentVolumeSource, path: Path, found: FieldErrorList): void {
-  checkDriver(csi.driver, path, found);
-  required(csi.volumeHandle, path, 'volumeHandle', found);
-  for (const field of [
-    'controllerPublishSecretRef',
-    'controllerExpandSecretRef',
-    'nodePublishSecretRef',
-    'nodeExpandSecretRef',
-  ] as const) {
-    const secret: SecretReference | undefined = csi[field];
-    if (!secret) continue;
-    const { name = '', namespace = '' } = secret;
-    const at = path.child(field);
-    if (required(name, at, 'name', found)) checkSubdomain(name, at.child('name'), found);
-    if (required(namespace, at, 'namespace', found)) checkLabel1123(namespace, at.child('namespace'), found);
-  }
-}
-
-/** Where a volume's data are is for ever. */
-/** The labels of nodes that had a name of their own while they were new. */
-const newerLabels: Readonly<Record<string, string>> = {
+const stableLabels: Readonly<Record<string, string>> = {
   'failure-domain.beta.kubernetes.io/zone': 'topology.kubernetes.io/zone',
   'failure-domain.beta.kubernetes.io/region': 'topology.kubernetes.io/region',
   'beta.kubernetes.io/os': 'kubernetes.io/os',
@@ -201,62 +199,67 @@ const newerLabels: Readonly<Record<string, string>> = {
   'beta.kubernetes.io/instance-type': 'node.kubernetes.io/instance-type',
 };
 
-/** Does the affinity differ from the old one only in names of labels that have become newer? */
-function onlyNewerLabels(affinity: PersistentVolumeSpec['nodeAffinity'], old: PersistentVolume): boolean {
-  const terms = affinity?.required?.nodeSelectorTerms;
-  const before = old.spec.nodeAffinity?.required?.nodeSelectorTerms;
-  if (!terms || !before || terms.length !== before.length) return false;
-  const renamed = before.map((term, i) => {
-    const follow = (list: 'matchExpressions' | 'matchFields') =>
-      term[list]?.map((one, j) => {
-        const key = terms[i]?.[list]?.[j]?.key;
-        return key !== undefined && newerLabels[one.key] === key ? { ...one, key } : one;
-      });
-    return { matchExpressions: follow('matchExpressions'), matchFields: follow('matchFields') };
+/** `affinity` with the old key wherever it only replaces a beta label by the stable one. */
+function withOldLabels(affinity: VolumeNodeAffinity | undefined, old: VolumeNodeAffinity) {
+  const restore = (now?: readonly NodeSelectorRequirement[], before?: readonly NodeSelectorRequirement[]) =>
+    now?.map((one, i) => {
+      const key = before?.[i]?.key ?? '';
+      return stableLabels[key] === one.key ? { ...one, key } : one;
+    });
+  const nodeSelectorTerms = affinity?.required?.nodeSelectorTerms?.map(({ matchExpressions, matchFields }, i) => {
+    const before = old.required?.nodeSelectorTerms?.[i];
+    return {
+      matchExpressions: restore(matchExpressions, before?.matchExpressions),
+      matchFields: restore(matchFields, before?.matchFields),
+    };
   });
-  return deepEqual(
-    terms.map(({ matchExpressions, matchFields }) => ({ matchExpressions, matchFields })),
-    renamed,
-  );
+  return nodeSelectorTerms ? { required: { nodeSelectorTerms } } : affinity;
 }
 
-export function validatePersistentVolumeUpdate(volume: PersistentVolume, old: PersistentVolume): FieldErrorList {
-  // Kubernetes looks twice, and says everything twice.
-  const wrong = validatePersistentVolume(volume);
-  const found = [...wrong, ...wrong];
-  const now = sourceOf(volume.spec);
-  const before = sourceOf(old.spec);
-  // The secret for expansion may come later.
-  if (old.spec.csi && !old.spec.csi.controllerExpandSecretRef && now.csi) {
-    const { controllerExpandSecretRef: _, ...csi } = now.csi;
-    now.csi = csi;
-  }
-  if (!deepEqual(now, before)) {
-    const diff = specDiff('PersistentVolumeSource', before, now);
-    const why = `spec.persistentvolumesource is immutable after creation\n${diff}`;
-    found.push(fieldErrors.forbidden(SPEC.child('persistentvolumesource'), why));
-  }
-  if (volume.spec.volumeMode !== old.spec.volumeMode) {
-    found.push(fieldErrors.invalid(Path.of('volumeMode'), volume.spec.volumeMode ?? null, IMMUTABLE));
-  }
-  const affinity = volume.spec.nodeAffinity;
-  if (old.spec.nodeAffinity && !deepEqual(affinity, old.spec.nodeAffinity) && !onlyNewerLabels(affinity, old)) {
-    const shown = affinity ? { Required: affinity.required ? goValue('NodeSelector', affinity.required) : null } : null;
-    const why = `${IMMUTABLE}, except for updating from beta label to GA`;
-    found.push(fieldErrors.invalid(Path.of('nodeAffinity'), shown, why));
-  }
-  if (old.spec.volumeAttributesClassName !== undefined && volume.spec.volumeAttributesClassName === undefined) {
-    const why = 'update from non-nil value to nil is forbidden';
-    found.push(fieldErrors.forbidden(SPEC.child('volumeAttributesClassName'), why));
-  }
-  return found;
+const sourceOf = (spec: PersistentVolumeSpec) =>
+  Object.fromEntries(Object.entries(spec).filter(([field]) => Object.hasOwn(sources, field)));
+
+/** The secret for expansion may be added later. */
+function fixedSource(spec: PersistentVolumeSpec, old: PersistentVolumeSpec) {
+  const mayAdd = spec.csi && old.csi && !old.csi.controllerExpandSecretRef;
+  return { ...sourceOf(spec), ...(mayAdd && { csi: { ...spec.csi, controllerExpandSecretRef: undefined } }) };
 }
 
-type Source = { -readonly [field in (typeof sources)[number]]?: PersistentVolumeSpec[field] };
-
-function sourceOf(spec: PersistentVolumeSpec): Source {
-  const { csi, ...rest } = spec;
-  const out: Record<string, unknown> = {};
-  for (const source of sources) if (source !== 'csi' && rest[source] !== undefined) out[source] = rest[source];
-  return { ...out, ...(csi && { csi }) };
-}
+// Kubernetes reports errors in the new object twice.
+export const validatePersistentVolumeUpdate = updateValidator<PersistentVolume>(() => [
+  persistentVolume,
+  persistentVolume,
+  {
+    spec: [
+      at(
+        'persistentvolumesource',
+        forbiddenIf(
+          (spec, _, { old }) => !deepEqual(fixedSource(spec, old.spec), sourceOf(old.spec)),
+          (spec, _, { old }) =>
+            `spec.persistentvolumesource is immutable after creation\n${specDiff('PersistentVolumeSource', sourceOf(old.spec), fixedSource(spec, old.spec))}`,
+        ),
+      ),
+      at(
+        '..',
+        { volumeMode: immutable(({ old }) => old.spec.volumeMode) },
+        at(
+          'nodeAffinity',
+          invalidIf(
+            ({ nodeAffinity }, _, { old: { spec } }) =>
+              spec.nodeAffinity && !deepEqual(withOldLabels(nodeAffinity, spec.nodeAffinity), spec.nodeAffinity),
+            `${IMMUTABLE}, except for updating from beta label to GA`,
+            ({ nodeAffinity }) =>
+              nodeAffinity
+                ? { Required: nodeAffinity.required ? goValue('NodeSelector', nodeAffinity.required) : null }
+                : null,
+          ),
+        ),
+      ),
+      when(
+        (spec, _, { old }) =>
+          spec.volumeAttributesClassName === undefined && old.spec.volumeAttributesClassName !== undefined,
+        at('volumeAttributesClassName', forbidden('update from non-nil value to nil is forbidden')),
+      ),
+    ],
+  },
+]);

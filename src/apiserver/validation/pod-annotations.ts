@@ -1,12 +1,38 @@
-import type { AppArmorProfile, Container, Pod, PodSpec, SeccompProfile, Toleration } from '../../api/core/v1.gen.ts';
+/** Pod annotations that Kubernetes interprets. Most predate the fields that replaced them. */
+
+import type {
+  AppArmorProfile,
+  Pod,
+  PodSpec,
+  PodTemplateSpec,
+  SeccompProfile,
+  Toleration,
+} from '../../api/core/v1.gen.ts';
 import { model } from '../../api/model.ts';
-import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
-import { checkDescendingPath, type FieldErrorList } from '../../api/validation/values.ts';
+import { forbidden, forbiddenIf, invalid, invalidIf } from '../../api/validation/constraints.ts';
+import { descendingPath } from '../../api/validation/formats.ts';
+import { tolerations } from '../../api/validation/pod-scheduling.ts';
+import {
+  asContext,
+  at,
+  cases,
+  custom,
+  define,
+  derived,
+  eachEntry,
+  entry,
+  firstError,
+  keyAsField,
+  type Rule,
+  type Update,
+  when,
+  withContext,
+} from '../../api/validation/rules.ts';
 import { DecodeError, decode } from '../../schema/decode.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { kindOf } from '../../schema/go-type-names.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import { quote } from '../../schema/quote.ts';
+import { type AnyContainer, everyContainer, someContainer } from './pod-scope.ts';
 
 type Annotations = Readonly<Record<string, string>>;
 
@@ -18,36 +44,10 @@ const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
 const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/';
 const LOCALHOST = 'localhost/';
 
-/** Where a pod has them. */
-export const ANNOTATIONS = Path.of('metadata', 'annotations');
-const kinds = ['initContainers', 'containers', 'ephemeralContainers'] as const;
+/** Whether the pod mirrors a static pod of its kubelet. */
+export const isMirror = (pod: Pod): boolean => pod.metadata.annotations?.[MIRROR] !== undefined;
 
-/** Annotations of pods that mean something to Kubernetes, most of them from before there were fields for it. */
-export function checkPodAnnotations(annotations: Annotations, spec: PodSpec, path: Path, found: FieldErrorList): void {
-  const mirror = annotations[MIRROR];
-  if (mirror !== undefined && !spec.nodeName) {
-    const why = 'must set spec.nodeName if mirror pod annotation is set';
-    found.push(fieldErrors.invalid(path.key(MIRROR), mirror, why));
-  }
-  const tolerations = annotations[TOLERATIONS] ? readTolerations(annotations[TOLERATIONS]) : [];
-  if (typeof tolerations === 'string') found.push(fieldErrors.invalid(path, TOLERATIONS, tolerations));
-  else checkTolerations(tolerations, path.child(TOLERATIONS), found);
-  const cost = annotations[DELETION_COST];
-  if (cost !== undefined && !isCost(cost)) {
-    found.push(fieldErrors.invalid(path.key(DELETION_COST), cost, 'must be a 32bit integer'));
-  }
-  const keys = Object.keys(annotations).filter(namesProfile);
-  if (keys.length === 0) return;
-  if (SECCOMP_POD in annotations) checkSeccomp(annotations[SECCOMP_POD] ?? '', path.child(SECCOMP_POD), found);
-  for (const key of keys) {
-    if (key.startsWith(SECCOMP_CONTAINER)) checkSeccomp(annotations[key] ?? '', path.child(key), found);
-  }
-  for (const key of keys) {
-    if (key.startsWith(APPARMOR)) checkAppArmor(key, annotations[key] ?? '', spec, path.key(key), found);
-  }
-}
-
-/** Nothing goes by these any more, but they must be right. The answer may be what is wrong. */
+/** The tolerations, or why they cannot be decoded. Nothing reads this annotation any more. */
 function readTolerations(text: string): readonly Toleration[] | string {
   const wrong = jsonSyntaxError(text);
   if (wrong !== undefined) return wrong;
@@ -62,106 +62,170 @@ function readTolerations(text: string): readonly Toleration[] | string {
   }
 }
 
-/** A negative one may have leading zeros: `+1` and `007` are not what Kubernetes would write, and refused. */
+/** Kubernetes refuses `+1` and `007`, but not `-007`. */
 const isCost = (text: string): boolean =>
   /^(?:0|[1-9][0-9]*|-[0-9]+)$/.test(text) && Number(text) >= -(2 ** 31) && Number(text) < 2 ** 31;
 
-function checkSeccomp(value: string, path: Path, found: FieldErrorList): void {
-  if (value === 'runtime/default' || value === 'docker/default' || value === 'unconfined') return;
-  if (value.startsWith(LOCALHOST)) checkDescendingPath(value.slice(LOCALHOST.length), path, found);
-  else found.push(fieldErrors.invalid(path, value, 'must be a valid seccomp profile'));
+const encodedTolerations = custom<string>((text, parent, context, cursor) => {
+  const read = text ? readTolerations(text) : [];
+  if (typeof read === 'string') cursor.invalid(TOLERATIONS, read);
+  else at(TOLERATIONS, tolerations).onValue(read, parent, context, cursor);
+});
+
+/** The annotation values that stand for each type of profile, besides `localhost/NAME`. */
+const seccompValues = { RuntimeDefault: ['runtime/default', 'docker/default'], Unconfined: ['unconfined'] };
+const appArmorValues = { RuntimeDefault: ['runtime/default'], Unconfined: ['unconfined'] };
+type ProfileValues = typeof seccompValues;
+
+function profileTypeOf(annotation: string, values: ProfileValues): string | undefined {
+  if (annotation.startsWith(LOCALHOST)) return 'Localhost';
+  return Object.entries(values).find(([, names]) => names.includes(annotation))?.[0];
 }
 
-function checkAppArmor(key: string, value: string, spec: PodSpec, path: Path, found: FieldErrorList): void {
-  const name = key.slice(APPARMOR.length);
-  if (!kinds.some((kind) => spec[kind]?.some((container) => container.name === name))) {
-    found.push(fieldErrors.invalid(path, name, 'container not found'));
-  }
-  if (value === '' || value === 'runtime/default' || value === 'unconfined' || value.startsWith(LOCALHOST)) return;
-  found.push(fieldErrors.invalid(path, value, `invalid AppArmor profile name: ${quote(value)}`));
+const seccompAnnotation = define<string>(() =>
+  cases((value) => profileTypeOf(value, seccompValues), {
+    '': invalid('must be a valid seccomp profile'),
+    Localhost: derived((value) => value.slice(LOCALHOST.length), descendingPath),
+  }),
+);
+
+const appArmorAnnotation = define<string, PodSpec, string>(() => [
+  invalidIf(
+    (_, key, spec) => !someContainer(spec, ({ name }) => APPARMOR + name === key),
+    'container not found',
+    (_, key) => key.slice(APPARMOR.length),
+  ),
+  invalidIf(
+    (value) => value && !profileTypeOf(value, appArmorValues),
+    (value) => `invalid AppArmor profile name: ${quote(value)}`,
+  ),
+]);
+
+const isSeccomp = (key: string): boolean => key === SECCOMP_POD || key.startsWith(SECCOMP_CONTAINER);
+
+export const podAnnotations = define<Annotations, PodSpec>(() => [
+  entry(
+    MIRROR,
+    invalidIf((_value, _, spec) => !spec.nodeName, 'must set spec.nodeName if mirror pod annotation is set'),
+  ),
+  derived((all) => all[TOLERATIONS], encodedTolerations),
+  entry(
+    DELETION_COST,
+    invalidIf((cost) => !isCost(cost), 'must be a 32bit integer'),
+  ),
+  eachEntry(
+    [],
+    when((_, key) => isSeccomp(key), keyAsField(seccompAnnotation)),
+  ),
+  eachEntry(
+    [],
+    when((_, key) => key.startsWith(APPARMOR), appArmorAnnotation),
+  ),
+]);
+
+/** A profile, whose context is the annotation that it must agree with. */
+const agreesWithAnnotation = (what: string, values: ProfileValues): Rule<SeccompProfile | AppArmorProfile, string> =>
+  firstError(
+    {
+      type: forbiddenIf(
+        (type, _, annotation) =>
+          (type === 'Localhost' || Object.hasOwn(values, type)) && type !== profileTypeOf(annotation, values),
+        `${what} type in annotation and field must match`,
+      ),
+    },
+    when(
+      ({ type, localhostProfile }, _, annotation) =>
+        type === 'Localhost' && annotation.slice(LOCALHOST.length) !== localhostProfile,
+      at('localhostProfile', forbidden(`${what} profile in annotation and field must match`)),
+    ),
+  );
+
+/** Compares the profile that `profileOf` finds with the annotation that `keyOf` names, if there are both. */
+function profileMatch<T>(
+  field: string,
+  profileOf: (owner: T, spec: PodSpec) => SeccompProfile | AppArmorProfile | undefined,
+  keyOf: (owner: T) => string,
+  agrees: Rule<SeccompProfile | AppArmorProfile, string>,
+): Rule<T, PodTemplateSpec> {
+  const located = at(`securityContext.${field}`, agrees);
+  return custom((owner, parent, { metadata, spec }, cursor) => {
+    const annotation = metadata?.annotations?.[keyOf(owner)];
+    if (annotation !== undefined) located.run(profileOf(owner, spec), parent, annotation, cursor);
+  });
 }
 
-const namesProfile = (key: string): boolean =>
-  key === SECCOMP_POD || key.startsWith(SECCOMP_CONTAINER) || key.startsWith(APPARMOR);
+const seccompMatch = <T extends AnyContainer | PodSpec>(keyOf: (owner: T) => string) =>
+  profileMatch<T>(
+    'seccompProfile',
+    (owner) => owner.securityContext?.seccompProfile,
+    keyOf,
+    agreesWithAnnotation('seccomp', seccompValues),
+  );
 
-type Secured = Pick<Container, 'name' | 'securityContext'>;
-
-/** Where annotation and field both name a profile, they name the same. */
-export function checkProfilesMatch(annotations: Annotations, spec: PodSpec, path: Path, found: FieldErrorList): void {
-  if (spec.os?.name === 'windows' || !Object.keys(annotations).some(namesProfile)) return;
-  checkSeccompMatch(annotations, spec, path, found);
-  for (const kind of kinds) {
-    spec[kind]?.forEach(({ name, securityContext }: Secured, i: number) => {
-      const profile = securityContext?.appArmorProfile ?? spec.securityContext?.appArmorProfile;
-      const annotation = annotations[APPARMOR + name];
-      if (!profile || annotation === undefined) return;
-      const at = path.child(kind).index(i).child('securityContext', 'appArmorProfile');
-      checkMatch(annotation, profile, ['runtime/default'], 'apparmor', at, found);
-    });
-  }
+function namesProfile(all: Annotations | undefined): boolean {
+  for (const key in all) if (isSeccomp(key) || key.startsWith(APPARMOR)) return true;
+  return false;
 }
 
-function checkSeccompMatch(annotations: Annotations, spec: PodSpec, path: Path, found: FieldErrorList): void {
-  const defaults = ['runtime/default', 'docker/default'];
-  const profile = spec.securityContext?.seccompProfile;
-  const annotation = annotations[SECCOMP_POD];
-  if (profile && annotation !== undefined) {
-    checkMatch(annotation, profile, defaults, 'seccomp', path.child('securityContext', 'seccompProfile'), found);
-  }
-  for (const kind of kinds) {
-    spec[kind]?.forEach(({ name, securityContext }: Secured, i: number) => {
-      const own = securityContext?.seccompProfile;
-      const given = annotations[SECCOMP_CONTAINER + name];
-      if (!own || given === undefined) return;
-      const at = path.child(kind).index(i).child('securityContext', 'seccompProfile');
-      checkMatch(given, own, defaults, 'seccomp', at, found);
-    });
-  }
-}
+/** For pods and templates. */
+export const profilesMatchAnnotations = define<PodTemplateSpec>(() =>
+  when(
+    ({ metadata, spec }) => namesProfile(metadata?.annotations) && spec.os?.name !== 'windows',
+    asContext({
+      spec: [
+        seccompMatch<PodSpec>(() => SECCOMP_POD),
+        everyContainer(seccompMatch<AnyContainer>(({ name }) => SECCOMP_CONTAINER + name)),
+        everyContainer(
+          profileMatch<AnyContainer>(
+            'appArmorProfile',
+            (container, spec) => container.securityContext?.appArmorProfile ?? spec.securityContext?.appArmorProfile,
+            ({ name }) => APPARMOR + name,
+            agreesWithAnnotation('apparmor', appArmorValues),
+          ),
+        ),
+      ],
+    }),
+  ),
+);
 
-function checkMatch(
-  annotation: string,
-  { type, localhostProfile }: AppArmorProfile | SeccompProfile,
-  defaults: readonly string[],
-  what: string,
-  path: Path,
-  found: FieldErrorList,
-): void {
-  const types = `${what} type in annotation and field must match`;
-  const same =
-    type === 'Unconfined'
-      ? annotation === 'unconfined'
-      : type === 'RuntimeDefault'
-        ? defaults.includes(annotation)
-        : type !== 'Localhost' || annotation.startsWith(LOCALHOST);
-  if (!same) found.push(fieldErrors.forbidden(path.child('type'), types));
-  else if (type === 'Localhost' && annotation.slice(LOCALHOST.length) !== localhostProfile) {
-    const why = `${what} profile in annotation and field must match`;
-    found.push(fieldErrors.forbidden(path.child('localhostProfile'), why));
-  }
-}
+export const annotationsOfPod = define<Pod>(() =>
+  withContext(({ spec }: Pod) => spec, {
+    metadata: { annotations: podAnnotations },
+  }),
+);
 
-/** What an update may not do to them. */
-export function checkAnnotationUpdates(pod: Pod, old: Pod, found: FieldErrorList): void {
-  const now = pod.metadata.annotations ?? {};
-  const before = old.metadata.annotations ?? {};
-  for (const [key, value] of Object.entries(before)) {
-    if (now[key] === value) continue;
-    if (key.startsWith(APPARMOR)) {
-      found.push(fieldErrors.forbidden(ANNOTATIONS.key(key), 'may not remove or update AppArmor annotations'));
-    }
-    if (key === MIRROR) {
-      found.push(fieldErrors.forbidden(ANNOTATIONS.key(key), 'may not remove or update mirror pod annotation'));
-    }
-  }
-  for (const key of Object.keys(now)) {
-    if (key in before) continue;
-    if (key.startsWith(APPARMOR))
-      found.push(fieldErrors.forbidden(ANNOTATIONS.key(key), 'may not add AppArmor annotations'));
-    if (key === MIRROR) found.push(fieldErrors.forbidden(ANNOTATIONS.key(key), 'may not add mirror pod annotation'));
-  }
-  checkPodAnnotations(now, pod.spec, ANNOTATIONS, found);
-}
+/** Refuses the entries that are fixed for a pod's life, where `differs`. */
+const fixedAnnotations = (
+  verb: string,
+  differs: (value: string, key: string, update: Update<Pod>) => boolean,
+): Rule<Annotations, Update<Pod>> =>
+  eachEntry(
+    [],
+    when(differs, [
+      forbiddenIf((_, key) => key.startsWith(APPARMOR), `may not ${verb} AppArmor annotations`),
+      forbiddenIf((_, key) => key === MIRROR, `may not ${verb} mirror pod annotation`),
+    ]),
+  );
 
-/** Pods that their kubelet runs from a file. */
-export const isMirror = (pod: Pod): boolean => pod.metadata.annotations?.[MIRROR] !== undefined;
+export const annotationUpdate = define<Pod, Update<Pod>>(() =>
+  when(
+    ({ metadata }, _, { old }) => metadata.annotations ?? old.metadata.annotations,
+    [
+      at(
+        'metadata.annotations',
+        derived(
+          (_pod, _, { old }) => old.metadata.annotations,
+          fixedAnnotations(
+            'remove or update',
+            (value, key, { object }) => object.metadata.annotations?.[key] !== value,
+          ),
+        ),
+        derived(
+          ({ metadata }) => metadata.annotations,
+          fixedAnnotations('add', (_, key, { old }) => old.metadata.annotations?.[key] === undefined),
+        ),
+      ),
+      annotationsOfPod,
+    ],
+  ),
+);

@@ -1,47 +1,73 @@
-import type { PodSpec } from '../../api/core/v1.gen.ts';
+import type { PodSpec, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import { containerTotals, quantityOf } from '../../api/pod-resources.ts';
-import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
+import { forbidden, forbiddenIf, invalidIf, isGiven } from '../../api/validation/constraints.ts';
+import { claimReferences, podResourceName, resourceLists } from '../../api/validation/resources.ts';
+import {
+  at,
+  define,
+  derived,
+  each,
+  eachEntry,
+  firstError,
+  type Rule,
+  when,
+  withContext,
+} from '../../api/validation/rules.ts';
 import { canonicalQuantity, compareQuantities } from '../../schema/quantity.ts';
+import type { PodScope } from './pod-scope.ts';
 
-/**
- * What is said of a pod as a whole has room for what its containers say (KEP-2837). `path`: of the pod's resources.
- */
-export function checkPodLevelResources(spec: PodSpec, path: Path, found: FieldError[]): void {
-  const { requests = {}, limits = {} } = spec.resources ?? {};
-  const less = (whole: string | undefined, part: string): whole is string =>
-    whole !== undefined && compareQuantities(part, whole) > 0;
-  const report = (at: Path, value: string, what: string, bound: string) =>
-    found.push(fieldErrors.invalid(at, canonicalQuantity(value), `${what} ${canonicalQuantity(bound)}`));
-  for (const [name, sum] of Object.entries(containerTotals(spec, 'requests'))) {
-    const whole = quantityOf(requests, name);
-    if (less(whole, sum))
-      report(
-        path.child('requests').key(name),
-        whole,
-        'must be greater than or equal to aggregate container requests of',
-        sum,
-      );
-  }
-  for (const [name, sum] of Object.entries(containerTotals(spec, 'limits'))) {
-    const whole = quantityOf(limits, name);
-    if (name.startsWith('hugepages-') && less(whole, sum))
-      report(
-        path.child('limits').key(name),
-        whole,
-        'must be greater than or equal to aggregate container limits of',
-        sum,
-      );
-  }
-  for (const [i, { resources }] of spec.containers.entries()) {
-    for (const [name, limit] of Object.entries(resources?.limits ?? {})) {
-      const whole = quantityOf(limits, name);
-      if (less(whole, limit))
-        report(
-          path.child('containers').index(i).key(name).child('limits'),
-          limit,
-          'must be less than or equal to pod limits of',
-          whole,
-        );
-    }
-  }
-}
+type Amounts = Readonly<Record<string, string>>;
+
+const exceeds = (amount: string | undefined, bound: string | undefined): boolean =>
+  amount !== undefined && bound !== undefined && compareQuantities(amount, bound) > 0;
+
+const coversContainers = (list: 'requests' | 'limits', prefix: string): Rule<Amounts, PodScope> =>
+  withContext(
+    (_amounts: unknown, _: unknown, { spec }: PodScope): Amounts => containerTotals(spec, list),
+    eachEntry(
+      [],
+      invalidIf(
+        (amount, name, totals) => name.startsWith(prefix) && exceeds(quantityOf(totals, name), amount),
+        (_, name, totals) =>
+          `must be greater than or equal to aggregate container ${list} of ${canonicalQuantity(totals[name] ?? '0')}`,
+      ),
+    ),
+  );
+
+const podLimit = ({ resources }: PodSpec, name: string) => quantityOf(resources?.limits ?? {}, name);
+
+const withinPodLimits = define<Amounts, PodScope>(() =>
+  eachEntry(
+    [],
+    at(
+      'limits',
+      invalidIf(
+        (limit, name, { spec }) => exceeds(limit, podLimit(spec, name)),
+        (_, name, { spec }) => `must be less than or equal to pod limits of ${podLimit(spec, name)}`,
+      ),
+    ),
+  ),
+);
+
+/** `spec.resources` (KEP-2837). */
+export const podLevelResources = define<ResourceRequirements, PodScope, PodSpec>(() =>
+  firstError(
+    forbiddenIf((_, { os }) => os?.name === 'windows', 'may not be set for a windows pod'),
+    [
+      when(
+        (resources) => isGiven(resources, 'claims'),
+        at('claims', forbidden('claims may not be set for Resources at pod-level')),
+      ),
+      resourceLists(podResourceName),
+      {
+        claims: claimReferences,
+        requests: coversContainers('requests', ''),
+        limits: coversContainers('limits', 'hugepages-'),
+      },
+      at(
+        'containers',
+        derived((_, spec) => spec.containers?.map(({ resources }) => resources?.limits), each(withinPodLimits)),
+      ),
+    ],
+  ),
+);

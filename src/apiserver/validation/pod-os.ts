@@ -1,129 +1,174 @@
-import type { PodSpec, SecurityContext } from '../../api/core/v1.gen.ts';
-import type { FieldErrorList } from '../../api/validation/values.ts';
-import { fieldErrors, type Path } from '../../schema/field-error.ts';
-import { wasGivenEmpty } from '../../schema/given-empty.ts';
+/** Rules that depend on the pod's operating system, and Windows' own options. */
+import type { PodSpec, WindowsSecurityContextOptions } from '../../api/core/v1.gen.ts';
+import { dns1123SubdomainProblems } from '../../api/names.ts';
+import {
+  emptyString,
+  forbidden,
+  invalidIf,
+  isGiven,
+  required,
+  satisfies,
+  unsupported,
+} from '../../api/validation/constraints.ts';
+import {
+  at,
+  cases,
+  define,
+  firstError,
+  isEmpty,
+  optional,
+  orElse,
+  type Rule,
+  when,
+} from '../../api/validation/rules.ts';
+import { asJson } from '../../schema/field-error.ts';
+import { type AnyContainer, everyContainer, type PodScope, someContainer } from './pod-scope.ts';
 
-const containerKinds = ['initContainers', 'containers', 'ephemeralContainers'] as const;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it looks for
+const control = /[\x00-\x1f\x7f]/;
+const netBios = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
+const domainPart = '[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?';
+const domainName = new RegExp(`^${domainPart}(?:\\.${domainPart})*$`);
 
-export function checkHostUsers(spec: PodSpec, path: Path, found: FieldErrorList): void {
-  if (spec.hostUsers !== false) return;
-  const why = 'when `hostUsers` is false';
-  for (const [shared, field] of [
-    [spec.hostNetwork, 'hostNetwork'],
-    [spec.hostPID, 'HostPID'],
-    [spec.hostIPC, 'HostIPC'],
-  ] as const) {
-    if (shared) found.push(fieldErrors.forbidden(path.child(field), why));
-  }
-  for (const kind of containerKinds) {
-    for (const [i, { volumeDevices }] of (spec[kind] ?? []).entries()) {
-      if (!volumeDevices?.length) continue;
-      found.push(fieldErrors.forbidden(path.child(kind).index(i).child('volumeDevices'), why));
-    }
-  }
-}
+/** Kubernetes holds these strings by pointer, and shows such values as JSON. */
+const refuse = (test: (text: string) => unknown, detail: string): Rule<string> => invalidIf(test, detail, asJson);
 
-/** Containers that are processes of a Windows host are so together, and have its network. */
-export function checkHostProcess(spec: PodSpec, path: Path, found: FieldErrorList): void {
-  const whole = spec.securityContext?.windowsOptions?.hostProcess;
-  let containers = 0;
-  let processes = 0;
-  for (const kind of containerKinds) {
-    spec[kind]?.forEach(({ securityContext }: { readonly securityContext?: SecurityContext }, i: number) => {
-      containers++;
-      const own = securityContext?.windowsOptions?.hostProcess;
-      if (whole !== undefined && own !== undefined && whole !== own) {
-        const at = path.child(kind).index(i).child('securityContext', 'windowsOptions', 'hostProcess');
-        const why = `pod hostProcess value must be identical if both are specified, was ${whole}`;
-        found.push(fieldErrors.invalid(at, own, why));
-      }
-      if (own ?? whole) processes++;
-    });
-  }
-  if (processes === 0) return;
-  if (processes !== containers) {
-    const why = 'If pod contains any hostProcess containers then all containers must be HostProcess containers';
-    found.push(fieldErrors.invalid(path, '', why));
-  }
-  if (!spec.hostNetwork) {
-    const why = 'hostNetwork must be true if pod contains any hostProcess containers';
-    found.push(fieldErrors.invalid(path.child('hostNetwork'), false, why));
-  }
-}
+/** A rule for one half of DOMAIN\USER. The domain is optional. */
+const accountPart = (part: 'Domain' | 'User', test: (text: string) => unknown, detail: string) =>
+  refuse((name) => {
+    const text = name.split('\\').at(part === 'User' ? -1 : -2);
+    return text !== undefined && test(text);
+  }, `runAsUserName's ${part} ${detail}`);
 
-const WINDOWS = 'cannot be set for a windows pod';
+export const windowsOptions = define<WindowsSecurityContextOptions>(() => ({
+  gmsaCredentialSpecName: satisfies((name) => dns1123SubdomainProblems(name), asJson),
+  gmsaCredentialSpec: [
+    refuse(isEmpty, 'gmsaCredentialSpec cannot be an empty string'),
+    refuse((spec) => Buffer.byteLength(spec) > 64 * 1024, 'gmsaCredentialSpec size must be under 64 KiB'),
+  ],
+  runAsUserName: firstError(
+    refuse(isEmpty, 'runAsUserName cannot be an empty string'),
+    refuse((name) => control.test(name), 'runAsUserName cannot contain control characters'),
+    refuse((name) => name.split('\\').length > 2, 'runAsUserName cannot contain more than one backslash'),
+    [
+      accountPart('Domain', (domain) => domain.length >= 256, 'length must be under 256 characters'),
+      accountPart(
+        'Domain',
+        (domain) => !netBios.test(domain) && !domainName.test(domain),
+        "doesn't match the NetBios nor the DNS format",
+      ),
+      accountPart('User', isEmpty, 'cannot be empty'),
+      accountPart('User', (user) => user.length > 104, 'length must not be longer than 104 characters'),
+      accountPart('User', (user) => /^[. ]+$/.test(user), 'cannot contain only periods or spaces'),
+      accountPart(
+        'User',
+        (user) => /["/\\:;|=,+*?<>@[\]]/.test(user),
+        'cannot contain the following characters: "/\\:;|=,+*?<>@[]',
+      ),
+    ],
+  ),
+}));
 
-/** What has no meaning on Windows, in Kubernetes' order: some of a pod's own fields are among those of its context. */
-const notOnWindows = [
-  'appArmorProfile',
-  'seLinuxOptions',
-  'hostUsers',
-  'hostPID',
-  'hostIPC',
-  'seccompProfile',
-  'fsGroup',
-  'fsGroupChangePolicy',
-  'sysctls',
-  'shareProcessNamespace',
-  'runAsUser',
-  'runAsGroup',
-  'supplementalGroups',
-  'supplementalGroupsPolicy',
-  'seLinuxChangePolicy',
-] as const;
-const containersNotOnWindows = [
-  'appArmorProfile',
-  'seLinuxOptions',
-  'seccompProfile',
-  'capabilities',
-  'readOnlyRootFilesystem',
-  'privileged',
-  'allowPrivilegeEscalation',
-  'procMount',
-  'runAsUser',
-  'runAsGroup',
-] as const satisfies readonly (keyof SecurityContext)[];
+const needsHostUsers = define<unknown>(() => optional(forbidden('when `hostUsers` is false')));
 
-export function checkOs(spec: PodSpec, path: Path, found: FieldErrorList): void {
-  const name: string = spec.os?.name ?? '';
-  if (name === '') found.push(fieldErrors.required(path.child('os', 'name')));
-  else if (name === 'linux') checkLinux(spec, path, found);
-  else if (name === 'windows') checkWindows(spec, path, found);
-  else found.push(fieldErrors.notSupported(path.child('os'), name, ['linux', 'windows']));
-}
+export const userNamespace = define<PodSpec>(() =>
+  when(
+    ({ hostUsers }) => hostUsers === false,
+    [
+      {
+        hostNetwork: needsHostUsers,
+        hostPID: at('../HostPID', needsHostUsers),
+        hostIPC: at('../HostIPC', needsHostUsers),
+      },
+      everyContainer({ volumeDevices: needsHostUsers }),
+    ],
+  ),
+);
 
-function checkLinux(spec: PodSpec, path: Path, found: FieldErrorList): void {
-  const own: [PodSpec['securityContext'], Path] = [spec.securityContext, path.child('securityContext')];
-  for (const [context, at] of [own, ...containerContexts(spec, path)]) {
-    if (context?.windowsOptions === undefined) continue;
-    found.push(fieldErrors.forbidden(at.child('windowsOptions'), 'windows options cannot be set for a linux pod'));
-  }
-}
+const hostProcessOf = ({ securityContext }: AnyContainer | PodSpec) => securityContext?.windowsOptions?.hostProcess;
+const isHostProcess = (container: AnyContainer, spec: PodSpec) => hostProcessOf(container) ?? hostProcessOf(spec);
 
-function checkWindows(spec: PodSpec, path: Path, found: FieldErrorList): void {
-  const { securityContext: context = {} } = spec;
-  for (const field of notOnWindows) {
-    if (field === 'hostPID' || field === 'hostIPC') {
-      if (spec[field]) found.push(fieldErrors.forbidden(path.child(field), WINDOWS));
-    } else if (field === 'hostUsers' || field === 'shareProcessNamespace') {
-      if (spec[field] !== undefined) found.push(fieldErrors.forbidden(path.child(field), WINDOWS));
-    } else if (context[field] !== undefined || (field === 'supplementalGroups' && wasGivenEmpty(context, field))) {
-      found.push(fieldErrors.forbidden(path.child('securityContext', field), WINDOWS));
-    }
-  }
-  for (const [context, at] of containerContexts(spec, path)) {
-    for (const field of containersNotOnWindows) {
-      if (context?.[field] !== undefined) found.push(fieldErrors.forbidden(at.child(field), WINDOWS));
-    }
-  }
-}
+/** Either all containers are Windows host processes, on the host's network, or none is. */
+export const hostProcess = define<PodSpec, PodScope>(() =>
+  when(
+    (spec) => hostProcessOf(spec) || someContainer(spec, hostProcessOf),
+    [
+      everyContainer({
+        securityContext: {
+          windowsOptions: {
+            hostProcess: invalidIf(
+              (own, _, { spec }) => hostProcessOf(spec) === !own,
+              (own) => `pod hostProcess value must be identical if both are specified, was ${!own}`,
+            ),
+          },
+        },
+      }),
+      when(
+        (spec) => someContainer(spec, isHostProcess),
+        [
+          invalidIf(
+            (spec) => someContainer(spec, (container) => !isHostProcess(container, spec)),
+            'If pod contains any hostProcess containers then all containers must be HostProcess containers',
+            emptyString,
+          ),
+          {
+            hostNetwork: orElse(
+              false,
+              invalidIf(isEmpty, 'hostNetwork must be true if pod contains any hostProcess containers'),
+            ),
+          },
+        ],
+      ),
+    ],
+  ),
+);
 
-/** The security contexts of containers with their places. */
-function containerContexts(spec: PodSpec, path: Path): [SecurityContext | undefined, Path][] {
-  return containerKinds.flatMap((kind) =>
-    (spec[kind] ?? []).map(({ securityContext }, i): [SecurityContext | undefined, Path] => [
-      securityContext,
-      path.child(kind).index(i).child('securityContext'),
-    ]),
-  );
-}
+const windowsOnly = { securityContext: { windowsOptions: forbidden('windows options cannot be set for a linux pod') } };
+export const linuxOnly = define<unknown>(() => forbidden('cannot be set for a windows pod'));
+
+const windowsPod = define<PodSpec>(() => [
+  {
+    securityContext: { appArmorProfile: linuxOnly, seLinuxOptions: linuxOnly },
+    hostUsers: linuxOnly,
+    hostPID: optional(linuxOnly),
+    hostIPC: optional(linuxOnly),
+  },
+  {
+    securityContext: {
+      seccompProfile: linuxOnly,
+      fsGroup: linuxOnly,
+      fsGroupChangePolicy: linuxOnly,
+      sysctls: linuxOnly,
+    },
+    shareProcessNamespace: linuxOnly,
+  },
+  {
+    securityContext: [
+      { runAsUser: linuxOnly, runAsGroup: linuxOnly },
+      when((context) => isGiven(context, 'supplementalGroups'), at('supplementalGroups', linuxOnly)),
+      { supplementalGroupsPolicy: linuxOnly, seLinuxChangePolicy: linuxOnly },
+    ],
+  },
+  everyContainer({
+    securityContext: {
+      appArmorProfile: linuxOnly,
+      seLinuxOptions: linuxOnly,
+      seccompProfile: linuxOnly,
+      capabilities: linuxOnly,
+      readOnlyRootFilesystem: linuxOnly,
+      privileged: linuxOnly,
+      allowPrivilegeEscalation: linuxOnly,
+      procMount: linuxOnly,
+      runAsUser: linuxOnly,
+      runAsGroup: linuxOnly,
+    },
+  }),
+]);
+
+export const operatingSystem = define<PodSpec>(() =>
+  cases(
+    ({ os }) => os?.name,
+    { linux: [windowsOnly, everyContainer(windowsOnly)], windows: windowsPod },
+    { os: { name: required(at('..', unsupported(['linux', 'windows']))) } },
+  ),
+);

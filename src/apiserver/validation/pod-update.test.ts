@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { validateEphemeralContainersUpdate, validatePodUpdate } from './pod.ts';
 import { validatePodResize } from './pod-resize.ts';
+import { validateEphemeralContainersUpdate, validatePodUpdate } from './pod-update.ts';
 
 const pod = (spec: Partial<Pod['spec']>): Pod => ({
   apiVersion: 'v1',

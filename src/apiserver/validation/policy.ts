@@ -1,159 +1,141 @@
 import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
-import type { ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding } from '../../api/rbac/v1.gen.ts';
-import { checkLabelSelector } from '../../api/validation/label-selector.ts';
+import type { ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, Subject } from '../../api/rbac/v1.gen.ts';
 import {
-  addAll,
-  checkNonNegative,
-  checkNotMoreThan100Percent,
-  checkOptionalEnum,
-  checkPositiveIntOrPercent,
-  checkSubdomain,
-  type FieldErrorList,
+  immutable,
+  invalid,
+  invalidIf,
+  nullValue,
+  oneOf,
   required,
-} from '../../api/validation/values.ts';
-import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { pathSegment } from '../metadata/names.ts';
-import { compile } from './apps.ts';
-import { checkMetaConditions } from './conditions.ts';
+  unsupported,
+} from '../../api/validation/constraints.ts';
+import { atMost100Percent, countOrPercent, dnsSubdomain, nonNegative } from '../../api/validation/formats.ts';
+import { labelSelector } from '../../api/validation/label-selector.ts';
+import {
+  cases,
+  define,
+  each,
+  optional,
+  orEmpty,
+  type Rule,
+  type Rules,
+  rules,
+  type Update,
+  updateValidator,
+  validator,
+  when,
+} from '../../api/validation/rules.ts';
+import { conditions } from './conditions.ts';
+import { pathSegmentName } from './path-segment.ts';
+import { compileSelector } from './workloads.ts';
 
-const SPEC = Path.of('spec');
+export const validatePodDisruptionBudget = validator<PodDisruptionBudget>(() => ({
+  spec: [
+    invalidIf(
+      ({ minAvailable, maxUnavailable }) => minAvailable !== undefined && maxUnavailable !== undefined,
+      'minAvailable and maxUnavailable cannot be both set',
+      (spec) => ({
+        MinAvailable: spec.minAvailable,
+        Selector: spec.selector ?? null,
+        MaxUnavailable: spec.maxUnavailable,
+        UnhealthyPodEvictionPolicy: spec.unhealthyPodEvictionPolicy ?? null,
+      }),
+    ),
+    {
+      minAvailable: [countOrPercent, atMost100Percent],
+      maxUnavailable: [countOrPercent, atMost100Percent],
+      selector: labelSelector,
+      unhealthyPodEvictionPolicy: oneOf('AlwaysAllow', 'IfHealthyBudget'),
+    },
+  ],
+}));
+
+export const validateBudgetStatusUpdate = validator<PodDisruptionBudget>(() => ({
+  status: {
+    conditions,
+    disruptionsAllowed: nonNegative,
+    currentHealthy: nonNegative,
+    desiredHealthy: nonNegative,
+    expectedPods: nonNegative,
+  },
+}));
+
 const RBAC = 'rbac.authorization.k8s.io';
 
-export function validatePodDisruptionBudget({ spec }: PodDisruptionBudget): FieldErrorList {
-  const found: FieldErrorList = [];
-  const { minAvailable, maxUnavailable, selector, unhealthyPodEvictionPolicy } = spec;
-  if (minAvailable !== undefined && maxUnavailable !== undefined) {
-    const shown = {
-      MinAvailable: minAvailable,
-      Selector: selector ?? null,
-      MaxUnavailable: maxUnavailable,
-      UnhealthyPodEvictionPolicy: unhealthyPodEvictionPolicy ?? null,
-    };
-    found.push(fieldErrors.invalid(SPEC, shown, 'minAvailable and maxUnavailable cannot be both set'));
-  }
-  for (const [value, field] of [
-    [minAvailable, 'minAvailable'],
-    [maxUnavailable, 'maxUnavailable'],
-  ] as const) {
-    if (value === undefined) continue;
-    checkPositiveIntOrPercent(value, SPEC.child(field), found);
-    checkNotMoreThan100Percent(value, SPEC.child(field), found);
-  }
-  checkLabelSelector(selector, SPEC.child('selector'), found);
-  const policies = ['AlwaysAllow', 'IfHealthyBudget'];
-  checkOptionalEnum(unhealthyPodEvictionPolicy, policies, SPEC.child('unhealthyPodEvictionPolicy'), found);
-  return found;
-}
-
-export function validateBudgetStatusUpdate({ status }: PodDisruptionBudget): FieldErrorList {
-  const found: FieldErrorList = [];
-  const at = Path.of('status');
-  checkMetaConditions(status.conditions, at.child('conditions'), found);
-  for (const name of ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const) {
-    checkNonNegative(status[name], at, name, found);
-  }
-  return found;
-}
-
 /** https://kubernetes.io/docs/reference/access-authn-authz/rbac/ */
-export function validateRole({ rules }: Role): FieldErrorList {
-  const found: FieldErrorList = [];
-  for (const [i, rule] of (rules ?? []).entries()) checkRule(rule, true, Path.of('rules').index(i), found);
-  return found;
-}
+const policyRules = (urls: Rules<readonly string[]>): Rule<readonly PolicyRule[]> =>
+  each(
+    { verbs: required([], 'verbs must contain at least one value') },
+    when(
+      ({ nonResourceURLs }) => nonResourceURLs?.length,
+      {
+        nonResourceURLs: [
+          urls,
+          invalidIf(
+            (_, rule) => rule.apiGroups?.length || rule.resources?.length || rule.resourceNames?.length,
+            'rules cannot apply to both regular resources and non-resource URLs',
+          ),
+        ],
+      },
+      {
+        apiGroups: required([], 'resource rules must supply at least one api group'),
+        resources: required([], 'resource rules must supply at least one resource'),
+      },
+    ),
+  );
 
-export function validateClusterRole({ rules, aggregationRule }: ClusterRole): FieldErrorList {
-  const found: FieldErrorList = [];
-  for (const [i, rule] of (rules ?? []).entries()) checkRule(rule, false, Path.of('rules').index(i), found);
-  if (!aggregationRule) return found;
-  const at = Path.of('aggregationRule', 'clusterRoleSelectors');
-  if (!aggregationRule.clusterRoleSelectors?.length) {
-    found.push(fieldErrors.required(at, 'at least one clusterRoleSelector required if aggregationRule is non-nil'));
-  }
-  for (const [i, selector] of (aggregationRule.clusterRoleSelectors ?? []).entries()) {
-    checkLabelSelector(selector, at.index(i), found);
-    if (!compile(selector)) found.push(fieldErrors.invalid(at.index(i), null, 'invalid label selector.'));
-  }
-  return found;
-}
+export const validateRole = validator<Role>(() => ({
+  rules: policyRules(invalid('namespaced rules cannot apply to non-resource URLs')),
+}));
 
-function checkRule(rule: PolicyRule, namespaced: boolean, path: Path, found: FieldErrorList): void {
-  const { verbs, apiGroups, resources, nonResourceURLs } = rule;
-  if (!verbs?.length) found.push(fieldErrors.required(path.child('verbs'), 'verbs must contain at least one value'));
-  if (nonResourceURLs?.length) {
-    const at = path.child('nonResourceURLs');
-    if (namespaced) {
-      found.push(fieldErrors.invalid(at, nonResourceURLs, 'namespaced rules cannot apply to non-resource URLs'));
-    }
-    if (apiGroups?.length || resources?.length || rule.resourceNames?.length) {
-      const why = 'rules cannot apply to both regular resources and non-resource URLs';
-      found.push(fieldErrors.invalid(at, nonResourceURLs, why));
-    }
-    return;
-  }
-  if (!apiGroups?.length) {
-    found.push(fieldErrors.required(path.child('apiGroups'), 'resource rules must supply at least one api group'));
-  }
-  if (!resources?.length) {
-    found.push(fieldErrors.required(path.child('resources'), 'resource rules must supply at least one resource'));
-  }
-}
+export const validateClusterRole = validator<ClusterRole>(() => ({
+  rules: policyRules([]),
+  aggregationRule: {
+    clusterRoleSelectors: required(
+      each(
+        labelSelector,
+        invalidIf((selector) => !compileSelector(selector), 'invalid label selector.', nullValue),
+      ),
+      'at least one clusterRoleSelector required if aggregationRule is non-nil',
+    ),
+  },
+}));
 
 type Binding = RoleBinding | ClusterRoleBinding;
 
-function checkBinding({ roleRef, subjects }: Binding, kinds: readonly string[], found: FieldErrorList): void {
-  const ref = Path.of('roleRef');
-  if (roleRef.apiGroup !== RBAC) {
-    found.push(fieldErrors.notSupported(ref.child('apiGroup'), roleRef.apiGroup, [RBAC]));
-  }
-  if (!kinds.includes(roleRef.kind)) found.push(fieldErrors.notSupported(ref.child('kind'), roleRef.kind, kinds));
-  if (!roleRef.name) found.push(fieldErrors.required(ref.child('name')));
-  else addAll(found, ref.child('name'), roleRef.name, pathSegment(roleRef.name, false));
-  for (const [i, { kind, apiGroup = '', name, namespace }] of (subjects ?? []).entries()) {
-    const at = Path.of('subjects').index(i);
-    required(name, at, 'name', found);
-    switch (kind) {
-      case 'ServiceAccount':
-        if (name) checkSubdomain(name, at.child('name'), found);
-        if (apiGroup) found.push(fieldErrors.notSupported(at.child('apiGroup'), apiGroup, ['']));
-        if (!namespace && kinds.length === 1) found.push(fieldErrors.required(at.child('namespace')));
-        break;
-      case 'User':
-      case 'Group':
-        if (apiGroup !== RBAC) found.push(fieldErrors.notSupported(at.child('apiGroup'), apiGroup, [RBAC]));
-        break;
-      default:
-        found.push(fieldErrors.notSupported(at.child('kind'), kind, ['ServiceAccount', 'User', 'Group']));
-    }
-  }
-}
+const userOrGroup = define<Subject>(() => ({ apiGroup: orEmpty(oneOf(RBAC)) }));
 
-export function validateRoleBinding(binding: RoleBinding): FieldErrorList {
-  const found: FieldErrorList = [];
-  checkBinding(binding, ['Role', 'ClusterRole'], found);
-  return found;
-}
+const binding = (roleKinds: readonly string[], namespace: Rules<string>) =>
+  rules<Binding>({
+    roleRef: { apiGroup: oneOf(RBAC), kind: oneOf(...roleKinds), name: required(pathSegmentName) },
+    subjects: each(
+      { name: required() },
+      cases(
+        ({ kind }) => kind,
+        {
+          ServiceAccount: { name: optional(dnsSubdomain), apiGroup: oneOf(''), namespace },
+          User: userOrGroup,
+          Group: userOrGroup,
+        },
+        { kind: unsupported(['ServiceAccount', 'User', 'Group']) },
+      ),
+    ),
+  });
 
-export function validateClusterRoleBinding(binding: ClusterRoleBinding): FieldErrorList {
-  const found: FieldErrorList = [];
-  checkBinding(binding, ['ClusterRole'], found);
-  return found;
-}
+const roleBinding = define<Binding>(() => binding(['Role', 'ClusterRole'], []));
+const clusterRoleBinding = define<Binding>(() => binding(['ClusterRole'], required()));
+const sameRole = define<Binding, Update<Binding>>(() => ({
+  roleRef: immutable(
+    ({ old }) => old.roleRef,
+    ({ apiGroup, kind, name }) => ({ APIGroup: apiGroup, Kind: kind, Name: name }),
+    'cannot change roleRef',
+  ),
+}));
 
-/** A binding is to one role for ever. */
-function checkRoleRef(binding: Binding, old: Binding, found: FieldErrorList): FieldErrorList {
-  if (!deepEqual(binding.roleRef, old.roleRef)) {
-    const { apiGroup, kind, name } = binding.roleRef;
-    const shown = { APIGroup: apiGroup, Kind: kind, Name: name };
-    found.push(fieldErrors.invalid(Path.of('roleRef'), shown, 'cannot change roleRef'));
-  }
-  return found;
-}
-
-export const validateRoleBindingUpdate = (binding: RoleBinding, old: RoleBinding): FieldErrorList =>
-  checkRoleRef(binding, old, validateRoleBinding(binding));
-export const validateClusterRoleBindingUpdate = (
-  binding: ClusterRoleBinding,
-  old: ClusterRoleBinding,
-): FieldErrorList => checkRoleRef(binding, old, validateClusterRoleBinding(binding));
+export const validateRoleBinding = validator<RoleBinding>(() => roleBinding);
+export const validateRoleBindingUpdate = updateValidator<RoleBinding>(() => [roleBinding, sameRole]);
+export const validateClusterRoleBinding = validator<ClusterRoleBinding>(() => clusterRoleBinding);
+export const validateClusterRoleBindingUpdate = updateValidator<ClusterRoleBinding>(() => [
+  clusterRoleBinding,
+  sameRole,
+]);

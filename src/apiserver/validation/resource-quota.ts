@@ -1,115 +1,122 @@
-import type { ResourceQuota } from '../../api/core/v1.gen.ts';
-import { checkQuantity, checkQuotaResourceName, isStandardQuota } from '../../api/validation/resources.ts';
-import type { FieldErrorList } from '../../api/validation/values.ts';
+import type { ResourceQuota, ResourceQuotaSpec, ScopedResourceSelectorRequirement } from '../../api/core/v1.gen.ts';
+import { IMMUTABLE, invalid, invalidIf, required } from '../../api/validation/constraints.ts';
+import { isStandardQuota, quotaResourceName, resourceAmount } from '../../api/validation/resources.ts';
+import {
+  at,
+  cases,
+  define,
+  each,
+  eachEntry,
+  optional,
+  orElse,
+  updateValidator,
+  validator,
+  withContext,
+} from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 
-const SPEC = Path.of('spec');
-
-const scopes = [
-  'Terminating',
-  'NotTerminating',
-  'BestEffort',
-  'NotBestEffort',
-  'PriorityClass',
-  'CrossNamespacePodAffinity',
-  'VolumeAttributesClass',
-];
-const contradictions = [
-  ['BestEffort', 'NotBestEffort'],
-  ['Terminating', 'NotTerminating'],
-] as const;
-
-const MISPLACED = 'unsupported scope applied to resource';
-/** Scopes that pods are in or not. */
-const existing = ['BestEffort', 'NotBestEffort', 'Terminating', 'NotTerminating', 'CrossNamespacePodAffinity'];
 const ofPods = /^(?:pods|(?:requests\.|limits\.)?(?:cpu|memory))$/;
 
-/** Whether what a scope selects has any of a resource. */
-function counts(scope: string, resource: string): boolean {
-  if (scope === 'BestEffort') return resource === 'pods';
-  if (scope === 'VolumeAttributesClass') {
-    return resource === 'persistentvolumeclaims' || resource === 'requests.storage';
-  }
-  return !scopes.includes(scope) || ofPods.test(resource);
-}
+/** For each scope, the standard resources that it can count, and whether a selector may give it values. */
+const scopes: ReadonlyMap<string, { readonly counts: RegExp; readonly hasValues?: true }> = new Map([
+  ['Terminating', { counts: ofPods }],
+  ['NotTerminating', { counts: ofPods }],
+  ['BestEffort', { counts: /^pods$/ }],
+  ['NotBestEffort', { counts: ofPods }],
+  ['CrossNamespacePodAffinity', { counts: ofPods }],
+  ['PriorityClass', { counts: ofPods, hasValues: true }],
+  ['VolumeAttributesClass', { counts: /^(?:persistentvolumeclaims|requests\.storage)$/, hasValues: true }],
+]);
 
-const goScopes = (selector: ResourceQuota['spec']['scopeSelector']): object => ({
-  MatchExpressions: (selector?.matchExpressions ?? []).map((requirement) => ({
+const MISPLACED = 'unsupported scope applied to resource';
+
+const isMisplaced = (scope: string, { hard = {} }: ResourceQuotaSpec): boolean =>
+  Object.keys(hard).some((name) => isStandardQuota(name) && scopes.get(scope)?.counts.test(name) === false);
+const conflict = (names: readonly string[]): boolean =>
+  names.some((name) => scopes.has(`Not${name}`) && names.includes(`Not${name}`));
+
+const goScopes = ({ scopeSelector }: ResourceQuotaSpec): object => ({
+  MatchExpressions: (scopeSelector?.matchExpressions ?? []).map((requirement) => ({
     ScopeName: requirement.scopeName,
     Operator: requirement.operator ?? '',
     Values: asGiven(requirement, 'values'),
   })),
 });
 
-export function validateResourceQuota({ spec }: ResourceQuota): FieldErrorList {
-  const found: FieldErrorList = [];
-  for (const [name, amount] of Object.entries(spec.hard ?? {})) {
-    const at = SPEC.child('hard').key(name);
-    checkQuotaResourceName(name, at, found);
-    checkQuantity(name, amount, at, found);
-  }
-  const given: readonly string[] = spec.scopes ?? [];
-  const names = Object.keys(spec.hard ?? {}).filter(isStandardQuota);
-  const misplaced = (scope: string): readonly string[] => names.filter((name) => !counts(scope, name));
-  for (const scope of given) {
-    if (!scopes.includes(scope)) found.push(fieldErrors.invalid(SPEC.child('scopes'), given, 'unsupported scope'));
-    for (const _ of misplaced(scope)) found.push(fieldErrors.invalid(SPEC.child('scopes'), given, MISPLACED));
-  }
-  for (const [a, b] of contradictions) {
-    if (!given.includes(a) || !given.includes(b)) continue;
-    found.push(fieldErrors.invalid(SPEC.child('scopes'), given, 'conflicting scopes'));
-  }
-  const at = SPEC.child('scopeSelector', 'matchExpressions');
-  const selected = new Set<string>();
-  for (const { scopeName, operator, values = [] } of spec.scopeSelector?.matchExpressions ?? []) {
-    selected.add(scopeName);
-    if (!scopes.includes(scopeName)) {
-      found.push(fieldErrors.invalid(at.child('scopeName'), scopeName, 'unsupported scope'));
-    }
-    for (const _ of misplaced(scopeName)) found.push(fieldErrors.invalid(at, goScopes(spec.scopeSelector), MISPLACED));
-    if (operator !== 'Exists' && existing.includes(scopeName)) {
-      const why =
-        "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity";
-      found.push(fieldErrors.invalid(at.child('operator'), operator ?? '', why));
-    }
-    if (operator === 'In' || operator === 'NotIn') {
-      if (values.length === 0) {
-        const why = "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector";
-        found.push(fieldErrors.required(at.child('values'), why));
-      }
-    } else if (operator === 'Exists' || operator === 'DoesNotExist') {
-      if (values.length > 0) {
-        const why = "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector";
-        found.push(fieldErrors.invalid(at.child('values'), values, why));
-      }
-    } else found.push(fieldErrors.invalid(at.child('operator'), operator ?? '', 'not a valid selector operator'));
-  }
-  for (const [a, b] of contradictions) {
-    if (!selected.has(a) || !selected.has(b)) continue;
-    found.push(fieldErrors.invalid(at, asGiven(spec, 'scopes'), 'conflicting scopes'));
-  }
-  return found;
-}
+type Requirement = ScopedResourceSelectorRequirement;
 
-export function validateResourceQuotaStatusUpdate({ status }: ResourceQuota): FieldErrorList {
-  const found: FieldErrorList = [];
-  for (const list of ['hard', 'used'] as const) {
-    for (const [name, amount] of Object.entries(status?.[list] ?? {})) {
-      const at = Path.of('status', list).key(name);
-      checkQuotaResourceName(name, at, found);
-      checkQuantity(name, amount, at, found);
-    }
-  }
-  return found;
-}
+const withValues = define<Requirement>(() => ({
+  values: required([], "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector"),
+}));
+const withoutValues = define<Requirement>(() => ({
+  values: optional(invalid("must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector")),
+}));
 
-export function validateResourceQuotaUpdate(quota: ResourceQuota, old: ResourceQuota): FieldErrorList {
-  const found = validateResourceQuota(quota);
-  const set = (list: readonly string[] | undefined): string[] => [...new Set(list ?? [])].sort();
-  if (!deepEqual(set(quota.spec.scopes), set(old.spec.scopes))) {
-    found.push(fieldErrors.invalid(SPEC.child('scopes'), asGiven(quota.spec, 'scopes'), 'field is immutable'));
-  }
-  return found;
-}
+const requirement = define<Requirement, ResourceQuotaSpec>(() => [
+  { scopeName: invalidIf((scope) => !scopes.has(scope), 'unsupported scope') },
+  invalidIf(
+    ({ scopeName }, _, spec) => isMisplaced(scopeName, spec),
+    MISPLACED,
+    (_one, _, spec) => goScopes(spec),
+  ),
+  {
+    operator: invalidIf(
+      (operator, { scopeName }) => operator !== 'Exists' && scopes.has(scopeName) && !scopes.get(scopeName)?.hasValues,
+      "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity",
+    ),
+  },
+  cases(
+    ({ operator }) => operator,
+    { In: withValues, NotIn: withValues, Exists: withoutValues, DoesNotExist: withoutValues },
+    { operator: invalid('not a valid selector operator') },
+  ),
+]);
+
+const amounts = define<Readonly<Record<string, string>>>(() => eachEntry(quotaResourceName, resourceAmount));
+const allScopes = (_: unknown, spec: ResourceQuotaSpec) => asGiven(spec, 'scopes');
+
+const quota = define<ResourceQuota>(() => ({
+  spec: {
+    hard: amounts,
+    scopes: [
+      each(
+        at(
+          '..',
+          invalidIf((scope) => !scopes.has(scope), 'unsupported scope', allScopes),
+          invalidIf(isMisplaced, MISPLACED, allScopes),
+        ),
+      ),
+      invalidIf(conflict, 'conflicting scopes'),
+    ],
+    scopeSelector: withContext((_: unknown, spec: ResourceQuotaSpec) => spec, {
+      matchExpressions: [
+        each(at('..', requirement)),
+        invalidIf(
+          (all) => conflict(all.map(({ scopeName }) => scopeName)),
+          'conflicting scopes',
+          (all, _, spec) => allScopes(all, spec),
+        ),
+      ],
+    }),
+  },
+}));
+
+export const validateResourceQuota = validator<ResourceQuota>(() => quota);
+export const validateResourceQuotaStatusUpdate = validator<ResourceQuota>(() => ({
+  status: { hard: amounts, used: amounts },
+}));
+
+const asSet = (list: readonly string[] | undefined): string[] => [...new Set(list)].sort();
+
+export const validateResourceQuotaUpdate = updateValidator<ResourceQuota>(() => [
+  quota,
+  {
+    spec: {
+      scopes: orElse(
+        [],
+        invalidIf((list, _, { old }) => !deepEqual(asSet(list), asSet(old.spec.scopes)), IMMUTABLE, allScopes),
+      ),
+    },
+  },
+]);

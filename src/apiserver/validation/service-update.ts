@@ -1,85 +1,137 @@
 import type { Service } from '../../api/core/v1.gen.ts';
-import { checkIp, type FieldErrorList, IMMUTABLE } from '../../api/validation/values.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { checkIngressHost } from './networking.ts';
-import { checkLoadBalancerClass, isHeadless, needsHealthCheck, type ServiceSpec, validateService } from './service.ts';
+import {
+  forbidden,
+  forbiddenIf,
+  IMMUTABLE,
+  immutable,
+  invalidIf,
+  oneOf,
+  present,
+} from '../../api/validation/constraints.ts';
+import { ipAddress } from '../../api/validation/formats.ts';
+import {
+  at,
+  derived,
+  each,
+  firstError,
+  optional,
+  orElse,
+  paired,
+  type Rule,
+  type Update,
+  updateValidator,
+  when,
+  whenParent,
+} from '../../api/validation/rules.ts';
+import { loadBalancerHostname } from './ingress.ts';
+import { anyService, isHeadless, loadBalancerClass, needsHealthCheck, type ServiceSpec } from './service.ts';
 
-const SPEC = Path.of('spec');
+type ServiceUpdate = Update<Service>;
+
 const FIXED = 'may not change once set';
 
-/** The first address and family of a Service are for ever; a second one may come, and go where the policy says so. */
-export function validateServiceUpdate(service: Service, old: Service): FieldErrorList {
-  const found: FieldErrorList = [];
-  const { spec } = service;
-  if (spec.type !== 'ExternalName' && old.spec.type !== 'ExternalName') {
-    if (!isHeadless(spec) || !isHeadless(old.spec)) checkList(spec, old.spec, 'clusterIPs', found);
-    if (!isHeadless(spec) && !isHeadless(old.spec)) checkList(spec, old.spec, 'ipFamilies', found);
-  }
-  const balanced = spec.type === 'LoadBalancer' && old.spec.type === 'LoadBalancer';
-  if (balanced && spec.loadBalancerClass !== old.spec.loadBalancerClass) {
-    found.push(fieldErrors.invalid(SPEC.child('loadBalancerClass'), spec.loadBalancerClass ?? null, FIXED));
-  }
-  // What v1.36 says of the class it says twice.
-  checkLoadBalancerClass(spec, found);
-  const checked = needsHealthCheck(spec) && needsHealthCheck(old.spec);
-  if (checked && spec.healthCheckNodePort !== old.spec.healthCheckNodePort) {
-    found.push(fieldErrors.forbidden(SPEC.child('healthCheckNodePort'), IMMUTABLE));
-  }
-  return [...found, ...validateService(service, old)];
+/** Whether the Service is so both before and after the update. */
+const stays =
+  (is: (spec: ServiceSpec) => boolean) =>
+  (spec: ServiceSpec, { old }: ServiceUpdate) =>
+    is(spec) && is(old.spec);
+
+/**
+ * The first entry is permanent; a second may be added, and removed with the policy SingleStack.
+ * Kubernetes reports every family at index 0, and shows the addresses where the length has changed.
+ */
+function stackList(field: 'clusterIPs' | 'ipFamilies', noun: string): Rule<ServiceSpec, ServiceUpdate> {
+  const growth = (spec: ServiceSpec, { old }: ServiceUpdate) =>
+    (spec[field]?.length ?? 0) - (old.spec[field]?.length ?? 0);
+  const entries = (spec: ServiceSpec, _: unknown, { old }: ServiceUpdate) =>
+    paired<string>(spec[field], old.spec[field]);
+  const changed = ({ object, old }: Update<string>) => object !== old;
+  const first = `${field}[0]`;
+  const replaced: Rule<Update<string>, unknown, ServiceSpec> = invalidIf(changed, FIXED, (_, spec) => spec[field]);
+  return when(
+    (spec, _, update) => growth(spec, update) === 0,
+    at(field, derived(entries, each(field === 'ipFamilies' ? at(`../../${first}`, replaced) : replaced))),
+    [
+      at(
+        first,
+        invalidIf(
+          (spec, _, update) => growth(spec, update) < 0 && !spec.clusterIPs?.length,
+          `primary ${noun} can not be unset`,
+          (spec) => spec[field] ?? null,
+        ),
+        derived(
+          (...all: Parameters<typeof entries>) => entries(...all)[0],
+          invalidIf(changed, FIXED, (_, spec) => spec.clusterIPs ?? null),
+        ),
+      ),
+      at(
+        'ipFamilyPolicy',
+        invalidIf(
+          (spec, _, update) =>
+            growth(spec, update) < 0 && spec[field]?.length === 1 && spec.ipFamilyPolicy !== 'SingleStack',
+          `must be set to 'SingleStack' when releasing the secondary ${noun}`,
+          (spec) => spec.ipFamilyPolicy ?? null,
+        ),
+      ),
+    ],
+  );
 }
 
-/** Oddities are Kubernetes': families complain at their first item, and in place of some of them addresses are shown. */
-function checkList(
-  spec: ServiceSpec,
-  old: ServiceSpec,
-  field: 'clusterIPs' | 'ipFamilies',
-  found: FieldErrorList,
-): void {
-  const now: readonly string[] = spec[field] ?? [];
-  const before: readonly string[] = old[field] ?? [];
-  const path = SPEC.child(field);
-  const families = field === 'ipFamilies';
-  if (now.length === before.length) {
-    for (const [i, value] of before.entries()) {
-      if (now[i] !== value) found.push(fieldErrors.invalid(path.index(families ? 0 : i), now, FIXED));
-    }
-    return;
-  }
-  if (before.length > now.length && !spec.clusterIPs?.length) {
-    const why = `primary ${families ? 'ipFamily' : 'clusterIP'} can not be unset`;
-    found.push(fieldErrors.invalid(path.index(0), spec[field] ?? null, why));
-  }
-  if (before.length > 0 && now.length > 0 && now[0] !== before[0]) {
-    found.push(fieldErrors.invalid(path.index(0), spec.clusterIPs ?? null, FIXED));
-  }
-  if (before.length > now.length && now.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
-    const what = families ? 'ipFamily' : 'clusterIP';
-    const why = `must be set to 'SingleStack' when releasing the secondary ${what}`;
-    found.push(fieldErrors.invalid(SPEC.child('ipFamilyPolicy'), spec.ipFamilyPolicy ?? null, why));
-  }
-}
+export const validateServiceUpdate = updateValidator<Service>(() => [
+  {
+    spec: [
+      when(
+        (spec, _, update) => stays(({ type }) => type !== 'ExternalName')(spec, update),
+        [
+          when((spec, _, update) => !stays(isHeadless)(spec, update), stackList('clusterIPs', 'clusterIP')),
+          when((spec, _, { old }) => !isHeadless(spec) && !isHeadless(old.spec), stackList('ipFamilies', 'ipFamily')),
+        ],
+      ),
+      {
+        // Kubernetes reports an invalid class here, and again with the other fields.
+        loadBalancerClass: [
+          whenParent(
+            stays(({ type }) => type === 'LoadBalancer'),
+            immutable(({ old }) => old.spec.loadBalancerClass, undefined, FIXED),
+          ),
+          loadBalancerClass,
+        ],
+        healthCheckNodePort: whenParent(
+          stays(needsHealthCheck),
+          orElse(
+            0,
+            forbiddenIf((port, _, { old }) => port !== (old.spec.healthCheckNodePort ?? 0), IMMUTABLE),
+          ),
+        ),
+      },
+    ],
+  },
+  anyService,
+]);
 
-/** Where a load balancer serves a Service, as whoever runs it tells. */
-export function validateServiceStatusUpdate({ spec, status }: Service, old: Service): FieldErrorList {
-  const found: FieldErrorList = [];
-  const path = Path.of('status', 'loadBalancer', 'ingress');
-  const ingress = status.loadBalancer?.ingress ?? [];
-  if (spec.type !== 'LoadBalancer' && ingress.length > 0) {
-    return [fieldErrors.forbidden(path, "may only be used when `spec.type` is 'LoadBalancer'")];
-  }
-  const known = new Set(old.status.loadBalancer?.ingress?.map(({ ip }) => ip));
-  for (const [i, { ip, ipMode, hostname }] of ingress.entries()) {
-    const at = path.index(i);
-    if (ip && !known.has(ip)) checkIp(ip, at.child('ip'), found);
-    const mode = at.child('ipMode');
-    if (ipMode === undefined) {
-      if (ip) found.push(fieldErrors.required(mode, 'must be specified when `ip` is set'));
-    } else if (!ip) {
-      found.push(fieldErrors.forbidden(mode, 'may not be specified when `ip` is not set'));
-    } else if (ipMode !== 'Proxy' && ipMode !== 'VIP') {
-      found.push(fieldErrors.notSupported(mode, ipMode, ['Proxy', 'VIP']));
-    }
-    if (hostname) checkIngressHost(hostname, at.child('hostname'), found);
-  }
-  return found;
-}
+export const validateServiceStatusUpdate = updateValidator<Service>(() => ({
+  status: {
+    loadBalancer: {
+      ingress: optional(
+        firstError(
+          forbiddenIf(
+            (_list, _, { object }) => object.spec.type !== 'LoadBalancer',
+            "may only be used when `spec.type` is 'LoadBalancer'",
+          ),
+          each({
+            ip: when(
+              (ip, _, { old }) => ip && !old.status.loadBalancer?.ingress?.some((one) => one.ip === ip),
+              ipAddress,
+            ),
+            ipMode: whenParent(
+              ({ ip }) => ip,
+              [present('must be specified when `ip` is set'), oneOf('Proxy', 'VIP')],
+              forbidden('may not be specified when `ip` is not set'),
+            ),
+            hostname: loadBalancerHostname,
+          }),
+        ),
+      ),
+    },
+  },
+}));

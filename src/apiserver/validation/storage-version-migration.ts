@@ -1,46 +1,64 @@
 import { migrationIs } from '../../api/storage-version-migrations.ts';
 import type { StorageVersionMigration } from '../../api/storagemigration/v1beta1.gen.ts';
-import { checkImmutable, type FieldErrorList } from '../../api/validation/values.ts';
-import { fieldErrors, Path } from '../../schema/field-error.ts';
-import { checkMetaConditions } from './conditions.ts';
+import { IMMUTABLE, immutable, invalidIf, required } from '../../api/validation/constraints.ts';
+import {
+  at,
+  define,
+  orElse,
+  orEmpty,
+  type Rule,
+  type Update,
+  updateValidator,
+  validator,
+} from '../../api/validation/rules.ts';
+import { Path } from '../../schema/field-error.ts';
+import { conditions } from './conditions.ts';
 
-const CONDITIONS = Path.of('status', 'conditions');
-const VERSION = Path.of('status', 'resourceVersion');
+const migration = define<StorageVersionMigration>(() => ({
+  spec: { resource: { resource: required([], 'resource is required') } },
+}));
 
-export function validateMigration({ spec }: StorageVersionMigration): FieldErrorList {
-  if (spec.resource.resource) return [];
-  return [fieldErrors.required(Path.of('spec', 'resource', 'resource'), 'resource is required')];
-}
+export const validateMigration = validator<StorageVersionMigration>(() => migration);
+export const validateMigrationUpdate = updateValidator<StorageVersionMigration>(() => [
+  migration,
+  {
+    spec: {
+      resource: at(Path.root, {
+        group: immutable(({ old }) => old.spec.resource.group),
+        resource: immutable(({ old }) => old.spec.resource.resource),
+      }),
+    },
+  },
+]);
 
-export function validateMigrationUpdate(
-  migration: StorageVersionMigration,
-  old: StorageVersionMigration,
-): FieldErrorList {
-  const found = validateMigration(migration);
-  for (const name of ['group', 'resource'] as const) {
-    checkImmutable(migration.spec.resource[name], old.spec.resource[name], Path.of(name), found);
-  }
-  return found;
-}
+const final = (type: 'Succeeded' | 'Failed', name: string): Rule<unknown, Update<StorageVersionMigration>> =>
+  invalidIf(
+    (_conditions, _, { object, old }) => migrationIs(old, type) && !migrationIs(object, type),
+    `${name} condition cannot be set to false once it is true`,
+  );
 
-export function validateMigrationStatusUpdate(
-  migration: StorageVersionMigration,
-  old: StorageVersionMigration,
-): FieldErrorList {
-  const found: FieldErrorList = [];
-  const { conditions = [], resourceVersion = '' } = migration.status;
-  if (!/^\d*$/.test(resourceVersion)) {
-    found.push(
-      fieldErrors.invalid(VERSION, resourceVersion, `resource version is not well formed: ${resourceVersion}`),
-    );
-  }
-  checkMetaConditions(conditions, CONDITIONS, found);
-  if (old.status.resourceVersion) checkImmutable(resourceVersion, old.status.resourceVersion, VERSION, found);
-  const refuse = (why: string) => found.push(fieldErrors.invalid(CONDITIONS, conditions, why));
-  const succeeded = migrationIs(migration, 'Succeeded');
-  const failed = migrationIs(migration, 'Failed');
-  if (succeeded && failed) refuse('Both success and failed conditions cannot be true at the same time');
-  if (!succeeded && migrationIs(old, 'Succeeded')) refuse('Success condition cannot be set to false once it is true');
-  if (!failed && migrationIs(old, 'Failed')) refuse('Failed condition cannot be set to false once it is true');
-  return found;
-}
+export const validateMigrationStatusUpdate = updateValidator<StorageVersionMigration>(() => ({
+  status: [
+    {
+      resourceVersion: invalidIf(
+        (version) => /\D/.test(version),
+        (version) => `resource version is not well formed: ${version}`,
+      ),
+      conditions,
+    },
+    {
+      resourceVersion: orEmpty(
+        invalidIf((version, _, { old }) => version !== (old.status.resourceVersion || version), IMMUTABLE),
+      ),
+      conditions: orElse(
+        [],
+        invalidIf(
+          (_conditions, _, { object }) => migrationIs(object, 'Succeeded') && migrationIs(object, 'Failed'),
+          'Both success and failed conditions cannot be true at the same time',
+        ),
+        final('Succeeded', 'Success'),
+        final('Failed', 'Failed'),
+      ),
+    },
+  ],
+}));

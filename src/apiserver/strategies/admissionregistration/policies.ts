@@ -9,10 +9,10 @@ import type {
 } from '../../../api/admissionregistration/v1.gen.ts';
 import { printedSelector } from '../../../api/labels.ts';
 import type { Mutable } from '../../../api/resource.ts';
-import { validatePolicyBinding } from '../../validation/admission.ts';
 import {
   validateMutatingBinding,
   validateMutatingPolicy,
+  validatePolicyBinding,
   validateValidatingPolicy,
   validateValidatingPolicyStatus,
 } from '../../validation/admission-policies.ts';

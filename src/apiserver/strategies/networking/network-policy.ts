@@ -1,6 +1,6 @@
 import type { NetworkPolicy } from '../../../api/networking/v1.gen.ts';
 import { Path } from '../../../schema/field-error.ts';
-import { validateNetworkPolicy, validateNetworkPolicyUpdate } from '../../validation/networking.ts';
+import { validateNetworkPolicy, validateNetworkPolicyUpdate } from '../../validation/network-policy.ts';
 import { warnOfCidr } from '../core/ip-warnings.ts';
 import { age, selectorCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
