@@ -133,9 +133,15 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     };
   }
 
-  async create(namespace: string, object: Draft<T>, options: WriteOptions = {}): Promise<T> {
+  async create(namespace: string, draft: Draft<T>, options: WriteOptions = {}): Promise<T> {
     const target = this.#target(namespace, '');
+    const object = this.#withKind(draft);
     return this.#typed(await this.#core.create(this.#context, target, { object }, this.#write(options)));
+  }
+
+  /** Custom resources and applies need their type spelled out, which the HTTP client also does. */
+  #withKind(body: object): object {
+    return { apiVersion: apiVersionOf(this.type), kind: this.type.kind, ...body };
   }
 
   update(object: T, options: WriteOptions = {}): Promise<T> {
@@ -155,7 +161,8 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
 
   async patch(namespace: string, name: string, patch: Patch, options: PatchOptions = {}): Promise<T> {
     const target = this.#target(namespace, name, options.subresource);
-    const value = patch.type === 'json' ? patch.operations : patch.body;
+    const value =
+      patch.type === 'json' ? patch.operations : patch.type === 'apply' ? this.#withKind(patch.body) : patch.body;
     const parameters = { ...this.#write(options), force: options.force };
     const { stored } = await this.#core.patch(this.#context, target, { type: patch.type, value }, parameters);
     return this.#typed(stored);
