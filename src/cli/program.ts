@@ -7,6 +7,7 @@ import { addCompletionCommands } from './commands/completion.ts';
 import { dashboardCommand } from './commands/dashboard.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { explainCommand } from './commands/explain.ts';
+import { federationCommand } from './commands/federation.ts';
 import { imageCommand } from './commands/image.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { downCommand, resetCommand, statusCommand, upCommand } from './commands/lifecycle.ts';
@@ -58,6 +59,7 @@ First steps:
     simulateCommand(),
     imageCommand(),
     addonCommand(),
+    federationCommand(),
     kubeconfigCommand(),
     certsCommand(),
     tokenCommand(),

@@ -37,6 +37,8 @@ export interface InformerDependencies {
   readonly shared?: <T extends KubeObject>(type: ResourceType<T>, options: InformerOptions) => Informer<T> | undefined;
 }
 
+type ListWatcher<T extends KubeObject> = Pick<ResourceClient<T>, 'type' | 'list' | 'watch'>;
+
 interface Listener<T> {
   readonly handler: ResourceEventHandler<T>;
   /** Whoever has gone hears nothing more, even of an event that others are being told of. */
@@ -52,7 +54,7 @@ export class Informer<T extends KubeObject> {
   /** Resolves when the first list is in the store and every handler has seen it; rejects when stopped before. */
   readonly hasSynced: Promise<void>;
   readonly #indexer = new Indexer<T>();
-  readonly #resource: ResourceClient<T>;
+  readonly #resource: ListWatcher<T>;
   readonly #options: InformerOptions;
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -68,7 +70,7 @@ export class Informer<T extends KubeObject> {
   #started = false;
   #resourceVersion = '';
 
-  constructor(resource: ResourceClient<T>, options: InformerOptions, dependencies: InformerDependencies) {
+  constructor(resource: ListWatcher<T>, options: InformerOptions, dependencies: InformerDependencies) {
     this.type = resource.type;
     this.#resource = resource;
     this.#options = options;

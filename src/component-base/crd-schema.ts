@@ -1,6 +1,17 @@
 import type { ResourceType } from '../api/resource.ts';
 import type { JsonObject } from '../schema/json.ts';
 
+const anyObject = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+/** A CEL rule needs a schema with a type. */
+const shapes = {
+  object: anyObject,
+  objects: { type: 'array', items: anyObject },
+  string: { type: 'string' },
+  strings: { type: 'array', items: { type: 'string' } },
+  integer: { type: 'integer' },
+  boolean: { type: 'boolean' },
+};
+
 /** Builders for the OpenAPI schemas of add-ons' custom resources. `more` adds keywords such as `minimum`. */
 export const schema = {
   string: (description = '', more: JsonObject = {}): JsonObject => ({ type: 'string', description, ...more }),
@@ -34,11 +45,9 @@ export const schema = {
     'x-kubernetes-validations': rules.map(([rule, message]) => ({ rule, message })),
   }),
   /** A field of an upstream API that Skiff does not implement. Leaving it out would prune it without an error. */
-  unsupported: (type: 'object' | 'array' | 'string' | 'integer' | 'boolean', remedy: string): JsonObject => ({
-    type,
+  unsupported: (type: keyof typeof shapes, remedy: string): JsonObject => ({
+    ...shapes[type],
     description: `Not supported by Skiff; ${remedy}.`,
-    ...(type === 'object' && { 'x-kubernetes-preserve-unknown-fields': true }),
-    ...(type === 'array' && { items: { 'x-kubernetes-preserve-unknown-fields': true } }),
     'x-kubernetes-validations': [{ rule: 'false', message: `not supported by Skiff; ${remedy}` }],
   }),
 };

@@ -1,19 +1,13 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { metricsServer } from '../addons/metrics-server/addon.ts';
 import { type Node, namespaces, nodes as nodeType, serviceaccounts } from '../api/core/v1.gen.ts';
 import { isNotFound } from '../api/errors.ts';
 import type { FeatureGate } from '../api/feature-gates.ts';
-import { createHttpServer } from '../apiserver/http/server.ts';
 import type { Client } from '../client/client.ts';
 import { addons as catalog } from '../cluster/addons/catalog.ts';
 import { setAddon } from '../cluster/addons/commands.ts';
-import { ensureCertificates } from '../cluster/pki/certificates.ts';
-import { buildKubeconfig } from '../cluster/pki/kubeconfig.ts';
 import { startComponents } from '../cluster/server/components.ts';
-import { type ControlPlane, createControlPlane } from '../cluster/server/control-plane.ts';
+import { createControlPlane } from '../cluster/server/control-plane.ts';
 import type { Addon } from '../component-base/addon.ts';
 import { ComponentManager } from '../component-base/component.ts';
 import { featuresOf } from '../component-base/features.ts';
@@ -27,8 +21,17 @@ import { type Clock, realClock } from '../utils/clock.ts';
 import { type Logger, silent } from '../utils/log.ts';
 import { startLargeGarbagePacer } from '../utils/memory-reclaimer.ts';
 import { processMemory } from '../utils/process-memory.ts';
+import { serveHttps } from './https.ts';
 import { waitFor } from './wait-for.ts';
 
+export { clusterprofiles } from '../addons/federation/api/cluster-profile.ts';
+export { placements } from '../addons/federation/api/placement.ts';
+export {
+  clusteroverridepolicies,
+  clusterpropagationpolicies,
+  overridepolicies,
+  propagationpolicies,
+} from '../addons/federation/api/policies.ts';
 export { ApiError, isAlreadyExists, isConflict, isNotFound } from '../api/errors.ts';
 export type { Draft, KubeList, KubeObject, ResourceType } from '../api/resource.ts';
 export type { Client } from '../client/client.ts';
@@ -37,6 +40,7 @@ export * from '../client/public/api.ts';
 export type { Simulation } from '../kubelet/simulated/simulation.ts';
 export { int64, toBigInt } from '../schema/int64.ts';
 export { type Clock, FakeClock, realClock } from '../utils/clock.ts';
+export { federate } from './federate.ts';
 
 export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels'> {
   /** How many simulated nodes; default 1. */
@@ -208,30 +212,4 @@ async function until(start: (done: () => void) => () => void): Promise<void> {
     stop = start(resolve);
   });
   stop?.();
-}
-
-async function serveHttps(plane: ControlPlane, log: Logger) {
-  const dir = mkdtempSync(join(tmpdir(), 'skiff-testing-'));
-  try {
-    const certificates = ensureCertificates(dir, { hostnames: [], ips: [] });
-    const server = createHttpServer({
-      core: plane.core,
-      authenticate: plane.authenticate,
-      authorizer: plane.authorizer,
-      aggregator: plane.aggregator,
-      tls: { ...certificates.serving, ca: certificates.ca.cert },
-      log,
-    });
-    const port = await server.listen(0, '127.0.0.1');
-    const url = `https://127.0.0.1:${port}`;
-    const kubeconfig = buildKubeconfig({
-      name: 'skiff-testing',
-      server: url,
-      certificateAuthority: certificates.ca.cert,
-      credentials: { certificate: certificates.admin },
-    });
-    return { url, kubeconfig, certificateAuthority: certificates.ca.cert, close: () => server.close() };
-  } finally {
-    rmSync(dir, { recursive: true, force: true });
-  }
 }

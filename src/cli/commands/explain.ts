@@ -4,6 +4,7 @@ import { messageOf } from '../../utils/message-of.ts';
 import { parseCount, UsageError } from '../flags/usage-error.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 import { routeCommand } from './explain-route.ts';
+import { explainPlacementCommand } from './federation.ts';
 
 interface DeniedFlags {
   readonly dataDir: string;
@@ -123,5 +124,6 @@ export function explainCommand(): Command {
     .addCommand(denied.exitOverride())
     .addCommand(trafficCommand().exitOverride())
     .addCommand(routeCommand((name, flags) => printPod(name, { ...flags, extenders: true })).exitOverride())
+    .addCommand(explainPlacementCommand((name, flags) => printPod(name, { ...flags, extenders: true })).exitOverride())
     .addCommand(pod.exitOverride(), { isDefault: true });
 }

@@ -1,0 +1,43 @@
+/**
+ * Simulated members for federation.ts, in a process of their own. Each is an API server in memory that reports every
+ * Deployment as rolled out at once. Prints their kubeconfigs, and then the times at which probe changes arrive.
+ */
+import { type Deployment, deployments } from '../src/api/apps/v1.gen.ts';
+import { createControlPlane } from '../src/cluster/server/control-plane.ts';
+import { MemoryStore } from '../src/store/memory.ts';
+import { serveHttps } from '../src/testing/https.ts';
+import { realClock as clock } from '../src/utils/clock.ts';
+import { silent as log } from '../src/utils/log.ts';
+import { generateKey, privateKeyPem } from '../src/utils/x509.ts';
+
+async function startMember(): Promise<string> {
+  const plane = await createControlPlane({
+    store: new MemoryStore({ clock, log }),
+    clock,
+    log,
+    serviceAccountKey: privateKeyPem(generateKey().privateKey),
+    authorizationMode: 'Node,RBAC',
+    serviceClusterIpRange: '10.96.0.0/16',
+    serviceNodePorts: [30000, 32767],
+  });
+  const api = plane.client('simulated').resource(deployments);
+  const rollOut = (deployment: Deployment) => {
+    const {
+      metadata,
+      spec: { replicas },
+      status,
+    } = deployment;
+    if (status.observedGeneration === metadata.generation) return;
+    if (metadata.name === 'probe') console.log(JSON.stringify({ arrived: performance.timeOrigin + performance.now() }));
+    const counts = { replicas, updatedReplicas: replicas, readyReplicas: replicas, availableReplicas: replicas };
+    // A conflict means that a newer version is on its way.
+    api.updateStatus({ ...deployment, status: { observedGeneration: metadata.generation, ...counts } }).catch(() => {});
+  };
+  api.watch('', {}, { event: (type, deployment) => type === 'DELETED' || rollOut(deployment), end() {} });
+  return (await serveHttps(plane, log)).kubeconfig;
+}
+
+const kubeconfigs: string[] = [];
+while (kubeconfigs.length < Number(process.argv[2])) kubeconfigs.push(await startMember());
+console.log(JSON.stringify({ kubeconfigs }));
+process.stdin.on('end', () => process.exit()).resume();

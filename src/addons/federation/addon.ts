@@ -1,0 +1,67 @@
+import type { Addon } from '../../component-base/addon.ts';
+import { ADMISSION_POLICIES, GROUP, KINDS_CONFIG_MAP, POLICY_GROUP } from './api/names.ts';
+import { userRoles } from './api/roles.ts';
+
+const apply = ['create', 'patch'];
+const policies = ['propagation', 'clusterpropagation', 'override', 'clusteroverride'].map(
+  (name) => `${name}policies.${POLICY_GROUP}`,
+);
+
+export const federation: Addon = {
+  name: 'federation',
+  description: 'Make this cluster the hub of a federation; "skiff federation join" enables it',
+  enabledByDefault: false,
+  controlPlane: {
+    permissions: {
+      cluster: [
+        // A template can be of any kind.
+        { apiGroups: ['*'], resources: ['*'], verbs: ['list', 'watch'] },
+        { apiGroups: ['*'], resources: ['*/status'], verbs: ['update'] },
+        // For the template label.
+        {
+          apiGroups: [''],
+          resources: ['pods', 'replicationcontrollers', 'services', 'persistentvolumeclaims'],
+          verbs: ['patch'],
+        },
+        { apiGroups: ['apps'], resources: ['deployments', 'statefulsets', 'daemonsets'], verbs: ['patch'] },
+        { apiGroups: ['batch'], resources: ['jobs', 'cronjobs'], verbs: ['patch'] },
+        { apiGroups: ['networking.k8s.io'], resources: ['ingresses'], verbs: ['patch'] },
+        { apiGroups: ['autoscaling'], resources: ['horizontalpodautoscalers'], verbs: ['patch'] },
+        // For revisions, and the pods of a workload that is handed over.
+        { apiGroups: ['apps'], resources: ['replicasets', 'replicasets/status'], verbs: [...apply, 'delete'] },
+        { apiGroups: ['apps'], resources: ['deployments/finalizers'], verbs: ['update'] },
+        { apiGroups: [''], resources: ['pods'], verbs: ['delete'] },
+        { apiGroups: [''], resources: ['events'], verbs: apply },
+        { apiGroups: [''], resources: ['namespaces'], resourceNames: ['kube-system'], verbs: ['get'] },
+        { apiGroups: [GROUP], resources: ['placements'], verbs: ['get', 'create', 'update', 'delete'] },
+        {
+          apiGroups: ['apiextensions.k8s.io'],
+          resources: ['customresourcedefinitions'],
+          resourceNames: [...policies, `placements.${GROUP}`, 'clusterprofiles.multicluster.x-k8s.io'],
+          verbs: ['get', ...apply],
+        },
+        {
+          apiGroups: ['admissionregistration.k8s.io'],
+          resources: ['mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'],
+          resourceNames: ADMISSION_POLICIES,
+          verbs: [...apply, 'delete'],
+        },
+        { apiGroups: [POLICY_GROUP], resources: ['*'], verbs: ['get'] },
+        // RBAC lets a user create only roles whose rules it holds itself.
+        {
+          apiGroups: ['rbac.authorization.k8s.io'],
+          resources: ['clusterroles'],
+          resourceNames: userRoles.map(({ name }) => name),
+          verbs: apply,
+        },
+        ...userRoles.flatMap(({ rules }) => rules),
+      ],
+      kubeSystem: [
+        { apiGroups: [''], resources: ['configmaps'], resourceNames: [KINDS_CONFIG_MAP], verbs: ['get', ...apply] },
+        { apiGroups: [''], resources: ['secrets'], verbs: ['patch'] },
+      ],
+    },
+    startOnLeader: async (context) => (await import('./hub/hub.ts')).startHub(context),
+    cleanUp: async ({ client }) => (await import('./templates/admission-policy.ts')).removeAdmissionPolicies(client),
+  },
+};

@@ -1,0 +1,96 @@
+import { conditionsSchema, defineCrd, schema as s } from '../../../component-base/crd-schema.ts';
+import { clusterprofiles } from './cluster-profile.ts';
+import { placements } from './placement.ts';
+
+const condition = (type: string) => ({ name: type, jsonPath: `.status.conditions[?(@.type=="${type}")].status` });
+
+export const clusterProfileCrd = defineCrd(clusterprofiles, {
+  description: 'A member cluster. "skiff federation join" creates it.',
+  required: ['spec'],
+  statusSubresource: true,
+  columns: [condition('Ready'), { name: 'Version', jsonPath: '.status.version.kubernetes' }],
+  properties: {
+    spec: s.object(
+      'Identifies the cluster.',
+      {
+        displayName: s.string('A name for people.'),
+        clusterManager: s.object(
+          'The program that maintains this object.',
+          { name: s.string() },
+          { required: ['name'] },
+        ),
+      },
+      { required: ['clusterManager'] },
+    ),
+    status: s.object(
+      'What the cluster manager has observed.',
+      {
+        conditions: conditionsSchema,
+        version: s.object('', { kubernetes: s.string("The API server's version.") }),
+        properties: s.list(
+          'Facts about the cluster, such as its allocatable resources.',
+          s.object(
+            '',
+            { name: s.string(), value: s.string(), lastObservedTime: s.string() },
+            { required: ['name', 'value'] },
+          ),
+          { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] },
+        ),
+      },
+      // Other cluster managers write further fields.
+      { 'x-kubernetes-preserve-unknown-fields': true },
+    ),
+  },
+});
+
+export const placementCrd = defineCrd(placements, {
+  description: 'Where a template runs, and why. Deleting it schedules the template afresh.',
+  required: ['spec'],
+  columns: [
+    { name: 'Policy', jsonPath: '.spec.claim.policy' },
+    { name: 'Clusters', jsonPath: '.status.summary' },
+    condition('Scheduled'),
+    condition('Applied'),
+  ],
+  properties: {
+    spec: s.object(
+      "The hub's decision.",
+      {
+        template: s.object('The object on the hub.', {
+          group: s.string(),
+          kind: s.string(),
+          namespace: s.string(),
+          name: s.string(),
+        }),
+        claim: s.any('The policy that selected the template, and its rules at that time.'),
+        assignments: s.list(
+          'The clusters that have a copy.',
+          s.object('', {
+            cluster: s.string(),
+            replicas: s.integer("The cluster's share; 1 for a kind without replicas."),
+            draining: s.integer('Further replicas that stay until their replacements are Ready.'),
+            starting: s.boolean('Replicas are moving here.'),
+          }),
+        ),
+        home: s.map('The shares without failover.', s.integer()),
+        failedOver: s.list('Home clusters whose share has moved elsewhere.', s.string()),
+        dependencies: s.list('Objects that follow this one.', s.string()),
+        runningOnHub: s.boolean('The workload still has pods on the hub.'),
+      },
+      { required: ['template'] },
+    ),
+    status: s.object('The state of the copies.', {
+      summary: s.string('The shares in one line.'),
+      clusters: s.list(
+        'Every member.',
+        s.object('', {
+          cluster: s.string(),
+          reason: s.string('Why the cluster has its share, or none.'),
+          readyReplicas: s.integer(),
+          problem: s.string('Why the copy is not current.'),
+        }),
+      ),
+      conditions: conditionsSchema,
+    }),
+  },
+});

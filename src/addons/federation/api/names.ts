@@ -1,0 +1,51 @@
+import type { ResourceType } from '../../../api/resource.ts';
+
+export const GROUP = 'federation.skiff.dev';
+export const POLICY_GROUP = 'policy.karmada.io';
+/** Holds ClusterProfiles, member credentials, and the Placements of cluster-scoped templates. */
+export const HUB_NAMESPACE = 'kube-system';
+export const FIELD_MANAGER = 'skiff-federation';
+
+/** On every object that the hub creates in a member: the hub's cluster ID. */
+export const HUB_LABEL = `${GROUP}/hub`;
+/** On a copy: the key of its template. Labels alone are no proof, because controllers pass them on to their objects. */
+export const TEMPLATE_ANNOTATION = `${GROUP}/template`;
+/** On a copy: it outlives its template. */
+export const PRESERVE_ANNOTATION = `${GROUP}/preserve`;
+/** On a member's own namespace: its administrator lets the hub write there. */
+export const OPEN_LABEL = `${GROUP}/open`;
+/** On a policy: its workloads may move although they have volumes. */
+export const MOVE_VOLUMES_ANNOTATION = `${GROUP}/move-volumes`;
+/** On a template: an autoscaler in the members owns the copies' replica counts. */
+export const RETAIN_REPLICAS_LABEL = 'resourcetemplate.karmada.io/retain-replicas';
+
+/** The ConfigMap that lists every kind the hub has ever written to a member, so that a restarted hub finds its copies. */
+export const KINDS_CONFIG_MAP = 'skiff-federation-kinds';
+
+/** Identifies a template and its copies. */
+export interface TemplateRef {
+  readonly group: string;
+  readonly kind: string;
+  /** Empty for a cluster-scoped object. */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** "apps/Deployment", "/Service". */
+export const kindKey = ({ group, kind }: Pick<ResourceType, 'group' | 'kind'>): string => `${group}/${kind}`;
+
+export const templateKey = (
+  type: Pick<ResourceType, 'group' | 'kind'>,
+  namespace: string | undefined,
+  name: string,
+): string => `${kindKey(type)}/${namespace ?? ''}/${name}`;
+
+export function parseTemplateKey(key: string): TemplateRef {
+  const [group = '', kind = '', namespace = '', name = ''] = key.split('/');
+  return { group, kind, namespace, name };
+}
+
+/** The MutatingAdmissionPolicies, and their bindings, for namespaced and for cluster-wide propagation policies. */
+export const ADMISSION_POLICIES = ['skiff-federation-templates', 'skiff-federation-cluster-templates'];
+/** On the copy of a Job or Pod, which cannot be updated: the UID of the template that it was made from. */
+export const TEMPLATE_UID_ANNOTATION = `${GROUP}/template-uid`;

@@ -1,0 +1,82 @@
+import { hash } from 'node:crypto';
+import type { Condition } from '../../../api/meta/v1.gen.ts';
+import { dns1123SubdomainProblems } from '../../../api/names.ts';
+import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import { GROUP, HUB_NAMESPACE, type TemplateRef } from './names.ts';
+import type { PlacementRules } from './policies.ts';
+
+/** Replicas by cluster name. An object without replicas counts as one. */
+export type Shares = Readonly<Record<string, number>>;
+
+/** What the hub takes from a policy. It stays in force if the policy is deleted. */
+export interface Claim {
+  /** "PropagationPolicy/NAME" or "ClusterPropagationPolicy/NAME". */
+  readonly policy: string;
+  readonly rules: PlacementRules;
+  readonly propagateDeps: boolean;
+  readonly preserve: boolean;
+  readonly moveVolumes: boolean;
+}
+
+export interface Assignment {
+  readonly cluster: string;
+  readonly replicas: number;
+  /** Further replicas that stay until their replacements elsewhere are Ready. */
+  readonly draining?: number;
+  /** Replicas are moving here and are not all Ready yet. */
+  readonly starting?: boolean;
+}
+
+export interface ClusterStatus {
+  readonly cluster: string;
+  /** Why the cluster has its share, or none. */
+  readonly reason: string;
+  readonly readyReplicas?: number;
+  /** Why the copy is not current. */
+  readonly problem?: string;
+}
+
+/** The hub's decision about one template. Only the hub writes it, and before it acts on it. */
+export interface Placement extends KubeObject {
+  readonly spec: {
+    readonly template: TemplateRef;
+    /** Absent for an object that only follows the workloads that reference it. */
+    readonly claim?: Claim;
+    readonly assignments?: readonly Assignment[];
+    /** The shares without failover, to which the workload returns. */
+    readonly home?: Shares;
+    /** Home clusters whose share has moved elsewhere. */
+    readonly failedOver?: readonly string[];
+    /** Keys of the objects that follow this one. */
+    readonly dependencies?: readonly string[];
+    /** The workload ran on the hub before it was claimed, and its pods there have not been removed yet. */
+    readonly runningOnHub?: boolean;
+  };
+  readonly status?: {
+    /** "a=2 b=1" */
+    readonly summary?: string;
+    readonly clusters?: readonly ClusterStatus[];
+    readonly conditions?: readonly Condition[];
+  };
+}
+
+export const placements: ResourceType<Placement> = {
+  group: GROUP,
+  version: 'v1alpha1',
+  resource: 'placements',
+  kind: 'Placement',
+  namespaced: true,
+};
+
+/** "deployment-web". Where that could be ambiguous or invalid, a hash is added. */
+export function placementName({ group, kind, namespace, name }: TemplateRef): { namespace: string; name: string } {
+  const plain = `${kind.toLowerCase()}-${name}`;
+  if (namespace && !group.includes('.') && dns1123SubdomainProblems(plain).length === 0)
+    return { namespace, name: plain };
+  const readable = plain
+    .toLowerCase()
+    .replace(/[^a-z0-9]+/g, '-')
+    .slice(0, 200);
+  const suffix = hash('sha256', [group, kind, namespace, name].join('/')).slice(0, 10);
+  return { namespace: namespace || HUB_NAMESPACE, name: `${readable}-${suffix}` };
+}

@@ -1,0 +1,105 @@
+import type { Toleration } from '../../../api/core/v1.gen.ts';
+import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
+import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import { POLICY_GROUP } from './names.ts';
+
+// The subset of Karmada's policy API that Skiff implements. policy-crds.ts describes the fields.
+
+export interface ResourceSelector {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly namespace?: string;
+  readonly name?: string;
+  readonly labelSelector?: LabelSelector;
+}
+
+export interface ClusterAffinity {
+  readonly clusterNames?: readonly string[];
+  readonly exclude?: readonly string[];
+  readonly labelSelector?: LabelSelector;
+}
+
+export interface SpreadConstraint {
+  readonly spreadByField?: 'cluster' | 'region' | 'zone';
+  readonly spreadByLabel?: string;
+  readonly minGroups?: number;
+  readonly maxGroups?: number;
+}
+
+export interface PlacementRules {
+  readonly clusterAffinity?: ClusterAffinity;
+  readonly clusterAffinities?: readonly (ClusterAffinity & { readonly affinityName: string })[];
+  readonly clusterTolerations?: readonly Toleration[];
+  readonly spreadConstraints?: readonly SpreadConstraint[];
+  readonly replicaScheduling?: {
+    readonly replicaSchedulingType?: 'Duplicated' | 'Divided';
+    readonly replicaDivisionPreference?: 'Weighted' | 'Aggregated';
+    readonly weightPreference?: {
+      readonly staticWeightList?: readonly { readonly targetCluster: ClusterAffinity; readonly weight: number }[];
+      readonly dynamicWeight?: 'AvailableReplicas';
+    };
+  };
+}
+
+export interface PropagationPolicy extends KubeObject {
+  readonly spec: {
+    readonly resourceSelectors: readonly ResourceSelector[];
+    readonly placement?: PlacementRules;
+    readonly propagateDeps?: boolean;
+    readonly priority?: number;
+    readonly preemption?: 'Always' | 'Never';
+    readonly preserveResourcesOnDeletion?: boolean;
+  };
+}
+
+export type Operator = 'add' | 'remove' | 'replace';
+
+export interface ImageOverrider {
+  readonly predicate?: { readonly path: string };
+  readonly component: 'Registry' | 'Repository' | 'Tag';
+  readonly operator: Operator;
+  readonly value?: string;
+}
+
+export interface ListOverrider {
+  readonly containerName: string;
+  readonly operator: 'add' | 'remove';
+  readonly value?: readonly string[];
+}
+
+export interface MapOverrider {
+  readonly operator: Operator;
+  readonly value: Readonly<Record<string, string>>;
+}
+
+export interface Overriders {
+  readonly imageOverrider?: readonly ImageOverrider[];
+  readonly commandOverrider?: readonly ListOverrider[];
+  readonly argsOverrider?: readonly ListOverrider[];
+  readonly labelsOverrider?: readonly MapOverrider[];
+  readonly annotationsOverrider?: readonly MapOverrider[];
+  readonly plaintext?: readonly { readonly path: string; readonly operator: Operator; readonly value?: unknown }[];
+}
+
+export interface OverridePolicy extends KubeObject {
+  readonly spec: {
+    readonly resourceSelectors?: readonly ResourceSelector[];
+    readonly overrideRules?: readonly { readonly targetCluster?: ClusterAffinity; readonly overriders: Overriders }[];
+  };
+}
+
+const policyType = (kind: string, namespaced: boolean) => ({
+  group: POLICY_GROUP,
+  version: 'v1alpha1',
+  resource: kind.toLowerCase().replace(/y$/, 'ies'),
+  kind,
+  namespaced,
+});
+
+export const propagationpolicies: ResourceType<PropagationPolicy> = policyType('PropagationPolicy', true);
+export const clusterpropagationpolicies: ResourceType<PropagationPolicy> = policyType(
+  'ClusterPropagationPolicy',
+  false,
+);
+export const overridepolicies: ResourceType<OverridePolicy> = policyType('OverridePolicy', true);
+export const clusteroverridepolicies: ResourceType<OverridePolicy> = policyType('ClusterOverridePolicy', false);

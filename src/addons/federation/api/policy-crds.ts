@@ -1,0 +1,233 @@
+import { defineCrd, labelSelectorSchema, schema as s } from '../../../component-base/crd-schema.ts';
+import { MOVE_VOLUMES_ANNOTATION } from './names.ts';
+import {
+  clusteroverridepolicies,
+  clusterpropagationpolicies,
+  overridepolicies,
+  propagationpolicies,
+} from './policies.ts';
+
+/** Bounds every list, which also keeps the rules within the API server's CEL cost limit. */
+const bounded = { maxItems: 256 };
+const strings = (description: string) => s.list(description, s.string('', { maxLength: 253 }), bounded);
+const operator = (...values: readonly string[]) => s.enum('What to do with the value.', values);
+
+const affinityFields = {
+  clusterNames: strings('Only these clusters.'),
+  exclude: strings('Not these clusters.'),
+  labelSelector: labelSelectorSchema,
+  fieldSelector: s.unsupported('object', 'label the ClusterProfiles and use labelSelector'),
+};
+const affinity = s.object('Selects member clusters. All given fields must match.', affinityFields);
+
+const resourceSelectors = (description: string, minItems: number) =>
+  s.list(
+    description,
+    s.object(
+      '',
+      {
+        apiVersion: s.string('Any version of the group selects the same objects.', { minLength: 1, maxLength: 320 }),
+        kind: s.string('', { minLength: 1, maxLength: 63 }),
+        namespace: s.string("In a namespaced policy: empty, or the policy's own namespace."),
+        name: s.string('With a name, labelSelector is not used.'),
+        labelSelector: labelSelectorSchema,
+      },
+      { required: ['apiVersion', 'kind'] },
+    ),
+    { ...bounded, minItems },
+  );
+
+const toleration = s.object('', {
+  key: s.string(),
+  operator: s.enum('', ['Exists', 'Equal']),
+  value: s.string(),
+  effect: s.enum('', ['', 'NoSchedule', 'NoExecute']),
+  tolerationSeconds: s.integer('How long a NoExecute taint is tolerated. Default: for ever.', { minimum: 0 }),
+});
+
+const spreadConstraint = s.object(
+  '',
+  {
+    spreadByField: s.enum('region and zone are the labels topology.kubernetes.io/*. Default: cluster.', [
+      'cluster',
+      'region',
+      'zone',
+    ]),
+    spreadByLabel: s.string('Groups the clusters by this label.'),
+    minGroups: s.integer('', { minimum: 0 }),
+    maxGroups: s.integer('0 means no limit.', { minimum: 0 }),
+  },
+  s.rules(
+    ['!has(self.spreadByField) || !has(self.spreadByLabel)', 'set spreadByField or spreadByLabel, not both'],
+    [
+      'self.?maxGroups.orValue(0) == 0 || self.?minGroups.orValue(0) <= self.maxGroups',
+      'minGroups must not exceed maxGroups',
+    ],
+  ),
+);
+
+const replicaScheduling = s.object(
+  'How replicas are distributed. Without it, every cluster runs all of them.',
+  {
+    replicaSchedulingType: s.enum('Default: Divided.', ['Duplicated', 'Divided']),
+    replicaDivisionPreference: s.enum('Aggregated fills as few clusters as possible. Default: Weighted.', [
+      'Weighted',
+      'Aggregated',
+    ]),
+    weightPreference: s.object(
+      'Default: equal weights.',
+      {
+        staticWeightList: s.list(
+          'A cluster that no entry matches has weight 0.',
+          s.object(
+            '',
+            { targetCluster: affinity, weight: s.integer('', { minimum: 1, maximum: 1_000_000 }) },
+            { required: ['targetCluster', 'weight'] },
+          ),
+          bounded,
+        ),
+        dynamicWeight: s.enum('Weighs clusters by the replicas that fit on their nodes.', ['AvailableReplicas']),
+      },
+      s.rules([
+        '!has(self.staticWeightList) || !has(self.dynamicWeight)',
+        'set staticWeightList or dynamicWeight, not both',
+      ]),
+    ),
+  },
+  s.rules([
+    "!has(self.weightPreference) || (self.?replicaSchedulingType.orValue('') != 'Duplicated' && self.?replicaDivisionPreference.orValue('') != 'Aggregated')",
+    'weightPreference applies only to Divided and Weighted replicas',
+  ]),
+);
+
+const placement = s.object(
+  'Which clusters get the objects.',
+  {
+    clusterAffinity: affinity,
+    clusterAffinities: s.list(
+      'Alternatives in order of preference. The first with an available cluster is used.',
+      s.object('', { affinityName: s.string(), ...affinityFields }, { required: ['affinityName'] }),
+      { maxItems: 16 },
+    ),
+    clusterTolerations: s.list('Taints that do not repel the objects.', toleration, bounded),
+    spreadConstraints: s.list('Limits on the number of clusters, or of groups of them.', spreadConstraint, {
+      maxItems: 8,
+    }),
+    replicaScheduling,
+    workloadAffinity: s.unsupported('object', 'select workloads that belong together with one policy'),
+  },
+  s.rules([
+    '!has(self.clusterAffinity) || !has(self.clusterAffinities)',
+    'set clusterAffinity or clusterAffinities, not both',
+  ]),
+);
+
+const propagation = {
+  description: 'Selects objects on the hub as templates, and the member clusters that get copies of them.',
+  required: ['spec'],
+  properties: {
+    spec: s.object(
+      '',
+      {
+        resourceSelectors: resourceSelectors('The objects to propagate.', 1),
+        placement,
+        propagateDeps: s.boolean('Referenced ConfigMaps, Secrets, ServiceAccounts and claims follow. Default: true.'),
+        priority: s.integer('Decides among policies that select the same object.', { format: 'int32' }),
+        preemption: s.enum('Always: take objects from policies with a lower priority.', ['Always', 'Never']),
+        preserveResourcesOnDeletion: s.boolean('Copies stay when their template is deleted.'),
+        conflictResolution: s.enum("Objects in a member that are not the hub's are never overwritten.", ['Abort']),
+        schedulerName: s.enum('', ['default-scheduler']),
+        failover: s.unsupported(
+          'object',
+          `cluster failover is always on; see clusterTolerations and the annotation ${MOVE_VOLUMES_ANNOTATION}`,
+        ),
+        association: s.unsupported('boolean', 'use propagateDeps'),
+        dependentOverrides: s.unsupported('strings', 'create the OverridePolicy first'),
+        activationPreference: s.unsupported('string', 'policy changes always apply at once'),
+        suspension: s.unsupported('object', 'remove the field'),
+        schedulePriority: s.unsupported('object', 'remove the field'),
+      },
+      { required: ['resourceSelectors'] },
+    ),
+  },
+};
+
+const listOverriders = (description: string) =>
+  s.list(
+    description,
+    s.object(
+      '',
+      { containerName: s.string(), operator: operator('add', 'remove'), value: s.list('', s.string()) },
+      { required: ['containerName', 'operator'] },
+    ),
+    bounded,
+  );
+const mapOverriders = (description: string) =>
+  s.list(
+    description,
+    s.object(
+      '',
+      { operator: operator('add', 'remove', 'replace'), value: s.map('', s.string()) },
+      { required: ['operator', 'value'] },
+    ),
+    bounded,
+  );
+
+const overriders = s.object('Applied in the order image, command, args, labels, annotations, plaintext.', {
+  imageOverrider: s.list(
+    'Changes a part of image names.',
+    s.object(
+      '',
+      {
+        predicate: s.object(
+          'Default: all containers.',
+          { path: s.string('JSON pointer to an image name.') },
+          { required: ['path'] },
+        ),
+        component: s.enum('', ['Registry', 'Repository', 'Tag']),
+        operator: operator('add', 'remove', 'replace'),
+        value: s.string(),
+      },
+      { required: ['component', 'operator'] },
+    ),
+    bounded,
+  ),
+  commandOverrider: listOverriders("Appends to, or removes from, a container's command."),
+  argsOverrider: listOverriders("Appends to, or removes from, a container's arguments."),
+  labelsOverrider: mapOverriders("Changes the object's labels."),
+  annotationsOverrider: mapOverriders("Changes the object's annotations."),
+  plaintext: s.list(
+    'JSON patch operations.',
+    s.object(
+      '',
+      { path: s.string('', { pattern: '^/' }), operator: operator('add', 'remove', 'replace'), value: s.any() },
+      { required: ['path', 'operator'] },
+    ),
+    bounded,
+  ),
+  fieldOverrider: s.unsupported('objects', 'replace the whole field with plaintext'),
+});
+
+const override = {
+  description: 'Changes the copies of templates in some member clusters.',
+  required: ['spec'],
+  properties: {
+    spec: s.object('', {
+      resourceSelectors: resourceSelectors('The templates to change. Default: all.', 0),
+      overrideRules: s.list(
+        'Applied in order.',
+        s.object('', { targetCluster: affinity, overriders }, { required: ['overriders'] }),
+        bounded,
+      ),
+      targetCluster: s.unsupported('object', 'use overrideRules'),
+      overriders: s.unsupported('object', 'use overrideRules'),
+    }),
+  },
+};
+
+export const policyCrds = [
+  defineCrd(propagationpolicies, { ...propagation, shortNames: ['pp'] }),
+  defineCrd(clusterpropagationpolicies, { ...propagation, shortNames: ['cpp'] }),
+  defineCrd(overridepolicies, { ...override, shortNames: ['op'] }),
+  defineCrd(clusteroverridepolicies, { ...override, shortNames: ['cop'] }),
+];

@@ -1,0 +1,146 @@
+import { findCondition } from '../../../api/conditions.ts';
+import { namespaces, secrets, serviceaccounts } from '../../../api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../api/errors.ts';
+import type { Labels } from '../../../api/labels.ts';
+import { dns1123LabelProblems } from '../../../api/names.ts';
+import { clusterrolebindings, clusterroles, rolebindings, roles } from '../../../api/rbac/v1.gen.ts';
+import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import type { ClientConfig } from '../../../client/http/config.ts';
+import { createHttpClient } from '../../../client/http/http-client.ts';
+import { type Clock, realClock } from '../../../utils/clock.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import { clusterId } from '../api/cluster-id.ts';
+import { CLUSTER_ID_ANNOTATION, clusterprofiles, HEALTHY, MANAGER, MANAGER_LABEL } from '../api/cluster-profile.ts';
+import { HUB_NAMESPACE } from '../api/names.ts';
+import { accessName, issueToken, revokeOtherTokens, SERVICE_ACCOUNT } from '../members/credentials.ts';
+
+export interface JoinOptions {
+  /** The member's name in policies: a DNS label. */
+  readonly name: string;
+  /** An administrator's credentials for the member. They are used once and not stored. */
+  readonly config: ClientConfig;
+  /** The URL at which the hub reaches the member. Default: that of `config`. */
+  readonly server?: string;
+  readonly labels?: Labels;
+  /** The ClusterRole that the hub gets in the member. Default: cluster-admin. */
+  readonly clusterRole?: string;
+  readonly clock?: Clock;
+}
+
+const CONNECT_TIMEOUT_MS = 20_000;
+const RBAC = 'rbac.authorization.k8s.io';
+
+const apply = <T extends KubeObject>(
+  client: Client,
+  type: ResourceType<T>,
+  namespace: string,
+  name: string,
+  body: { readonly metadata?: object } & Record<string, unknown>,
+) =>
+  client
+    .resource(type)
+    .patch(
+      namespace,
+      name,
+      { type: 'apply', body: { ...body, metadata: { ...body.metadata, name } } },
+      { fieldManager: 'skiff-federation-join', force: true },
+    );
+
+/** Makes a cluster a member of the hub's federation, or renews its credentials. Resolves when the hub has reached it. */
+export async function joinFederation(hub: Client, options: JoinOptions): Promise<void> {
+  const { name, config, clock = realClock } = options;
+  const [nameProblem] = dns1123LabelProblems(name);
+  if (nameProblem)
+    throw new Error(`"${name}" is not a valid member name (${nameProblem}); choose one with --member-name`);
+  const server = (options.server ?? config.server).replace(/\/+$/, '');
+  if (!server.startsWith('https://') || !URL.canParse(server) || config.insecureSkipTlsVerify)
+    throw new Error(
+      `the hub sends its token only to a verified https:// server; use a context with a certificate authority for ${server}`,
+    );
+  const member = createHttpClient({ config, userAgent: 'skiff', clock });
+  try {
+    const hubId = await clusterId(hub);
+    const memberId = await clusterId(member).catch((cause: unknown) => {
+      throw new Error(`cannot read the member at ${config.server}: ${messageOf(cause)}`, { cause });
+    });
+    if (memberId === hubId)
+      throw new Error(
+        'the hub cannot be its own member, because a copy would replace its template; join another cluster',
+      );
+    await checkName(hub, name, memberId);
+    await grantAccess(member, hubId, options.clusterRole ?? 'cluster-admin');
+    // With another URL, the certificate is still checked against the name that the context uses.
+    const serverName =
+      config.serverName ?? (options.server && new URL(config.server).hostname.replace(/^[\d.]+$|^\[.*/, 'kubernetes'));
+    const draft = await issueToken(member, hubId, name, { server, ca: config.ca, serverName }, clock.now());
+    const secret = await apply(hub, secrets, HUB_NAMESPACE, draft.metadata?.name ?? '', draft);
+    await apply(hub, clusterprofiles, HUB_NAMESPACE, name, {
+      metadata: { labels: { [MANAGER_LABEL]: MANAGER }, annotations: { [CLUSTER_ID_ANNOTATION]: memberId } },
+      spec: { displayName: name, clusterManager: { name: MANAGER } },
+    });
+    // A merge, so that joining again keeps the labels from before.
+    await hub
+      .resource(clusterprofiles)
+      .patch(HUB_NAMESPACE, name, { type: 'merge', body: { metadata: { labels: options.labels ?? {} } } });
+    await revokeOtherTokens(member, hubId, secret);
+  } finally {
+    await member.close();
+  }
+  await waitUntilHealthy(hub, name, server, clock);
+}
+
+async function checkName(hub: Client, name: string, memberId: string): Promise<void> {
+  for (const { metadata } of (await hub.resource(clusterprofiles).list(HUB_NAMESPACE)).items) {
+    const isSame = metadata.annotations?.[CLUSTER_ID_ANNOTATION] === memberId;
+    if (isSame && metadata.name !== name) throw new Error(`this cluster is already the member "${metadata.name}"`);
+    if (!isSame && metadata.name === name)
+      throw new Error(
+        `the member "${name}" is another cluster; choose a name with --member-name, or run "skiff federation leave ${name} --force" if that one is gone`,
+      );
+  }
+}
+
+/** Everything is in, or owned by, one namespace, so that deleting it ends the hub's access. */
+async function grantAccess(member: Client, hubId: string, clusterRole: string): Promise<void> {
+  const name = accessName(hubId);
+  if (!(await member.resource(clusterroles).get('', clusterRole).catch(unlessNotFound)))
+    throw new Error(`the member has no ClusterRole ${clusterRole}; create it, or leave out --cluster-role`);
+  const { metadata } = await apply(member, namespaces, '', name, {});
+  await apply(member, serviceaccounts, name, SERVICE_ACCOUNT, { automountServiceAccountToken: false });
+  const subjects = [{ kind: 'ServiceAccount', namespace: name, name: SERVICE_ACCOUNT }];
+  const rules = [
+    { apiGroups: [''], resources: ['secrets'], verbs: ['create', 'list', 'delete'] },
+    { apiGroups: [''], resources: ['serviceaccounts/token'], verbs: ['create'] },
+    { apiGroups: [''], resources: ['namespaces', 'serviceaccounts'], verbs: ['delete'] },
+  ];
+  await apply(member, roles, name, SERVICE_ACCOUNT, { rules });
+  await apply(member, rolebindings, name, SERVICE_ACCOUNT, {
+    subjects,
+    roleRef: { apiGroup: RBAC, kind: 'Role', name: SERVICE_ACCOUNT },
+  });
+  const bindings = member.resource(clusterrolebindings);
+  const old = await bindings.get('', name).catch(unlessNotFound);
+  // A binding's role cannot be changed.
+  if (old && old.roleRef.name !== clusterRole) await bindings.delete('', name);
+  await apply(member, clusterrolebindings, '', name, {
+    metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'Namespace', name, uid: metadata.uid }] },
+    subjects,
+    roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: clusterRole },
+  });
+}
+
+async function waitUntilHealthy(hub: Client, name: string, server: string, clock: Clock): Promise<void> {
+  let message = 'the hub has not probed it';
+  for (const deadline = clock.now() + CONNECT_TIMEOUT_MS; clock.now() < deadline; await clock.sleep(20)) {
+    const healthy = findCondition(
+      (await hub.resource(clusterprofiles).get(HUB_NAMESPACE, name)).status?.conditions,
+      HEALTHY,
+    );
+    if (healthy?.status === 'True') return;
+    message = healthy?.message ?? message;
+  }
+  throw new Error(
+    `${name} has joined, but the hub cannot reach it at ${server} (${message}); join again with --server URL`,
+  );
+}

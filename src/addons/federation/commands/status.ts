@@ -1,0 +1,80 @@
+import { findCondition } from '../../../api/conditions.ts';
+import { unlessNotFound } from '../../../api/errors.ts';
+import type { Labels } from '../../../api/labels.ts';
+import type { Client } from '../../../client/client.ts';
+import {
+  type ClusterProfile,
+  capacityProperty,
+  clusterprofiles,
+  MANAGER_LABEL,
+  MEMBER_SELECTOR,
+  READY,
+  taintsOf,
+} from '../api/cluster-profile.ts';
+import { HUB_NAMESPACE } from '../api/names.ts';
+import { placements } from '../api/placement.ts';
+
+export interface MemberStatus {
+  readonly name: string;
+  /** Ready, NotReady, Unreachable, or Unknown before the first probe. */
+  readonly state: string;
+  readonly message: string;
+  readonly version: string;
+  readonly nodes: string;
+  readonly cpu: string;
+  readonly memory: string;
+  /** The number of templates with a copy here. */
+  readonly objects: number;
+  readonly labels: Labels;
+  readonly taints: readonly string[];
+}
+
+export interface FederationStatus {
+  readonly members: readonly MemberStatus[];
+  /** Templates that are not scheduled, or not applied somewhere. */
+  readonly problems: readonly { readonly template: string; readonly message: string }[];
+}
+
+function taintTexts(profile: ClusterProfile): readonly string[] {
+  try {
+    return taintsOf(profile).map(({ key, value, effect }) => `${key}${value ? `=${value}` : ''}:${effect}`);
+  } catch {
+    // The Ready condition says what is wrong.
+    return ['<invalid>'];
+  }
+}
+
+export async function federationStatus(hub: Client): Promise<FederationStatus> {
+  const profiles = await hub
+    .resource(clusterprofiles)
+    .list(HUB_NAMESPACE, { labelSelector: MEMBER_SELECTOR })
+    .catch(unlessNotFound);
+  const all = (await hub.resource(placements).list('').catch(unlessNotFound))?.items ?? [];
+  const members = (profiles?.items ?? []).map((profile): MemberStatus => {
+    const { metadata, status } = profile;
+    const ready = findCondition(status?.conditions, READY);
+    const property = (name: 'nodes' | 'cpu' | 'memory') =>
+      status?.properties?.find((one) => one.name === capacityProperty(name))?.value ?? '';
+    return {
+      name: metadata.name,
+      state: ready?.status === 'True' ? 'Ready' : (ready?.reason ?? 'Unknown'),
+      message: ready?.message ?? '',
+      version: status?.version?.kubernetes ?? '',
+      nodes: property('nodes'),
+      cpu: property('cpu'),
+      memory: property('memory'),
+      objects: all.filter(({ spec }) => spec.assignments?.some(({ cluster }) => cluster === metadata.name)).length,
+      labels: Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([key]) => key !== MANAGER_LABEL)),
+      taints: taintTexts(profile),
+    };
+  });
+  const problems = all.flatMap(({ spec: { template }, status }) =>
+    (status?.conditions ?? [])
+      .filter(({ message }) => message)
+      .map(({ message }) => ({
+        template: [template.kind, template.namespace, template.name].filter(Boolean).join('/'),
+        message,
+      })),
+  );
+  return { members, problems };
+}

@@ -1,0 +1,212 @@
+import { setCondition } from '../../../api/conditions.ts';
+import { type Secret, secrets, type Taint } from '../../../api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../api/errors.ts';
+import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import { runController } from '../../../client/controller.ts';
+import type { Informer } from '../../../client/informer.ts';
+import { WorkQueue } from '../../../client/work-queue.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import type { Running } from '../../../component-base/component.ts';
+import { deepEqual } from '../../../schema/equal.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import {
+  type ClusterProfile,
+  capacityProperty,
+  clusterprofiles,
+  HEALTHY,
+  MEMBER_SELECTOR,
+  READY,
+  TAINTS_ANNOTATION,
+  taintsOf,
+} from '../api/cluster-profile.ts';
+import { HUB_NAMESPACE, kindKey } from '../api/names.ts';
+import type { Wanted } from '../members/applier.ts';
+import { SECRET_TYPE, secretName } from '../members/credentials.ts';
+import { Member, type Probe } from '../members/member.ts';
+import { type Cluster, NOT_READY, UNREACHABLE } from '../scheduling/eligibility.ts';
+import { Outages } from './outages.ts';
+
+export interface FleetListener {
+  wanted(key: string, cluster: string): Wanted;
+  plannedKeys(): Iterable<string>;
+  onProgress(key: string, member: Member): void;
+  /** Members, or their labels, taints or health, have changed. */
+  onClustersChanged(): void;
+}
+
+/** Keeps a connection to the cluster of each ClusterProfile, and the profile's status. */
+export class Fleet implements Running {
+  readonly members = new Map<string, Member>();
+  /** What the scheduler sees, by name. */
+  clusters: readonly Cluster[] = [];
+  readonly #context: AddonContext;
+  readonly #hubId: string;
+  readonly #listener: FleetListener;
+  readonly #profiles: Informer<ClusterProfile>;
+  readonly #secrets: Informer<Secret>;
+  readonly #outages = new Outages();
+  readonly #probes = new Map<string, Probe>();
+  readonly #types = new Map<string, ResourceType>();
+  readonly #queue: WorkQueue;
+  #controller: Running | undefined;
+
+  constructor(context: AddonContext, hubId: string, listener: FleetListener) {
+    const { informers, clock } = context;
+    this.#context = context;
+    this.#hubId = hubId;
+    this.#listener = listener;
+    this.#queue = new WorkQueue({ name: 'federation-members', clock });
+    this.#profiles = informers.informer(clusterprofiles, { namespace: HUB_NAMESPACE, labelSelector: MEMBER_SELECTOR });
+    this.#secrets = informers.informer(secrets, { namespace: HUB_NAMESPACE, fieldSelector: `type=${SECRET_TYPE}` });
+  }
+
+  /** Resolves when every member has been probed once, so that first decisions are not made on a part of them. */
+  async start(): Promise<void> {
+    await Promise.all([this.#profiles.hasSynced, this.#secrets.hasSynced]);
+    const on = (enqueue: (object: KubeObject) => void) => ({ onAdd: enqueue, onUpdate: enqueue, onDelete: enqueue });
+    this.#profiles.addHandler(on(({ metadata }) => this.#queue.add(metadata.name)));
+    this.#secrets.addHandler(on(({ metadata }) => this.#queue.add(metadata.name.slice(secretName('').length))));
+    for (const { metadata } of this.#profiles.store.list()) await this.#connect(metadata.name);
+    this.#publish();
+    const { log } = this.#context;
+    this.#controller = runController({
+      name: this.#queue.name,
+      queue: this.#queue,
+      workers: 4,
+      log,
+      reconcile: (name) => this.#reconcile(name),
+    });
+    await Promise.all([...this.members.values()].map(({ probed }) => probed));
+  }
+
+  /** Makes every member watch its copies of a kind. */
+  watch(type: ResourceType): void {
+    this.#types.set(kindKey(type), type);
+    for (const member of this.members.values()) member.copies.watch(type);
+  }
+
+  async stop(): Promise<void> {
+    await this.#controller?.stop();
+    await Promise.all([...this.members.values()].map((member) => member.stop()));
+  }
+
+  async #reconcile(name: string): Promise<void> {
+    await this.#connect(name);
+    this.#publish();
+    const profile = this.#profiles.store.get(HUB_NAMESPACE, name);
+    const status = profile && this.#statusOf(profile);
+    if (profile && status && !deepEqual(status, profile.status))
+      await this.#context.client
+        .resource(clusterprofiles)
+        .updateStatus({ ...profile, status })
+        .catch(unlessNotFound);
+  }
+
+  async #connect(name: string): Promise<void> {
+    const profile = this.#profiles.store.get(HUB_NAMESPACE, name);
+    const secret = profile && this.#secrets.store.get(HUB_NAMESPACE, secretName(name));
+    const old = this.members.get(name);
+    if (old && secret && old.useSecret(secret)) return;
+    this.members.delete(name);
+    this.#probes.delete(name);
+    this.#outages.forget(name);
+    await old?.stop();
+    if (!secret) return;
+    const { client: hub, clock, log } = this.#context;
+    const member: Member = new Member({
+      name,
+      hubId: this.#hubId,
+      hub,
+      secret,
+      clock,
+      log,
+      wanted: (key) => this.#listener.wanted(key, name),
+      plannedKeys: () => this.#listener.plannedKeys(),
+      onProgress: (key) => this.#listener.onProgress(key, member),
+      onProbe: (probe) => this.#onProbe(member, probe),
+    });
+    this.members.set(name, member);
+    for (const type of this.#types.values()) member.copies.watch(type);
+  }
+
+  #onProbe(member: Member, probe: Probe): void {
+    const { name } = member;
+    const { clock, log } = this.#context;
+    const before = this.#probes.get(name);
+    if (probe.problem && !before?.problem) log.warn({ member: name, error: probe.problem }, 'member is unreachable');
+    if (!probe.problem && before?.problem) log.info({ member: name }, 'member is reachable again');
+    this.#probes.set(name, probe);
+    const result = probe.problem ? UNREACHABLE : hasNoReadyNode(member) ? NOT_READY : undefined;
+    if (this.#outages.observe(name, result, probe.startedAt, clock.now())) this.#publish();
+    this.#queue.add(name);
+  }
+
+  #publish(): void {
+    const clusters = this.#profiles.store
+      .list()
+      .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
+      .map((profile): Cluster => {
+        const { name, labels = {} } = profile.metadata;
+        const outage = this.#outages.get(name);
+        return {
+          name,
+          labels,
+          taints: readTaints(profile).taints,
+          ...(outage && { outage: { key: outage.key, since: outage.since } }),
+        };
+      });
+    if (deepEqual(clusters, this.clusters)) return;
+    this.clusters = clusters;
+    this.#listener.onClustersChanged();
+  }
+
+  /** Undefined until the first probe has ended. */
+  #statusOf(profile: ClusterProfile): ClusterProfile['status'] {
+    const { name } = profile.metadata;
+    const member = this.members.get(name);
+    const probe = this.#probes.get(name);
+    if (member && !probe) return undefined;
+    const unreachable = member
+      ? probe?.problem
+      : `the Secret ${secretName(name)} is missing; run "skiff federation join" again`;
+    const unready =
+      unreachable ?? (member && hasNoReadyNode(member) ? 'no node is Ready' : readTaints(profile).problem);
+    let conditions = profile.status?.conditions;
+    for (const [type, problem] of [
+      [HEALTHY, unreachable],
+      [READY, unready],
+    ] as const) {
+      const reason = unreachable ? 'Unreachable' : problem ? 'NotReady' : 'Healthy';
+      conditions = setCondition(
+        conditions,
+        { type, status: problem ? 'False' : 'True', reason, message: problem ?? '' },
+        this.#context.clock.now(),
+      );
+    }
+    if (!member || unreachable) return { ...profile.status, conditions };
+    const { readyNodes, milliCpu, memory, pods } = member.capacity.allocatable();
+    const properties = [
+      { name: capacityProperty('nodes'), value: String(readyNodes) },
+      { name: capacityProperty('cpu'), value: String(milliCpu / 1000) },
+      { name: capacityProperty('memory'), value: `${Math.floor(memory / 2 ** 20)}Mi` },
+      { name: capacityProperty('pods'), value: String(pods) },
+    ];
+    return { ...profile.status, conditions, version: { kubernetes: member.version }, properties };
+  }
+}
+
+/** A cluster without any nodes is still a valid target for objects. */
+function hasNoReadyNode({ capacity }: Member): boolean {
+  const { nodes, readyNodes } = capacity.allocatable();
+  return nodes > 0 && readyNodes === 0;
+}
+
+/** Taints that cannot be read keep new workloads away, because that is what a taint is for. */
+function readTaints(profile: ClusterProfile): { readonly taints: readonly Taint[]; readonly problem?: string } {
+  try {
+    return { taints: taintsOf(profile) };
+  } catch (error) {
+    const problem = `the annotation ${TAINTS_ANNOTATION} is invalid (${messageOf(error)}); remove it and use "skiff federation taint"`;
+    return { taints: [{ key: TAINTS_ANNOTATION, value: 'invalid', effect: 'NoSchedule' }], problem };
+  }
+}

@@ -1,0 +1,61 @@
+import { replicasets } from '../../../api/apps/v1.gen.ts';
+import { type Pod, pods } from '../../../api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../api/errors.ts';
+import { isFederationTemplate, TEMPLATE_LABEL } from '../../../api/federation-template.ts';
+import { controllerOf } from '../../../api/owner-references.ts';
+import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import { MOVE_VOLUMES_ANNOTATION } from '../api/names.ts';
+import { valueAt } from '../templates/json-path.ts';
+import { hasVolumes, runsOnce } from '../templates/workload.ts';
+
+// An object that is older than its policy has started to run on the hub. It is labelled, so that the hub's
+// controllers let go of it, and its pods are removed once the members' are Ready.
+
+/** Why the object must stay on the hub; undefined if it can be handed over. */
+export async function handoverProblem(
+  client: Client,
+  kind: string,
+  object: KubeObject,
+  moveVolumes: boolean,
+): Promise<string | undefined> {
+  const remedy = 'create it again, now that the policy exists';
+  if (runsOnce(kind))
+    return valueAt(object, 'spec', 'suspend') === true
+      ? undefined
+      : `it has started on the hub and must not run twice; ${remedy}`;
+  if (moveVolumes || !hasVolumes(kind, object)) return undefined;
+  if (!(await ownedBy(client, object)).pods.some(({ spec }) => spec.nodeName)) return undefined;
+  return `it runs on the hub with volumes, whose data would stay behind; ${remedy}, or annotate the policy with ${MOVE_VOLUMES_ANNOTATION}=true`;
+}
+
+export async function markAsTemplate(client: Client, type: ResourceType, { metadata }: KubeObject): Promise<void> {
+  const body = { metadata: { uid: metadata.uid, labels: { [TEMPLATE_LABEL]: 'true' } } };
+  await client.resource(type).patch(metadata.namespace ?? '', metadata.name, { type: 'merge', body });
+}
+
+/** Returns true once there was nothing left to remove. */
+export async function removeHubPods(client: Client, template: KubeObject): Promise<boolean> {
+  const owned = await ownedBy(client, template);
+  const active = owned.sets.filter((set) => !isFederationTemplate(set));
+  for (const set of active) await markAsTemplate(client, replicasets, set);
+  const running = owned.pods.filter(({ metadata }) => !metadata.deletionTimestamp);
+  for (const { metadata } of running)
+    await client
+      .resource(pods)
+      .delete(metadata.namespace ?? '', metadata.name, { preconditions: { uid: metadata.uid } })
+      .catch(unlessNotFound);
+  return active.length + running.length === 0;
+}
+
+async function ownedBy(
+  client: Client,
+  { metadata }: KubeObject,
+): Promise<{ sets: readonly KubeObject[]; pods: readonly Pod[] }> {
+  const namespace = metadata.namespace ?? '';
+  const controlledBy = (uids: readonly string[]) => (object: KubeObject) =>
+    uids.includes(controllerOf(object)?.uid ?? '');
+  const sets = (await client.resource(replicasets).list(namespace)).items.filter(controlledBy([metadata.uid]));
+  const owners = [metadata.uid, ...sets.map((set) => set.metadata.uid)];
+  return { sets, pods: (await client.resource(pods).list(namespace)).items.filter(controlledBy(owners)) };
+}

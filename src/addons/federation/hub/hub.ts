@@ -1,0 +1,126 @@
+import { namespaces } from '../../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../../api/resource.ts';
+import { runController } from '../../../client/controller.ts';
+import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
+import { createEventRecorder } from '../../../client/recorder.ts';
+import { WorkQueue } from '../../../client/work-queue.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import { ComponentManager, type Running } from '../../../component-base/component.ts';
+import { deepEqual } from '../../../schema/equal.ts';
+import { clusterId } from '../api/cluster-id.ts';
+import { parseTemplateKey } from '../api/names.ts';
+import { isLocalKind, selectedKind } from '../templates/select.ts';
+import { Fleet } from './fleet.ts';
+import { install } from './install.ts';
+import { Placements } from './placements.ts';
+import { Planner } from './planner.ts';
+import { Policies, selectorProblem } from './policies.ts';
+import { TemplateStatus } from './template-status.ts';
+import { Templates } from './templates.ts';
+
+/** A queue key that stands for the set of selected kinds. */
+const KINDS = 'kinds';
+
+export function startHub(context: AddonContext): Promise<Running> {
+  return ComponentManager.run(async (manager) => {
+    await start(context, manager);
+    return manager;
+  });
+}
+
+async function start(context: AddonContext, manager: ComponentManager): Promise<void> {
+  const { client, informers, clock, log } = context;
+  const hubId = await clusterId(client);
+  const queue = new WorkQueue({ name: 'federation', clock, rateLimiter: new ExponentialLimiter(20, 10_000) });
+  /**
+   * Keys whose plans predate a change of clusters or policies. No copy is deleted while there are any: a member that has
+   * just returned would lose the copies that it is about to get back.
+   */
+  const outdated = new Map([[KINDS, 0]]);
+  let changes = 0;
+  const replan = (keys: Iterable<string>) => {
+    for (const key of keys) {
+      outdated.set(key, ++changes);
+      queue.add(key);
+    }
+  };
+  const replanNamespace = (namespace: string | undefined) =>
+    replan(templates.keys().filter((key) => !namespace || parseTemplateKey(key).namespace === namespace));
+
+  const fleet: Fleet = new Fleet(context, hubId, {
+    wanted(key, cluster) {
+      const wanted = planner.wanted(key, cluster);
+      return typeof wanted === 'string' && outdated.size > 0 ? 'unknown' : wanted;
+    },
+    plannedKeys: () => planner.keys(),
+    // The more a member has left to do, the more of its reports are combined into one status update.
+    onProgress: (key, { applier }) => queue.addAfter(key, Math.min(50 + 10 * applier.queue.length, 10_000)),
+    onClustersChanged: () => replan([...placements.entries()].map(([key]) => key)),
+  });
+  const templates = new Templates(context, {
+    onChange: (key) => queue.add(key),
+    onKindReady(type, keys) {
+      replan(keys);
+      fleet.watch(type);
+    },
+  });
+  manager.add('templates', templates);
+  await templates.start();
+  await install(context, templates.catalog);
+
+  const placements = new Placements(context);
+  const policies = new Policies(context);
+  const status = new TemplateStatus(context);
+  const recorder = manager.add('recorder', createEventRecorder({ client, component: 'skiff-federation', clock, log }));
+  const requeue = (key: string, delayMs = 0) =>
+    delayMs === 0 && outdated.size > 0 ? replan([key]) : queue.addAfter(key, delayMs);
+  const planner: Planner = new Planner({
+    ...context,
+    hubId,
+    fleet,
+    templates,
+    policies,
+    placements,
+    status,
+    recorder,
+    requeue,
+  });
+  manager.defer('placements', await placements.start((key) => queue.add(key)));
+  planner.restore();
+  replan([KINDS, ...[...placements.entries()].map(([key]) => key)]);
+
+  const stopWatching = await policies.watch((policy, deleted) => {
+    replan([KINDS]);
+    replanNamespace(policy.metadata.namespace);
+    for (const selector of deleted ? [] : (policy.spec.resourceSelectors ?? [])) {
+      const problem = selectorProblem(
+        policy,
+        selector,
+        selectedKind(selector),
+        templates.typeOf(selectedKind(selector)),
+      );
+      if (problem) recorder.event(policy, 'Warning', 'InvalidSelector', problem);
+    }
+  });
+  for (const stop of stopWatching) manager.defer('policies', stop);
+  templates.catalog.onChange(() => queue.add(KINDS));
+  const hubNamespaces = informers.informer(namespaces);
+  const onUpdate = (before: KubeObject, { metadata }: KubeObject) => {
+    if (!deepEqual(before.metadata.labels, metadata.labels)) replanNamespace(metadata.name);
+  };
+  manager.defer('namespaces', hubNamespaces.addHandler({ onUpdate }));
+  await Promise.all([hubNamespaces.hasSynced, status.hasSynced, manager.add('fleet', fleet).start()]);
+
+  async function reconcile(key: string): Promise<void> {
+    const seen = outdated.get(key);
+    try {
+      if (key !== KINDS) return await planner.reconcile(key);
+      const selected = policies.propagation(undefined).flatMap(({ spec }) => spec.resourceSelectors.map(selectedKind));
+      await templates.use(selected.filter((kind) => !isLocalKind(kind) && templates.typeOf(kind)));
+    } finally {
+      if (seen === outdated.get(key) && outdated.delete(key) && outdated.size === 0)
+        for (const member of fleet.members.values()) member.resync();
+    }
+  }
+  manager.add('planner', runController({ name: queue.name, queue, workers: 16, log, reconcile }));
+}

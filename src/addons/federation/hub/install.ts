@@ -1,0 +1,32 @@
+import { clusterroles } from '../../../api/rbac/v1.gen.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import { installCrds } from '../../../component-base/install-crds.ts';
+import type { ResourceCatalog } from '../../../component-base/resource-catalog.ts';
+import { clusterProfileCrd, placementCrd } from '../api/crds.ts';
+import { FIELD_MANAGER, parseTemplateKey } from '../api/names.ts';
+import { policyCrds } from '../api/policy-crds.ts';
+import { userRoles } from '../api/roles.ts';
+import { installAdmissionPolicies } from '../templates/admission-policy.ts';
+import { runnableKinds } from '../templates/workload.ts';
+
+/** Creates or upgrades the objects that make a cluster a hub. */
+export async function install({ client, clock }: AddonContext, catalog: ResourceCatalog): Promise<void> {
+  await installCrds(client, clock, {
+    addon: 'federation',
+    crds: [...policyCrds, placementCrd],
+    shared: [clusterProfileCrd],
+  });
+  const runnable = [...runnableKinds]
+    .map(parseTemplateKey)
+    .flatMap(({ group, kind }) => catalog.byKind(group, kind) ?? []);
+  await installAdmissionPolicies(client, runnable);
+  for (const { name, extend, rules } of userRoles) {
+    const body = {
+      metadata: { name, labels: { [`rbac.authorization.k8s.io/aggregate-to-${extend}`]: 'true' } },
+      rules,
+    };
+    await client
+      .resource(clusterroles)
+      .patch('', name, { type: 'apply', body }, { fieldManager: FIELD_MANAGER, force: true });
+  }
+}

@@ -1,0 +1,77 @@
+import { labelSelector } from '../../../api/labels.ts';
+import type { KubeObject } from '../../../api/resource.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import type { CatalogEntry } from '../../../component-base/resource-catalog.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import {
+  clusteroverridepolicies,
+  clusterpropagationpolicies,
+  type OverridePolicy,
+  overridepolicies,
+  type PropagationPolicy,
+  propagationpolicies,
+  type ResourceSelector,
+} from '../api/policies.ts';
+import { isLocalKind } from '../templates/select.ts';
+
+/** Why a selector of a policy can never match. The schema cannot check these. */
+export function selectorProblem(
+  policy: KubeObject,
+  selector: ResourceSelector,
+  kind: string,
+  type: CatalogEntry | undefined,
+): string | undefined {
+  const { namespace } = policy.metadata;
+  if (isLocalKind(kind)) return `${selector.kind} objects describe the hub and are not propagated`;
+  if (!type)
+    return `the hub has no kind ${selector.kind} in ${selector.apiVersion}; check the spelling, or install its CRD on the hub`;
+  if (namespace && !type.namespaced) return `${selector.kind} is cluster-scoped; use a Cluster${policy.kind}`;
+  if (namespace && selector.namespace && selector.namespace !== namespace)
+    return `a ${policy.kind} cannot select objects in the namespace ${selector.namespace}`;
+  try {
+    labelSelector(selector.labelSelector);
+    return undefined;
+  } catch (error) {
+    return `invalid labelSelector: ${messageOf(error)}`;
+  }
+}
+
+/** The policies on the hub. */
+export class Policies {
+  readonly #propagation;
+  readonly #override;
+
+  constructor({ informers }: AddonContext) {
+    this.#propagation = [
+      informers.informer(propagationpolicies),
+      informers.informer(clusterpropagationpolicies),
+    ] as const;
+    this.#override = [informers.informer(overridepolicies), informers.informer(clusteroverridepolicies)] as const;
+  }
+
+  /** Calls `listener` for every policy, and then for every change. Returns functions that stop that. */
+  async watch(
+    listener: (policy: PropagationPolicy | OverridePolicy, deleted: boolean) => void,
+  ): Promise<readonly (() => void)[]> {
+    const informers = [...this.#propagation, ...this.#override];
+    await Promise.all(informers.map(({ hasSynced }) => hasSynced));
+    type Policy = PropagationPolicy | OverridePolicy;
+    const handler = {
+      onAdd: (policy: Policy) => listener(policy, false),
+      onUpdate: (_: Policy, policy: Policy) => listener(policy, false),
+      onDelete: (policy: Policy) => listener(policy, true),
+    };
+    return informers.map((informer) => informer.addHandler(handler));
+  }
+
+  /** Those that can apply in a namespace; with undefined, all. */
+  propagation(namespace: string | undefined): readonly PropagationPolicy[] {
+    const [local, global] = this.#propagation;
+    return [...(namespace === '' ? [] : local.store.list(namespace)), ...global.store.list()];
+  }
+
+  override(namespace: string): readonly OverridePolicy[] {
+    const [local, global] = this.#override;
+    return [...(namespace === '' ? [] : local.store.list(namespace)), ...global.store.list()];
+  }
+}

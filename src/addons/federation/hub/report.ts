@@ -1,0 +1,84 @@
+import { setCondition } from '../../../api/conditions.ts';
+import type { ClusterStatus, Placement } from '../api/placement.ts';
+import type { Member } from '../members/member.ts';
+import { numberAt } from '../templates/json-path.ts';
+import type { Rendered } from '../templates/render.ts';
+import { type Report, readyReplicas } from '../templates/status.ts';
+import { replicasOf } from '../templates/workload.ts';
+import type { Plan } from './plan.ts';
+
+export interface CopyReport extends Report {
+  readonly applied: boolean;
+  readonly problem: string | undefined;
+}
+
+/** The state of a template's copy in one member. Replicas that are only `draining` are not wanted. */
+export function reportOf(
+  key: string,
+  cluster: string,
+  member: Member | undefined,
+  target: Rendered,
+  draining: number,
+): CopyReport {
+  const copy = member?.copies.get(key);
+  const status = copy?.status;
+  if ('problem' in target)
+    return { cluster, wanted: copy?.replicas ?? 1, current: false, applied: false, status, problem: target.problem };
+  const { applied = false, problem } = member?.applier.progress(key, target) ?? {};
+  const observed = numberAt(status, 'observedGeneration');
+  const replicas = (applied ? copy?.replicas : undefined) ?? replicasOf(target.manifest);
+  return {
+    cluster,
+    wanted: replicas === undefined ? 1 : Math.max(0, replicas - draining),
+    // A controller that has not reported yet has not seen the replicas either.
+    current: applied && (observed === undefined ? replicas === undefined : observed >= (copy?.generation ?? 0)),
+    applied: applied || (target.finished && !copy),
+    status,
+    problem: applied || member?.reachable ? problem : 'the cluster is unreachable',
+  };
+}
+
+export function placementStatus(
+  kind: string,
+  plan: Plan,
+  reports: readonly CopyReport[],
+  hasReplicas: boolean,
+  old: Placement['status'],
+  now: number,
+): Placement['status'] {
+  const byCluster = new Map(reports.map((report) => [report.cluster, report]));
+  const clusters = [...plan.reasons].map(([cluster, reason]): ClusterStatus => {
+    const report = byCluster.get(cluster);
+    return {
+      cluster,
+      reason,
+      readyReplicas: report && hasReplicas ? readyReplicas(kind, report.status) : undefined,
+      problem: report?.problem,
+    };
+  });
+  const pending = reports.filter(({ applied }) => !applied);
+  const failed = pending.find(({ problem }) => problem);
+  const scheduled = plan.problem
+    ? { status: 'False', reason: 'Unschedulable', message: plan.problem }
+    : { status: 'True', reason: 'Scheduled', message: '' };
+  const applied = failed
+    ? { status: 'False', reason: 'Failed', message: `${failed.cluster}: ${failed.problem}` }
+    : {
+        status: pending.length === 0 && reports.length > 0 ? 'True' : 'False',
+        reason: pending.length === 0 && reports.length > 0 ? 'Applied' : 'Pending',
+        message: '',
+      };
+  const conditions = setCondition(
+    setCondition(old?.conditions, { type: 'Scheduled', ...scheduled }, now),
+    { type: 'Applied', ...applied },
+    now,
+  );
+  return { summary: summaryOf(plan.spec, hasReplicas), clusters, conditions };
+}
+
+export const summaryOf = ({ assignments = [] }: Placement['spec'], hasReplicas: boolean): string =>
+  assignments
+    .map(({ cluster, replicas, draining }) =>
+      hasReplicas ? `${cluster}=${replicas}${draining ? `+${draining}` : ''}` : cluster,
+    )
+    .join(' ');

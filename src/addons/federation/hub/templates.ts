@@ -1,0 +1,107 @@
+import { configmaps } from '../../../api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../api/errors.ts';
+import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import type { Informer } from '../../../client/informer.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import { type CatalogEntry, ResourceCatalog } from '../../../component-base/resource-catalog.ts';
+import { KeyedLock } from '../../../utils/keyed-lock.ts';
+import { HUB_NAMESPACE, KINDS_CONFIG_MAP, kindKey, parseTemplateKey, templateKey } from '../api/names.ts';
+
+/** The kinds of which members may have copies. */
+export async function recordedKinds(hub: Client): Promise<readonly string[]> {
+  const record = await hub.resource(configmaps).get(HUB_NAMESPACE, KINDS_CONFIG_MAP).catch(unlessNotFound);
+  return record?.data?.kinds?.split('\n').filter(Boolean) ?? [];
+}
+
+export interface TemplatesListener {
+  onChange(key: string): void;
+  /** All objects of a kind are known now. */
+  onKindReady(type: ResourceType, keys: readonly string[]): void;
+}
+
+/** Watches the hub's objects of every kind that has ever been selected. */
+export class Templates {
+  readonly catalog: ResourceCatalog;
+  readonly #context: AddonContext;
+  readonly #listener: TemplatesListener;
+  readonly #kinds = new Set<string>();
+  readonly #watches = new Map<string, { readonly informer: Informer<KubeObject>; remove(): void }>();
+  readonly #lock = new KeyedLock();
+
+  constructor(context: AddonContext, listener: TemplatesListener) {
+    this.#context = context;
+    this.#listener = listener;
+    this.catalog = new ResourceCatalog(context);
+    this.catalog.onChange(() => this.#watchAll());
+  }
+
+  async start(): Promise<void> {
+    await this.catalog.hasSynced;
+    for (const kind of await recordedKinds(this.#context.client)) this.#kinds.add(kind);
+    this.#watchAll();
+  }
+
+  /** Records the kinds before they are watched, and so before any copy of them exists. */
+  async use(kinds: readonly string[]): Promise<void> {
+    if (kinds.every((kind) => this.#kinds.has(kind))) return;
+    await this.#lock.run('', async () => {
+      const all = [...new Set([...this.#kinds, ...kinds])].sort();
+      const body = { metadata: { name: KINDS_CONFIG_MAP }, data: { kinds: all.join('\n') } };
+      await this.#context.client
+        .resource(configmaps)
+        .patch(
+          HUB_NAMESPACE,
+          KINDS_CONFIG_MAP,
+          { type: 'apply', body },
+          { fieldManager: 'skiff-federation', force: true },
+        );
+      for (const kind of all) this.#kinds.add(kind);
+      this.#watchAll();
+    });
+  }
+
+  typeOf(kind: string): CatalogEntry | undefined {
+    const ref = parseTemplateKey(kind);
+    return this.catalog.byKind(ref.group, ref.kind);
+  }
+
+  /** Undefined while the kind is not known; otherwise its type, and the object if there is one. */
+  get(key: string): { readonly type: ResourceType; readonly object: KubeObject | undefined } | undefined {
+    const ref = parseTemplateKey(key);
+    const informer = this.#watches.get(kindKey(ref))?.informer;
+    return informer?.synced ? { type: informer.type, object: informer.store.get(ref.namespace, ref.name) } : undefined;
+  }
+
+  keys(): readonly string[] {
+    return [...this.#watches.values()].flatMap(({ informer }) => keysOf(informer));
+  }
+
+  stop(): void {
+    this.catalog.stop();
+    for (const { remove } of this.#watches.values()) remove();
+  }
+
+  #watchAll(): void {
+    for (const kind of this.#kinds) {
+      const type = this.typeOf(kind);
+      const old = this.#watches.get(kind);
+      if (!type || old?.informer.type.version === type.version) continue;
+      old?.remove();
+      const informer = this.#context.informers.informer(type);
+      const notify = ({ metadata }: KubeObject) =>
+        this.#listener.onChange(templateKey(type, metadata.namespace, metadata.name));
+      this.#watches.set(kind, {
+        informer,
+        remove: informer.addHandler({ onAdd: notify, onUpdate: notify, onDelete: notify }),
+      });
+      informer.hasSynced.then(
+        () => this.#listener.onKindReady(type, keysOf(informer)),
+        () => {},
+      );
+    }
+  }
+}
+
+const keysOf = ({ type, store }: Informer<KubeObject>) =>
+  store.list().map(({ metadata }) => templateKey(type, metadata.namespace, metadata.name));

@@ -1,0 +1,93 @@
+import { type Node, nodes, type Pod, pods } from '../../../api/core/v1.gen.ts';
+import { requiredNodes } from '../../../api/node-affinity.ts';
+import { isNodeReady } from '../../../api/node-conditions.ts';
+import {
+  addTo,
+  amountOf,
+  noResources,
+  podRequests,
+  type Resources,
+  readResources,
+} from '../../../api/resource-amounts.ts';
+import { untolerated } from '../../../api/tolerations.ts';
+import type { Client } from '../../../client/client.ts';
+import type { InformerDependencies } from '../../../client/informer.ts';
+import { reducedInformer } from './reduced-informer.ts';
+
+export interface Allocatable {
+  readonly nodes: number;
+  readonly readyNodes: number;
+  readonly milliCpu: number;
+  readonly memory: number;
+  readonly pods: number;
+}
+
+const podLimit = (node: Node) => Number(node.status.allocatable?.pods ?? 0) || 0;
+
+/** How many more pods like `pod` fit on a node that has pods with the requests `used`. */
+export function room(pod: Pod, node: Node, used: readonly Resources[]): number {
+  if (untolerated(node.spec.taints, pod.spec.tolerations, ['NoSchedule', 'NoExecute'])) return 0;
+  if (!isNodeReady(node) || requiredNodes(pod.spec)?.(node) === false) return 0;
+  const free = readResources(node.status.allocatable);
+  for (const requests of used) addTo(free, requests, -1);
+  const needs = podRequests(pod);
+  const limits = ['cpu', 'memory', 'ephemeral-storage', ...(needs.scalar?.keys() ?? [])]
+    .filter((name) => amountOf(needs, name) > 0)
+    .map((name) => Math.floor(amountOf(free, name) / amountOf(needs, name)));
+  return Math.max(0, Math.min(podLimit(node) - used.length, ...limits));
+}
+
+/** A member's nodes and, once a policy needs them, its pods' requests. */
+export class Capacity {
+  readonly nodes;
+  readonly #pods;
+
+  constructor(client: Client, dependencies: InformerDependencies) {
+    this.nodes = reducedInformer(client.resource(nodes), {}, dependencies, (node): Node => {
+      const { managedFields: _, annotations: __, ...metadata } = node.metadata;
+      const conditions = node.status.conditions?.filter(({ type }) => type === 'Ready');
+      return { ...node, metadata, status: { ...node.status, images: undefined, conditions } };
+    });
+    const active = { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' };
+    this.#pods = reducedInformer(client.resource(pods), active, dependencies, (pod) => ({
+      node: pod.spec.nodeName ?? '',
+      requests: podRequests(pod),
+    })).addIndex('node', ({ data }) => [data?.node ?? '']);
+  }
+
+  /** Starts watching pods. Resolves when `free` takes them into account. */
+  trackUsage(): Promise<void> {
+    this.#pods.start();
+    return this.#pods.hasSynced;
+  }
+
+  free(pod: Pod): number {
+    return this.#nodes().reduce((sum, node) => {
+      const used = this.#pods.store.byIndex('node', node.metadata.name).flatMap(({ data }) => data?.requests ?? []);
+      return sum + room(pod, node, used);
+    }, 0);
+  }
+
+  allocatable(): Allocatable {
+    const ready = this.#nodes().filter(isNodeReady);
+    const total = noResources();
+    for (const node of ready) addTo(total, readResources(node.status.allocatable));
+    const slots = ready.reduce((sum, node) => sum + podLimit(node), 0);
+    return {
+      nodes: this.nodes.store.size,
+      readyNodes: ready.length,
+      milliCpu: total.milliCpu,
+      memory: total.memory,
+      pods: slots,
+    };
+  }
+
+  stop(): void {
+    this.nodes.stop();
+    this.#pods.stop();
+  }
+
+  #nodes(): readonly Node[] {
+    return this.nodes.store.list().flatMap(({ data }) => data ?? []);
+  }
+}

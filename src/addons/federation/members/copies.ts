@@ -1,0 +1,158 @@
+import { hash } from 'node:crypto';
+import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import type { Informer, InformerDependencies } from '../../../client/informer.ts';
+import type { JsonObject } from '../../../schema/json.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import {
+  HUB_LABEL,
+  kindKey,
+  PRESERVE_ANNOTATION,
+  parseTemplateKey,
+  TEMPLATE_ANNOTATION,
+  TEMPLATE_UID_ANNOTATION,
+  templateKey,
+} from '../api/names.ts';
+import { objectAt } from '../templates/json-path.ts';
+import { portableAnnotations } from '../templates/portable.ts';
+import { replicasOf } from '../templates/workload.ts';
+import { reducedInformer } from './reduced-informer.ts';
+
+/** What the hub remembers of an object in a member. */
+export interface Copy {
+  /** The hub made it from the template with the same key. */
+  readonly owned: boolean;
+  readonly uid: string;
+  readonly generation: number | undefined;
+  /** A hash of everything but status and bookkeeping, by which drift is noticed. */
+  readonly content: string;
+  readonly replicas: number | undefined;
+  readonly status: JsonObject | undefined;
+  readonly preserve: boolean;
+  readonly templateUid: string | undefined;
+  readonly deleting: boolean;
+}
+
+export function copyOf(type: ResourceType, object: KubeObject, hubId: string): Copy {
+  const { apiVersion: _, kind: __, metadata, ...rest } = object;
+  const { labels, annotations = {}, namespace, name } = metadata;
+  // The hub also creates namespaces without a template.
+  const isCopy = type.kind === 'Namespace' || annotations[TEMPLATE_ANNOTATION] === templateKey(type, namespace, name);
+  return {
+    owned: isCopy && labels?.[HUB_LABEL] === hubId,
+    uid: metadata.uid,
+    generation: metadata.generation,
+    content: hash(
+      'sha1',
+      JSON.stringify([labels, portableAnnotations(annotations), { ...rest, status: undefined }]),
+      'base64',
+    ),
+    replicas: replicasOf(object),
+    status: objectAt(object, 'status'),
+    preserve: annotations[PRESERVE_ANNOTATION] === 'true',
+    templateUid: annotations[TEMPLATE_UID_ANNOTATION],
+    deleting: metadata.deletionTimestamp !== undefined,
+  };
+}
+
+interface Watch {
+  readonly type: ResourceType;
+  readonly informer: Informer<KubeObject & { readonly data?: Copy }>;
+  /** Resolves after the first list, or its first failure. */
+  readonly tried: Promise<void>;
+  problem?: string;
+}
+
+export interface CopiesOptions extends Pick<InformerDependencies, 'clock' | 'log'> {
+  readonly client: Client;
+  readonly hubId: string;
+  /** The copy with this key was added, changed or deleted. */
+  onChange(key: string): void;
+  /** A kind was listed anew, or could not be. */
+  onKindChange(kind: string): void;
+}
+
+/** Watches the objects that carry the hub's label in one member. */
+export class Copies {
+  readonly #options: CopiesOptions;
+  readonly #watches = new Map<string, Watch>();
+  readonly #informers = new Set<Watch['informer']>();
+
+  constructor(options: CopiesOptions) {
+    this.#options = options;
+  }
+
+  watch(type: ResourceType): void {
+    const old = this.#watches.get(kindKey(type));
+    if (old?.type.version === type.version) return;
+    this.#use(this.#open(type));
+  }
+
+  /** Lists every kind again. After an outage the cache must not vouch for replicas that are long gone. */
+  async refresh(): Promise<void> {
+    await Promise.all(
+      [...this.#watches.values()].map(async ({ type }) => {
+        const next = this.#open(type);
+        await next.tried;
+        this.#use(next);
+      }),
+    );
+  }
+
+  /** The resource of a kind once its copies are known; a problem if they cannot be listed. */
+  state(kind: string): { readonly type?: ResourceType; readonly problem?: string } {
+    const watch = this.#watches.get(kind);
+    return watch?.informer.synced ? { type: watch.type } : { problem: watch?.problem };
+  }
+
+  get(key: string): Copy | undefined {
+    const ref = parseTemplateKey(key);
+    const copy = this.#watches.get(kindKey(ref))?.informer.store.get(ref.namespace, ref.name)?.data;
+    return copy?.owned ? copy : undefined;
+  }
+
+  keys(): readonly string[] {
+    return [...this.#watches.values()].flatMap(({ type, informer }) =>
+      informer.store.list().map(({ metadata }) => templateKey(type, metadata.namespace, metadata.name)),
+    );
+  }
+
+  stop(): void {
+    for (const informer of this.#informers) informer.stop();
+  }
+
+  #use(watch: Watch): void {
+    const kind = kindKey(watch.type);
+    const old = this.#watches.get(kind)?.informer;
+    old?.stop();
+    if (old) this.#informers.delete(old);
+    this.#watches.set(kind, watch);
+    const { onChange, onKindChange } = this.#options;
+    const notify = ({ metadata }: KubeObject) => onChange(templateKey(watch.type, metadata.namespace, metadata.name));
+    watch.informer.addHandler({ onAdd: notify, onUpdate: notify, onDelete: notify });
+    watch.informer.hasSynced.then(
+      () => onKindChange(kind),
+      () => {},
+    );
+  }
+
+  #open(type: ResourceType): Watch {
+    const { client, hubId, clock, log, onKindChange } = this.#options;
+    const tried = Promise.withResolvers<void>();
+    const onSyncError = (error: unknown) => {
+      const before = watch.problem;
+      watch.problem = `cannot list ${type.resource}: ${messageOf(error)}`;
+      tried.resolve();
+      if (watch.problem !== before) onKindChange(kindKey(type));
+    };
+    const selector = { labelSelector: `${HUB_LABEL}=${hubId}` };
+    const informer = reducedInformer(client.resource(type), selector, { clock, log, onSyncError }, (object) =>
+      copyOf(type, object, hubId),
+    );
+    const watch: Watch = { type, informer, tried: tried.promise };
+    this.#informers.add(informer);
+    informer.start();
+    informer.hasSynced.then(tried.resolve, () => tried.resolve());
+    return watch;
+  }
+}

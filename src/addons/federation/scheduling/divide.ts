@@ -1,0 +1,84 @@
+import type { PlacementRules } from '../api/policies.ts';
+import { apportion } from './apportion.ts';
+import { affinityMismatch, type Cluster } from './eligibility.ts';
+
+export type Strategy = 'duplicated' | 'weighted' | 'capacity' | 'aggregated';
+
+export function strategyOf({ replicaScheduling: scheduling }: PlacementRules): Strategy {
+  if (!scheduling || scheduling.replicaSchedulingType === 'Duplicated') return 'duplicated';
+  if (scheduling.replicaDivisionPreference === 'Aggregated') return 'aggregated';
+  return scheduling.weightPreference?.dynamicWeight ? 'capacity' : 'weighted';
+}
+
+export function weightOf({ replicaScheduling }: PlacementRules, cluster: Cluster): number {
+  const list = replicaScheduling?.weightPreference?.staticWeightList;
+  if (!list?.length) return 1;
+  return Math.max(
+    0,
+    ...list.map(({ targetCluster, weight }) => (affinityMismatch(targetCluster, cluster) ? 0 : weight)),
+  );
+}
+
+export interface Slot {
+  /** Replicas that the cluster has now. */
+  readonly current: number;
+  readonly weight: number;
+  /** It may get further replicas. */
+  readonly open: boolean;
+  /** A spread constraint counts on it. */
+  readonly required: boolean;
+  /** How many more replicas fit. Called only when some must be added. */
+  free(): number;
+}
+
+/**
+ * Divides replicas among slots in order of preference. Weights alone determine the result, unless `sticky`. Free
+ * capacity changes all the time, so there only the difference from the current shares is placed or removed.
+ */
+export function divide(replicas: number, slots: readonly Slot[], strategy: Strategy, sticky: boolean): number[] {
+  const ideal =
+    strategy === 'weighted' && !sticky
+      ? apportion(
+          replicas,
+          slots.map(({ weight }) => weight),
+        )
+      : undefined;
+  let shares = slots.map(({ current, open }, i) =>
+    ideal ? Math.min(ideal[i] ?? 0, open ? replicas : current) : current,
+  );
+  const missing = replicas - shares.reduce((a, b) => a + b, 0);
+  if (missing < 0) shares = apportion(replicas, shares);
+  if (missing > 0) {
+    const takers = slots.some(({ open }) => open) ? slots.filter(({ open }) => open) : slots;
+    const extra = place(missing, takers, strategy);
+    shares = slots.map((slot, i) => (shares[i] ?? 0) + (extra[takers.indexOf(slot)] ?? 0));
+  }
+  for (const [i, { required }] of slots.entries()) {
+    if (!required || shares[i]) continue;
+    const spare = shares.map((share, j) => share - (slots[j]?.required ? 1 : 0));
+    const donor = spare.indexOf(Math.max(...spare));
+    if ((spare[donor] ?? 0) > 0) shares = shares.with(donor, (shares[donor] ?? 0) - 1).with(i, 1);
+  }
+  return shares;
+}
+
+function place(count: number, slots: readonly Slot[], strategy: Strategy): number[] {
+  if (strategy === 'weighted')
+    return apportion(
+      count,
+      slots.map(({ weight }) => weight),
+    );
+  const rooms = slots.map((slot) => ({ slot, free: slot.free(), taken: 0 }));
+  let left = count;
+  if (strategy === 'aggregated') {
+    for (const room of rooms.toSorted((a, b) => b.slot.current - a.slot.current || b.free - a.free)) {
+      room.taken = Math.min(left, room.free);
+      left -= room.taken;
+    }
+  }
+  const rest = apportion(
+    left,
+    rooms.map(({ free }) => free),
+  );
+  return rooms.map(({ taken }, i) => taken + (rest[i] ?? 0));
+}

@@ -1,0 +1,167 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import type { PlacementRules } from '../api/policies.ts';
+import { apportion } from './apportion.ts';
+import { withDraining } from './drain.ts';
+import { type Cluster, UNREACHABLE } from './eligibility.ts';
+import { type Decision, type Request, schedule } from './schedule.ts';
+
+const cluster = (name: string, more: Partial<Cluster> = {}): Cluster => ({ name, labels: {}, taints: [], ...more });
+const down = (name: string, since = 0) => cluster(name, { outage: { key: UNREACHABLE, since } });
+const [a, b, c] = [cluster('a'), cluster('b'), cluster('c')] as const;
+const free = new Map(Object.entries({ a: 10, b: 30, c: 5 }));
+
+function run(
+  rules: PlacementRules,
+  replicas: number | undefined,
+  clusters: readonly Cluster[],
+  previous?: Decision,
+  more: Partial<Request> = {},
+) {
+  const seeds = { selection: 'policy', remainder: 'web' };
+  return schedule({
+    rules,
+    replicas,
+    clusters,
+    seeds,
+    pinned: false,
+    free: (name) => free.get(name) ?? 3,
+    previous: previous && { ...previous, rules },
+    now: 1_000_000,
+    ...more,
+  });
+}
+
+const equal: PlacementRules = { replicaScheduling: {} };
+const byCapacity: PlacementRules = { replicaScheduling: { weightPreference: { dynamicWeight: 'AvailableReplicas' } } };
+const packed: PlacementRules = { replicaScheduling: { replicaDivisionPreference: 'Aggregated' } };
+const total = ({ shares }: Decision) => Object.values(shares).reduce((sum, share) => sum + share, 0);
+
+describe('schedule', () => {
+  test('selects by name and label', () => {
+    const rules = { clusterAffinity: { exclude: ['a'], labelSelector: { matchLabels: { env: 'prod' } } } };
+    const prod = { labels: { env: 'prod' } };
+    const { shares, reasons } = run(rules, 2, [cluster('a', prod), cluster('b', prod), c]);
+    expect(shares).toEqual({ b: 2 });
+    expect([reasons.get('a'), reasons.get('c')]).toEqual(['excluded by name', 'labels do not match env=prod']);
+  });
+
+  test('divides by capacity, or packs the fewest clusters', () => {
+    expect(run(byCapacity, 9, [a, b, c]).shares).toEqual({ a: 2, b: 6, c: 1 });
+    expect(run(packed, 35, [a, b, c]).shares).toEqual({ a: 5, b: 30 });
+  });
+
+  test('spreads over regions, with a replica in each', () => {
+    const region = (name: string, value: string) =>
+      cluster(name, { labels: { 'topology.kubernetes.io/region': value } });
+    const clusters = [region('a', 'eu'), region('b', 'eu'), region('c', 'us'), cluster('unlabelled')];
+    const rules = {
+      ...packed,
+      spreadConstraints: [{ spreadByField: 'region' as const, minGroups: 2 }, { maxGroups: 2 }],
+    };
+    const { shares } = run(rules, 4, clusters);
+    expect([shares.c, (shares.a ?? 0) + (shares.b ?? 0)]).toEqual([1, 3]);
+    expect(run(rules, 4, clusters.slice(0, 2))).toMatchObject({
+      shares: {},
+      problem: expect.stringContaining('need 2 values'),
+    });
+  });
+
+  test('tolerates an outage for five minutes by default', () => {
+    const before = run(equal, 6, [a, b, c]);
+    expect(run(equal, 6, [down('a', 800_000), b, c], before)).toMatchObject({
+      shares: { a: 2, b: 2, c: 2 },
+      recheckAt: 1_100_000,
+    });
+    expect(run(equal, 6, [down('a', 700_000), b, c], before)).toMatchObject({
+      shares: { b: 3, c: 3 },
+      failedOver: ['a'],
+    });
+  });
+
+  test('a restarted toleration does not undo a failover', () => {
+    const moved = run(equal, 6, [down('a'), b, c], run(equal, 6, [a, b, c]));
+    expect(run(equal, 6, [down('a', Number.POSITIVE_INFINITY), b, c], moved).shares).toEqual({ b: 3, c: 3 });
+  });
+
+  test('prefers the first affinity that is available', () => {
+    const rules = { clusterAffinities: ['a', 'b'].map((name) => ({ affinityName: name, clusterNames: [name] })) };
+    const moved = run(rules, 2, [down('a'), b, c], run(rules, 2, [a, b, c]));
+    expect([moved.shares, run(rules, 2, [a, b, c], moved).shares]).toEqual([{ b: 2 }, { a: 2 }]);
+  });
+
+  test('a NoSchedule taint keeps replicas and adds none', () => {
+    const tainted = cluster('a', { taints: [{ key: 'full', effect: 'NoSchedule' }] });
+    expect(run(equal, 10, [tainted, b], run(equal, 4, [a, b])).shares).toEqual({ a: 2, b: 8 });
+    expect(
+      run({ ...equal, clusterTolerations: [{ key: 'full', operator: 'Exists' }] }, 10, [tainted, b]).shares,
+    ).toEqual({ a: 5, b: 5 });
+  });
+
+  test('rules that match no cluster move nothing', () => {
+    const previous = { ...run(equal, 4, [a, b]), rules: equal };
+    expect(run({ clusterAffinity: { clusterNames: ['typo'] } }, 4, [a, b], undefined, { previous })).toMatchObject({
+      shares: { a: 2, b: 2 },
+      problem: expect.any(String),
+    });
+  });
+
+  const anyRules = fc.record({
+    replicaScheduling: fc.constantFrom(
+      undefined,
+      equal.replicaScheduling,
+      byCapacity.replicaScheduling,
+      packed.replicaScheduling,
+    ),
+    spreadConstraints: fc.constantFrom(undefined, [{ maxGroups: 1 }], [{ minGroups: 2, maxGroups: 2 }]),
+  });
+  const names = ['a', 'b', 'c', 'constructor'];
+  const outages = fc.array(fc.subarray(names, { maxLength: 3 }), { maxLength: 4 });
+
+  test('keeps every replica through outages, is stable, and fails back to where it began', () => {
+    fc.assert(
+      fc.property(
+        anyRules,
+        fc.integer({ min: 0, max: 40 }),
+        fc.boolean(),
+        outages,
+        (rules, replicas, pinned, steps) => {
+          const healthy = names.map((name) => cluster(name));
+          const first = run(rules, replicas, healthy, undefined, { pinned });
+          let decision = first;
+          for (const lost of steps) {
+            const clusters = names.map((name) => (lost.includes(name) ? down(name) : cluster(name)));
+            decision = run(rules, replicas, clusters, decision, { pinned });
+            if (rules.replicaScheduling) expect(total(decision)).toBe(replicas);
+            if (pinned) expect(decision.shares).toEqual(first.shares);
+            else expect(Object.keys(decision.shares).filter((name) => lost.includes(name))).toEqual([]);
+            expect(run(rules, replicas, clusters, decision, { pinned, free: () => 1 }).shares).toEqual(decision.shares);
+          }
+          expect(run(rules, replicas, healthy, decision, { pinned }).shares).toEqual(first.shares);
+        },
+      ),
+      { seed: 1, numRuns: 1000 },
+    );
+  });
+});
+
+test('apportion never lowers a share when the total grows', () => {
+  fc.assert(
+    fc.property(fc.nat(200), fc.array(fc.nat(20), { minLength: 1, maxLength: 6 }), (count, weights) => {
+      const [before, after] = [apportion(count, weights), apportion(count + 1, weights)];
+      expect(after.map((share, i) => share - (before[i] ?? 0)).sort()).toEqual([...weights.slice(1).map(() => 0), 1]);
+    }),
+    { seed: 1, numRuns: 1000 },
+  );
+});
+
+test('replicas drain as their replacements become Ready, and scaling down does not wait', () => {
+  const observed = (ready: number) => ({ ready: () => ready, isServing: () => true });
+  const moving = withDraining({ b: 4 }, [{ cluster: 'a', replicas: 4 }], observed(1));
+  expect(moving).toEqual([
+    { cluster: 'a', replicas: 0, draining: 3 },
+    { cluster: 'b', replicas: 4, starting: true },
+  ]);
+  expect(withDraining({ b: 4 }, moving, observed(4))).toEqual([{ cluster: 'b', replicas: 4 }]);
+  expect(withDraining({ a: 2 }, [{ cluster: 'a', replicas: 4 }], observed(0))).toEqual([{ cluster: 'a', replicas: 2 }]);
+});

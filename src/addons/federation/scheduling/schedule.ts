@@ -1,0 +1,185 @@
+import { crc32 } from 'node:zlib';
+import { deepEqual } from '../../../schema/equal.ts';
+import type { Shares } from '../api/placement.ts';
+import type { PlacementRules } from '../api/policies.ts';
+import { divide, type Strategy, strategyOf, weightOf } from './divide.ts';
+import { affinityMismatch, type Cluster, type Standing, standingOf } from './eligibility.ts';
+import { spread } from './spread.ts';
+
+export interface Request {
+  readonly rules: PlacementRules;
+  /**
+   * What a Divided policy divides: the replicas of a workload, or 1 for a Job, which then runs in one cluster.
+   * Undefined for objects that go to every selected cluster.
+   */
+  readonly replicas: number | undefined;
+  /** It has volumes or runs once, so only a change of `rules` takes replicas from a cluster. */
+  readonly pinned: boolean;
+  /** Break ties: `selection` among clusters, equal for a policy's objects; `remainder` among odd replicas. */
+  readonly seeds: { readonly selection: string; readonly remainder: string };
+  readonly clusters: readonly Cluster[];
+  /** How many more replicas fit into a cluster. */
+  free(cluster: string): number;
+  readonly previous:
+    | (Omit<Decision, 'reasons' | 'problem' | 'recheckAt'> & { readonly rules: PlacementRules })
+    | undefined;
+  readonly now: number;
+}
+
+export interface Decision {
+  readonly shares: Shares;
+  /** The shares if no cluster were evicted. Returning to them is the failback. */
+  readonly home: Shares;
+  readonly failedOver: readonly string[];
+  /** For every cluster: why it has its share, or none. */
+  readonly reasons: ReadonlyMap<string, string>;
+  /** Why the rules cannot be met. Nothing moves then. */
+  readonly problem?: string;
+  /** When the next toleration ends. */
+  readonly recheckAt?: number;
+}
+
+interface Outcome {
+  readonly shares: Shares;
+  readonly reasons: ReadonlyMap<string, string>;
+  readonly problem?: string;
+}
+
+/** Cluster names come from users, and "constructor" is a valid one. */
+export const shareOf = (shares: Shares, cluster: string): number | undefined =>
+  Object.hasOwn(shares, cluster) ? shares[cluster] : undefined;
+
+/** Decides which clusters run a template. Scheduling its own result again changes nothing. */
+export function schedule(request: Request): Decision {
+  const { rules, clusters, previous, pinned, now } = request;
+  const standings = new Map(
+    clusters.map((cluster) => [
+      cluster,
+      standingOf(cluster, rules, now, previous?.failedOver.includes(cluster.name) ?? false),
+    ]),
+  );
+  const state = (cluster: Cluster) => standings.get(cluster)?.state;
+  const holds = (shares: Shares, { name }: Cluster) => shareOf(shares, name) !== undefined;
+  const wasHome = previous?.home ?? {};
+  const sameRules = previous !== undefined && deepEqual(previous.rules, rules);
+
+  let candidates = clusters.filter(
+    (one) => state(one) === 'open' || (state(one) !== 'excluded' && holds(wasHome, one)),
+  );
+  const incumbents = candidates.filter((cluster) => holds(wasHome, cluster));
+  const onlyAdds = strategyOf(rules) === 'duplicated' && !rules.clusterAffinities;
+  if (pinned && sameRules && !onlyAdds && incumbents.length > 0) candidates = incumbents;
+  const home = assign(request, candidates, wasHome, sameRules, standings);
+
+  const failedOver = pinned
+    ? []
+    : clusters.filter((one) => state(one) === 'evicted' && holds(home.shares, one)).map(({ name }) => name);
+  let outcome = home;
+  if (failedOver.length > 0) {
+    const baseline = sameRules && deepEqual(previous.failedOver, failedOver) ? previous.shares : home.shares;
+    const substitutes = clusters.filter(
+      (one) => state(one) === 'open' || (state(one) === 'kept' && (holds(baseline, one) || holds(home.shares, one))),
+    );
+    outcome = assign(request, substitutes, baseline, true, standings);
+  }
+
+  // A failover takes whatever clusters are left, even if they are fewer than a spread constraint asks for.
+  const isStuck =
+    Object.keys(outcome.shares).length === 0 || (outcome.problem !== undefined && failedOver.length === 0);
+  const members = (shares: Shares = {}) =>
+    Object.fromEntries(Object.entries(shares).filter(([name]) => clusters.some((one) => one.name === name)));
+  const shares = isStuck ? members(previous?.shares) : outcome.shares;
+  const deadlines = clusters.flatMap((cluster) =>
+    holds(shares, cluster) && !pinned ? (standings.get(cluster)?.until ?? []) : [],
+  );
+  const recheckAt = Math.min(...deadlines);
+  return {
+    shares,
+    home: isStuck && failedOver.length === 0 ? members(wasHome) : home.shares,
+    failedOver: isStuck ? failedOver.filter((name) => shareOf(shares, name) === undefined) : failedOver,
+    reasons: new Map(
+      [...standings].map(([cluster, standing]) => {
+        const reason = explain(standing, holds(shares, cluster), pinned, outcome.reasons.get(cluster.name));
+        const moved =
+          failedOver.length > 0 && (shareOf(shares, cluster.name) ?? 0) > (shareOf(home.shares, cluster.name) ?? 0);
+        return [cluster.name, moved ? `${reason}; stands in for ${failedOver.join(', ')}` : reason];
+      }),
+    ),
+    ...(outcome.problem && { problem: outcome.problem }),
+    ...(Number.isFinite(recheckAt) && { recheckAt }),
+  };
+}
+
+function explain(
+  { state, reason, until }: Standing,
+  hasShare: boolean,
+  pinned: boolean,
+  assigned: string | undefined,
+): string {
+  if (state === 'open') return assigned ?? 'the workload has volumes or runs once, so it does not move here';
+  if (!hasShare || state === 'excluded') return reason;
+  if (pinned) return `${reason}; the workload has volumes or runs once, so it stays`;
+  if (state === 'evicted') return `${reason}; no other cluster can take its share`;
+  return Number.isFinite(until)
+    ? `${reason}; tolerated until ${new Date(until ?? 0).toISOString()}`
+    : `${reason}; keeps its share`;
+}
+
+/** Rendezvous order: adding or removing a cluster leaves the order of the others alone. */
+const draw = (seed: string, { name }: Cluster): number => Math.imul(crc32(`${seed}/${name}`), 0x9e3779b1) >>> 0;
+
+/** Selects among `candidates` and divides the replicas. Clusters in `baseline` are preferred. */
+function assign(
+  request: Request,
+  candidates: readonly Cluster[],
+  baseline: Shares,
+  keepCounts: boolean,
+  standings: ReadonlyMap<Cluster, Standing>,
+): Outcome {
+  const { rules, replicas, seeds, pinned } = request;
+  const reasons = new Map<string, string>();
+  const group = rules.clusterAffinities?.find((affinity) => candidates.some((one) => !affinityMismatch(affinity, one)));
+  const preferred = candidates.filter((cluster) => !affinityMismatch(group, cluster));
+  for (const { name } of candidates) reasons.set(name, `not in the preferred affinity ${group?.affinityName}`);
+  for (const { name } of preferred) reasons.set(name, 'not chosen by spreadConstraints');
+
+  const strategy: Strategy = replicas === undefined ? 'duplicated' : strategyOf(rules);
+  const isIncumbent = ({ name }: Cluster) => Number(shareOf(baseline, name) !== undefined);
+  const ranked = preferred
+    .map((cluster) => ({ cluster, weight: weightOf(rules, cluster), draw: draw(seeds.selection, cluster) }))
+    .sort((a, b) => isIncumbent(b.cluster) - isIncumbent(a.cluster) || b.weight - a.weight || a.draw - b.draw)
+    .map(({ cluster }) => cluster);
+  const { selected, required, problem } = spread(ranked, rules.spreadConstraints);
+  if (selected.length === 0)
+    return { shares: {}, reasons, problem: problem ?? 'no available member cluster matches the placement' };
+
+  const order = selected.toSorted((a, b) => draw(seeds.remainder, a) - draw(seeds.remainder, b));
+  const slots = order.map((cluster) => ({
+    current: keepCounts || standings.get(cluster)?.state !== 'open' ? (shareOf(baseline, cluster.name) ?? 0) : 0,
+    weight: weightOf(rules, cluster),
+    open: standings.get(cluster)?.state === 'open',
+    required: required.includes(cluster),
+    free: () => request.free(cluster.name),
+  }));
+  const counts =
+    strategy === 'duplicated' ? slots.map(() => replicas ?? 1) : divide(replicas ?? 0, slots, strategy, pinned);
+  const totalWeight = slots.reduce((sum, { weight }) => sum + weight, 0);
+  const texts: Readonly<Record<Strategy, (weight: number) => string>> = {
+    duplicated: () => 'selected; every selected cluster gets the whole object',
+    weighted: (weight) =>
+      totalWeight > 0 ? `weight ${weight} of ${totalWeight}` : 'equal share; no weighted cluster is available',
+    capacity: () => 'in proportion to its free capacity when the replicas were placed',
+    aggregated: () => 'replicas fill the fewest clusters that have room',
+  };
+  for (const [i, { name }] of order.entries()) reasons.set(name, texts[strategy](slots[i]?.weight ?? 0));
+  // A copy scaled to zero keeps a paused workload in place, and a StatefulSet with its volumes.
+  const entries = order
+    .map((cluster, i) => ({ cluster, count: counts[i] ?? 0 }))
+    .filter(({ cluster, count }) => count > 0 || replicas === 0 || (pinned && keepCounts && isIncumbent(cluster)))
+    .map(({ cluster, count }) => [cluster.name, count] as const);
+  return {
+    shares: Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1))),
+    reasons,
+    ...(problem && { problem }),
+  };
+}

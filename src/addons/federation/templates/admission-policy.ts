@@ -1,0 +1,76 @@
+import {
+  mutatingadmissionpolicies,
+  mutatingadmissionpolicybindings,
+} from '../../../api/admissionregistration/v1.gen.ts';
+import { unlessNotFound } from '../../../api/errors.ts';
+import { TEMPLATE_LABEL } from '../../../api/federation-template.ts';
+import { apiVersionOf, type ResourceType } from '../../../api/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import { ADMISSION_POLICIES, FIELD_MANAGER } from '../api/names.ts';
+import { clusterpropagationpolicies, propagationpolicies } from '../api/policies.ts';
+
+// The hub's controllers react to a new Deployment as fast as the federation does. Labelling it during admission is
+// the only way to be first.
+
+/** Whether one of the policy's selectors matches the object; the same test as in select.ts. */
+const selected = `params.spec.resourceSelectors.exists(s,
+  s.kind == request.kind.kind &&
+  (s.apiVersion.contains('/') ? s.apiVersion.split('/')[0] : '') == request.kind.group &&
+  s.?namespace.orValue('') in ['', request.namespace] &&
+  (s.?name.orValue('') != '' ? s.name == object.metadata.?name.orValue('') :
+    s.?labelSelector.?matchLabels.orValue({}).all(k, v, object.metadata.?labels[?k] == optional.of(v)) &&
+    s.?labelSelector.?matchExpressions.orValue([]).all(e,
+      (e.operator in ['In', 'Exists']) == object.metadata.?labels[?e.key]
+        .optMap(v, e.operator.endsWith('Exists') || e.operator == 'DoesNotExist' || v in e.?values.orValue([])).orValue(false))))`;
+
+const matchConditions = [
+  {
+    name: 'has-no-controller',
+    expression: '!object.metadata.?ownerReferences.orValue([]).exists(o, o.?controller.orValue(false))',
+  },
+  // An object that already runs on the hub is handed over by the controller, which can check whether that is safe.
+  {
+    name: 'is-new-or-template',
+    expression: `oldObject == null || oldObject.metadata.?labels[?'${TEMPLATE_LABEL}'].hasValue()`,
+  },
+  { name: 'is-selected', expression: selected },
+];
+
+const mutation = {
+  patchType: 'ApplyConfiguration',
+  applyConfiguration: { expression: `Object{metadata: Object.metadata{labels: {'${TEMPLATE_LABEL}': 'true'}}}` },
+};
+
+/** Labels the objects of `types` as templates when they are created under a propagation policy. */
+export async function installAdmissionPolicies(client: Client, types: readonly ResourceType[]): Promise<void> {
+  const resourceRules = types.map(({ group, resource }) => ({
+    apiGroups: [group],
+    apiVersions: ['*'],
+    resources: [resource],
+    operations: ['CREATE', 'UPDATE'],
+  }));
+  const options = { fieldManager: FIELD_MANAGER, force: true };
+  for (const [i, params] of [propagationpolicies, clusterpropagationpolicies].entries()) {
+    const name = ADMISSION_POLICIES[i] ?? '';
+    const policy = {
+      paramKind: { apiVersion: apiVersionOf(params), kind: params.kind },
+      matchConstraints: { resourceRules },
+      matchConditions,
+      mutations: [mutation],
+      // The controller labels whatever admission missed, so a failure here need not block the hub's own workloads.
+      failurePolicy: 'Ignore',
+      reinvocationPolicy: 'IfNeeded',
+    };
+    const binding = { policyName: name, paramRef: { selector: {}, parameterNotFoundAction: 'Allow' } };
+    const apply = (spec: object) => ({ type: 'apply', body: { metadata: { name }, spec } }) as const;
+    await client.resource(mutatingadmissionpolicies).patch('', name, apply(policy), options);
+    await client.resource(mutatingadmissionpolicybindings).patch('', name, apply(binding), options);
+  }
+}
+
+export async function removeAdmissionPolicies(client: Client): Promise<void> {
+  for (const name of ADMISSION_POLICIES) {
+    await client.resource(mutatingadmissionpolicybindings).delete('', name).catch(unlessNotFound);
+    await client.resource(mutatingadmissionpolicies).delete('', name).catch(unlessNotFound);
+  }
+}

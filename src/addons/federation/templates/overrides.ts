@@ -1,0 +1,86 @@
+import { cloneJson, isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
+import { applyJsonPatch } from '../../../schema/json-patch.ts';
+import type { ImageOverrider, ListOverrider, MapOverrider, Overriders } from '../api/policies.ts';
+import { objectAt, objectsAt } from './json-path.ts';
+import { podTemplateOf } from './workload.ts';
+
+/** The manifest after one rule's overriders. The input is not changed. Throws if one does not fit the object. */
+export function override(kind: string, original: JsonObject, overriders: Overriders): JsonObject {
+  const manifest = asObject(cloneJson(original));
+  const template = podTemplateOf(kind, manifest);
+  const containers = [...objectsAt(template, 'spec', 'initContainers'), ...objectsAt(template, 'spec', 'containers')];
+  for (const overrider of overriders.imageOverrider ?? []) {
+    const { predicate } = overrider;
+    for (const [holder, field] of predicate
+      ? [resolve(manifest, predicate.path)]
+      : containers.map((one) => [one, 'image'] as const)) {
+      const image = holder[field];
+      if (typeof image !== 'string') throw new Error(`${predicate?.path ?? 'a container'} has no image name`);
+      holder[field] = changeImage(image, overrider);
+    }
+  }
+  for (const overrider of overriders.commandOverrider ?? []) changeList(containers, 'command', overrider);
+  for (const overrider of overriders.argsOverrider ?? []) changeList(containers, 'args', overrider);
+  for (const overrider of overriders.labelsOverrider ?? []) changeMap(manifest, 'labels', overrider);
+  for (const overrider of overriders.annotationsOverrider ?? []) changeMap(manifest, 'annotations', overrider);
+  const patch = (overriders.plaintext ?? []).map(({ operator: op, path, value }) => ({
+    op,
+    path,
+    ...(op !== 'remove' && { value: value ?? null }),
+  }));
+  return patch.length > 0 ? asObject(applyJsonPatch(manifest, patch)) : manifest;
+}
+
+function asObject(value: unknown): JsonObject {
+  if (!isJsonObject(value)) throw new Error('the result is not an object');
+  return value;
+}
+
+/** The object that holds the field at a JSON pointer, and the field's name. */
+function resolve(root: JsonObject, pointer: string): readonly [JsonObject, string] {
+  const steps = pointer
+    .split('/')
+    .slice(1)
+    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+  const field = steps.pop() ?? '';
+  let holder: unknown = root;
+  for (const step of steps)
+    holder = Array.isArray(holder)
+      ? holder[Number(step)]
+      : isJsonObject(holder) && Object.hasOwn(holder, step) && holder[step];
+  if (!isJsonObject(holder)) throw new Error(`${pointer} does not exist`);
+  return [holder, field];
+}
+
+/** [registry/]repository[:tag][@digest]. A first component is a registry if it has a dot or a port, or is localhost. */
+const imageName = /^(?:([^/]*[.:][^/]*|localhost)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/s;
+
+function changeImage(image: string, { component, operator, value = '' }: ImageOverrider): string {
+  const [, registry = '', repository = '', tag = '', digest = ''] = imageName.exec(image) ?? [];
+  const parts = { Registry: registry, Repository: repository, Tag: tag || digest };
+  parts[component] = operator === 'add' ? parts[component] + value : operator === 'replace' ? value : '';
+  const untouched = `${tag && `:${tag}`}${digest && `@${digest}`}`;
+  const version = component === 'Tag' ? parts.Tag && `${parts.Tag.includes(':') ? '@' : ':'}${parts.Tag}` : untouched;
+  return `${parts.Registry && `${parts.Registry}/`}${parts.Repository}${version}`;
+}
+
+function changeList(
+  containers: readonly JsonObject[],
+  field: string,
+  { containerName, operator, value = [] }: ListOverrider,
+): void {
+  for (const container of containers.filter(({ name }) => name === containerName)) {
+    const list: readonly unknown[] = Array.isArray(container[field]) ? container[field] : [];
+    container[field] =
+      operator === 'add' ? [...list, ...value] : list.filter((item) => !value.some((one) => one === item));
+  }
+}
+
+function changeMap(manifest: JsonObject, field: string, { operator, value }: MapOverrider): void {
+  const map = objectAt(manifest, 'metadata', field) ?? {};
+  for (const [key, text] of Object.entries(value)) {
+    if (operator === 'remove') delete map[key];
+    else if (operator === 'add' || Object.hasOwn(map, key)) setOwn(map, key, text);
+  }
+  asObject(manifest.metadata)[field] = map;
+}

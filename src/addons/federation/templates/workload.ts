@@ -1,0 +1,88 @@
+import type { Pod, PodTemplateSpec } from '../../../api/core/v1.gen.ts';
+import { visitReferences } from '../../../api/pod-references.ts';
+import type { KubeObject } from '../../../api/resource.ts';
+import { templateKey } from '../api/names.ts';
+import { numberAt, objectAt, objectsAt, valueAt } from './json-path.ts';
+
+/** Built-in kinds that run pods, and the path to their pod template. */
+const podTemplates: ReadonlyMap<string, readonly string[]> = new Map([
+  ['/Pod', []],
+  ['/ReplicationController', ['spec', 'template']],
+  ['apps/Deployment', ['spec', 'template']],
+  ['apps/ReplicaSet', ['spec', 'template']],
+  ['apps/StatefulSet', ['spec', 'template']],
+  ['apps/DaemonSet', ['spec', 'template']],
+  ['batch/Job', ['spec', 'template']],
+  ['batch/CronJob', ['spec', 'jobTemplate', 'spec', 'template']],
+]);
+
+/** Kinds that the hub's own controllers would act on, and that therefore carry the template label. */
+export const runnableKinds: ReadonlySet<string> = new Set([
+  ...podTemplates.keys(),
+  '/Service',
+  '/PersistentVolumeClaim',
+  'networking.k8s.io/Ingress',
+  'autoscaling/HorizontalPodAutoscaler',
+]);
+
+/** A second copy would repeat the work. */
+export const runsOnce = (kind: string): boolean => kind === 'batch/Job' || kind === '/Pod';
+
+/** For a Job or Pod. */
+export const isFinished = (object: unknown): boolean =>
+  ['Succeeded', 'Failed'].some((phase) => valueAt(object, 'status', 'phase') === phase) ||
+  objectsAt(object, 'status', 'conditions').some(
+    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
+  );
+
+/** Also of custom resources that follow the convention. */
+export const replicasOf = (object: unknown): number | undefined => numberAt(object, 'spec', 'replicas');
+
+export const isWorkload = (kind: string, object: KubeObject): boolean =>
+  podTemplates.has(kind) || replicasOf(object) !== undefined;
+
+const isPodTemplate = (value: unknown): value is Required<PodTemplateSpec> =>
+  Array.isArray(valueAt(value, 'spec', 'containers'));
+
+export function podTemplateOf(kind: string, object: unknown): Required<PodTemplateSpec> | undefined {
+  const path = podTemplates.get(kind);
+  const template = path && objectAt(object, ...path);
+  return isPodTemplate(template) ? template : undefined;
+}
+
+/** A pod as the workload would create it, for functions that take pods. */
+export function podOf(kind: string, object: KubeObject): Pod | undefined {
+  const template = podTemplateOf(kind, object);
+  return template && { apiVersion: 'v1', kind: 'Pod', metadata: object.metadata, spec: template.spec, status: {} };
+}
+
+export const hasVolumes = (kind: string, object: KubeObject): boolean =>
+  objectsAt(object, 'spec', 'volumeClaimTemplates').length > 0 ||
+  (podTemplateOf(kind, object)?.spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim);
+
+const dependencyKinds: ReadonlyMap<string, string> = new Map([
+  ['configmaps', 'ConfigMap'],
+  ['secrets', 'Secret'],
+  ['serviceaccounts', 'ServiceAccount'],
+  ['persistentvolumeclaims', 'PersistentVolumeClaim'],
+]);
+
+/** The keys of the objects in its namespace that a copy of the template needs. */
+export function dependenciesOf(kind: string, object: KubeObject): readonly string[] {
+  const keys = new Set<string>();
+  const add = (resource: string, name: unknown) => {
+    const dependency = dependencyKinds.get(resource);
+    if (dependency && typeof name === 'string' && name)
+      keys.add(templateKey({ group: '', kind: dependency }, object.metadata.namespace, name));
+  };
+  const pod = podOf(kind, object);
+  if (pod) {
+    // The member creates the claims of ephemeral volumes itself.
+    const volumes = pod.spec.volumes?.filter(({ ephemeral }) => !ephemeral);
+    visitReferences({ ...pod, spec: { ...pod.spec, volumes } }, add);
+  }
+  if (kind === '/ServiceAccount') for (const { name } of objectsAt(object, 'imagePullSecrets')) add('secrets', name);
+  if (kind === 'networking.k8s.io/Ingress')
+    for (const { secretName } of objectsAt(object, 'spec', 'tls')) add('secrets', secretName);
+  return [...keys].sort();
+}

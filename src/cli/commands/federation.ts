@@ -1,0 +1,151 @@
+import { Command, Option } from 'commander';
+import type { Client } from '../../client/client.ts';
+import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { realClock } from '../../utils/clock.ts';
+import { UsageError } from '../flags/usage-error.ts';
+import { table } from '../output/table.ts';
+
+interface HubFlags {
+  readonly dataDir: string;
+  readonly hubKubeconfig?: string;
+}
+
+interface JoinFlags extends HubFlags {
+  readonly kubeconfig?: string;
+  readonly memberName?: string;
+  readonly server?: string;
+  readonly label?: Readonly<Record<string, string>>;
+  readonly clusterRole?: string;
+}
+
+const TIMEOUT_MS = 180_000;
+
+const withHubFlags = (command: Command): Command =>
+  command
+    .option('--data-dir <dir>', 'Data directory of the hub', defaultDataDir)
+    .option('--hub-kubeconfig <file>', "Kubeconfig of the hub, instead of the data directory's admin.kubeconfig");
+
+async function onHub<T>({ dataDir, hubKubeconfig }: HubFlags, work: (hub: Client) => Promise<T>): Promise<T> {
+  const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
+  return withAdminClient(hubKubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, TIMEOUT_MS);
+}
+
+function addLabel(text: string, labels: JoinFlags['label']): JoinFlags['label'] {
+  const at = text.indexOf('=');
+  if (at < 1) throw new UsageError(`--label ${text}: expected KEY=VALUE.`);
+  return { ...labels, [text.slice(0, at)]: text.slice(at + 1) };
+}
+
+async function join(context: string, flags: JoinFlags): Promise<void> {
+  const [{ joinFederation }, { setAddon }, { loadConfig }] = await Promise.all([
+    import('../../addons/federation/commands/join.ts'),
+    import('../../cluster/addons/commands.ts'),
+    import('../../client/http/load-config.ts'),
+  ]);
+  const { kubeconfig, server, label: labels, clusterRole } = flags;
+  const config = loadConfig({ kubeconfig, context });
+  const name = flags.memberName ?? context;
+  await onHub(flags, async (hub) => {
+    await setAddon(hub, 'federation', 'enabled', realClock);
+    await joinFederation(hub, { name, config, server, labels, clusterRole });
+  });
+  console.log(`${name} has joined the federation.`);
+}
+
+async function leave(
+  name: string,
+  flags: HubFlags & { readonly deleteWorkloads?: boolean; readonly force?: boolean },
+): Promise<void> {
+  const { leaveFederation } = await import('../../addons/federation/commands/leave.ts');
+  const notes = await onHub(flags, (hub) => leaveFederation(hub, { ...flags, name }));
+  console.log(
+    [
+      `${name} has left the federation. Its workloads ${flags.deleteWorkloads ? 'were deleted' : 'keep running'}.`,
+      ...notes,
+    ].join('\n'),
+  );
+}
+
+async function status(flags: HubFlags & { readonly output: string }): Promise<void> {
+  const { federationStatus } = await import('../../addons/federation/commands/status.ts');
+  const result = await onHub(flags, federationStatus);
+  if (flags.output === 'json') return console.log(JSON.stringify(result, undefined, 2));
+  const { members, problems } = result;
+  if (members.length === 0)
+    return console.log('This cluster has no members. Add one with "skiff federation join CONTEXT".');
+  const rows = members.map(({ name, state, version, nodes, cpu, memory, objects, labels, taints }) => {
+    const labelTexts = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+    return [name, state, version, nodes, cpu, memory, String(objects), labelTexts.join(','), taints.join(',')];
+  });
+  console.log(table([['NAME', 'STATE', 'VERSION', 'NODES', 'CPU', 'MEMORY', 'OBJECTS', 'LABELS', 'TAINTS'], ...rows]));
+  const notes = [...members.map(({ name, message }) => ({ template: name, message })), ...problems].filter(
+    ({ message }) => message,
+  );
+  if (notes.length > 0) console.log(`\n${notes.map(({ template, message }) => `${template}: ${message}`).join('\n')}`);
+}
+
+export function federationCommand(): Command {
+  const federation = new Command('federation').description(
+    'Run applications across clusters, with this cluster as the hub',
+  );
+  withHubFlags(federation.command('join'))
+    .description('Add a member cluster, or renew its credentials')
+    .argument('<context>', 'Kubeconfig context of an administrator of the member')
+    .option('--kubeconfig <file>', 'Kubeconfig that has the context (default: as for kubectl)')
+    .option('--member-name <name>', 'Name of the member in policies (default: the context)')
+    .option('--server <url>', "URL at which the hub reaches the member (default: the context's)")
+    .option('--label <key=value>', 'Label for policies to select; repeatable', addLabel)
+    .option('--cluster-role <name>', 'ClusterRole that the hub gets in the member (default: cluster-admin)')
+    .action(join);
+  withHubFlags(federation.command('leave'))
+    .description('Remove a member; its workloads keep running')
+    .argument('<member>', 'Name of the member')
+    .option('--delete-workloads', 'Also delete what the hub created there, including volume claims')
+    .option('--force', 'Do not contact the member')
+    .action(leave);
+  withHubFlags(federation.command('status'))
+    .description('List the members, and templates with problems')
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .action(status);
+  withHubFlags(federation.command('taint'))
+    .description('Keep workloads away from a member, or move them off it')
+    .argument('<member>', 'Name of the member')
+    .argument('<taints...>', 'KEY[=VALUE]:NoSchedule, KEY[=VALUE]:NoExecute, or KEY- to remove one')
+    .action(async (name: string, changes: string[], flags: HubFlags) => {
+      const { taintMember } = await import('../../addons/federation/commands/taint.ts');
+      await onHub(flags, (hub) => taintMember(hub, name, changes, realClock.now()));
+      console.log(`Updated the taints of ${name}.`);
+    });
+  return federation;
+}
+
+/** `explainPod` keeps "skiff explain POD" working for a pod with this command's name. */
+export function explainPlacementCommand(explainPod: (name: string, flags: ExplainFlags) => Promise<void>): Command {
+  return new Command('placement')
+    .description('Show why each member of a federation got its share of an object')
+    .usage('[options] <[kind/]name>')
+    .argument('[object]', 'Template on the hub, such as deployment/web')
+    .option('-n, --namespace <name>', 'Namespace of the object', 'default')
+    .option('--kubeconfig <file>', 'Kubeconfig to use (default: DATA_DIR/admin.kubeconfig)')
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .action(async (operand: string | undefined, flags: ExplainFlags) => {
+      if (operand === undefined)
+        return explainPod('placement', flags).catch(() =>
+          Promise.reject(new UsageError('"skiff explain placement" needs an object, such as deployment/web.')),
+        );
+      const { explainPlacement, findPlacements } = await import('../../addons/federation/commands/explain.ts');
+      const found = await onHub({ dataDir: flags.dataDir, hubKubeconfig: flags.kubeconfig }, (hub) =>
+        findPlacements(hub, flags.namespace, operand),
+      );
+      const texts = found
+        .map(explainPlacement)
+        .map(({ heading, rows, notes }) => [heading, table(rows), ...notes].filter(Boolean).join('\n'));
+      console.log(texts.join('\n\n'));
+    });
+}
+
+interface ExplainFlags {
+  readonly namespace: string;
+  readonly kubeconfig?: string;
+  readonly dataDir: string;
+}

@@ -1,0 +1,24 @@
+import { type JoinOptions, joinFederation } from '../addons/federation/commands/join.ts';
+import type { Client } from '../client/client.ts';
+import { parseKubeconfig } from '../client/http/kubeconfig.ts';
+
+/**
+ * Makes `member` a member of `hub`'s federation, like `skiff federation join`.
+ *
+ * @example
+ * const hub = await startCluster({ addons: ['federation'] });
+ * const east = await startCluster({ https: true });
+ * await federate(hub, east, { name: 'east', labels: { region: 'east' } });
+ */
+export async function federate(
+  hub: { readonly client: Client },
+  member: { readonly https: { readonly kubeconfig: string } | undefined },
+  options: Pick<JoinOptions, 'name' | 'labels' | 'server' | 'clusterRole'>,
+): Promise<void> {
+  if (!member.https)
+    throw new Error('the hub reaches a member over HTTPS: start it with startCluster({ https: true })');
+  await joinFederation(hub.client, {
+    ...options,
+    config: parseKubeconfig(member.https.kubeconfig, { directory: '.' }),
+  });
+}

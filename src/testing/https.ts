@@ -1,0 +1,34 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createHttpServer } from '../apiserver/http/server.ts';
+import { ensureCertificates } from '../cluster/pki/certificates.ts';
+import { buildKubeconfig } from '../cluster/pki/kubeconfig.ts';
+import type { ControlPlane } from '../cluster/server/control-plane.ts';
+import type { Logger } from '../utils/log.ts';
+
+export async function serveHttps(plane: ControlPlane, log: Logger) {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-testing-'));
+  try {
+    const certificates = ensureCertificates(dir, { hostnames: [], ips: [] });
+    const server = createHttpServer({
+      core: plane.core,
+      authenticate: plane.authenticate,
+      authorizer: plane.authorizer,
+      aggregator: plane.aggregator,
+      tls: { ...certificates.serving, ca: certificates.ca.cert },
+      log,
+    });
+    const port = await server.listen(0, '127.0.0.1');
+    const url = `https://127.0.0.1:${port}`;
+    const kubeconfig = buildKubeconfig({
+      name: 'skiff-testing',
+      server: url,
+      certificateAuthority: certificates.ca.cert,
+      credentials: { certificate: certificates.admin },
+    });
+    return { url, kubeconfig, certificateAuthority: certificates.ca.cert, close: () => server.close() };
+  } finally {
+    rmSync(dir, { recursive: true, force: true });
+  }
+}
