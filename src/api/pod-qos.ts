@@ -1,8 +1,8 @@
-import { addQuantities, compareQuantities, formatQuantity } from '../schema/quantity.ts';
+import { addQuantities, compareQuantities, parseQuantity, type Quantity } from '../schema/quantity.ts';
 import type { Container, PodSpec } from './core/v1.gen.ts';
 
 export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort';
-type Amounts = { cpu?: string; memory?: string };
+type Amounts = { cpu?: Quantity; memory?: Quantity };
 
 /** https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
 export function qosClass(spec: PodSpec): QosClass {
@@ -27,20 +27,21 @@ export function qosClass(spec: PodSpec): QosClass {
 
 const counted = ['cpu', 'memory'] as const;
 const isNone = ({ cpu, memory }: Amounts): boolean => cpu === undefined && memory === undefined;
-const same = (a: string | undefined, b: string | undefined): boolean =>
+const same = (a: Quantity | undefined, b: Quantity | undefined): boolean =>
   a === undefined || b === undefined ? a === b : compareQuantities(a, b) === 0;
 
 /** Adds the amounts that count; whether all of them were there. */
 function add(sums: Amounts, list: Readonly<Record<string, string>> | undefined): boolean {
   let all = true;
   for (const name of counted) {
-    const amount = list?.[name];
-    if (amount === undefined || compareQuantities(amount, '0') <= 0) {
+    const text = list?.[name];
+    const amount = text === undefined ? undefined : parseQuantity(text);
+    if (amount === undefined || amount.value <= 0n) {
       all = false;
       continue;
     }
     const sum = sums[name];
-    sums[name] = sum === undefined ? amount : formatQuantity(addQuantities(sum, amount));
+    sums[name] = sum === undefined ? amount : addQuantities(sum, amount);
   }
   return all;
 }

@@ -16,8 +16,18 @@ import { noteGivenEmpty } from './given-empty.ts';
 import { typeOfField } from './go-aliases.ts';
 import { describe, goType, kindOf } from './go-type-names.ts';
 import { LargeInt } from './int64.ts';
-import { cloneJson, DepthError, inKeyOrder, isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
+import {
+  cloneJson,
+  DepthError,
+  inKeyOrder,
+  isAscending,
+  isJsonObject,
+  type JsonObject,
+  MAX_DEPTH,
+  setOwn,
+} from './json.ts';
 import type { Field, ObjectSchema, ScalarSchema, ScalarType, Schema } from './model.ts';
+import { objectMaker } from './object-maker.ts';
 import { canonicalQuantity } from './quantity.ts';
 import { isTypeMeta, unknownFields } from './strict.ts';
 import { canonicalMicroTime, canonicalTime } from './time.ts';
@@ -260,6 +270,7 @@ class Plan {
   readonly goName: string;
   readonly #fields: readonly FieldPlan[];
   readonly #index = new Map<string, number>();
+  readonly #newObject = objectMaker();
 
   constructor(schema: ObjectSchema) {
     this.schema = schema;
@@ -279,7 +290,7 @@ class Plan {
       else if (context.lenient === 0 && input[key] !== undefined && !this.schema.preserveUnknown)
         context.unknown = true;
     }
-    const out: JsonObject = gvk ? { kind: gvk.kind, apiVersion: gvk.apiVersion } : {};
+    const out: JsonObject = gvk ? { kind: gvk.kind, apiVersion: gvk.apiVersion } : this.#newObject();
     for (let i = gvk && this.schema.kind ? 2 : 0; i < fields.length; i++) {
       const given = slots[i];
       // biome-ignore lint/style/noNonNullAssertion: i is in range
@@ -407,13 +418,13 @@ function decodeList(
   name: string,
 ): unknown[] {
   const items = node.items;
-  const out: unknown[] = [];
-  if (!items) return out;
+  if (!items) return [];
   if (name !== '') context.path.push(name);
-  for (const item of value) {
-    out.push(
-      item === null || item === undefined ? zeroOf(items, context) : decodeNode(items, item, context, owner, ''),
-    );
+  // A copy has the exact size, where `push` would reserve room for 17 elements.
+  const out = value.slice();
+  for (let i = 0; i < out.length; i++) {
+    const item = out[i];
+    out[i] = item === null || item === undefined ? zeroOf(items, context) : decodeNode(items, item, context, owner, '');
   }
   if (name !== '') context.path.pop();
   return out;
@@ -427,7 +438,7 @@ function decodeMap(node: Node, value: JsonObject, context: Context, owner: Plan 
   const keys = Object.keys(value);
   // Go writes keys in order, and complains of the first that it reads; types that read their own JSON do so at once.
   const isSorted = items.op === STRING && !context.inOrder;
-  for (const key of isSorted ? keys.sort() : keys) {
+  for (const key of isSorted && !isAscending(keys) ? keys.sort() : keys) {
     const item = value[key];
     if (item === undefined) continue;
     setOwn(out, key, item === null ? zeroOf(items, context) : decodeNode(items, item, context, owner, ''));

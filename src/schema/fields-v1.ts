@@ -44,27 +44,21 @@ function getterOf(key: string): PropertyDescriptor {
   return getter;
 }
 
-/** Pods of one template have the same text and share one value. Two generations approximate an LRU. */
-const MAX_RECENT_BYTES = 256 * 1024;
-/** V8 hashes longer strings by their length alone. */
-const MAX_SHARED_LENGTH = 16_000;
-let recent = new Map<string, JsonObject>();
-let older = new Map<string, JsonObject>();
-let recentBytes = 0;
+/** Recent canonical values by a hash of their text, so that pods of one template share a value. */
+const recent: (JsonObject | undefined)[] = new Array(256).fill(undefined);
+const MAX_SHARED_LENGTH = 16 * 1024;
+const HASHED_CHARACTERS = 32;
 
-function remember(text: string, value: JsonObject): void {
-  recentBytes += text.length + 100;
-  if (recentBytes > MAX_RECENT_BYTES) [older, recent, recentBytes] = [recent, new Map(), 0];
-  recent.set(text, value);
+function slotOf(text: string): number {
+  let hash = text.length;
+  const stride = Math.ceil(text.length / HASHED_CHARACTERS);
+  for (let i = 0; i < text.length; i += stride) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return (hash ^ (hash >>> 16)) & (recent.length - 1);
 }
 
-function shared(text: string): JsonObject | undefined {
-  if (text.length > MAX_SHARED_LENGTH) return undefined;
-  const value = recent.get(text);
-  if (value) return value;
-  const old = older.get(text);
-  if (old) remember(sourceOf(old)?.text ?? text, old);
-  return old;
+function shared(text: string, slot = slotOf(text)): JsonObject | undefined {
+  const value = recent[slot];
+  return value && sourceOf(value)?.text === text ? value : undefined;
 }
 
 function lazy(text: string, keys: readonly string[], canonical: boolean): JsonObject {
@@ -77,10 +71,11 @@ function lazy(text: string, keys: readonly string[], canonical: boolean): JsonOb
 
 /** The value of a FieldSet's text, whose top-level keys are `keys`. */
 export function canonicalFields(text: string, keys: readonly string[]): JsonObject {
-  const known = shared(text);
+  const slot = slotOf(text);
+  const known = shared(text, slot);
   if (known) return known;
   const value = lazy(text, keys, true);
-  if (text.length <= MAX_SHARED_LENGTH) remember(text, value);
+  if (text.length <= MAX_SHARED_LENGTH) recent[slot] = value;
   return value;
 }
 

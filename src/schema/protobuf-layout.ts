@@ -1,5 +1,7 @@
 /** The model in the form that the protobuf codec walks: one hidden class for all nodes, and no lookup by schema. */
+import type { JsonObject } from './json.ts';
 import type { ObjectSchema, ScalarType, Schema } from './model.ts';
+import { objectMaker } from './object-maker.ts';
 import { ProtobufError } from './protobuf-wire.ts';
 
 export class WireType {
@@ -49,6 +51,7 @@ export interface Layout {
   readonly byTag: readonly (WireField | undefined)[];
   /** Positions in `fields`. */
   readonly positions: ReadonlyMap<string, number>;
+  readonly newObject: () => JsonObject;
 }
 
 const layouts = new WeakMap<ObjectSchema, Layout>();
@@ -64,7 +67,7 @@ export function layoutOf(schema: ObjectSchema): Layout {
   });
   const byTag = Array.from({ length: (fields[0]?.tag ?? 0) + 1 }, (_, tag) => fields.find((one) => one.tag === tag));
   const positions = new Map(fields.flatMap(({ name, inline }, i) => (inline ? [] : [[name, i] as const])));
-  const layout = { fields, byTag, positions };
+  const layout = { fields, byTag, positions, newObject: objectMaker() };
   layouts.set(schema, layout);
   return layout;
 }

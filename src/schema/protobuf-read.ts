@@ -81,7 +81,7 @@ function readValue(type: WireType, reader: ProtoReader, depth: number): unknown 
     case 'string':
       return reader.string();
     case 'object':
-      return readNested(type, reader, {}, depth);
+      return readNested(type, reader, type.layout.newObject(), depth);
     case 'int32':
     case 'int64':
       return reader.integer();

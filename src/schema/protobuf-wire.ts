@@ -13,13 +13,15 @@ const truncated = () => new ProtobufError('unexpected EOF');
 
 /** Up to this length, a loop in JavaScript is faster than a call into Node. */
 const SHORT_STRING = 64;
+const LONG_STRING = 8192;
 
 /** Recently read short strings by a hash of their bytes. Objects then share names, keys and enum values in memory. */
 const recentStrings: string[] = new Array(4096).fill('');
 
 function shortString(buffer: Buffer, start: number, end: number): string {
   let hash = end - start;
-  for (let i = start; i < end; i++) hash = Math.imul(hash ^ (buffer[i] ?? 0), 0x01000193);
+  // Similar strings mostly differ at their ends.
+  for (let i = end - 1; i >= start; i -= end - i < 6 ? 1 : 5) hash = Math.imul(hash ^ (buffer[i] ?? 0), 0x01000193);
   const slot = (hash ^ (hash >>> 16)) & (recentStrings.length - 1);
   const recent = recentStrings[slot] ?? '';
   if (recent.length === end - start) {
@@ -27,7 +29,7 @@ function shortString(buffer: Buffer, start: number, end: number): string {
     while (i < recent.length && recent.charCodeAt(i) === buffer[start + i]) i++;
     if (i === recent.length) return recent;
   }
-  const text = buffer.toString('utf8', start, end);
+  const text = buffer.toString(undefined, start, end);
   // Bytes equal character codes only in ASCII. An invalid byte becomes U+FFFD, which equals no byte.
   if (text.length === end - start) recentStrings[slot] = text;
   return text;
@@ -111,10 +113,13 @@ export class ProtoWriter {
   string(tag: number, value: string): void {
     const end = this.length;
     if (value.length > SHORT_STRING || !this.#ascii(value)) {
-      const size = Buffer.byteLength(value);
-      this.#reserve(size);
+      // Writing in front and moving the bytes is cheaper than measuring the string first, unless it is long.
+      const room = value.length < LONG_STRING ? value.length * 3 : Buffer.byteLength(value);
+      this.#reserve(room);
+      const at = this.#start - room;
+      const size = this.#buffer.write(value, at);
       this.#start -= size;
-      this.#buffer.write(value, this.#start, size, size === value.length ? 'latin1' : 'utf8');
+      if (size < room) this.#buffer.copyWithin(this.#start, at, at + size);
     }
     this.message(tag, end);
   }
@@ -287,7 +292,7 @@ export class ProtoReader {
     this.#at += size;
     return size <= SHORT_STRING
       ? shortString(this.#buffer, start, this.#at)
-      : this.#buffer.toString('utf8', start, this.#at);
+      : this.#buffer.toString(undefined, start, this.#at);
   }
 
   skip(): void {

@@ -4,7 +4,7 @@ import { parseDuration } from './duration.ts';
 import { fieldsText } from './fields-v1.ts';
 import { goJson } from './go-text.ts';
 import { LargeInt } from './int64.ts';
-import { isJsonObject, type JsonObject, MAX_DEPTH } from './json.ts';
+import { isAscending, isJsonObject, type JsonObject, MAX_DEPTH } from './json.ts';
 import type { Layout, WireType } from './protobuf-layout.ts';
 import { ProtobufError, type ProtoWriter } from './protobuf-wire.ts';
 import { isZeroTime, parseTime } from './time.ts';
@@ -170,7 +170,7 @@ function sortedKeys(map: JsonObject): string[] {
   if (keys.some((key) => surrogate.test(key))) {
     return keys.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
   }
-  return keys.every((key, i) => i === 0 || (keys[i - 1] ?? '') < key) ? keys : keys.sort();
+  return isAscending(keys) ? keys : keys.sort();
 }
 
 const unfit = (value: unknown, what: string) => new ProtobufError(`${JSON.stringify(value)} is not ${what}`);

@@ -43,7 +43,7 @@ export function encoded(write: (writer: ProtoWriter) => void): Buffer {
   const bytes = Buffer.allocUnsafeSlow(view.length);
   bytes.set(view);
   writer.reset();
-  if (bytes.length < SCRATCH_BYTES - 8) scratch = writer;
+  if (view.buffer.byteLength === SCRATCH_BYTES) scratch = writer;
   return bytes;
 }
 

@@ -108,10 +108,9 @@ function divideUp(value: bigint, by: bigint): bigint {
 }
 
 function compareScaled(a: bigint, aScale: number, b: bigint, bScale: number): -1 | 0 | 1 {
-  if (aScale === bScale) return a < b ? -1 : a > b ? 1 : 0;
-  const scale = Math.min(aScale, bScale);
-  const left = a * 10n ** BigInt(aScale - scale);
-  const right = b * 10n ** BigInt(bScale - scale);
+  if (aScale === bScale || a === 0n || b === 0n) return a < b ? -1 : a > b ? 1 : 0;
+  const left = aScale > bScale ? a * 10n ** BigInt(aScale - bScale) : a;
+  const right = bScale > aScale ? b * 10n ** BigInt(bScale - aScale) : b;
   return left < right ? -1 : left > right ? 1 : 0;
 }
 

@@ -6,6 +6,7 @@
 import { sourceOf } from './fields-v1.ts';
 import { isJsonObject, type JsonObject, setOwn } from './json.ts';
 import type { ObjectSchema, Schema } from './model.ts';
+import { objectMaker } from './object-maker.ts';
 
 /**
  * The value in stored form: itself where it is so already, a new one that shares its unchanged parts otherwise. Members
@@ -46,7 +47,13 @@ interface Member {
   /** Undefined for values that have one form only. */
   readonly form: ((value: unknown, stored?: unknown) => unknown) | undefined;
 }
-type Shape = ReadonlyMap<string, Member>;
+
+interface Shape {
+  readonly members: ReadonlyMap<string, Member>;
+  /** By rank. */
+  readonly names: readonly string[];
+  readonly newObject: () => JsonObject;
+}
 
 const shapes = new WeakMap<ObjectSchema, Shape>();
 
@@ -54,12 +61,12 @@ function shapeOf(schema: ObjectSchema): Shape {
   let shape = shapes.get(schema);
   if (!shape) {
     const members = new Map<string, Member>();
+    shape = { members, names: [...schema.fields.keys()], newObject: objectMaker() };
     // Before its members: types contain themselves.
-    shapes.set(schema, members);
+    shapes.set(schema, shape);
     for (const field of schema.fields.values()) {
       members.set(field.name, { rank: members.size, always: field.always, form: formOf(field.schema) });
     }
-    shape = members;
   }
   return shape;
 }
@@ -95,7 +102,7 @@ function structForm(shape: Shape, value: JsonObject, stored?: JsonObject): JsonO
   let ordered = true;
   let changed: Map<string, unknown> | undefined;
   for (const key in value) {
-    const member = shape.get(key);
+    const member = shape.members.get(key);
     if (!member) continue;
     if (member.rank < last) ordered = false;
     last = member.rank;
@@ -114,12 +121,23 @@ function structForm(shape: Shape, value: JsonObject, stored?: JsonObject): JsonO
     changed.set(key, form);
   }
   if (ordered && !changed) return value;
-  const keys = Object.keys(value);
-  if (!ordered) {
-    const rank = (key: string) => shape.get(key)?.rank ?? shape.size;
-    keys.sort((a, b) => rank(a) - rank(b));
+  return orderedCopy(shape, value, changed);
+}
+
+/** Keys that the type does not have come last. */
+function orderedCopy(shape: Shape, value: JsonObject, changed: ReadonlyMap<string, unknown> | undefined): JsonObject {
+  const { members, names } = shape;
+  const slots: unknown[] = new Array(names.length);
+  const others: string[] = [];
+  for (const key in value) {
+    const member = members.get(key);
+    if (member) slots[member.rank] = changed?.has(key) ? changed.get(key) : value[key];
+    else others.push(key);
   }
-  return rebuilt(keys, value, changed);
+  const out = shape.newObject();
+  for (let i = 0; i < names.length; i++) if (slots[i] !== undefined) out[names[i] ?? ''] = slots[i];
+  for (const key of others) setOwn(out, key, value[key]);
+  return out;
 }
 
 function listForm(form: (value: unknown) => unknown, value: readonly unknown[]): readonly unknown[] {

@@ -1,5 +1,6 @@
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import type { TunableHeap } from './heap-tuner.ts';
 import { libcFunction } from './libc.ts';
 import type { Logger } from './log.ts';
 import type { ProcessMemory } from './memory-reclaimer.ts';
@@ -28,10 +29,12 @@ function loadMallocTrim(log: Pick<Logger, 'info'>): (padding: number) => void {
   }
 }
 
-export function processMemory(log: Pick<Logger, 'info'>): ProcessMemory {
+export function processMemory(log: Pick<Logger, 'info'>): ProcessMemory & TunableHeap {
   let mallocTrim: ((padding: number) => void) | undefined;
   return {
     heapUsedBytes: () => getHeapStatistics().used_heap_size,
+    youngBytes: () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0,
+    setFlag: setFlagsFromString,
     residentBytes: process.memoryUsage.rss,
     allocatedBytes() {
       const { heapTotal, external } = process.memoryUsage();

@@ -1,5 +1,6 @@
 import { inRange } from '../../store/keys.ts';
 import { type Change, prefixEnd, type RangeResult } from '../../store/store.ts';
+import { reportWrite } from '../../utils/heap-tuner.ts';
 import { reportGarbage } from '../../utils/memory-reclaimer.ts';
 import { SortedMap } from '../../utils/sorted-map.ts';
 import { Entry } from './entry.ts';
@@ -138,6 +139,7 @@ export class WatchCache {
     this.#labels.update(change.key, previous, current);
     const event = new CacheEvent(change.key, change.revision, current, previous);
     reportGarbage(event.bytes);
+    reportWrite((current ?? previous)?.size ?? 0);
     this.ring.push(event);
     this.#show(event);
   }

@@ -2,6 +2,7 @@ import type { Running } from '../../component-base/component.ts';
 import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { keepMemoryOutOfCoreDumps } from '../../utils/core-dumps.ts';
+import { startHeapTuner } from '../../utils/heap-tuner.ts';
 import { createLogger, type Logger, logPlain } from '../../utils/log.ts';
 import { startMemoryReclaimer } from '../../utils/memory-reclaimer.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -37,7 +38,9 @@ export async function runComponent(
     logPlain(`skiff: cannot start: ${messageOf(error).replace(/\s*\n\s*/g, ' ')}`);
     process.exit(error instanceof ConfigurationError ? badConfiguration : 1);
   });
-  startMemoryReclaimer(processMemory(log), realClock);
+  const memory = processMemory(log);
+  startMemoryReclaimer(memory, realClock);
+  startHeapTuner(memory);
   let stopping = false;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => {

@@ -1,0 +1,42 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { reportWrite, startHeapTuner } from './heap-tuner.ts';
+
+/** Returns a function that writes with these sizes in MB, and returns what the tuner did. */
+function setUp() {
+  const calls: string[] = [];
+  const sizes = { young: 2, heap: 30, unaccounted: 50 };
+  const { stop } = startHeapTuner({
+    youngBytes: () => sizes.young * 1e6,
+    heapUsedBytes: () => sizes.heap * 1e6,
+    allocatedBytes: () => sizes.heap * 1e6,
+    residentBytes: () => (sizes.heap + sizes.unaccounted) * 1e6,
+    trim: () => void calls.push('trim'),
+    setFlag: (flag) => void calls.push(flag),
+  });
+  onTestFinished(stop);
+  return (now: Partial<typeof sizes>) => {
+    Object.assign(sizes, now);
+    reportWrite(10e6);
+    return calls.splice(0);
+  };
+}
+
+test('stops the growth of the young generation, and allows it again once that has shrunk', () => {
+  const write = setUp();
+  expect([16, 32, 32, 2].map((young) => write({ young }))).toEqual([
+    [],
+    ['--semi-space-growth-factor=1'],
+    [],
+    ['--semi-space-growth-factor=2'],
+  ]);
+});
+
+test('makes collections proportional to a large heap, once', () => {
+  const write = setUp();
+  expect([100, 300, 400].map((heap) => write({ heap }).length)).toEqual([0, 2, 0]);
+});
+
+test('trims when freed memory piles up, and not again if that did not help', () => {
+  const write = setUp();
+  expect([60, 90, 90].map((unaccounted) => write({ unaccounted }))).toEqual([[], ['trim'], []]);
+});

@@ -1,0 +1,61 @@
+import { channel } from 'node:diagnostics_channel';
+import type { Timer } from './clock.ts';
+
+const MIB = 1024 * 1024;
+const CHECK_AFTER_BYTES = 2 * MIB;
+/** Both semi-spaces. Twice this is no faster. */
+const MAX_YOUNG_BYTES = 24 * MIB;
+const LARGE_HEAP_BYTES = 192 * MIB;
+/** Resident memory that V8 does not account for may grow by this much between trims. */
+const MAX_UNACCOUNTED_GROWTH = 24 * MIB;
+
+const writes = channel('skiff:writes');
+let written = 0;
+
+/** Tells the tuner, if one runs in this process, that a long-lived object was written. */
+export function reportWrite(bytes: number): void {
+  written += bytes;
+  if (written < CHECK_AFTER_BYTES) return;
+  written = 0;
+  writes.publish(undefined);
+}
+
+export interface TunableHeap {
+  heapUsedBytes(): number;
+  youngBytes(): number;
+  residentBytes(): number;
+  allocatedBytes(): number;
+  trim(): void;
+  setFlag(flag: string): void;
+}
+
+/**
+ * Adjusts V8 and the allocator while objects are written. The flags are set here because `skiff server` may be started
+ * without Node options, and because V8 discards Node's own code cache once a flag differs, which would slow the start.
+ */
+export function startHeapTuner(heap: TunableHeap): Timer {
+  let youngIsCapped = false;
+  let isLarge = false;
+  const unaccounted = () => heap.residentBytes() - heap.allocatedBytes();
+  let lowest = unaccounted();
+
+  const check = (): void => {
+    if (heap.youngBytes() >= MAX_YOUNG_BYTES !== youngIsCapped) {
+      youngIsCapped = !youngIsCapped;
+      heap.setFlag(`--semi-space-growth-factor=${youngIsCapped ? 1 : 2}`);
+    }
+    // By default V8 collects after every 64 MB of new buffers, so the cost of a write would grow with the heap.
+    if (!isLarge && heap.heapUsedBytes() >= LARGE_HEAP_BYTES) {
+      isLarge = true;
+      heap.setFlag('--external-memory-accounted-in-global-limit');
+      heap.setFlag('--heap-growing-percent=30');
+    }
+    const now = unaccounted();
+    lowest = Math.min(lowest, now);
+    if (now - lowest < Math.max(MAX_UNACCOUNTED_GROWTH, heap.allocatedBytes() / 10)) return;
+    heap.trim();
+    lowest = unaccounted();
+  };
+  writes.subscribe(check);
+  return { stop: () => writes.unsubscribe(check) };
+}
