@@ -25,8 +25,9 @@ import {
   readPatch,
   readReplacement,
 } from './encoding/bodies.ts';
-import { jsonListSegments, protobufListSegments, storedBytes } from './encoding/compressed-list.ts';
+import { compressedList } from './encoding/compressed-list.ts';
 import { isCustom, listBody, partialMetadata } from './encoding/encode.ts';
+import { COMPRESS_FROM } from './encoding/gzip.ts';
 import { documentParts, listDocument } from './encoding/list-document.ts';
 import {
   checkRouteAccepts,
@@ -43,14 +44,7 @@ import { includeObject, objectTable, tableDocument } from './encoding/table.ts';
 import { deleteOptionsOfQuery, getOptions, listOptions, patchOptions, watchOptions, writeOptions } from './options.ts';
 import { authorize } from './request/authorize.ts';
 import type { Request } from './request/request.ts';
-import {
-  acceptsGzip,
-  COMPRESS_FROM,
-  commonHeaders,
-  respondGzip,
-  respondJson,
-  warningHeader,
-} from './request/response.ts';
+import { acceptsGzip, commonHeaders, respondGzip, respondJson, warningHeader } from './request/response.ts';
 import { streamGzip, streamResponse } from './request/stream-response.ts';
 import type { Route } from './route.ts';
 import { joinParts } from './transport/chunks.ts';
@@ -389,29 +383,15 @@ async function respondList(
   );
   const headers = commonHeaders(exchange, rep.mediaType);
   if (warnings.length > 0) headers.warning = warningHeader(warnings);
+  const compressed = acceptsGzip(exchange) && compressedList(found, rep, options || undefined);
+  if (compressed) return streamGzip(exchange, 200, headers, compressed);
   if (options) return streamResponse(exchange, 200, headers, documentParts(tableDocument(found, options), rep));
-  const isProtobuf = rep.mediaType === 'application/vnd.kubernetes.protobuf';
-  if (
-    rep.as === '' &&
-    (isProtobuf || rep === plainJson) &&
-    acceptsGzip(exchange) &&
-    isWorthCompressing(found, isProtobuf)
-  )
-    return streamGzip(exchange, 200, headers, isProtobuf ? await protobufListSegments(found) : jsonListSegments(found));
-  if (isProtobuf) return streamResponse(exchange, 200, headers, await protobufListParts(found, rep));
+  if (rep.mediaType === 'application/vnd.kubernetes.protobuf')
+    return streamResponse(exchange, 200, headers, await protobufListParts(found, rep));
   if (rep !== plainJson) return streamResponse(exchange, 200, headers, documentParts(listDocument(found, rep), rep));
   const body = listBody(found);
   if (acceptsGzip(exchange)) return streamResponse(exchange, 200, headers, body);
   exchange.respond(200, headers, body);
-}
-
-/** Judged by the stored JSON, of which protobuf takes about two thirds. Smaller lists are measured as they are sent. */
-function isWorthCompressing({ items }: StoredList, isProtobuf: boolean): boolean {
-  let left = COMPRESS_FROM * (isProtobuf ? 1.5 : 1);
-  return items.some((item) => {
-    left -= storedBytes(item);
-    return left < 0;
-  });
 }
 
 function respondBytes(request: Request, status: number, bytes: Buffer, rep: Representation): void | Promise<void> {

@@ -4,12 +4,17 @@
  */
 import { promisify } from 'node:util';
 import { constants, crc32, deflateRaw } from 'node:zlib';
+import { Chunker } from '../transport/chunks.ts';
 
 const deflate = promisify(deflateRaw);
 
 /** As in kube-apiserver: the network is fast, the processor is not. */
 export const GZIP_LEVEL = 1;
-const OUTPUT_CHUNK_BYTES = 24 * 1024;
+/** Answers up to this size are not worth compressing, kube-apiserver's bound. */
+export const COMPRESS_FROM = 128 * 1024;
+/** Cuts the input of segments. */
+export const gzipChunker = new Chunker(COMPRESS_FROM);
+const OUTPUT_CHUNK_BYTES = 16 * 1024;
 
 export interface Segment {
   readonly deflated: Uint8Array;
@@ -22,6 +27,13 @@ export async function compressSegment(bytes: Uint8Array): Promise<Segment> {
   const options = { level: GZIP_LEVEL, finishFlush: constants.Z_SYNC_FLUSH, chunkSize: OUTPUT_CHUNK_BYTES };
   const crc = crc32(bytes);
   return { deflated: await deflate(bytes, options), crc, length: bytes.length };
+}
+
+/** Compresses a chunk of `gzipChunker` and takes it back. */
+export async function compressChunk(chunk: Uint8Array): Promise<Segment> {
+  const segment = await compressSegment(chunk);
+  gzipChunker.recycle(chunk);
+  return segment;
 }
 
 const MAX_STORED_BLOCK = 0xffff;

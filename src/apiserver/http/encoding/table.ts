@@ -43,17 +43,31 @@ function columnDefinitions(columns: readonly ColumnData[] = []): string {
   );
 }
 
-function row(resource: ServedResource, stored: Stored, include: IncludeObject, version: string, now: number): Part[] {
+const row = (resource: ServedResource, stored: Stored, options: TableOptions): readonly Part[] => [
+  rowStart(resource, stored, options.now),
+  ...rowObject(resource, stored, options),
+  '}',
+];
+
+export function rowObject(
+  resource: ServedResource,
+  stored: Stored,
+  { include, version }: TableOptions,
+): readonly Part[] {
+  if (include === 'Metadata') return partialMetadata(resource, stored, version);
+  return [include === 'None' ? 'null' : stored.json];
+}
+
+/** A row up to the value of its `object`: all that depends on the columns and on the time. */
+export function rowStart(resource: ServedResource, stored: Stored, now: number): string {
   const { strategy } = resource;
   const { object: shown } = storedForm(stored);
   const filled = strategy.tableCells?.(shown, now) ?? plainCells(shown);
   // Bookmarks are shown as well, and lack what every other object has.
   const cells = filled.map((cell) => (cell === undefined ? '' : cell));
-  const object =
-    include === 'Metadata' ? partialMetadata(resource, stored, version) : [include === 'None' ? 'null' : stored.json];
   const conditions = strategy.rowConditions?.(shown);
   const before = conditions ? `"conditions":${JSON.stringify(conditions)},` : '';
-  return [`{"cells":${JSON.stringify(cells)},${before}"object":`, ...object, '}'];
+  return `{"cells":${JSON.stringify(cells)},${before}"object":`;
 }
 
 /** Go's time that is none. */
@@ -73,36 +87,35 @@ export interface TableOptions {
 }
 
 /** A list as a table: https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables */
-export function tableDocument(list: StoredList, { include, version, now }: TableOptions): LongDocument {
+export function tableDocument(
+  list: StoredList,
+  options: TableOptions,
+): LongDocument & { readonly items: readonly Stored[] } {
   const { resource } = list;
   const { tableOrder } = resource.strategy;
   const items = tableOrder ? list.items.toSorted((a, b) => tableOrder(a.object, b.object)) : list.items;
   return {
     fields: [
       ['kind', '"Table"'],
-      ['apiVersion', JSON.stringify(`meta.k8s.io/${version}`)],
+      ['apiVersion', JSON.stringify(`meta.k8s.io/${options.version}`)],
       ['metadata', listMeta(list)],
       ['columnDefinitions', columnDefinitions(resource.data.columns)],
     ],
     array: 'rows',
+    items,
     length: items.length,
     nullable: !resource.strategy.tableCells,
-    item: (index) => row(resource, items[index] as Stored, include, version, now),
+    item: (index) => row(resource, items[index] as Stored, options),
   };
 }
 
 /** One object as a table of one row; watches leave the columns out after their first event. */
-export function objectTable(
-  resource: ServedResource,
-  stored: Stored,
-  { include, version, now }: TableOptions,
-  columns = true,
-): Buffer {
+export function objectTable(resource: ServedResource, stored: Stored, options: TableOptions, columns = true): Buffer {
   // What a dry run would create has no version but the one it was sent with.
   const resourceVersion = stored.revision === 0 ? stored.object.metadata.resourceVersion : String(stored.revision);
   const meta = JSON.stringify({ resourceVersion });
   const definitions = columns ? columnDefinitions(resource.data.columns) : 'null';
-  return table(meta, definitions, row(resource, stored, include, version, now), version);
+  return table(meta, definitions, row(resource, stored, options), options.version);
 }
 
 function table(meta: string, columns: string, rows: readonly Part[], version: string): Buffer {

@@ -3,15 +3,12 @@ import { gzip } from 'node:zlib';
 import type { ApiError } from '../../../api/errors.ts';
 import { auditIdOf } from '../../audit/audit-id.ts';
 import { NEWLINE, render } from '../encoding/encode.ts';
-import { GZIP_LEVEL } from '../encoding/gzip.ts';
+import { COMPRESS_FROM, GZIP_LEVEL } from '../encoding/gzip.ts';
 import { negotiate, plainJson, type Representation, wantsPretty, withPretty } from '../encoding/negotiate.ts';
 import { encodeStatus } from '../encoding/protobuf.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
 
 const compress = promisify(gzip);
-
-/** Answers shorter than this are not worth compressing, kube-apiserver's bound. */
-export const COMPRESS_FROM = 128 * 1024;
 
 /** Headers of every answer: nothing may be cached between server and client. */
 export function commonHeaders(exchange: Exchange, contentType: string): Record<string, string | readonly string[]> {

@@ -1,12 +1,10 @@
 import { turns } from '../../../utils/turns.ts';
-import { compressSegment, gzipStream, type Segment, type Segments } from '../encoding/gzip.ts';
+import { compressChunk, gzipChunker, gzipStream, type Segment, type Segments } from '../encoding/gzip.ts';
 import { CHUNK_BYTES, Chunker, type Part } from '../transport/chunks.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
-import { acceptsGzip, COMPRESS_FROM, packedHeaders } from './response.ts';
+import { acceptsGzip, packedHeaders } from './response.ts';
 
 const plainChunker = new Chunker(CHUNK_BYTES);
-/** A body of one such chunk is not worth compressing. */
-const gzipChunker = new Chunker(COMPRESS_FROM);
 
 /**
  * Sends an answer of any length: a piece is made when the client has room for it and it is this answer's turn, so that
@@ -38,11 +36,7 @@ export const streamGzip = (
 ): Promise<void> => send(exchange, status, packedHeaders(headers), gzipStream(segments));
 
 async function* compressed(chunks: Iterable<Uint8Array>): AsyncGenerator<Segment, void> {
-  for (const chunk of chunks) {
-    const segment = await compressSegment(chunk);
-    gzipChunker.recycle(chunk);
-    yield segment;
-  }
+  for (const chunk of chunks) yield await compressChunk(chunk);
 }
 
 function* chain<T>(start: readonly T[], rest: Iterable<T>): Generator<T, void> {

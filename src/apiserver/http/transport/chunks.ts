@@ -19,7 +19,7 @@ export function joinParts(parts: readonly Part[]): Buffer {
   return bytes;
 }
 
-const MAX_SPARE_BYTES = 1024 * 1024;
+const MAX_SPARE_BYTES = 2 * 1024 * 1024;
 
 /**
  * Cuts a body into chunks of one size, in buffers that can be reused. V8 starts a full collection for every few dozen
@@ -28,6 +28,8 @@ const MAX_SPARE_BYTES = 1024 * 1024;
 export class Chunker {
   readonly #size: number;
   readonly #spare: ArrayBufferLike[] = [];
+
+  readonly #own = new WeakSet<ArrayBufferLike>();
 
   constructor(size: number) {
     this.#size = size;
@@ -53,19 +55,21 @@ export class Chunker {
       chunk.set(rest, at);
       at += rest.length;
     }
-    const last = Buffer.from(chunk.subarray(0, at));
-    this.recycle(chunk);
+    // A short rest is copied, so that a slow reader does not hold a whole buffer for it.
+    const last = at < size / 8 ? Buffer.from(chunk.subarray(0, at)) : chunk.subarray(0, at);
+    if (last.buffer !== chunk.buffer) this.recycle(chunk);
     if (at > 0) yield last;
   }
 
   /** Takes back a chunk to which nothing refers any more. */
   recycle(chunk: Uint8Array): void {
-    if (chunk.length === this.#size && this.#spare.length * this.#size < MAX_SPARE_BYTES)
+    if (this.#own.has(chunk.buffer) && this.#spare.length * this.#size < MAX_SPARE_BYTES)
       this.#spare.push(chunk.buffer);
   }
 
   #take(): Buffer {
-    const spare = this.#spare.pop();
-    return spare ? Buffer.from(spare) : Buffer.allocUnsafeSlow(this.#size);
+    const buffer = this.#spare.pop() ?? Buffer.allocUnsafeSlow(this.#size).buffer;
+    this.#own.add(buffer);
+    return Buffer.from(buffer);
   }
 }
