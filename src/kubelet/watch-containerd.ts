@@ -11,7 +11,7 @@ export function watchContainerd(
 ): void {
   const { containerd } = runtime;
   if (!containerd) return;
-  const collector = new LeakCollector(() => idleShims(containerd.socket), { clock, log });
+  const collector = new LeakCollector(() => idleShims(containerd.socket, runtime.cri), { clock, log });
   manager.add('leak collector', collector).start();
   containerd.onExit((how) => {
     const message = `containerd has stopped (${how}) and is being restarted; containers keep running`;

@@ -1,18 +1,21 @@
 import { createHash } from 'node:crypto';
-import { readdir, readFile, readlink, rm } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
+import type { CriClient } from '../cri/client.ts';
 import type { Leak } from './leak-collector.ts';
 import { killAll, runtimeProcesses } from './processes.ts';
 
 /**
- * Shims without a bundle and without a child. containerd starts a shim before it records it, so one that is killed in
- * between never shuts it down. A shim whose sandbox has died has no bundle either, but is the parent of its containers.
+ * Shims without a child process or a ready sandbox. A containerd that is killed between starting a shim and giving it a
+ * task never shuts it down. The shim of a sandbox that has died is still the parent of its containers.
  */
-export async function idleShims(socket: string): Promise<Leak[]> {
+export async function idleShims(socket: string, cri: Pick<CriClient, 'listPodSandbox'>): Promise<Leak[]> {
+  const sandboxes = await cri.listPodSandbox();
+  const ready = new Set(sandboxes.filter(({ state }) => state === 'SANDBOX_READY').map(({ id }) => id));
   const leaks: Leak[] = [];
   for (const pid of runtimeProcesses(socket)) {
-    const bundle = await readlink(`/proc/${pid}/cwd`).catch(() => '');
-    const id = /\/\.?([0-9a-f]{64}) \(deleted\)$/.exec(bundle)?.[1];
-    if (!id || (await hasChildren(pid))) continue;
+    const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
+    const id = / -namespace k8s\.io -id ([0-9a-f]{64}) /.exec(command.replaceAll('\0', ' '))?.[1];
+    if (!id || ready.has(id) || (await hasChildren(pid))) continue;
     const remove = async () => {
       killAll([pid]);
       // containerd's fixed place for shim sockets, and its way of naming them.

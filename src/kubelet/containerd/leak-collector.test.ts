@@ -10,6 +10,6 @@ it('removes only what two searches in a row have found', async () => {
   const find = async () =>
     (searches.shift() ?? []).map((name) => ({ name, remove: async () => void removed.push(name) }));
   new LeakCollector(find, { clock, log: silent }).start();
-  for (const ms of [5_000, 5_000, 60_000, 5_000]) await clock.advance(ms);
+  for (const ms of [10_000, 10_000, 60_000, 10_000]) await clock.advance(ms);
   expect({ searches, removed }).toEqual({ searches: [], removed: ['leak'] });
 });

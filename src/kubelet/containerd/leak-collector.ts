@@ -3,7 +3,7 @@ import type { Logger } from '../../utils/log.ts';
 
 const INTERVAL_MS = 60_000;
 /** Longer than anything stays in such a state while containerd is still working on it. */
-const CONFIRM_MS = 5_000;
+const CONFIRM_MS = 10_000;
 
 /** Something that containerd has lost track of. */
 export interface Leak {

@@ -144,7 +144,10 @@ export class DevicePlugins {
   }
 
   release(uid: string): void {
-    if (this.#pods.delete(uid)) this.#save();
+    const freed = new Set(this.#pods.get(uid)?.map(({ resource }) => resource));
+    this.#pods.delete(uid);
+    // The scheduler may have placed a successor already.
+    for (const name of freed) this.#changed(name);
   }
 
   health(pod: Pod, container: string): ResourceStatus[] {
