@@ -112,6 +112,7 @@ function createExecutor(
   const { options, cri, recorder, clock, podsDir } = core;
   const isolation = {
     support: core.support,
+    allowUserNamespaces: core.runtime.allowUserNamespaces,
     seccompDir: join(options.rootDir, 'seccomp'),
     seccompDefault: options.config.seccompDefault,
     userNamespaces: new UserNamespaces(podsDir, hostIdPool, options.config.userNamespaces.idsPerPod),

@@ -108,13 +108,16 @@ describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
     const path = execFileSync('losetup', ['--find', '--show', file], { encoding: 'utf8' }).trim();
     onTestFinished(() => void execFileSync('losetup', ['--detach', path]));
     const [mounts, volumes] = await localClaim('disk', { local: { path }, mountOptions: ['noatime', 'commit=17'] });
+    const unmounted = async (pod: string) => {
+      await kubectl(`delete pod/${pod}`);
+      await eventually(async () => expect(readFileSync('/proc/mounts', 'utf8').includes(`${path} `)).toBe(false));
+    };
     await run('first', mounts, { ...volumes, securityContext: { runAsUser: 5, fsGroup: 6 } });
     expect(await sh('first', 'echo kept >/v/file; grep " /v " /proc/mounts')).toMatch(/ext4 .*noatime.*commit=17/);
-    await kubectl('delete pod/first');
+    await unmounted('first');
     await run('second', mounts, volumes);
     expect(await sh('second', 'cat /v/file; stat -c %u:%g /v/file')).toBe('kept\n5:6\n');
-    await kubectl('delete pod/second');
-    expect(readFileSync('/proc/mounts', 'utf8')).not.toContain(`${path} `);
+    await unmounted('second');
   });
 
   it('applies mount options to a local directory', async () => {

@@ -1,3 +1,5 @@
+import { chmod, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
@@ -39,6 +41,8 @@ export interface RuntimeConnection {
   readonly cgroupDriver?: CgroupDriverName;
   /** Imports Skiff's pause image if it is missing: no registry has it. Absent for an external runtime. */
   readonly ensureSandboxImage?: () => Promise<void>;
+  /** Lets pods in user namespaces reach their root file systems. Absent for an external runtime. */
+  readonly allowUserNamespaces?: () => Promise<void>;
   /** The runtime and its containers keep running. */
   close(): void;
 }
@@ -75,7 +79,10 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
   };
   const features = runtimeFeatures(await clients.cri.features(), ['', ...containerd.handlers]);
   const snapshotter = await configuredSnapshotter(dataDir);
-  return { ...clients, containerd, snapshotter, features, seLinux, ensureSandboxImage, close };
+  const allowUserNamespaces = async () => {
+    for (const dir of [dirname(options.runDir), options.runDir]) await chmod(dir, (await stat(dir)).mode | 0o011);
+  };
+  return { ...clients, containerd, snapshotter, features, seLinux, ensureSandboxImage, allowUserNamespaces, close };
 }
 
 async function connectExternal(options: ExternalOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {

@@ -23,6 +23,7 @@ export interface PodIsolation {
 export interface IsolationOptions extends Pick<PodIsolation, 'seccompDir' | 'seccompDefault'> {
   readonly support: NodeSupport;
   readonly userNamespaces: Pick<UserNamespaces, 'mapping'>;
+  readonly allowUserNamespaces?: () => Promise<void>;
 }
 
 export async function podIsolation(options: IsolationOptions, pod: Pod, handler: string): Promise<PodIsolation> {
@@ -31,6 +32,7 @@ export async function podIsolation(options: IsolationOptions, pod: Pod, handler:
   // The start gate lets a pod pass while its RuntimeClass is unknown.
   if (isUserNamespaced && !handlerSupports(support.runtime, handler, 'userNamespaces'))
     throw new Error(`the runtime handler "${handler}" does not support user namespaces`);
+  if (isUserNamespaced) await options.allowUserNamespaces?.();
   return {
     idMapping: isUserNamespaced ? await userNamespaces.mapping(podUid(pod)) : undefined,
     recursiveReadOnly: handlerSupports(support.runtime, handler, 'recursiveReadOnlyMounts'),
