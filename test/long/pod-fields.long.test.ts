@@ -125,6 +125,7 @@ describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
     const [mounts, volumes] = await localClaim('directory', { local: { path }, mountOptions: ['noexec'] });
     await run('noexec', mounts, volumes);
     await expect(sh('noexec', 'cp /bin/busybox /v/true && /v/true')).rejects.toThrow('Permission denied');
+    await eventually(async () => expect(await kubectl('events --for pod/noexec')).toContain('MountOptionsNotEnforced'));
     await kubectl('delete pod/noexec');
     expect(statSync(join(path, 'true')).size).toBeGreaterThan(0);
   });

@@ -50,6 +50,12 @@ export class KubeletMetrics {
     this.#count('started_pods_errors_total', 'Failed attempts to start a pod sandbox.', '', Number(failed));
   }
 
+  sandboxAttempted({ spec }: Pod, failed: boolean): void {
+    if (spec.hostUsers !== false) return;
+    this.#count('started_user_namespaced_pods_total', 'Attempts to start a pod with hostUsers: false.', '');
+    this.#count('started_user_namespaced_pods_errors_total', 'Failed attempts to start such a pod.', '', Number(failed));
+  }
+
   relisted(startedAt: number): void {
     const now = this.#clock.now();
     this.#time('pleg_relist_duration_seconds', 'Duration of listing all pods in the runtime.', '', now - startedAt);

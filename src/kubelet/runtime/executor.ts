@@ -176,6 +176,10 @@ export class Executor {
       throw new StartError('RunContainerError', message);
     }
     this.#recordEvent(pod, container.name, 'Normal', 'Started', 'Container started');
+    if (volumes.unenforcedOptions?.length) {
+      const message = `The container runtime may drop the mount options ${volumes.unenforcedOptions.join(', ')}; do not rely on them`;
+      this.#options.recorder.event(pod, 'Warning', 'MountOptionsNotEnforced', message);
+    }
 
     const hook = container.lifecycle?.postStart;
     if (!hook) return;

@@ -44,11 +44,11 @@ export async function podIsolation(options: IsolationOptions, pod: Pod, handler:
 
 /** In a user namespace, an idmapped mount shows files with the owners that they have on the host. */
 export function criMount(mount: ContainerMount, { idMapping, recursiveReadOnly, seLinux }: PodIsolation): Mount {
-  const { recursiveReadOnly: mode, relabel, ...rest } = mount;
+  const { recursiveReadOnly: mode, relabel, keepsHostIds, ...rest } = mount;
   return {
     ...rest,
     ...((mode === 'Enabled' || (mode === 'IfPossible' && recursiveReadOnly)) && { recursiveReadOnly: true }),
     ...(seLinux && relabel && { selinuxRelabel: true }),
-    ...(idMapping && { uidMappings: [idMapping], gidMappings: [idMapping] }),
+    ...(idMapping && !keepsHostIds && { uidMappings: [idMapping], gidMappings: [idMapping] }),
   };
 }

@@ -64,6 +64,7 @@ async function oneMount(
     readonly: (mount.readOnly ?? false) || volume.readOnly,
     propagation: propagations[mount.mountPropagation ?? 'None'],
     ...(mount.recursiveReadOnly && { recursiveReadOnly: mount.recursiveReadOnly }),
+    ...(volume.keepsHostIds && { keepsHostIds: true }),
     ...(volume.relabel && { relabel: true }),
   };
 }

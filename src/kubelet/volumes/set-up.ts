@@ -43,6 +43,8 @@ export interface MountedVolume {
   readonly group: number | undefined;
   /** It may be given the pod's SELinux label. The host's own files and shared file systems may not. */
   readonly relabel?: boolean;
+  readonly keepsHostIds?: boolean;
+  readonly unenforcedOptions?: readonly string[];
 }
 
 export interface SetUpOptions extends PayloadSources {
@@ -56,6 +58,8 @@ export interface SetUpOptions extends PayloadSources {
 
 const PERMISSIONS = 0o777;
 const STICKY = 0o1000;
+/** runc clears these when it remounts a volume in the container: read-only ones, and from 1.2 on all. */
+const DROPPED_OPTIONS = ['noexec', 'nosuid', 'nodev', 'nosymfollow'];
 const SET_UP = 'MountVolume.SetUp';
 
 /** Sets up volumes one by one. Level-triggered: what is as it should be is left as it is. */
@@ -145,20 +149,22 @@ export class VolumeSetUp {
     const isClaimReadOnly = volume.persistentVolumeClaim?.readOnly ?? false;
     const gid = annotations?.['pv.beta.kubernetes.io/gid'] ?? '';
     const group = /^\d+$/.test(gid) ? Number(gid) : undefined;
+    const options = mountOptions.flatMap((list) => list.split(','));
+    const unenforcedOptions = options.filter((option) => DROPPED_OPTIONS.includes(option));
     const csi = persistentSource(persistent, claim, isClaimReadOnly);
-    if (csi) return { ...(await this.#csi(pod, volume, csi, signal)), group };
+    if (csi) return { ...(await this.#csi(pod, volume, csi, signal)), group, unenforcedOptions };
     if (local && !(await stat(local.path).catch(() => undefined))) {
       throw new Error(
         `MountVolume.NewMounter initialization failed for volume ${quote(name)} : path ${quote(local.path)} does not exist`,
       );
     }
-    const readOnly = isClaimReadOnly || nfs?.readOnly === true || mountOptions.join().split(',').includes('ro');
+    const readOnly = isClaimReadOnly || nfs?.readOnly === true || options.includes('ro');
     const request = { ...this.#options, pod, name, mountOptions, readOnly, signal };
     const path = await setUpHostVolume(request, persistent.spec).catch((error: unknown) => {
       throw new VolumeError(SET_UP, name, error);
     });
     if (path === undefined) throw noPlugin(volume.name);
-    return { ...mounted(path), readOnly, isBlock: volumeMode === 'Block', group, relabel: local !== undefined };
+    return { ...mounted(path), readOnly, isBlock: volumeMode === 'Block', group, unenforcedOptions, relabel: local !== undefined };
   }
 
   /** The directory of a volume that lives and dies with its pod. */

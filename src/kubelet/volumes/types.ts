@@ -11,6 +11,8 @@ export interface ContainerMount {
   readonly recursiveReadOnly?: string;
   /** Where SELinux is in use, its files get the pod's label. */
   readonly relabel?: boolean;
+  /** It cannot be an idmapped mount. */
+  readonly keepsHostIds?: boolean;
 }
 
 /** One block device that a container is given (`volumeDevices`). */
@@ -34,6 +36,8 @@ export interface PodVolumes {
   ): Promise<{ readonly mounts: readonly ContainerMount[]; readonly devices: readonly ContainerDevice[] }>;
   /** A text file in a volume, for `fileKeyRef`; undefined if there is none. */
   readFile(volume: string, path: string): Promise<string | undefined>;
+  /** Mount options of its volumes that the runtime may drop. */
+  readonly unenforcedOptions?: readonly string[];
   /** Supplemental groups that the volumes ask for (fsGroup is added by the kubelet itself). */
   readonly groups?: readonly number[];
 }

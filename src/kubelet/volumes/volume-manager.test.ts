@@ -525,7 +525,7 @@ describe('a claim', () => {
 
   it.each(['local', 'hostPath'])('bind-mounts a %s volume with its mount options', async (kind) => {
     await create({ [kind]: { path: podsDir }, mountOptions: ['rw', 'noexec,noatime'] });
-    await mount(claimed);
+    expect((await mount(claimed)).unenforcedOptions).toEqual(['noexec']);
     expect(mounter.log).toEqual([`none ${podsDir} bind,noexec,noatime`]);
   });
 

@@ -118,8 +118,9 @@ class NodeVolumes implements VolumeManager {
         if (signal.aborted) throw signal.reason;
         // Live files are kept current by themselves once they are there.
         if (state.mounted.has(volume.name)) continue;
+        // An image of several layers is an overlay, which cannot be idmapped.
         const ready = volume.image
-          ? { ...mounted(await images(pod, volume)), readOnly: true }
+          ? { ...mounted(await images(pod, volume)), readOnly: true, keepsHostIds: true }
           : await this.#setUp.setUp(pod, volume, signal, false);
         state.mounted.set(volume.name, ready);
       }
@@ -142,6 +143,7 @@ class NodeVolumes implements VolumeManager {
         if (!volume) throw new Error('no container mounts the volume');
         return readFileWithin(volume.path, path, MAX_ENV_FILE_BYTES);
       },
+      unenforcedOptions: [...new Set([...state.mounted.values()].flatMap((v) => v.unenforcedOptions ?? []))],
       groups: [...state.mounted.values()].map((v) => v.group).filter((group) => group !== undefined),
     };
   }
