@@ -53,7 +53,12 @@ export class KubeletMetrics {
   sandboxAttempted({ spec }: Pod, failed: boolean): void {
     if (spec.hostUsers !== false) return;
     this.#count('started_user_namespaced_pods_total', 'Attempts to start a pod with hostUsers: false.', '');
-    this.#count('started_user_namespaced_pods_errors_total', 'Failed attempts to start such a pod.', '', Number(failed));
+    this.#count(
+      'started_user_namespaced_pods_errors_total',
+      'Failed attempts to start such a pod.',
+      '',
+      Number(failed),
+    );
   }
 
   relisted(startedAt: number): void {

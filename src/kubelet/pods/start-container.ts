@@ -1,12 +1,9 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import type { AnyContainer } from '../../api/pod-containers.ts';
 import { amountsOf } from '../allocation/amounts.ts';
 import { containerHash } from '../container/labels.ts';
 import { containerReference, podDescription, podUid } from '../container/pod.ts';
-import type { RuntimePod } from '../container/state.ts';
-import { StartError } from '../runtime/executor.ts';
+import { type ContainerStart, StartError } from '../runtime/executor.ts';
 import { goDuration } from '../util/backoff.ts';
-import type { PodVolumes } from '../volumes/types.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 /** The `waiting` state of a container that did not start. */
@@ -17,19 +14,12 @@ export interface Waiting {
   readonly retryAfter?: number | undefined;
 }
 
-export interface StartRequest {
-  /** The pod as of the start of this sync. */
-  readonly pod: Pod;
+/** `pod` is as of the start of this sync. */
+export interface StartRequest extends ContainerStart {
   /** The pod's newest version, which a resize may have changed during the sync. */
   readonly latest: Pod;
-  readonly container: AnyContainer;
-  readonly sandbox: { readonly id: string; readonly attempt: number };
-  readonly runtime: RuntimePod | undefined;
-  readonly podIPs: readonly string[];
-  readonly volumes: PodVolumes;
   /** The result of the previous attempt, to avoid repeating its event. */
   readonly previous: Waiting | undefined;
-  readonly signal: AbortSignal;
 }
 
 /** Starts a container unless it is in crash backoff. Returns undefined if it started. */
@@ -37,11 +27,11 @@ export async function startContainer(context: WorkerContext, request: StartReque
   const backoff = crashBackoff(context, request);
   if (backoff) return backoff;
   const { allocation, executor, statuses } = context;
-  const { pod, container, sandbox, runtime, podIPs, volumes, signal } = request;
+  const { pod, container, podIPs } = request;
   const current = allocation.allocated(statuses.current(request.latest));
   const status = { ...current.status, podIP: podIPs[0], podIPs: podIPs.map((ip) => ({ ip })) };
   try {
-    await executor.start({ ...current, status }, container, sandbox, runtime, podIPs, volumes, signal);
+    await executor.start({ ...request, pod: { ...current, status } });
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
     return { reason: error.reason, message: error.message, retryAfter: error.retryAfter };

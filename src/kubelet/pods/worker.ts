@@ -332,11 +332,14 @@ export class PodWorker {
       return undefined;
     }
     if (await this.#context.devices.prepare(pod, this.#step.signal)) return undefined;
+    if (id) return { id, attempt };
     try {
-      const sandbox = { id: id ?? (await executor.createSandbox(pod, attempt)), attempt };
-      if (!id) this.#waiting.clear();
+      const sandbox = { id: await executor.createSandbox(pod, attempt), attempt };
+      this.#context.metrics.sandboxAttempted(pod, false);
+      this.#waiting.clear();
       return sandbox;
     } catch (error) {
+      this.#context.metrics.sandboxAttempted(pod, true);
       this.#context.log.warn({ ...causeOf(error), pod: podDescription(pod) }, 'cannot create a sandbox');
       if (pod.spec.runtimeClassName)
         this.#reportWaiting(

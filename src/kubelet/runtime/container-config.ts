@@ -49,11 +49,17 @@ function logPath(container: string, restartCount: number): string {
   return `${container}/${restartCount}.log`;
 }
 
+/** The mount of a file that the kubelet writes for the pod. */
+export function podFileMount(hostPath: string, containerPath: string): ContainerMount {
+  return { hostPath, containerPath, readonly: false, propagation: 'PROPAGATION_PRIVATE', relabel: true };
+}
+
 /** What the runtime needs to know to make a container. Throws ContainerConfigError where the pod asks too much. */
 export function containerConfig(input: ContainerInput): ContainerConfig {
   const { pod, container, restartCount, image, env } = input;
   const messagePath = container.terminationMessagePath || '/dev/termination-log';
   const grace = pod.spec.terminationGracePeriodSeconds;
+  const messageMount = input.terminationMessageFile ? [podFileMount(input.terminationMessageFile, messagePath)] : [];
   const text = (value: string) => expand(value, env);
   return {
     metadata: { name: container.name, attempt: restartCount },
@@ -63,20 +69,7 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
     args: (container.args ?? []).map(text),
     workingDir: container.workingDir ?? '',
     envs: [...env].map(([key, value]) => ({ key, value: Buffer.from(value) })),
-    mounts: [
-      ...input.mounts,
-      ...(input.terminationMessageFile
-        ? [
-            {
-              hostPath: input.terminationMessageFile,
-              containerPath: messagePath,
-              readonly: false,
-              propagation: 'PROPAGATION_PRIVATE' as const,
-              relabel: true,
-            },
-          ]
-        : []),
-    ].map((mount) => criMount(mount, input.isolation)),
+    mounts: [...input.mounts, ...messageMount].map((mount) => criMount(mount, input.isolation)),
     devices: input.devices,
     labels: { ...podLabels(pod), [labels.containerName]: container.name },
     annotations: {

@@ -12,14 +12,14 @@ import { annotations } from '../container/labels.ts';
 import { containerReference, podUid } from '../container/pod.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from '../container/state.ts';
 import type { CriClient } from '../cri/client.ts';
-import type { PodSandboxConfig } from '../cri/types.ts';
+import type { ContainerConfig, Image, PodSandboxConfig } from '../cri/types.ts';
 import { applyEdits, type ContainerEdits } from '../devices/cdi/container-edits.ts';
 import { ContainerConfigError, type ResolveEnv } from '../env/types.ts';
 import type { ImageManager } from '../images/manager.ts';
 import { ImageError } from '../images/manager.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import type { PodVolumes } from '../volumes/types.ts';
-import { containerConfig } from './container-config.ts';
+import { containerConfig, podFileMount } from './container-config.ts';
 import type { CpuPlacement, NodeMemory } from './container-resources.ts';
 import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
@@ -64,7 +64,17 @@ export interface ExecutorOptions {
   readonly cgroupPath: (pod: Pod) => string;
 }
 
-/** Does to the runtime what has been decided: creates and removes sandboxes and containers, and tells events of it. */
+export interface ContainerStart {
+  readonly pod: Pod;
+  readonly container: AnyContainer;
+  readonly sandbox: { readonly id: string; readonly attempt: number };
+  readonly runtime: RuntimePod | undefined;
+  readonly podIPs: readonly string[];
+  readonly volumes: PodVolumes;
+  readonly signal: AbortSignal;
+}
+
+/** Creates and removes sandboxes and containers, and records their events. */
 export class Executor {
   readonly #options: ExecutorOptions;
 
@@ -72,7 +82,7 @@ export class Executor {
     this.#options = options;
   }
 
-  /** Makes a sandbox; answers with its id. Rejects with the runtime's error after telling the event. */
+  /** Returns the sandbox's ID. Rejects with the runtime's error after recording an event. */
   async createSandbox(pod: Pod, attempt: number): Promise<string> {
     const { cri, podsDir, recorder, runtimeHandler } = this.#options;
     try {
@@ -89,19 +99,18 @@ export class Executor {
     }
   }
 
-  /** Pulls, makes and starts a container and runs its postStart hook. Rejects with StartError. */
-  async start(
-    pod: Pod,
-    container: AnyContainer,
-    sandbox: { readonly id: string; readonly attempt: number },
-    runtime: RuntimePod | undefined,
-    podIPs: readonly string[],
-    volumes: PodVolumes,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { clock, cri, images, resolveEnv, terminator, hostIPs } = this.#options;
+  /** Pulls, creates and starts a container and runs its postStart hook. Rejects with StartError. */
+  async start(request: ContainerStart): Promise<void> {
+    const { pod, container, sandbox, runtime, podIPs, volumes, signal } = request;
+    const { cpus, cri, images, recorder } = this.#options;
+    const step = <T>(reason: string, run: () => Promise<T>) =>
+      run().catch((error: unknown) => {
+        if (signal.aborted) throw error;
+        this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${messageOf(error)}`);
+        throw new StartError(reason, messageOf(error));
+      });
     const handler = runtime?.sandboxes.find(({ id }) => id === sandbox.id)?.handler ?? '';
-    const isolation = await this.#options.isolation(pod, handler);
+    const isolation = await step('CreateContainerConfigError', () => this.#options.isolation(pod, handler));
     const podSandbox = await this.#sandboxConfig(pod, sandbox.attempt, isolation);
     const image = await untilAborted(images.ensure(pod, container, podSandbox), signal).catch((error: unknown) => {
       if (error instanceof ImageError) throw new StartError(error.reason, error.message, error.retryAfter);
@@ -109,94 +118,66 @@ export class Executor {
     });
     if (!pod.spec.hostNetwork && !runtime?.containers.some(({ sandboxId }) => sandboxId === sandbox.id))
       await this.#prepareNetwork(pod, container, podIPs, signal);
-    const earlier = findContainer(runtime, container.name);
-    const logs = join(podLogDir(this.#options.settings.logDir, pod), container.name);
-    const restartCount = earlier ? earlier.restartCount + 1 : await attemptsInLogs(logs);
-
-    let config: Parameters<CriClient['createContainer']>[1];
-    try {
-      const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile });
-      const edits = await untilAborted(this.#options.deviceEdits(pod, container.name), signal);
-      const { mounts, devices } = await volumes.mountsFor(container.name, env);
-      const directory = join(this.#options.podsDir, podUid(pod));
-      const hosts = join(directory, 'etc-hosts');
-      await mkdir(directory, { recursive: true, mode: 0o750 });
-      await writeHostsFile(hosts, pod, podIPs, this.#options.settings.clusterDomain);
-      const ownsHosts = mounts.some((m) => m.containerPath === '/etc/hosts');
-      config = containerConfig({
-        pod,
-        container,
-        restartCount,
-        image,
-        env: edits ? new Map([...Object.entries(edits.env), ...env]) : env,
-        mounts: ownsHosts
-          ? mounts
-          : [
-              ...mounts,
-              {
-                hostPath: hosts,
-                containerPath: '/etc/hosts',
-                readonly: false,
-                propagation: 'PROPAGATION_PRIVATE',
-                relabel: true,
-              },
-            ],
-        devices,
-        volumeGroups: volumes.groups ?? [],
-        memory: this.#options.memory(),
-        isolation,
-        terminationMessageFile: await this.#terminationMessageFile(directory, container),
-        targetId: 'targetContainerName' in container ? targetOf(runtime, container.targetContainerName) : undefined,
-      });
-      config = applyEdits(config, edits);
-      await mkdir(logs, { recursive: true });
-    } catch (error) {
-      if (signal.aborted) throw error;
-      const message = messageOf(error);
-      this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
-      throw new StartError('CreateContainerConfigError', message);
-    }
+    const config = await step('CreateContainerConfigError', () => this.#containerConfig(request, image, isolation));
     if (signal.aborted) throw signal.reason;
 
-    let id: string;
-    try {
-      const resources = this.#options.cpus.confine(podUid(pod), container.name, config.linux.resources);
-      id = await cri.createContainer(sandbox.id, { ...config, linux: { ...config.linux, resources } }, podSandbox);
-    } catch (error) {
-      const message = messageOf(error);
-      this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
-      throw new StartError('CreateContainerError', message);
-    }
+    const id = await step('CreateContainerError', async () => {
+      const resources = cpus.confine(podUid(pod), container.name, config.linux.resources);
+      return cri.createContainer(sandbox.id, { ...config, linux: { ...config.linux, resources } }, podSandbox);
+    });
     this.#recordEvent(pod, container.name, 'Normal', 'Created', 'Container created');
-    try {
-      await cri.startContainer(id);
-    } catch (error) {
-      const message = messageOf(error);
-      this.#recordEvent(pod, container.name, 'Warning', 'Failed', `Error: ${message}`);
-      throw new StartError('RunContainerError', message);
-    }
+    await step('RunContainerError', () => cri.startContainer(id));
     this.#recordEvent(pod, container.name, 'Normal', 'Started', 'Container started');
     if (volumes.unenforcedOptions?.length) {
       const message = `The container runtime may drop the mount options ${volumes.unenforcedOptions.join(', ')}; do not rely on them`;
-      this.#options.recorder.event(pod, 'Warning', 'MountOptionsNotEnforced', message);
+      recorder.event(pod, 'Warning', 'MountOptionsNotEnforced', message);
     }
+    await this.#postStart(request, id);
+  }
 
+  /** Also creates the files and directories that the configuration names. */
+  async #containerConfig(request: ContainerStart, image: Image, isolation: PodIsolation): Promise<ContainerConfig> {
+    const { pod, container, runtime, podIPs, volumes, signal } = request;
+    const { deviceEdits, hostIPs, memory, podsDir, resolveEnv, settings } = this.#options;
+    const earlier = findContainer(runtime, container.name);
+    const logs = join(podLogDir(settings.logDir, pod), container.name);
+    const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile });
+    const edits = await untilAborted(deviceEdits(pod, container.name), signal);
+    const { mounts, devices } = await volumes.mountsFor(container.name, env);
+    const directory = join(podsDir, podUid(pod));
+    const hosts = podFileMount(join(directory, 'etc-hosts'), '/etc/hosts');
+    await mkdir(directory, { recursive: true, mode: 0o750 });
+    await writeHostsFile(hosts.hostPath, pod, podIPs, settings.clusterDomain);
+    const config = containerConfig({
+      pod,
+      container,
+      restartCount: earlier ? earlier.restartCount + 1 : await attemptsInLogs(logs),
+      image,
+      env: edits ? new Map([...Object.entries(edits.env), ...env]) : env,
+      mounts: mounts.some((mount) => mount.containerPath === hosts.containerPath) ? mounts : [...mounts, hosts],
+      devices,
+      volumeGroups: volumes.groups ?? [],
+      memory: memory(),
+      isolation,
+      terminationMessageFile: await this.#terminationMessageFile(directory, container),
+      targetId: 'targetContainerName' in container ? targetOf(runtime, container.targetContainerName) : undefined,
+    });
+    await mkdir(logs, { recursive: true });
+    return applyEdits(config, edits);
+  }
+
+  async #postStart({ pod, container, podIPs, signal }: ContainerStart, id: string): Promise<void> {
+    const { clock, cri, terminator } = this.#options;
     const hook = container.lifecycle?.postStart;
     if (!hook) return;
     try {
-      await untilAborted(
-        runHook(hook, { cri, clock, pod, container, containerId: id, podIP: podIPs[0] ?? '', signal }),
-        signal,
-      );
+      const context = { cri, clock, pod, container, containerId: id, podIP: podIPs[0] ?? '', signal };
+      await untilAborted(runHook(hook, context), signal);
     } catch (error) {
       if (signal.aborted) throw error;
-      const message = messageOf(error);
-      this.#recordEvent(pod, container.name, 'Warning', 'FailedPostStartHook', message);
-      await terminator.kill(
-        pod,
-        { container, id, message: 'FailedPostStartHook', reason: 'FailedPostStartHook' },
-        podIPs,
-      );
+      const [reason, message] = ['FailedPostStartHook', messageOf(error)] as const;
+      this.#recordEvent(pod, container.name, 'Warning', reason, message);
+      await terminator.kill(pod, { container, id, message: reason, reason }, podIPs);
       throw new StartError('PostStartHookError', message);
     }
   }

@@ -164,7 +164,14 @@ export class VolumeSetUp {
       throw new VolumeError(SET_UP, name, error);
     });
     if (path === undefined) throw noPlugin(volume.name);
-    return { ...mounted(path), readOnly, isBlock: volumeMode === 'Block', group, unenforcedOptions, relabel: local !== undefined };
+    return {
+      ...mounted(path),
+      readOnly,
+      isBlock: volumeMode === 'Block',
+      group,
+      unenforcedOptions,
+      relabel: local !== undefined,
+    };
   }
 
   /** The directory of a volume that lives and dies with its pod. */

@@ -142,7 +142,9 @@ async function mountFails(of: Pod): Promise<string> {
 it('an image is whatever the kubelet says, and never written', async () => {
   const volumes = await mount(pod([{ name: 'v', image: { reference: 'kitten' } }]));
   const { mounts } = await volumes.mountsFor('main', none);
-  expect(mounts).toMatchObject([{ hostPath: '/images/kitten', containerPath: '/v', readonly: true }]);
+  expect(mounts).toMatchObject([
+    { hostPath: '/images/kitten', containerPath: '/v', readonly: true, keepsHostIds: true },
+  ]);
 });
 
 describe('a config map', () => {
