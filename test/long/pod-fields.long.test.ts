@@ -158,11 +158,12 @@ describe.skipIf(skip)('containerd 2 with current runc and crun', () => {
   it('reports the features of its handlers', async () => {
     const { features, runtimeHandlers } = JSON.parse(await get('node/node-a', '.status'));
     expect(features).toEqual({ supplementalGroupsPolicy: true });
-    for (const name of ['', 'crun', 'runc'])
-      expect(runtimeHandlers).toContainEqual({
-        name,
-        features: { recursiveReadOnlyMounts: true, userNamespaces: true },
-      });
+    for (const name of ['', 'crun', 'runc']) {
+      const expected = { recursiveReadOnlyMounts: true, userNamespaces: name !== 'crun' };
+      expect(runtimeHandlers).toContainEqual({ name, features: expected });
+    }
+    await createPod(cluster, 'crun', { image }, { runtimeClassName: 'crun', hostUsers: false });
+    await kubectl('wait pod/crun --for=jsonpath={.status.reason}=UserNamespacesNotSupported');
   });
 
   it('runs pods in user namespaces of their own, with volumes, across a restart of the node', async () => {
@@ -174,21 +175,21 @@ describe.skipIf(skip)('containerd 2 with current runc and crun', () => {
       expect(first).toBeGreaterThanOrEqual(65_536);
       return first;
     };
-    for (const runtimeClassName of ['runc', 'crun']) {
-      await run(`userns-${runtimeClassName}`, mounts, { ...volumes, runtimeClassName, hostUsers: false });
-      const script = `touch /file /v/${runtimeClassName}; cat /etc/hosts /etc/resolv.conf /var/run/secrets/*/*/token >/dev/termination-log; stat -c %u /bin/busybox /v`;
-      expect(await sh(`userns-${runtimeClassName}`, `set -e; ${script}`)).toBe('0\n0\n');
-      expect(statSync(join(path, 'data', runtimeClassName)).uid).toBe(0);
+    for (const name of ['userns-a', 'userns-b']) {
+      await run(name, mounts, { ...volumes, hostUsers: false });
+      const script = `touch /file /v/${name}; cat /etc/hosts /etc/resolv.conf /var/run/secrets/*/*/token >/dev/termination-log; stat -c %u /bin/busybox /v`;
+      expect(await sh(name, `set -e; ${script}`)).toBe('0\n0\n');
+      expect(statSync(join(path, 'data', name)).uid).toBe(0);
     }
-    const first = await hostIds('userns-runc');
-    expect(await hostIds('userns-crun')).not.toBe(first);
-    await kubectl(`debug userns-runc --image=${image} --target=main --container=debug --profile=baseline -- sleep 999`);
+    const first = await hostIds('userns-a');
+    expect(await hostIds('userns-b')).not.toBe(first);
+    await kubectl(`debug userns-a --image=${image} --target=main --container=debug --profile=baseline -- sleep 999`);
     await eventually(async () =>
-      expect(await kubectl('exec userns-runc -c debug -- cat /proc/self/uid_map')).toContain(first),
+      expect(await kubectl('exec userns-a -c debug -- cat /proc/self/uid_map')).toContain(String(first)),
     );
     await cluster.skiff('down');
     await cluster.up();
-    expect(await eventually(() => hostIds('userns-runc'))).toBe(first);
+    expect(await eventually(() => hostIds('userns-a'))).toBe(first);
   });
 
   it.each([

@@ -8,7 +8,7 @@ export interface RuntimeFeatures {
   readonly supplementalGroupsPolicy: boolean;
 }
 
-/** `configured` names the handlers where Skiff knows them, because containerd 1.x reports none. */
+/** `configured` names the handlers of Skiff's own containerd, because containerd 1.x reports none. */
 export function runtimeFeatures(
   { runtimeHandlers, features }: ReportedFeatures,
   configured: readonly string[],
@@ -20,7 +20,8 @@ export function runtimeFeatures(
         name,
         features: {
           recursiveReadOnlyMounts: features?.recursiveReadOnlyMounts ?? false,
-          userNamespaces: features?.userNamespaces ?? false,
+          // crun looks up mount sources as the pod's user, who may not enter the data directory.
+          userNamespaces: (features?.userNamespaces ?? false) && !(name === 'crun' && configured.includes(name)),
         },
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),

@@ -30,7 +30,7 @@ export function checkPodSupport(pod: Pod, node: NodeSupport, handler: Handler): 
   const sysctl = forbiddenSysctl(pod, node.sysctls);
   if (sysctl) return { reason: 'SysctlForbidden', message: sysctl };
   if (hostUsers === false && !supports(node, handler, 'userNamespaces'))
-    return unsupported('UserNamespaces', 'hostUsers: false', 'it needs containerd 2.0 with runc 1.2 or crun 1.9');
+    return unsupported('UserNamespaces', 'hostUsers: false', 'it needs containerd 2.0 with runc 1.2');
   if (securityContext?.supplementalGroupsPolicy === 'Strict' && !node.runtime.supplementalGroupsPolicy)
     return unsupported(
       'SupplementalGroupsPolicy',
