@@ -91,6 +91,8 @@ export interface CrdOptions {
   readonly properties: Readonly<Record<string, JsonObject>>;
   readonly required?: readonly string[];
   readonly statusSubresource?: boolean;
+  /** Further versions with the same schema. */
+  readonly olderVersions?: readonly string[];
   readonly shortNames?: readonly string[];
   /** Columns of `kubectl get` between the name and the age, by JSONPath. Default type: string. */
   readonly columns?: readonly { readonly name: string; readonly jsonPath: string; readonly type?: string }[];
@@ -119,16 +121,14 @@ export function defineCrd(
       group,
       scope: namespaced ? 'Namespaced' : 'Cluster',
       names: { plural: resource, singular: kind.toLowerCase(), kind, ...(shortNames && { shortNames }) },
-      versions: [
-        {
-          name: version,
-          served: true,
-          storage: true,
-          schema: { openAPIV3Schema: schema.object(description, properties, required && { required }) },
-          ...(options.statusSubresource && { subresources: { status: {} } }),
-          additionalPrinterColumns: [...columns.map((column) => ({ type: 'string', ...column })), age],
-        },
-      ],
+      versions: [version, ...(options.olderVersions ?? [])].map((name) => ({
+        name,
+        served: true,
+        storage: name === version,
+        schema: { openAPIV3Schema: schema.object(description, properties, required && { required }) },
+        ...(options.statusSubresource && { subresources: { status: {} } }),
+        additionalPrinterColumns: [...columns.map((column) => ({ type: 'string', ...column })), age],
+      })),
     },
   };
 }

@@ -1,5 +1,6 @@
 import { tmpdir } from 'node:os';
 import { expect, test, vi } from 'vitest';
+import { pauseImage } from '../api/pause-image.ts';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { kubeletConfig } from './config/load.ts';
@@ -7,7 +8,6 @@ import type { KubeletConfig } from './config/settings.ts';
 import { GarbageCollector } from './gc.ts';
 import { criImage, loadedRecord } from './images/fixtures.ts';
 import { STAGING_REPOSITORY } from './images/loaded.ts';
-import { pauseImage } from './pause/image.ts';
 
 function setUp(fields: Partial<KubeletConfig> = {}) {
   const images = [

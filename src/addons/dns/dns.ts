@@ -57,7 +57,7 @@ function unpredictable(): number {
 export async function startDns(options: DnsOptions): Promise<DnsServer> {
   const { log, clock, informers } = options;
   const random = options.random ?? unpredictable;
-  const zone = new ClusterZone({
+  const zoneOptions = {
     services: informers.informer(services),
     slices: informers.informer(endpointslices),
     clusterDomain: options.clusterDomain,
@@ -65,7 +65,14 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     serverIPs: options.serviceIPs ?? [],
     // Only shuffles records.
     random: options.random ?? Math.random,
-  });
+  };
+  const zones = [
+    new ClusterZone(zoneOptions),
+    new ClusterZone({ ...zoneOptions, clusterDomain: 'clusterset.local', imports: true }),
+  ] as const;
+  const zone: Pick<ClusterZone, 'answer'> = {
+    answer: (labels, type) => zones[0].answer(labels, type) ?? zones[1].answer(labels, type),
+  };
   const listeners: Listener[] = [];
   const isSelf = (upstream: Upstream) =>
     options.serviceIPs?.includes(upstream.address) ||
@@ -78,7 +85,7 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
   const stop = async () => {
     following?.stop();
     upstreams.stop();
-    zone.close();
+    for (const one of zones) one.close();
     await Promise.all(listeners.map((listener) => listener.close()));
   };
   try {

@@ -9,14 +9,14 @@ import type { ClusterZone, ZoneAnswer } from './zone.ts';
 /** Turns a query message into its response message, without I/O of its own. */
 export class Resolver {
   hosts = new StaticHosts(new Map());
-  readonly #zone: ClusterZone;
+  readonly #zone: Pick<ClusterZone, 'answer'>;
   readonly #forwarder: Pick<Forwarder, 'resolve'>;
   readonly #log: Logger;
   /** Told of every question for a name below this label of the cluster's domain. */
   readonly #onProbe: (label: string) => void;
 
   constructor(
-    zone: ClusterZone,
+    zone: Pick<ClusterZone, 'answer'>,
     forwarder: Pick<Forwarder, 'resolve'>,
     log: Logger,
     onProbe: (label: string) => void = () => {},

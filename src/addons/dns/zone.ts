@@ -1,5 +1,6 @@
 import type { Service } from '../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
+import { IMPORT_NAME_LABEL, SOURCE_CLUSTER_LABEL } from '../../api/multicluster-services.ts';
 import { SERVICE_INDEX, serviceOfSlice } from '../../api/service-slices.ts';
 import type { Informer } from '../../client/informer.ts';
 import { canonicalAddress, familyOf, rangeContains } from '../../utils/ip.ts';
@@ -11,6 +12,8 @@ export interface ZoneOptions {
   readonly slices: Informer<EndpointSlice>;
   /** "cluster.local" */
   readonly clusterDomain: string;
+  /** Serves imported Services (KEP-1645) instead of the cluster's own, and only while there are any. */
+  readonly imports?: boolean;
   /** Addresses that are the cluster's own; their unknown reverse names are answered here and not asked for outside. */
   readonly ranges: readonly string[];
   /** The DNS service's addresses, which the zone's NS record leads to. */
@@ -27,6 +30,8 @@ export interface ZoneAnswer extends Response {
 const TTL = 30;
 const SHORT_TTL = 5;
 const ADDRESS_INDEX = 'address';
+/** Derived Services under "namespace/name" of their import, and all of them under "". */
+const IMPORT_INDEX = 'import';
 const MAX_ALIAS_CHAIN = 8;
 
 interface EndpointView {
@@ -61,6 +66,9 @@ export class ClusterZone {
     this.#domain = options.clusterDomain.toLowerCase().replace(/\.$/, '');
     this.#domainLabels = this.#domain.split('.');
     options.services.addIndex(ADDRESS_INDEX, clusterIPsOf);
+    options.services.addIndex(IMPORT_INDEX, ({ metadata: { namespace, labels } }) =>
+      labels?.[IMPORT_NAME_LABEL] ? ['', `${namespace}/${labels[IMPORT_NAME_LABEL]}`] : [],
+    );
     options.slices.addIndex(SERVICE_INDEX, serviceOfSlice);
     options.slices.addIndex(ADDRESS_INDEX, (slice) =>
       (slice.endpoints ?? []).map(({ addresses }) => canonicalAddress(addresses[0] ?? '')),
@@ -89,6 +97,9 @@ export class ClusterZone {
   /** Undefined: not a name of the cluster's, ask elsewhere. `labels` in lower case, most specific first. */
   answer(labels: readonly string[], type: number): ZoneAnswer | undefined {
     const inside = this.#inside(labels);
+    const { imports, services } = this.#options;
+    // Without imports, a stub domain may send the zone to another implementation.
+    if (imports && (!inside || services.store.countByIndex(IMPORT_INDEX, '') === 0)) return undefined;
     if (!inside) return this.#reverse(labels, type);
     const answers: ResourceRecord[] = [];
     let found = this.#forward(inside, labels.join('.'), type);
@@ -171,9 +182,13 @@ export class ClusterZone {
         : this.#addresses(name, view.clusterIPs, type, TTL);
     }
     if (!third.startsWith('_')) {
-      if (fourth !== undefined) return this.#negative(RCODE.NXDOMAIN);
-      const hosts = view.endpoints.filter(({ host }) => host === third).map(({ address }) => address);
-      return hosts.length > 0 ? this.#addresses(name, hosts, type, SHORT_TTL) : this.#negative(RCODE.NXDOMAIN);
+      const wanted = fourth === undefined ? third : `${fourth}.${third}`;
+      const hosts = view.endpoints.filter(({ host }) => host === wanted).map(({ address }) => address);
+      if (hosts.length > 0) return this.#addresses(name, hosts, type, SHORT_TTL);
+      // An imported host is named HOSTNAME.CLUSTER, so CLUSTER exists too, without records.
+      return this.#negative(
+        view.endpoints.some(({ host }) => host.endsWith(`.${wanted}`)) ? RCODE.NOERROR : RCODE.NXDOMAIN,
+      );
     }
     const ports = view.headless ? view.endpoints.flatMap((endpoint) => endpoint.ports) : view.ports;
     const ofProtocol = ports.filter(({ protocol }) => `_${protocol}` === third);
@@ -280,11 +295,14 @@ export class ClusterZone {
   }
 
   #view(namespace: string, name: string): ServiceView | undefined {
-    const key = `${namespace}/${name}`;
+    const { imports = false, services } = this.#options;
+    const service = imports
+      ? services.store.byIndex(IMPORT_INDEX, `${namespace}/${name}`)[0]
+      : services.store.get(namespace, name);
+    if (!service) return undefined;
+    const key = `${namespace}/${service.metadata.name}`;
     const known = this.#views.get(key);
     if (known) return known;
-    const service = this.#options.services.store.get(namespace, name);
-    if (!service) return undefined;
     const { spec } = service;
     const view: ServiceView = {
       name: `${name}.${namespace}.svc.${this.#domain}`,
@@ -295,7 +313,7 @@ export class ClusterZone {
         protocol: port.protocol.toLowerCase(),
         port: port.port,
       })),
-      endpoints: endpointsOf(this.#options.slices.store.byIndex(SERVICE_INDEX, key)),
+      endpoints: endpointsOf(this.#options.slices.store.byIndex(SERVICE_INDEX, key), imports),
       ...(spec.type === 'ExternalName' && { externalName: (spec.externalName ?? '').toLowerCase().replace(/\.$/, '') }),
     };
     this.#views.set(key, view);
@@ -320,7 +338,7 @@ function clusterIPsOf({ spec }: Service): readonly string[] {
 }
 
 /** Ready endpoints; "not ready" ones that are to be published come as ready. Each address once. */
-function endpointsOf(slices: readonly EndpointSlice[]): EndpointView[] {
+function endpointsOf(slices: readonly EndpointSlice[], imported: boolean): EndpointView[] {
   const found = new Map<string, EndpointView>();
   for (const slice of slices) {
     const ports = (slice.ports ?? []).flatMap(({ name, protocol, port }) =>
@@ -329,7 +347,8 @@ function endpointsOf(slices: readonly EndpointSlice[]): EndpointView[] {
     for (const endpoint of slice.endpoints ?? []) {
       const address = endpoint.addresses[0];
       if (address === undefined || !familyOf(address) || endpoint.conditions?.ready === false) continue;
-      const host = endpoint.hostname || address.replaceAll(/[.:]/g, '-');
+      const own = endpoint.hostname || address.replaceAll(/[.:]/g, '-');
+      const host = imported ? `${own}.${slice.metadata.labels?.[SOURCE_CLUSTER_LABEL]}` : own;
       const known = found.get(address);
       found.set(address, { address, host, ports: known ? [...known.ports, ...ports] : ports });
     }

@@ -37,7 +37,11 @@ export const federation: Addon = {
         {
           apiGroups: ['apiextensions.k8s.io'],
           resources: ['customresourcedefinitions'],
-          resourceNames: [...policies, `placements.${GROUP}`, 'clusterprofiles.multicluster.x-k8s.io'],
+          resourceNames: [
+            ...policies,
+            `placements.${GROUP}`,
+            ...['clusterprofiles', 'serviceexports', 'serviceimports'].map((name) => `${name}.multicluster.x-k8s.io`),
+          ],
           verbs: ['get', ...apply],
         },
         {

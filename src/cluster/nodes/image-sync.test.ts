@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { pauseImage } from '../../kubelet/pause/image.ts';
+import { pauseImage } from '../../api/pause-image.ts';
 import { planImageSync } from './image-sync.ts';
 
 const image = (id: string, tags: string[], loaded = true) => ({

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { PassThrough, type Readable } from 'node:stream';
+import { pauseImage } from '../../api/pause-image.ts';
 import { isAtLeast, requireProgram, versionOf } from '../../kubelet/containerd/programs.ts';
 import type { ImportTarget } from '../../kubelet/images/ctr-import.ts';
 import type { ImageSummary } from '../../kubelet/images/inventory.ts';
 import { importArchive } from '../../kubelet/images/load.ts';
 import { STAGING_REPOSITORY } from '../../kubelet/images/loaded.ts';
-import { pauseImage } from '../../kubelet/pause/image.ts';
 
 const MAX_STDERR_BYTES = 4096;
 

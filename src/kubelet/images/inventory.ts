@@ -1,10 +1,10 @@
+import { pauseImage } from '../../api/pause-image.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { labels } from '../container/labels.ts';
 import type { ImageStore } from '../containerd/image-store.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Image } from '../cri/types.ts';
 import { fullImageName } from '../oci/image-name.ts';
-import { pauseImage } from '../pause/image.ts';
 import { untilCriSynced } from './load.ts';
 import { isLoaded, namesOf } from './loaded.ts';
 

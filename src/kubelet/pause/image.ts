@@ -1,9 +1,7 @@
+import { pauseImage } from '../../api/pause-image.ts';
 import { packImage } from '../oci/image.ts';
 import type { Machine } from './elf.ts';
 import { pauseProgram } from './program.ts';
-
-/** The name of the sandbox image; the version is of its contents. */
-export const pauseImage = 'localhost/skiff/pause:1';
 
 /** The image of the sandbox's first process as an archive to import. The same bytes every time. */
 export function packPauseImage(machine: Machine): Buffer {

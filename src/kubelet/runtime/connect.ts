@@ -1,6 +1,7 @@
 import { chmod, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
+import { pauseImage } from '../../api/pause-image.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -11,7 +12,7 @@ import { ImageStore } from '../containerd/image-store.ts';
 import { configuredSnapshotter } from '../containerd/snapshotter.ts';
 import { CriClient } from '../cri/client.ts';
 import { type RuntimeFeatures, runtimeFeatures } from '../cri/features.ts';
-import { hostMachine, packPauseImage, pauseImage } from '../pause/image.ts';
+import { hostMachine, packPauseImage } from '../pause/image.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
 

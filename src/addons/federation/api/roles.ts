@@ -12,6 +12,11 @@ export const userRoles = [
     rules: [
       { ...policies, verbs: [...read, 'create', 'update', 'patch', 'delete', 'deletecollection'] },
       { ...placements, verbs: ['delete'] },
+      {
+        apiGroups: ['multicluster.x-k8s.io'],
+        resources: ['serviceexports'],
+        verbs: [...read, 'create', 'update', 'patch', 'delete'],
+      },
     ],
   },
   // Not OverridePolicies, which may hold the contents of Secrets.

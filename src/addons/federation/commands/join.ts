@@ -8,11 +8,13 @@ import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import type { ClientConfig } from '../../../client/http/config.ts';
 import { createHttpClient } from '../../../client/http/http-client.ts';
+import { installCrds } from '../../../component-base/install-crds.ts';
 import { type Clock, realClock } from '../../../utils/clock.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { CLUSTER_ID_ANNOTATION, clusterprofiles, HEALTHY, MANAGER, MANAGER_LABEL } from '../api/cluster-profile.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
+import { serviceCrds } from '../api/services.ts';
 import { accessName, issueToken, revokeOtherTokens, SERVICE_ACCOUNT } from '../members/credentials.ts';
 
 export interface JoinOptions {
@@ -70,6 +72,8 @@ export async function joinFederation(hub: Client, options: JoinOptions): Promise
       );
     await checkName(hub, name, memberId);
     await grantAccess(member, hubId, options.clusterRole ?? 'cluster-admin');
+    // The hub keeps these up to date, but a ServiceExport should work as soon as this command returns.
+    await installCrds(member, clock, { addon: 'federation', crds: [], shared: serviceCrds });
     // With another URL, the certificate is still checked against the name that the context uses.
     const serverName =
       config.serverName ?? (options.server && new URL(config.server).hostname.replace(/^[\d.]+$|^\[.*/, 'kubernetes'));

@@ -28,7 +28,9 @@ import { Outages } from './outages.ts';
 
 export interface FleetListener {
   wanted(key: string, cluster: string): Wanted;
-  plannedKeys(): Iterable<string>;
+  plannedKeys(cluster: string): Iterable<string>;
+  /** Starts what else runs for each member. It is stopped with the member. */
+  attach(member: Member): Running;
   onProgress(key: string, member: Member): void;
   /** Members, or their labels, taints or health, have changed. */
   onClustersChanged(): void;
@@ -46,6 +48,7 @@ export class Fleet implements Running {
   readonly #secrets: Informer<Secret>;
   readonly #outages = new Outages();
   readonly #probes = new Map<string, Probe>();
+  readonly #attached = new Map<Member, Running>();
   readonly #types = new Map<string, ResourceType>();
   readonly #queue: WorkQueue;
   #controller: Running | undefined;
@@ -87,7 +90,7 @@ export class Fleet implements Running {
 
   async stop(): Promise<void> {
     await this.#controller?.stop();
-    await Promise.all([...this.members.values()].map((member) => member.stop()));
+    await Promise.all([...this.members.values()].map((member) => this.#disconnect(member)));
   }
 
   async #reconcile(name: string): Promise<void> {
@@ -110,7 +113,7 @@ export class Fleet implements Running {
     this.members.delete(name);
     this.#probes.delete(name);
     this.#outages.forget(name);
-    await old?.stop();
+    if (old) await this.#disconnect(old);
     if (!secret) return;
     const { client: hub, clock, log } = this.#context;
     const member: Member = new Member({
@@ -121,12 +124,18 @@ export class Fleet implements Running {
       clock,
       log,
       wanted: (key) => this.#listener.wanted(key, name),
-      plannedKeys: () => this.#listener.plannedKeys(),
+      plannedKeys: () => this.#listener.plannedKeys(name),
       onProgress: (key) => this.#listener.onProgress(key, member),
       onProbe: (probe) => this.#onProbe(member, probe),
     });
     this.members.set(name, member);
+    this.#attached.set(member, this.#listener.attach(member));
     for (const type of this.#types.values()) member.copies.watch(type);
+  }
+
+  async #disconnect(member: Member): Promise<void> {
+    await Promise.all([this.#attached.get(member)?.stop(), member.stop()]);
+    this.#attached.delete(member);
   }
 
   #onProbe(member: Member, probe: Probe): void {
@@ -138,7 +147,8 @@ export class Fleet implements Running {
     this.#probes.set(name, probe);
     const result = probe.problem ? UNREACHABLE : hasNoReadyNode(member) ? NOT_READY : undefined;
     if (this.#outages.observe(name, result, probe.startedAt, clock.now())) this.#publish();
-    this.#queue.add(name);
+    const profile = this.#profiles.store.get(HUB_NAMESPACE, name);
+    if (profile && !deepEqual(this.#statusOf(profile), profile.status)) this.#queue.add(name);
   }
 
   #publish(): void {

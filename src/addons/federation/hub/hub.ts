@@ -9,6 +9,7 @@ import { ComponentManager, type Running } from '../../../component-base/componen
 import { deepEqual } from '../../../schema/equal.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { parseTemplateKey } from '../api/names.ts';
+import { ServicesController } from '../services/controller.ts';
 import { isLocalKind, selectedKind } from '../templates/select.ts';
 import { Fleet } from './fleet.ts';
 import { install } from './install.ts';
@@ -47,17 +48,32 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
   const replanNamespace = (namespace: string | undefined) =>
     replan(templates.keys().filter((key) => !namespace || parseTemplateKey(key).namespace === namespace));
 
+  const services: ServicesController = manager.add(
+    'services',
+    new ServicesController({
+      clock,
+      log,
+      hubId,
+      clusters: () => fleet.clusters,
+      useKinds: (kinds) => templates.use(kinds),
+    }),
+  );
   const fleet: Fleet = new Fleet(context, hubId, {
+    attach: (member) => services.attach(member),
     wanted(key, cluster) {
-      const wanted = planner.wanted(key, cluster);
+      const wanted = services.wanted(key, cluster) ?? planner.wanted(key, cluster);
       return typeof wanted === 'string' && outdated.size > 0 ? 'unknown' : wanted;
     },
-    plannedKeys: () => planner.keys(),
+    plannedKeys: (cluster) => [...planner.keys(), ...services.keys(cluster)],
     // The more a member has left to do, the more of its reports are combined into one status update.
-    onProgress: (key, { applier }) => queue.addAfter(key, Math.min(50 + 10 * applier.queue.length, 10_000)),
-    onClustersChanged: () => replan([...placements.entries()].map(([key]) => key)),
+    onProgress: (key, { applier }) =>
+      services.onProgress(key) || queue.addAfter(key, Math.min(50 + 10 * applier.queue.length, 10_000)),
+    onClustersChanged() {
+      replan([...placements.entries()].map(([key]) => key));
+      services.resync();
+    },
   });
-  const templates = new Templates(context, {
+  const templates: Templates = new Templates(context, {
     onChange: (key) => queue.add(key),
     onKindReady(type, keys) {
       replan(keys);

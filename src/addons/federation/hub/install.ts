@@ -6,6 +6,7 @@ import { clusterProfileCrd, placementCrd } from '../api/crds.ts';
 import { FIELD_MANAGER, parseTemplateKey } from '../api/names.ts';
 import { policyCrds } from '../api/policy-crds.ts';
 import { userRoles } from '../api/roles.ts';
+import { serviceCrds } from '../api/services.ts';
 import { installAdmissionPolicies } from '../templates/admission-policy.ts';
 import { runnableKinds } from '../templates/workload.ts';
 
@@ -14,7 +15,7 @@ export async function install({ client, clock }: AddonContext, catalog: Resource
   await installCrds(client, clock, {
     addon: 'federation',
     crds: [...policyCrds, placementCrd],
-    shared: [clusterProfileCrd],
+    shared: [clusterProfileCrd, ...serviceCrds],
   });
   const runnable = [...runnableKinds]
     .map(parseTemplateKey)

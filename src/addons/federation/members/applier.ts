@@ -114,7 +114,7 @@ export class Applier implements Running {
     const api = client.resource(type);
     let copy = copies.get(key);
     const last = this.#applied.get(key);
-    if (namespace) await namespaces.prepare(namespace, kindKey(type), target.podSecurity);
+    if (namespace && target.podSecurity) await namespaces.prepare(namespace, kindKey(type), target.podSecurity);
     if (last?.hash === target.hash) {
       if (last.content === copy?.content) return;
       const lag = last.at + CACHE_LAG_MS - clock.now();
@@ -139,6 +139,8 @@ export class Applier implements Running {
       if (!copy.owned) throw new Error(`the member has its own ${type.kind} ${name}; delete or rename one of the two`);
       return write();
     });
+    if (target.status)
+      await api.patch(namespace, name, { type: 'merge', body: { status: target.status } }, { subresource: 'status' });
     const { content } = copyOf(type, result, hubId);
     this.#applied.set(key, { hash: target.hash, content, at: clock.now() });
     this.#options.onProgress(key);

@@ -82,6 +82,16 @@ export class Capacity {
     };
   }
 
+  podRanges(): readonly string[] {
+    return this.#nodes()
+      .flatMap(({ spec }) => spec.podCIDRs ?? [])
+      .sort();
+  }
+
+  hasRealNodes(): boolean {
+    return this.#nodes().some(({ status }) => /^(?!simulated:)./.test(status.nodeInfo?.containerRuntimeVersion ?? ''));
+  }
+
   stop(): void {
     this.nodes.stop();
     this.#pods.stop();

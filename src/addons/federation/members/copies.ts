@@ -13,7 +13,7 @@ import {
   TEMPLATE_UID_ANNOTATION,
   templateKey,
 } from '../api/names.ts';
-import { objectAt } from '../templates/json-path.ts';
+import { objectAt, valueAt } from '../templates/json-path.ts';
 import { portableAnnotations } from '../templates/portable.ts';
 import { replicasOf } from '../templates/workload.ts';
 import { reducedInformer } from './reduced-informer.ts';
@@ -27,6 +27,8 @@ export interface Copy {
   /** A hash of everything but status and bookkeeping, by which drift is noticed. */
   readonly content: string;
   readonly replicas: number | undefined;
+  /** Of a Service. */
+  readonly clusterIPs: readonly string[] | undefined;
   readonly status: JsonObject | undefined;
   readonly preserve: boolean;
   readonly templateUid: string | undefined;
@@ -36,6 +38,7 @@ export interface Copy {
 export function copyOf(type: ResourceType, object: KubeObject, hubId: string): Copy {
   const { apiVersion: _, kind: __, metadata, ...rest } = object;
   const { labels, annotations = {}, namespace, name } = metadata;
+  const clusterIPs = valueAt(object, 'spec', 'clusterIPs');
   // The hub also creates namespaces without a template.
   const isCopy = type.kind === 'Namespace' || annotations[TEMPLATE_ANNOTATION] === templateKey(type, namespace, name);
   return {
@@ -48,6 +51,7 @@ export function copyOf(type: ResourceType, object: KubeObject, hubId: string): C
       'base64',
     ),
     replicas: replicasOf(object),
+    clusterIPs: Array.isArray(clusterIPs) ? clusterIPs.map(String) : undefined,
     status: objectAt(object, 'status'),
     preserve: annotations[PRESERVE_ANNOTATION] === 'true',
     templateUid: annotations[TEMPLATE_UID_ANNOTATION],

@@ -42,12 +42,12 @@ export class Member implements Running {
   readonly client: Client;
   readonly copies: Copies;
   readonly capacity: Capacity;
+  readonly namespaces: MemberNamespaces;
   readonly applier: Applier;
   /** Resolves after the first health probe. */
   readonly probed: Promise<void>;
   version: string | undefined;
   readonly #options: MemberOptions;
-  readonly #namespaces: MemberNamespaces;
   readonly #stopped = new AbortController();
   readonly #loop: Promise<void>;
   #secret: Secret;
@@ -65,7 +65,7 @@ export class Member implements Running {
     this.client = client;
     this.capacity = new Capacity(client, { clock, log });
     const namespaces = new MemberNamespaces(client, hubId, { clock, log });
-    this.#namespaces = namespaces;
+    this.namespaces = namespaces;
     const onChange = (key: string) => {
       if (!this.copies.get(key)) this.applier.forget(key);
       this.applier.queue.add(key);
@@ -119,7 +119,7 @@ export class Member implements Running {
     this.#reachable = false;
     this.copies.stop();
     this.capacity.stop();
-    this.#namespaces.informer.stop();
+    this.namespaces.informer.stop();
     // Closing first ends the requests that hang on an unreachable member.
     await this.client.close();
     await Promise.all([this.applier.stop(), this.#loop]);

@@ -17,9 +17,11 @@ import { isFinished, podTemplateOf, runsOnce } from './workload.ts';
 /** What one member should have. */
 export interface Target {
   readonly manifest: JsonObject;
-  /** The Pod Security level of the template's namespace. */
-  readonly podSecurity: Policy['enforce'];
-  /** Changes with either. */
+  /** The Pod Security level of the template's namespace. Absent without a template: the namespace then exists already. */
+  readonly podSecurity?: Policy['enforce'];
+  /** For an object whose status the hub maintains. */
+  readonly status?: JsonObject;
+  /** Changes with any of the above. */
   readonly hash: string;
   /** A Job or Pod that has run: a missing copy is not created again. */
   readonly finished: boolean;

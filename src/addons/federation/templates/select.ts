@@ -10,7 +10,13 @@ export const selectedKind = ({ apiVersion, kind }: ResourceSelector): string =>
   kindKey({ group: parseApiVersion(apiVersion)?.group ?? '', kind });
 
 /** Kinds that describe the hub itself. */
-const localKinds = new Set(['/Node', '/Event', 'events.k8s.io/Event', 'multicluster.x-k8s.io/ClusterProfile']);
+const localKinds = new Set([
+  '/Node',
+  '/Event',
+  'events.k8s.io/Event',
+  'multicluster.x-k8s.io/ClusterProfile',
+  'multicluster.x-k8s.io/ServiceImport',
+]);
 export const isLocalKind = (kind: string): boolean =>
   localKinds.has(kind) || kind.startsWith(`${GROUP}/`) || kind.startsWith(`${POLICY_GROUP}/`);
 

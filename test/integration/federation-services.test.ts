@@ -1,0 +1,141 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { TYPE } from '../../src/addons/dns/wire.ts';
+import { ClusterZone } from '../../src/addons/dns/zone.ts';
+import { serviceexports, serviceimports } from '../../src/addons/federation/api/services.ts';
+import { findCondition } from '../../src/api/conditions.ts';
+import {
+  endpointslices,
+  InformerFactory,
+  namespaces,
+  nodes,
+  realClock,
+  services,
+  startCluster,
+  type TestCluster,
+} from '../../src/testing/index.ts';
+import { silent } from '../../src/utils/log.ts';
+import { find, startMember, type TestMember } from '../support/federation.ts';
+
+let hub: TestCluster;
+let a: TestMember;
+let b: TestMember;
+beforeAll(async () => {
+  hub = await startCluster({ addons: ['federation'], nodes: 0 });
+  [a, b] = [await startMember(hub, 'a', { nodes: 0 }), await startMember(hub, 'b', { nodes: 0 })];
+});
+afterAll(async () => {
+  for (const cluster of [hub, a, b]) await cluster.stop();
+});
+
+async function exportService({ client }: TestCluster, name: string, address: string, spec: object = {}) {
+  await client
+    .resource(services)
+    .create('default', { metadata: { name }, spec: { ports: [{ name: 'http', port: 80 }], ...spec } });
+  await client.resource(endpointslices).create('default', {
+    metadata: { name, labels: { 'kubernetes.io/service-name': name } },
+    addressType: 'IPv4',
+    endpoints: [{ addresses: [address], hostname: 'pod-0', nodeName: 'node' }],
+    ports: [{ name: 'http', port: 8080 }],
+  });
+  await client.resource(serviceexports).create('default', { metadata: { name } });
+}
+
+/** "SOURCE ADDRESS PORTS" of each imported endpoint. */
+async function imported({ client }: TestCluster, name: string) {
+  const { items } = await client
+    .resource(endpointslices)
+    .list('default', { labelSelector: `multicluster.kubernetes.io/service-name=${name}` });
+  return items
+    .map(
+      ({ metadata, endpoints, ports }) =>
+        `${metadata.labels?.['multicluster.kubernetes.io/source-cluster']} ${endpoints?.[0]?.addresses} ${ports?.length ?? 0}`,
+    )
+    .sort();
+}
+
+const conditionOf = async (member: TestCluster, name: string, type: string) =>
+  findCondition((await find(member, serviceexports, 'default', name))?.status?.conditions, type);
+
+async function resolve({ client }: TestCluster, name: string) {
+  const informers = new InformerFactory(client, { clock: realClock, log: silent });
+  const sources = { services: informers.informer(services), slices: informers.informer(endpointslices) };
+  const zone = new ClusterZone({
+    ...sources,
+    clusterDomain: 'clusterset.local',
+    imports: true,
+    ranges: [],
+    serverIPs: [],
+    random: () => 0,
+  });
+  informers.start();
+  await informers.waitForSync();
+  informers.stop();
+  return zone
+    .answer(`${name}.default.svc.clusterset.local`.split('.'), TYPE.A)
+    ?.answers.map(({ data }) => 'address' in data && data.address);
+}
+
+test('imports a Service from both clusters under one address, until nobody exports it', async () => {
+  expect(await resolve(b, 'web')).toBeUndefined();
+  await exportService(a, 'web', '10.1.0.1');
+  await exportService(b, 'web', '10.2.0.1');
+  await expect.poll(() => imported(b, 'web')).toEqual(['a 10.1.0.1 1', 'b 10.2.0.1 1']);
+  const ips = await resolve(b, 'web');
+  expect(ips).toHaveLength(1);
+  await expect
+    .poll(() => find(b, serviceimports, 'default', 'web'))
+    .toMatchObject({
+      spec: { type: 'ClusterSetIP', ips, ports: [{ name: 'http', port: 80 }] },
+      status: { clusters: [{ cluster: 'a' }, { cluster: 'b' }] },
+    });
+  await expect.poll(() => conditionOf(a, 'web', 'Conflict')).toMatchObject({ status: 'False' });
+
+  await a.client.resource(serviceexports).delete('default', 'web');
+  await expect.poll(() => imported(a, 'web')).toEqual(['b 10.2.0.1 1']);
+  await b.client.resource(services).delete('default', 'web');
+  await expect.poll(() => conditionOf(b, 'web', 'Valid')).toMatchObject({ status: 'False', reason: 'NoService' });
+  await expect
+    .poll(async () => [
+      await find(a, serviceimports, 'default', 'web'),
+      await imported(a, 'web'),
+      await resolve(a, 'web'),
+    ])
+    .toEqual([undefined, [], undefined]);
+});
+
+test('names the pods of a headless Service by cluster, and lets the oldest export decide a conflict', async () => {
+  await exportService(a, 'db', '10.1.0.2', { clusterIP: 'None', ipFamilyPolicy: 'SingleStack' });
+  await exportService(b, 'db', '10.2.0.2', { ports: [{ name: 'http', port: 81 }] });
+  await expect
+    .poll(() => conditionOf(b, 'db', 'Conflict'))
+    .toMatchObject({ status: 'True', reason: 'TypeConflict,PortConflict' });
+  await expect.poll(() => imported(a, 'db')).toEqual(['a 10.1.0.2 1', 'b 10.2.0.2 0']);
+  expect([await resolve(a, 'db'), await resolve(a, 'pod-0.b.db'), await resolve(a, 'pod-0.db')]).toEqual([
+    ['10.1.0.2', '10.2.0.2'],
+    ['10.2.0.2'],
+    [],
+  ]);
+});
+
+test('imports into a namespace once it exists, and creates none', async () => {
+  await a.client.resource(namespaces).create('', { metadata: { name: 'shop' } });
+  await a.client.resource(services).create('shop', { metadata: { name: 'cart' }, spec: { ports: [{ port: 80 }] } });
+  await a.client.resource(serviceexports).create('shop', { metadata: { name: 'cart' } });
+  await expect.poll(() => find(a, serviceimports, 'shop', 'cart')).toBeDefined();
+  await b.client.resource(namespaces).create('', { metadata: { name: 'shop' } });
+  await expect.poll(() => find(b, serviceimports, 'shop', 'cart')).toBeDefined();
+});
+
+test('does not import endpoints from an overlapping pod range, and says why', async () => {
+  for (const { client } of [a, b])
+    await client.resource(nodes).create('', {
+      metadata: { name: 'node' },
+      spec: { podCIDRs: ['10.244.0.0/24'] },
+      status: { conditions: [{ type: 'Ready', status: 'True' }] },
+    });
+  await exportService(a, 'api', '10.244.0.5');
+  await expect
+    .poll(async () => (await conditionOf(a, 'api', 'Routable'))?.message)
+    .toContain('the pod range 10.244.0.0/24 of a overlaps that of b');
+  await expect.poll(async () => [await imported(a, 'api'), await imported(b, 'api')]).toEqual([['a 10.244.0.5 1'], []]);
+});
