@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,11 +6,13 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { deployments, pods, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { find, replicasIn } from '../support/federation.ts';
-import { helmProgram, kubectlProgram, whyNoHelm, whyNoKubectl } from './requirements.ts';
+import { accessibilityViolations, DashboardProcess, launchChromium, see } from './dashboard-browser.ts';
+import { helmProgram, kubectlProgram, whyNoHelm, whyNoKubectl, whyNoProgram } from './requirements.ts';
 
-const reason = whyNoKubectl() ?? whyNoHelm();
+const reason = whyNoKubectl() ?? whyNoHelm() ?? whyNoProgram('chromium');
 if (reason) console.log(`end-to-end tests of federation are skipped: ${reason}`);
 
+const program = join(import.meta.dirname, '../../dist/skiff.mjs');
 const policy = `
 apiVersion: policy.karmada.io/v1alpha1
 kind: PropagationPolicy
@@ -44,8 +46,7 @@ describe.skipIf(reason !== undefined)('federation from the command line', () => 
         env: { ...process.env, HOME: dir, KUBECONFIG: path('hub') },
       })
     ).stdout;
-  const skiff = (...args: string[]) =>
-    run(process.execPath, join(import.meta.dirname, '../../dist/skiff.mjs'), ...args);
+  const skiff = (...args: string[]) => run(process.execPath, program, ...args);
   const federation = (...args: string[]) => skiff('federation', ...args, '--hub-kubeconfig', 'hub');
 
   beforeAll(async () => {
@@ -125,6 +126,21 @@ describe.skipIf(reason !== undefined)('federation from the command line', () => 
         'west      2          2       weight 1 of 2\n',
       ].join('\n'),
     );
+
+    const dashboard = new DashboardProcess(
+      spawn(process.execPath, [program, 'dashboard', '--no-open', '--kubeconfig', path('hub')]),
+    );
+    const browser = await launchChromium();
+    try {
+      const { page, errors } = await dashboard.signIn(browser);
+      await page.getByRole('link', { name: 'Federation' }).click();
+      await see(page, 'site=west');
+      await page.getByRole('link', { name: 'Explain Deployment web' }).click();
+      await see(page, 'weight 1 of 2');
+      expect([...errors, ...(await accessibilityViolations(page))]).toEqual([]);
+    } finally {
+      await Promise.all([browser.close(), dashboard.stop()]);
+    }
 
     expect(await federation('leave', 'east')).toBe('east has left the federation. Its workloads keep running.\n');
     await expect.poll(() => replicasIn(members, 'default', 'web'), { timeout: 30_000 }).toEqual([2, 4]);

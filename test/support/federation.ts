@@ -1,4 +1,5 @@
-import { placementName, placements } from '../../src/addons/federation/api/placement.ts';
+import { placements } from '../../src/addons/federation/api/placement.ts';
+import { placementName } from '../../src/addons/federation/api/placement-name.ts';
 import { type PropagationPolicy, propagationpolicies } from '../../src/addons/federation/api/policies.ts';
 import { deployments } from '../../src/api/apps/v1.gen.ts';
 import { unlessNotFound } from '../../src/api/errors.ts';

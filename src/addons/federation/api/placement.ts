@@ -1,8 +1,6 @@
-import { hash } from 'node:crypto';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
-import { dns1123SubdomainProblems } from '../../../api/names.ts';
 import type { KubeObject, ResourceType } from '../../../api/resource.ts';
-import { GROUP, HUB_NAMESPACE, type TemplateRef } from './names.ts';
+import { GROUP, type TemplateRef } from './names.ts';
 import type { PlacementRules } from './policies.ts';
 
 /** Replicas by cluster name. An object without replicas counts as one. */
@@ -67,16 +65,3 @@ export const placements: ResourceType<Placement> = {
   kind: 'Placement',
   namespaced: true,
 };
-
-/** "deployment-web". Where that could be ambiguous or invalid, a hash is added. */
-export function placementName({ group, kind, namespace, name }: TemplateRef): { namespace: string; name: string } {
-  const plain = `${kind.toLowerCase()}-${name}`;
-  if (namespace && !group.includes('.') && dns1123SubdomainProblems(plain).length === 0)
-    return { namespace, name: plain };
-  const readable = plain
-    .toLowerCase()
-    .replace(/[^a-z0-9]+/g, '-')
-    .slice(0, 200);
-  const suffix = hash('sha256', [group, kind, namespace, name].join('/')).slice(0, 10);
-  return { namespace: namespace || HUB_NAMESPACE, name: `${readable}-${suffix}` };
-}

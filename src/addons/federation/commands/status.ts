@@ -1,18 +1,17 @@
 import { findCondition } from '../../../api/conditions.ts';
 import { unlessNotFound } from '../../../api/errors.ts';
-import type { Labels } from '../../../api/labels.ts';
 import type { Client } from '../../../client/client.ts';
 import {
   type ClusterProfile,
   capacityProperty,
   clusterprofiles,
+  MANAGER,
   MANAGER_LABEL,
-  MEMBER_SELECTOR,
   READY,
   taintsOf,
 } from '../api/cluster-profile.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
-import { placements } from '../api/placement.ts';
+import { type Placement, placements } from '../api/placement.ts';
 
 export interface MemberStatus {
   readonly name: string;
@@ -25,7 +24,7 @@ export interface MemberStatus {
   readonly memory: string;
   /** The number of templates with a copy here. */
   readonly objects: number;
-  readonly labels: Labels;
+  readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly string[];
 }
 
@@ -44,13 +43,14 @@ function taintTexts(profile: ClusterProfile): readonly string[] {
   }
 }
 
-export async function federationStatus(hub: Client): Promise<FederationStatus> {
-  const profiles = await hub
-    .resource(clusterprofiles)
-    .list(HUB_NAMESPACE, { labelSelector: MEMBER_SELECTOR })
-    .catch(unlessNotFound);
-  const all = (await hub.resource(placements).list('').catch(unlessNotFound))?.items ?? [];
-  const members = (profiles?.items ?? []).map((profile): MemberStatus => {
+export function describeMembers(
+  profiles: readonly ClusterProfile[],
+  all: readonly Placement[],
+): readonly MemberStatus[] {
+  const own = profiles
+    .filter(({ metadata }) => metadata.labels?.[MANAGER_LABEL] === MANAGER)
+    .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
+  return own.map((profile): MemberStatus => {
     const { metadata, status } = profile;
     const ready = findCondition(status?.conditions, READY);
     const property = (name: 'nodes' | 'cpu' | 'memory') =>
@@ -68,6 +68,11 @@ export async function federationStatus(hub: Client): Promise<FederationStatus> {
       taints: taintTexts(profile),
     };
   });
+}
+
+export async function federationStatus(hub: Client): Promise<FederationStatus> {
+  const profiles = await hub.resource(clusterprofiles).list(HUB_NAMESPACE).catch(unlessNotFound);
+  const all = (await hub.resource(placements).list('').catch(unlessNotFound))?.items ?? [];
   const problems = all.flatMap(({ spec: { template }, status }) =>
     (status?.conditions ?? [])
       .filter(({ message }) => message)
@@ -76,5 +81,5 @@ export async function federationStatus(hub: Client): Promise<FederationStatus> {
         message,
       })),
   );
-  return { members, problems };
+  return { members: describeMembers(profiles?.items ?? [], all), problems };
 }

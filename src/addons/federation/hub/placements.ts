@@ -4,7 +4,8 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { cloneJson } from '../../../schema/json.ts';
 import { parseTemplateKey, templateKey } from '../api/names.ts';
-import { type Placement, placementName, placements } from '../api/placement.ts';
+import { type Placement, placements } from '../api/placement.ts';
+import { placementName } from '../api/placement-name.ts';
 
 const keyOf = ({ spec: { template } }: Placement) => templateKey(template, template.namespace, template.name);
 

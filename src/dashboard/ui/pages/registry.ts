@@ -1,4 +1,4 @@
-import { Boxes, Gauge, Layers, type LucideIcon, MessageCircleQuestion, Network } from 'lucide-preact';
+import { Boxes, Gauge, Globe, Layers, type LucideIcon, MessageCircleQuestion, Network } from 'lucide-preact';
 import type { ComponentType } from 'preact';
 import { lazy } from '../components/lazy.tsx';
 import { servesGroup } from '../data/cluster.ts';
@@ -36,6 +36,12 @@ const pages: readonly Page[] = [
     path: 'explain',
     link: { title: 'Explain', icon: MessageCircleQuestion },
     component: lazy(async () => (await import('./explain.tsx')).ExplainPage),
+  },
+  {
+    path: 'federation',
+    group: 'federation.skiff.dev',
+    link: { title: 'Federation', icon: Globe },
+    component: lazy(async () => (await import('./federation.tsx')).FederationPage),
   },
   {
     path: 'kinds',

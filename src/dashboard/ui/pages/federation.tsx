@@ -1,0 +1,143 @@
+import { Globe } from 'lucide-preact';
+import { clusterprofiles } from '../../../addons/federation/api/cluster-profile.ts';
+import { HUB_NAMESPACE } from '../../../addons/federation/api/names.ts';
+import { type Placement, placements } from '../../../addons/federation/api/placement.ts';
+import { explainPlacement } from '../../../addons/federation/commands/explain.ts';
+import { describeMembers } from '../../../addons/federation/commands/status.ts';
+import type { Tone } from '../../model/table.ts';
+import { SearchBox } from '../components/controls.tsx';
+import { Badge, Card, ObjectLink, PageHeader, SimpleTable } from '../components/layout.tsx';
+import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
+import { namespace } from '../data/cluster.ts';
+import { param, withParams } from '../data/location.ts';
+import { type Objects, useObjects } from '../data/use-watch.ts';
+
+const MAX_ROWS = 200;
+
+const idOf = ({ metadata }: Placement) => `${metadata.namespace}/${metadata.name}`;
+
+/** The first is the most urgent. */
+const states: readonly (readonly [string, Tone, (placement: Placement) => boolean])[] = [
+  ['Problem', 'error', ({ status }) => status?.conditions?.some(({ message }) => message) ?? false],
+  ['Moving', 'warning', ({ spec }) => spec.assignments?.some(({ draining }) => draining) ?? false],
+  ['Failed over', 'warning', ({ spec }) => Boolean(spec.failedOver?.length)],
+  ['Pending', 'neutral', ({ status }) => status?.conditions?.some((condition) => condition.status !== 'True') ?? true],
+  ['Applied', 'good', () => true],
+];
+const rankOf = (placement: Placement) => states.findIndex(([, , applies]) => applies(placement));
+
+export function FederationPage() {
+  const all = useObjects(placements, { namespace: namespace.value });
+  const selected = all.items.find((placement) => idOf(placement) === param('why'));
+  return (
+    <>
+      <PageHeader title="Federation" subtitle="The member clusters of this hub, and where each template runs.">
+        <SearchBox label="Search templates" />
+      </PageHeader>
+      <Members placed={all.items} />
+      {selected && <Why placement={selected} />}
+      <Card title="Templates" flush>
+        <Templates {...all} />
+      </Card>
+    </>
+  );
+}
+
+function Members({ placed }: { readonly placed: readonly Placement[] }) {
+  const { items, loaded, failure } = useObjects(clusterprofiles, { namespace: HUB_NAMESPACE });
+  const rows = describeMembers(items, placed).map((member) => [
+    <ObjectLink key="name" to={{ ...clusterprofiles, namespace: HUB_NAMESPACE, name: member.name }} />,
+    <>
+      <Badge tone={member.state === 'Ready' ? 'good' : 'error'}>{member.state}</Badge> {member.message}
+    </>,
+    member.version,
+    member.nodes,
+    member.cpu,
+    member.memory,
+    member.objects,
+    [...Object.entries(member.labels).map(([key, value]) => `${key}=${value}`), ...member.taints].join(', '),
+  ]);
+  const columns = ['Name', 'State', 'Version', 'Nodes', 'CPU', 'Memory', 'Copies', 'Labels and taints'];
+  return (
+    <Card title="Members" flush>
+      {failure ? (
+        <FailureState failure={failure} />
+      ) : !loaded ? (
+        <Loading />
+      ) : rows.length === 0 ? (
+        <Empty title="No members" icon={Globe}>
+          <p>
+            Add one with <code>skiff federation join CONTEXT</code>.
+          </p>
+        </Empty>
+      ) : (
+        <SimpleTable label="Members" columns={columns} rows={rows} />
+      )}
+    </Card>
+  );
+}
+
+function Templates({ items, loaded, failure }: Objects<Placement>) {
+  if (failure) return <FailureState failure={failure} />;
+  if (!loaded) return <Loading />;
+  const search = param('q').toLowerCase();
+  const shown = items
+    .filter((placement) => idOf(placement).includes(search))
+    .sort((a, b) => rankOf(a) - rankOf(b) || idOf(a).localeCompare(idOf(b)));
+  if (shown.length === 0)
+    return (
+      <Empty title={search ? 'No template matches' : 'No templates'}>
+        {!search && <p>A PropagationPolicy selects the objects to propagate.</p>}
+      </Empty>
+    );
+  const rows = shown.slice(0, MAX_ROWS).map((placement) => {
+    const { template, claim } = placement.spec;
+    const [state = '', tone = 'neutral'] = states[rankOf(placement)] ?? [];
+    return [
+      <ObjectLink key="name" to={template} />,
+      template.kind,
+      template.namespace,
+      claim?.policy.split('/')[1] ?? <span class="muted">dependency</span>,
+      placement.status?.summary,
+      <Badge key="state" tone={tone}>
+        {state}
+      </Badge>,
+      <a key="why" href={withParams({ why: idOf(placement) })} aria-label={`Explain ${template.kind} ${template.name}`}>
+        Explain
+      </a>,
+    ];
+  });
+  return (
+    <>
+      <SimpleTable
+        label="Templates"
+        columns={['Name', 'Kind', 'Namespace', 'Policy', 'Clusters', 'State', 'Placement']}
+        rows={rows}
+      />
+      {shown.length > MAX_ROWS && (
+        <Notice tone="neutral">
+          Showing the {MAX_ROWS} most urgent of {shown.length}. Search to find others.
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Why({ placement }: { readonly placement: Placement }) {
+  const {
+    heading,
+    rows: [columns = [], ...rows],
+    notes,
+  } = explainPlacement(placement);
+  const titles = columns.map((name) => name[0] + name.slice(1).toLowerCase());
+  return (
+    <Card title={heading} actions={<a href={withParams({ why: '' })}>Close</a>} flush>
+      {rows.length > 0 && <SimpleTable label="Shares" columns={titles} rows={rows} />}
+      {notes.map((note) => (
+        <Notice key={note} tone="warning">
+          {note}
+        </Notice>
+      ))}
+    </Card>
+  );
+}
