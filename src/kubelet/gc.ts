@@ -1,4 +1,5 @@
-import { readdir, rename, rm, stat, statfs } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { readdir, rename, rm, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { EventRecorder } from '../client/recorder.ts';
 import { quantityNumber } from '../schema/quantity.ts';
@@ -146,13 +147,10 @@ export class GarbageCollector {
   /** A log that has grown too large is set aside, and the runtime begins a new one. */
   async rotateLogs(): Promise<void> {
     const { cache, clock, config, cri } = this.#options;
+    const maxBytes = quantityNumber(config.containerLogMaxSize);
     for (const container of cache.pods().flatMap((pod) => pod.containers)) {
       if (container.state !== 'running' || !container.logPath) continue;
-      const size = await stat(container.logPath).then(
-        (s) => s.size,
-        () => 0,
-      );
-      if (size < quantityNumber(config.containerLogMaxSize)) continue;
+      if (sizeOf(container.logPath) < maxBytes) continue;
       const rotated = (await rotatedLogs(container.logPath)).sort();
       for (const old of rotated.slice(0, Math.max(0, rotated.length - (config.containerLogMaxFiles - 2))))
         await rm(old, { force: true });
@@ -174,6 +172,15 @@ function isUsed(
   used: ReadonlySet<string>,
 ): boolean {
   return used.has(image.id) || image.repoDigests.some((digest) => used.has(digest));
+}
+
+/** Synchronous: the inode of an open log is cached, and the thread pool would cost ten times the call. */
+function sizeOf(file: string): number {
+  try {
+    return statSync(file).size;
+  } catch {
+    return 0;
+  }
 }
 
 async function rotatedLogs(file: string): Promise<string[]> {

@@ -63,21 +63,20 @@ export async function readGroupUsage(
     readKernelFile(`${mount}/${unified ? '' : controller}/${path}/${file}`)?.trim() ?? '';
   const cgroup = { path, unified, read };
   const time = now();
-  const counted = unified ? readUnified(cgroup) : readSplit(cgroup);
-  return counted && { time, cgroup, ...counted };
+  return unified ? readUnified(cgroup, time) : readSplit(cgroup, time);
 }
 
-type Counted = Omit<GroupUsage, 'time' | 'cgroup'>;
-
-function readUnified({ read }: CgroupFiles): Counted | undefined {
+/** The getters spare the metrics history, which samples every pod, the files that it does not need. */
+function readUnified(cgroup: CgroupFiles, time: number): GroupUsage | undefined {
+  const { read } = cgroup;
   const cpu = read('cpu', 'cpu.stat');
   const usage = read('memory', 'memory.current');
   const stat = read('memory', 'memory.stat');
   if (!cpu || !usage || !stat) return undefined;
-  const swap = read('memory', 'memory.swap.current');
-  const [onCpu, onMemory, onIo] = ['cpu', 'memory', 'io'].map((name) => pressureOf(read(name, `${name}.pressure`)));
   const of = fieldsOf(stat);
   return {
+    time,
+    cgroup,
     cpuNanoseconds: fieldsOf(cpu)('usage_usec') * 1000,
     memory: {
       usageBytes: Number(usage),
@@ -85,25 +84,35 @@ function readUnified({ read }: CgroupFiles): Counted | undefined {
       rssBytes: of('anon'),
       pageFaults: of('pgfault'),
       majorPageFaults: of('pgmajfault'),
-      limitBytes: limitOf(read('memory', 'memory.max')),
+      get limitBytes() {
+        return limitOf(read('memory', 'memory.max'));
+      },
     },
-    swap: swap ? { usageBytes: Number(swap), limitBytes: limitOf(read('memory', 'memory.swap.max')) } : undefined,
-    processes: Number(read('pids', 'pids.current')),
-    pressure: { ...(onCpu && { cpu: onCpu }), ...(onMemory && { memory: onMemory }), ...(onIo && { io: onIo }) },
+    get swap() {
+      const swap = read('memory', 'memory.swap.current');
+      return swap ? { usageBytes: Number(swap), limitBytes: limitOf(read('memory', 'memory.swap.max')) } : undefined;
+    },
+    get processes() {
+      return Number(read('pids', 'pids.current'));
+    },
+    get pressure() {
+      const [onCpu, onMemory, onIo] = ['cpu', 'memory', 'io'].map((name) => pressureOf(read(name, `${name}.pressure`)));
+      return { ...(onCpu && { cpu: onCpu }), ...(onMemory && { memory: onMemory }), ...(onIo && { io: onIo }) };
+    },
   };
 }
 
-function readSplit({ read }: CgroupFiles): Counted | undefined {
+function readSplit(cgroup: CgroupFiles, time: number): GroupUsage | undefined {
+  const { read } = cgroup;
   const cpu = read('cpuacct', 'cpuacct.usage');
   const usage = read('memory', 'memory.usage_in_bytes');
   const stat = read('memory', 'memory.stat');
   if (!cpu || !usage || !stat) return undefined;
-  const both = read('memory', 'memory.memsw.limit_in_bytes');
   const of = fieldsOf(stat);
-  const limitBytes = limitOf(read('memory', 'memory.limit_in_bytes'));
-  const withSwap = limitOf(both);
-  const swapLimit = limitBytes === undefined || withSwap === undefined ? undefined : withSwap - limitBytes;
+  const memoryLimit = () => limitOf(read('memory', 'memory.limit_in_bytes'));
   return {
+    time,
+    cgroup,
     cpuNanoseconds: Number(cpu),
     memory: {
       usageBytes: Number(usage),
@@ -111,10 +120,20 @@ function readSplit({ read }: CgroupFiles): Counted | undefined {
       rssBytes: of('total_rss'),
       pageFaults: of('total_pgfault'),
       majorPageFaults: of('total_pgmajfault'),
-      limitBytes,
+      get limitBytes() {
+        return memoryLimit();
+      },
     },
-    swap: both === '' ? undefined : { usageBytes: of('total_swap'), limitBytes: swapLimit },
-    processes: Number(read('pids', 'pids.current')),
+    get swap() {
+      const both = read('memory', 'memory.memsw.limit_in_bytes');
+      if (both === '') return undefined;
+      const [limit, withSwap] = [memoryLimit(), limitOf(both)];
+      const limitBytes = limit === undefined || withSwap === undefined ? undefined : withSwap - limit;
+      return { usageBytes: of('total_swap'), limitBytes };
+    },
+    get processes() {
+      return Number(read('pids', 'pids.current'));
+    },
     pressure: {},
   };
 }

@@ -287,6 +287,8 @@ export class RuntimeCache {
         const { containerId, id } = event ? eventIds(event.value) : { containerId: '', id: '' };
         // The end of an exec is none of the container's.
         if (topic === '/tasks/exit' && id && id !== containerId) return;
+        // A worker is starting it, and refreshes afterwards.
+        if (topic === '/tasks/start' && !this.#owners.has(containerId)) return;
         void this.#changed(containerId, topic === '/tasks/exit');
       },
       (error) => {
