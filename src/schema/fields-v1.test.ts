@@ -5,7 +5,7 @@ import { compareValues } from './compare-values.ts';
 import { decode } from './decode.ts';
 import { deepEqual } from './equal.ts';
 import { FieldSet } from './field-set.ts';
-import { fieldsOfText, fieldsText, sourceOf, splitFields } from './fields-v1.ts';
+import { commonFit, fieldsOfText, fieldsText, restoredFields, sourceOf, splitFields } from './fields-v1.ts';
 import { isJsonObject } from './json.ts';
 import { anyMember, isList, itemsOf, KeylessElement, listOf, type Shape, shapeOf, stepIn } from './shape.ts';
 import { generateObject } from './testing/generate.ts';
@@ -56,6 +56,15 @@ test('a lazy value is indistinguishable from the parsed text', () => {
     }),
     { seed },
   );
+});
+
+test('a value that is parsed again is trusted only if all its neighbours were', () => {
+  const shape = {};
+  const parsed = { 'f:restored': {} };
+  const trusted = restoredFields(parsed, shape);
+  expect(trusted).toEqual(parsed);
+  expect(commonFit([trusted, trusted])).toBe(shape);
+  expect(commonFit([trusted, restoredFields({ 'f:z': {}, 'f:a': {} }, undefined)])).toBeUndefined();
 });
 
 test('comparing and encoding do not parse a lazy value', () => {

@@ -3,7 +3,7 @@
  * value is a frozen object whose properties parse the text on first access. Encoders copy the text.
  */
 import { deepFreeze } from './freeze.ts';
-import type { JsonObject } from './json.ts';
+import { isJsonObject, type JsonObject } from './json.ts';
 
 const SOURCE = Symbol('FieldsV1 source');
 
@@ -11,7 +11,7 @@ export interface FieldsSource {
   readonly text: string;
   /** The text is exactly what FieldSet writes. */
   readonly canonical: boolean;
-  /** The shape that the set is known to fit; see `reconcileWithSchema`. */
+  /** Of a canonical text: the shape that the set is known to fit; see `reconcileWithSchema`. */
   fits: object | undefined;
   parsed: JsonObject | undefined;
 }
@@ -77,6 +77,21 @@ export function canonicalFields(text: string, keys: readonly string[]): JsonObje
   const value = lazy(text, keys, true);
   if (text.length <= MAX_SHARED_LENGTH) recent[slot] = value;
   return value;
+}
+
+/** The shape that all these values fit, if they are canonical and there is one. */
+export function commonFit(values: readonly unknown[]): object | undefined {
+  const [first, ...rest] = values.map((value) => (isJsonObject(value) ? sourceOf(value)?.fits : undefined));
+  return rest.every((fits) => fits === first) ? first : undefined;
+}
+
+/** The lazy form of a parsed copy of a value whose `commonFit` was `fits`. */
+export function restoredFields(value: JsonObject, fits: object | undefined): JsonObject {
+  if (!fits) return compactFields(value) ?? value;
+  const restored = canonicalFields(JSON.stringify(value), Object.keys(value));
+  const source = sourceOf(restored);
+  if (source) source.fits = fits;
+  return restored;
 }
 
 const MAX_LAZY_KEYS = 32;

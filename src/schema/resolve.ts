@@ -82,8 +82,8 @@ class ResolvedModel implements Model {
     for (const candidate of file === undefined ? [] : [file, 'meta/v1']) {
       const gv = this.#files.get(candidate);
       const type = gv?.types[kind];
-      if (gv && type && Object.hasOwn(gv.types, kind) && isKind(gv, kind, type))
-        return this.node(`${candidate}.${kind}`);
+      const node = gv && type && Object.hasOwn(gv.types, kind) ? this.node(`${candidate}.${kind}`) : undefined;
+      if (node?.kind) return node;
     }
     return undefined;
   }

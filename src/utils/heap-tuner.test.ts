@@ -14,9 +14,9 @@ function setUp() {
     setFlag: (flag) => void calls.push(flag),
   });
   onTestFinished(stop);
-  return (now: Partial<typeof sizes>) => {
+  return (now: Partial<typeof sizes>, replaces = false) => {
     Object.assign(sizes, now);
-    reportWrite(10e6);
+    reportWrite(10e6, replaces);
     return calls.splice(0);
   };
 }
@@ -29,6 +29,11 @@ test('stops the growth of the young generation, and allows it again once that ha
     [],
     ['--semi-space-growth-factor=2'],
   ]);
+});
+
+test('collects earlier once objects are replaced', () => {
+  const write = setUp();
+  expect([false, true, true].map((replaces) => write({}, replaces))).toEqual([[], ['--heap-growing-percent=40'], []]);
 });
 
 test('makes collections proportional to a large heap, once', () => {

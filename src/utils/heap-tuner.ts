@@ -12,12 +12,12 @@ const MAX_UNACCOUNTED_GROWTH = 24 * MIB;
 const writes = channel('skiff:writes');
 let written = 0;
 
-/** Tells the tuner, if one runs in this process, that a long-lived object was written. */
-export function reportWrite(bytes: number): void {
+/** Tells the tuner, if one runs in this process, that a long-lived object was written, or replaced or deleted. */
+export function reportWrite(bytes: number, replaces: boolean): void {
   written += bytes;
   if (written < CHECK_AFTER_BYTES) return;
   written = 0;
-  writes.publish(undefined);
+  writes.publish(replaces);
 }
 
 export interface TunableHeap {
@@ -35,21 +35,23 @@ export interface TunableHeap {
  */
 export function startHeapTuner(heap: TunableHeap): Timer {
   let youngIsCapped = false;
-  let isLarge = false;
+  const set = new Set<string>();
+  const setOnce = (flag: string): void => {
+    if (!set.has(flag)) heap.setFlag(flag);
+    set.add(flag);
+  };
   const unaccounted = () => heap.residentBytes() - heap.allocatedBytes();
   let lowest = unaccounted();
 
-  const check = (): void => {
+  const check = (replaces: unknown): void => {
     if (heap.youngBytes() >= MAX_YOUNG_BYTES !== youngIsCapped) {
       youngIsCapped = !youngIsCapped;
       heap.setFlag(`--semi-space-growth-factor=${youngIsCapped ? 1 : 2}`);
     }
     // By default V8 collects after every 64 MB of new buffers, so the cost of a write would grow with the heap.
-    if (!isLarge && heap.heapUsedBytes() >= LARGE_HEAP_BYTES) {
-      isLarge = true;
-      heap.setFlag('--external-memory-accounted-in-global-limit');
-      heap.setFlag('--heap-growing-percent=30');
-    }
+    if (heap.heapUsedBytes() >= LARGE_HEAP_BYTES) setOnce('--external-memory-accounted-in-global-limit');
+    // V8 would let garbage pile up to three times the live heap. A small heap that only grows has little of it.
+    if (replaces || set.size > 0) setOnce('--heap-growing-percent=40');
     const now = unaccounted();
     lowest = Math.min(lowest, now);
     if (now - lowest < Math.max(MAX_UNACCOUNTED_GROWTH, heap.allocatedBytes() / 10)) return;

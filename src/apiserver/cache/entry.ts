@@ -1,5 +1,5 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { compactFields } from '../../schema/fields-v1.ts';
+import { commonFit, restoredFields } from '../../schema/fields-v1.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
 import { isJsonObject, parseExactJson } from '../../schema/json.ts';
 import { jsonGrowth, jsonSize } from '../../schema/json-size.ts';
@@ -46,6 +46,8 @@ export class Entry implements Stored {
   /** What the store was given, until the write commits. */
   #value: Buffer | undefined;
   #object: WeakRef<KubeObject> | undefined;
+  /** What was known of the managedFields when they were written, for an object that is parsed again. */
+  #fits: object | undefined;
   #labels: Readonly<Record<string, string>> | undefined;
   #fields: Readonly<Record<string, string>> | undefined;
   #departed: Entry | undefined;
@@ -145,6 +147,7 @@ export class Entry implements Stored {
     this.#at = at + VERSION.length;
     // The third section ends before the brace that closes the metadata.
     if (this.#ends?.[2]) this.#metadataEnd = this.#ends[2] + version.length + 1;
+    this.#fits = commonFit(this.#held?.metadata.managedFields?.map(({ fieldsV1 }) => fieldsV1) ?? []);
     this.#object = this.#held && new WeakRef(this.#held);
     this.#held = this.#sections = this.#value = undefined;
     return json;
@@ -210,7 +213,7 @@ export class Entry implements Stored {
     let object = this.#parsed;
     if (!object) {
       // The bytes are this server's own: what it wrote, it decoded before.
-      object = deepFreeze(withCompactFields(parseExactJson(this.json.toString()) as Mutable<KubeObject>));
+      object = deepFreeze(withLazyFields(parseExactJson(this.json.toString()) as Mutable<KubeObject>, this.#fits));
       this.#object = new WeakRef(object);
     }
     return object;
@@ -277,9 +280,9 @@ export class EntryPut implements PutOperation {
   }
 }
 
-function withCompactFields(object: Mutable<KubeObject>): KubeObject {
+function withLazyFields(object: Mutable<KubeObject>, fits: object | undefined): KubeObject {
   for (const entry of object.metadata.managedFields ?? []) {
-    if (isJsonObject(entry.fieldsV1)) entry.fieldsV1 = compactFields(entry.fieldsV1) ?? entry.fieldsV1;
+    if (isJsonObject(entry.fieldsV1)) entry.fieldsV1 = restoredFields(entry.fieldsV1, fits);
   }
   return object;
 }

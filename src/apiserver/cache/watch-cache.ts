@@ -139,7 +139,7 @@ export class WatchCache {
     this.#labels.update(change.key, previous, current);
     const event = new CacheEvent(change.key, change.revision, current, previous);
     reportGarbage(event.bytes);
-    reportWrite((current ?? previous)?.size ?? 0);
+    reportWrite((current ?? previous)?.size ?? 0, previous !== undefined);
     this.ring.push(event);
     this.#show(event);
   }

@@ -3,7 +3,9 @@ import { libcFunction } from '../../utils/libc.ts';
 
 const MADV_DONTNEED = 4;
 /** Pages are unmapped after commits of this many bytes. */
-const RELEASE_AFTER_BYTES = 3 * 1024 * 1024;
+const RELEASE_AFTER_BYTES = 4 * 1024 * 1024;
+/** A change also touches pages of the trees, and compaction those of the value that it removes. */
+const BYTES_PER_CHANGE = 8 * 1024;
 
 /** The address ranges, in the text of /proc/PID/maps, that are read-only shared mappings of a file. */
 export function mappingsOf(maps: string, file: string): (readonly [start: bigint, end: bigint])[] {
@@ -29,8 +31,8 @@ export class MappedPages {
   }
 
   /** Call this only while the file is open and no commit runs, so that the mappings cannot change. */
-  committed(bytes: number): void {
-    this.#written += bytes;
+  committed(changes: number, bytes: number): void {
+    this.#written += bytes + changes * BYTES_PER_CHANGE;
     if (this.#written < RELEASE_AFTER_BYTES || this.#madvise === null) return;
     this.#written = 0;
     try {

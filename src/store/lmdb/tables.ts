@@ -66,7 +66,8 @@ export class Tables {
   async commit(writes: Writes): Promise<void> {
     const { directory } = this.#owned;
     const bytes = writes.log.reduce((sum, [, record]) => sum + record.length, 0);
-    requireSpace(directory, writes.log.length + writes.logRemovals.length, bytes);
+    const changes = writes.log.length + writes.logRemovals.length;
+    requireSpace(directory, changes, bytes);
     if (++this.#commits % COMMITS_PER_READER_CHECK === 0) this.#env.root.readerCheck();
     try {
       const committed = this.#env.root.batch(() => {
@@ -96,7 +97,7 @@ export class Tables {
     this.#env.root.resetReadTxn();
     this.#read = { transaction: this.#env.root.useReadTransaction() };
     last.done();
-    this.#pages.committed(bytes);
+    this.#pages.committed(changes, bytes);
   }
 
   /** The state to read in several turns; call `done` after. */
