@@ -15,6 +15,7 @@ import type {
 } from '../interfaces/core.ts';
 import { pathSegment } from '../metadata/names.ts';
 import { validateWriteOptions } from '../registry/options.ts';
+import type { Selectors } from '../registry/targets.ts';
 import { returnsDeleted } from '../resources/returns-deleted.ts';
 import { customRoute } from './custom-route.ts';
 import {
@@ -152,12 +153,21 @@ export async function serveResource(services: ResourceServices, request: Request
   if (resource && !why && !(action instanceof ApiError) && isRead(action))
     return reads[action](services, request, target(resource, request));
   // The core authorizes too. Strangers are not told what exists before that, and have no body read.
-  await authorize(services.authorizer, request.attributes(), request.observer);
+  const selectors = info.verb === 'deletecollection' ? selectorsOf(request) : undefined;
+  await authorize(services.authorizer, { ...request.attributes(), ...selectors }, request.observer);
   if (!resource || action === 'not-found') return request.notFound();
   if (action instanceof ApiError) throw action;
   if (action === 'not-allowed') throw errors.methodNotAllowed();
   if (why) throw errors.badRequest(`Name parameter invalid: ${quote(info.name)}: ${why}`);
   if (!isRead(action)) await writes[action](services, request, target(resource, request));
+}
+
+/** A node may delete the ResourceSlices that it selects by its own name. */
+function selectorsOf({ query }: Request): Selectors {
+  return {
+    fieldSelector: query?.get('fieldSelector') || undefined,
+    labelSelector: query?.get('labelSelector') || undefined,
+  };
 }
 
 function target(resource: ServedResource, { info }: Request): Target {

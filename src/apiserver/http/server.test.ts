@@ -248,6 +248,18 @@ describe('authentication and authorization', () => {
     }
   });
 
+  test('the authorizer sees the selector of a deletecollection', async () => {
+    const strict = await TestServer.start({
+      authorizer: { authorize: ({ fieldSelector }) => ({ allowed: fieldSelector === 'metadata.name=a', reason: '' }) },
+    });
+    try {
+      expect((await strict.http1('DELETE', path)).status).toBe(403);
+      expect((await strict.http1('DELETE', `${path}?fieldSelector=metadata.name%3Da`)).status).toBe(200);
+    } finally {
+      await strict.stop();
+    }
+  });
+
   test('impersonation reaches the core with groups that hold commas', async () => {
     const seen: unknown[] = [];
     const get = server.core.get;
