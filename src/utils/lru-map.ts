@@ -9,19 +9,21 @@ interface Entry<K, V> {
 const MAX_BYTES = 8 * 1024 * 1024;
 
 /**
- * A least-recently-used cache of at most `capacity` entries and 8 MiB. The order is a linked list: deleting from a
+ * A least-recently-used cache of at most `capacity` entries and `maxBytes`. The order is a linked list: deleting from a
  * Map and setting again leaves holes in it, which V8 walks over until it next rehashes.
  */
 export class LruMap<K, V> {
   readonly #entries = new Map<K, Entry<K, V>>();
   readonly #capacity: number;
   readonly #onDropped: ((value: V) => void) | undefined;
+  readonly #maxBytes: number;
   #bytes = 0;
   #oldest: Entry<K, V> | undefined;
   #newest: Entry<K, V> | undefined;
 
-  constructor(capacity: number, onDropped?: (value: V) => void) {
+  constructor(capacity: number, onDropped?: (value: V) => void, maxBytes = MAX_BYTES) {
     this.#capacity = capacity;
+    this.#maxBytes = maxBytes;
     this.#onDropped = onDropped;
   }
 
@@ -42,7 +44,7 @@ export class LruMap<K, V> {
     this.#entries.set(key, entry);
     this.#append(entry);
     for (let oldest = this.#oldest; oldest && oldest !== entry; oldest = this.#oldest) {
-      if (this.#entries.size <= this.#capacity && this.#bytes <= MAX_BYTES) return;
+      if (this.#entries.size <= this.#capacity && this.#bytes <= this.#maxBytes) return;
       this.delete(oldest.key);
       this.#onDropped?.(oldest.value);
     }

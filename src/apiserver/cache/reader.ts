@@ -133,7 +133,9 @@ export class Reader {
     const [start, end] = cache.bounds(selection.namespace ?? namespace);
     if (exact) return this.#at(cache, start, end, selection, revision, limit);
     if (selection.labels.length > 0) await cache.indexLabels(start, end, selection.labels);
-    return fromCache(cache, start, end, selection, limit, this.#revisionOf(cache));
+    // The cache may have been reloaded while it was indexed.
+    const current = await this.#caches.of(resource);
+    return fromCache(current, start, end, selection, limit, this.#revisionOf(current));
   }
 
   async #page(

@@ -5,7 +5,7 @@ import { Entry } from '../../cache/entry.ts';
 import type { StoredList } from '../../interfaces/core.ts';
 import { table } from '../../strategies/testing.ts';
 import { joinParts } from '../transport/chunks.ts';
-import { compressedList } from './compressed-list.ts';
+import { compressedList, protobufSegments } from './compressed-list.ts';
 import { listBody } from './encode.ts';
 import type { Segment } from './gzip.ts';
 import { documentParts } from './list-document.ts';
@@ -54,6 +54,7 @@ test('a compressed list equals the plain one after any changes', async () => {
     expect(await inflated(compressedList(list, plainJson))).toBe(Buffer.concat(listBody(list)).toString('latin1'));
     const messages = joinParts([...(await protobufListParts(list, protobuf))]);
     expect(await inflated(compressedList(list, protobuf))).toBe(messages.toString('latin1'));
+    expect(await inflated(protobufSegments(list, 1))).toBe(messages.toString('latin1'));
     // Ages change in every other round.
     const now = Date.parse('2026-01-01T00:00:00Z') + (round++ >> 1) * 1000;
     for (const include of ['Metadata', 'Object'] as const) {

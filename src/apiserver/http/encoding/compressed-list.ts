@@ -17,16 +17,19 @@ import { rowObject, rowStart, type TableOptions, tableDocument } from './table.t
 /** The average number of items between two boundaries that keys define. */
 const RUN_ITEMS = 128;
 const MAX_RUN_BYTES = 512 * 1024;
-const MAX_CACHED_RUNS = 4096;
+const MAX_CACHED_RUNS = 8192;
+const MAX_CACHED_BYTES = 32 * 1024 * 1024;
+/** What one protobuf list may compress before its first byte is sent. */
+const MAX_AHEAD_BYTES = 16 * 1024 * 1024;
 
 interface CompressedRun {
-  /** What the bytes depend on besides the objects. */
+  /** All that the bytes depend on: the versions of the objects, and the cells of a Table. */
   readonly variant: string;
   /** Concurrent lists of one collection wait for the same compression. */
   readonly segments: Promise<readonly Segment[]>;
 }
 
-const cached = new LruMap<string, CompressedRun>(MAX_CACHED_RUNS);
+const cached = new LruMap<string, CompressedRun>(MAX_CACHED_RUNS, undefined, MAX_CACHED_BYTES);
 
 const storedBytes = (stored: Stored): number => (stored instanceof Entry ? stored.bytes : stored.json.length);
 const metadataBytes = (stored: Stored): number => (stored instanceof Entry ? stored.metadataJson.length : 0);
@@ -83,11 +86,13 @@ async function segmentsOf(
   form: string,
   run: readonly Stored[],
   parts: Iterable<Part>,
-  variant = '',
+  cells = '',
 ): Promise<readonly Segment[]> {
   // Converted objects and projections have no identity.
   if (!run.every((item) => item instanceof Entry)) return compress(parts);
-  const key = `${form} ${run.map(({ serial }) => serial).join()}`;
+  // A run replaces its earlier version.
+  const key = `${form} ${run.length} ${run[0]?.key} ${run.at(-1)?.key}`;
+  const variant = `${run.map(({ serial }) => serial).join()} ${cells}`;
   const known = cached.get(key);
   if (known?.variant === variant) return known.segments;
   const compressed = { variant, segments: compress(parts) };
@@ -141,13 +146,31 @@ async function* tableSegments(list: StoredList, options: TableOptions): AsyncGen
   yield literal(']}\n');
 }
 
-/** The envelope starts with the length of the whole list, so all runs are compressed before the first is sent. */
-async function* protobufSegments(list: StoredList): AsyncGenerator<Segment, void> {
-  const segments: Segment[] = [];
+/**
+ * The envelope starts with the length of the whole list. Runs are compressed ahead to learn it, up to `aheadBytes`; the
+ * rest are only measured, and compressed as the client reads.
+ */
+export async function* protobufSegments(list: StoredList, aheadBytes = MAX_AHEAD_BYTES): AsyncGenerator<Segment, void> {
+  const compressRun = (run: readonly Stored[]) => segmentsOf('protobuf', run, protobufItems(list.resource, run));
+  const ahead: Segment[] = [];
+  const later: (readonly Stored[])[] = [];
+  let left = aheadBytes;
+  let itemBytes = 0;
   for await (const run of runsOf(list.items)) {
-    segments.push(...(await segmentsOf('protobuf', run, protobufItems(list.resource, run))));
+    if (left <= 0) {
+      later.push(run);
+      for (const { length } of protobufItems(list.resource, run)) itemBytes += length;
+      continue;
+    }
+    for (const segment of await compressRun(run)) {
+      ahead.push(segment);
+      itemBytes += segment.length;
+      left -= segment.deflated.length;
+    }
   }
-  const itemBytes = segments.reduce((sum, { length }) => sum + length, 0);
   const [head, tail] = protobufListEnds(list, itemBytes);
-  yield* [literalSegment(head), ...segments, literalSegment(tail)];
+  yield literalSegment(head);
+  yield* ahead.splice(0);
+  for (const run of later) yield* await compressRun(run);
+  yield literalSegment(tail);
 }
