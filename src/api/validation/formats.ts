@@ -16,7 +16,7 @@ import { at, custom, eachEntry, type Rule, rules, when } from './rules.ts';
 export const MAX_INT32 = 2 ** 31 - 1;
 
 /** The detail of a value that does not match `pattern`. */
-export function patternDetail(what: string, pattern: string, ...examples: readonly string[]): string {
+function patternDetail(what: string, pattern: string, ...examples: readonly string[]): string {
   const list = examples.map((example) => `'${example}', `).join(' or ');
   return `${what} (e.g. ${list}regex used for validation is '${pattern}')`;
 }
@@ -103,7 +103,7 @@ export const atMost100Percent: Rule<IntOrString> = invalidIf(
 );
 
 /** For fields that accept non-canonical spellings of an address. */
-export function addressProblem(value: string): string | undefined {
+function addressProblem(value: string): string | undefined {
   const plain = looseAddress(value);
   if (plain === undefined) return 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
   if (isIP(value) === 0) return 'must not have leading 0s';

@@ -1,14 +1,16 @@
+/**
+ * The OpenAPI definitions of custom kinds.
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#publish-validation-schema-in-openapi
+ */
 import type { Structural } from '../../api/crd/structural.ts';
-import type { JsonObject } from '../../schema/json.ts';
-import { isJsonObject } from '../../schema/json.ts';
 import type { ServedResource } from '../interfaces/core.ts';
-import { gvk, type Json } from './json.ts';
+import { gvk, type Json, sortedByName, withoutUndefined } from './json.ts';
 
 /** "dev.example.v1.Widget" for a Widget of example.dev/v1. */
 export const customName = ({ group, version, data }: ServedResource): string =>
   `${group.split('.').reverse().join('.')}.${version}.${data.kind}`;
 
-/** What may stand in a schema, in the order that Kubernetes has. */
+/** The keywords that are published, in Kubernetes' order. */
 const keywords = [
   'description',
   'type',
@@ -44,97 +46,88 @@ const keywords = [
   'x-kubernetes-map-type',
   'x-kubernetes-preserve-unknown-fields',
   'x-kubernetes-validations',
+  'properties',
+  'additionalProperties',
+  'items',
 ] as const;
-/** Version 2 cannot say these. */
-const notIn2: ReadonlySet<string> = new Set(['default', 'not', 'allOf', 'anyOf', 'oneOf', 'nullable']);
 
-/**
- * The definition of a custom kind: its schema as written, with what all kinds have. For version 2 what it, or kubectl,
- * cannot read is left out.
- * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#publish-validation-schema-in-openapi
- */
-export function customDefinition(version: 2 | 3, resource: ServedResource, objectMeta: Json): Json {
-  const { group, data, custom } = resource;
-  const kinds = {
-    'x-kubernetes-group-version-kind': [gvk(group, resource.version, data.kind)],
-    ...selectable(resource),
-  };
-  const { root, preserves = false } = custom?.shape.described ?? {};
-  if (!root || (version === 2 && (root.preserveUnknown || preserves))) return { type: 'object', ...kinds };
-  const schema = schemaOf(version, root);
-  const metadata = { description: METADATA, ...(version === 3 ? { allOf: [objectMeta] } : objectMeta) };
-  const { apiVersion, kind, ...given } = isJsonObject(schema.properties) ? schema.properties : {};
-  const properties = {
-    ...given,
-    apiVersion: { description: API_VERSION, type: 'string' },
-    kind: { description: KIND, type: 'string' },
-    metadata,
-  };
-  const ordered = Object.entries(properties).sort(([a], [b]) => (a < b ? -1 : 1));
-  return { ...schema, properties: Object.fromEntries(ordered), ...kinds };
-}
+const always = () => true;
+const isOpaque = ({ nullable, preserveUnknown }: Structural) => nullable || preserveUnknown;
 
-/** What field selectors may name. */
-export function selectable({ custom }: ServedResource): Json {
-  const fields = [...(custom?.selectable ?? [])].map((fieldPath) => ({ fieldPath }));
-  return fields.length > 0 ? { 'x-kubernetes-selectable-fields': fields } : {};
-}
+/** When v2 leaves a keyword out: it has no such keyword, or kubectl would refuse valid objects because of it. */
+const omittedInV2: { readonly [keyword in (typeof keywords)[number]]?: (node: Structural) => boolean } = {
+  default: always,
+  not: always,
+  allOf: always,
+  anyOf: always,
+  oneOf: always,
+  nullable: always,
+  properties: isOpaque,
+  items: isOpaque,
+  type: ({ type, nullable, preserveUnknown, items }) =>
+    nullable || (type === 'array' ? preserveUnknown || !items : type === 'object' && preserveUnknown),
+};
 
 // Kubernetes' conformance suite looks for the first words of the first two.
 const METADATA = "Standard object's metadata: names, labels, owners and times.";
 const API_VERSION = 'APIVersion defines the schema that the object is written in: GROUP/VERSION.';
 const KIND = 'Kind of this object.';
 
-function schemaOf(version: 2 | 3, node: Structural): JsonObject {
-  const { schema } = node;
-  const out: JsonObject = {};
-  for (const key of keywords) {
-    const value = schema[key];
-    if (value !== undefined && value !== false && !(version === 2 && notIn2.has(key))) out[key] = value;
-  }
-  const parts = partsOf(version, node);
-  if (version === 3) return embedded(3, node, { ...out, ...parts });
-  if (node.nullable) delete out.type;
-  const closed = node.nullable || node.preserveUnknown;
-  if (closed) {
-    delete parts.items;
-    delete parts.properties;
-  }
-  // Kubectl cannot read lists of it does not know what, nor objects that may have anything.
-  if ((out.type === 'array' && !parts.items) || (out.type === 'object' && node.preserveUnknown)) delete out.type;
-  const required = (schema.required ?? []).filter((name) => !node.properties.get(name)?.nullable);
-  if (required.length === 0 || node.additional?.nullable) delete out.required;
-  else out.required = required;
-  return embedded(2, node, { ...out, ...parts });
-}
+const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
-function partsOf(version: 2 | 3, node: Structural): JsonObject {
-  const properties = [...node.properties].sort(([a], [b]) => (a < b ? -1 : 1));
-  const { additionalProperties } = node.schema;
-  return {
-    ...(properties.length > 0 && {
-      properties: Object.fromEntries(properties.map(([name, one]) => [name, schemaOf(version, one)])),
-    }),
-    ...(additionalProperties !== undefined && {
-      additionalProperties: node.additional ? schemaOf(version, node.additional) : additionalProperties,
-    }),
-    ...(node.items && { items: schemaOf(version, node.items) }),
-  };
-}
-
-const META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
-
-/** Objects within objects have what all objects have. */
-function embedded(version: 2 | 3, node: Structural, schema: JsonObject): JsonObject {
-  if (!node.embedded || (version === 2 && node.preserveUnknown)) return schema;
-  const ref = { $ref: `${version === 3 ? '#/components/schemas/' : '#/definitions/'}${META}` };
-  const given = isJsonObject(schema.properties) ? schema.properties : {};
-  const properties = {
-    ...given,
+/** The properties that every Kubernetes object has. */
+function header(version: 2 | 3) {
+  const metadata =
+    version === 3
+      ? { allOf: [{ $ref: `#/components/schemas/${OBJECT_META}` }] }
+      : { $ref: `#/definitions/${OBJECT_META}` };
+  return Object.entries({
     apiVersion: { description: API_VERSION, type: 'string' },
     kind: { description: KIND, type: 'string' },
-    metadata: { description: METADATA, ...(version === 3 ? { allOf: [ref] } : ref) },
+    metadata: { description: METADATA, ...metadata },
+  });
+}
+
+/** kubectl takes null for a missing field, so v2 requires nothing that is nullable. */
+const requiredOf = (version: 2 | 3, { schema, properties, additional }: Structural) =>
+  (schema.required ?? []).filter((name) => version === 3 || !(properties.get(name)?.nullable || additional?.nullable));
+
+function publish(version: 2 | 3, node: Structural, isRoot = false): Json {
+  const isOmitted = (keyword: (typeof keywords)[number]) => version === 2 && omittedInV2[keyword]?.(node);
+  const embedded = node.embedded && (version === 3 || !node.preserveUnknown);
+  const declared = isOmitted('properties')
+    ? []
+    : [...node.properties].map(([name, one]) => [name, publish(version, one)] as const);
+  const properties = new Map<string, unknown>([...declared, ...(embedded || isRoot ? header(version) : [])]);
+  const required = embedded
+    ? [...new Set([...requiredOf(version, node), 'kind', 'apiVersion'])]
+    : requiredOf(version, node);
+  const computed: Json = {
+    required: required.length > 0 ? required : undefined,
+    properties: properties.size > 0 ? sortedByName(properties) : undefined,
+    additionalProperties: node.additional ? publish(version, node.additional) : node.schema.additionalProperties,
+    items: node.items && !isOmitted('items') ? publish(version, node.items) : undefined,
   };
-  const required = Array.isArray(schema.required) ? schema.required : [];
-  return { ...schema, properties, required: [...new Set([...required, 'kind', 'apiVersion'])] };
+  const published = (keyword: (typeof keywords)[number]) => {
+    if (keyword in computed) return computed[keyword];
+    return node.schema[keyword] === false || isOmitted(keyword) ? undefined : node.schema[keyword];
+  };
+  return withoutUndefined(Object.fromEntries(keywords.map((keyword) => [keyword, published(keyword)])));
+}
+
+/** It refers to ObjectMeta, which the caller must add to the document. */
+export function customDefinition(version: 2 | 3, resource: ServedResource): Json {
+  const { root, preserves = false } = resource.custom?.shape.described ?? {};
+  const isOpen = !root || (version === 2 && (root.preserveUnknown || preserves));
+  return {
+    ...(isOpen ? { type: 'object' } : publish(version, root, true)),
+    'x-kubernetes-group-version-kind': [gvk(resource.group, resource.version, resource.data.kind)],
+    ...selectable(resource),
+  };
+}
+
+/** What field selectors may name. */
+export function selectable({ custom }: ServedResource): Json {
+  const fields = [...(custom?.selectable ?? [])].map((fieldPath) => ({ fieldPath }));
+  return fields.length > 0 ? { 'x-kubernetes-selectable-fields': fields } : {};
 }

@@ -5,7 +5,7 @@ import type { Field, FieldData, ObjectSchema, ScalarType, Schema } from '../../s
 import { fileOf } from '../../schema/resolve.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { customDefinition, customName, selectable } from './custom.ts';
-import { type GroupVersionKind, gvk, type Json } from './json.ts';
+import { type GroupVersionKind, gvk, type Json, sortedByName } from './json.ts';
 
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 
@@ -111,8 +111,8 @@ export class Definitions {
   custom(resource: ServedResource): Json {
     const name = customName(resource);
     if (!this.#done.has(name)) {
-      const meta = this.reference(model.type('meta/v1.ObjectMeta'));
-      this.#done.set(name, customDefinition(this.version, resource, meta));
+      this.reference(model.type('meta/v1.ObjectMeta'));
+      this.#done.set(name, customDefinition(this.version, resource));
     }
     return { $ref: this.#root + name };
   }
@@ -140,7 +140,7 @@ export class Definitions {
 
   /** By name, sorted. */
   all(): Json {
-    return Object.fromEntries([...this.#done].sort(([a], [b]) => (a < b ? -1 : 1)));
+    return sortedByName(this.#done);
   }
 
   object(schema: ObjectSchema, kinds: readonly GroupVersionKind[]): Json {
@@ -151,7 +151,7 @@ export class Definitions {
       ...(description !== undefined && { description }),
       type: 'object',
       ...(required.length > 0 && { required }),
-      ...(properties.length > 0 && { properties: Object.fromEntries(properties.sort(([a], [b]) => (a < b ? -1 : 1))) }),
+      ...(properties.length > 0 && { properties: sortedByName(properties) }),
       ...(kinds.length > 0 && { 'x-kubernetes-group-version-kind': kinds }),
       ...(schema.atomic && { 'x-kubernetes-map-type': 'atomic' }),
       ...(schema.unions && { 'x-kubernetes-unions': schema.unions.map(union) }),

@@ -1,137 +1,94 @@
-/** Documents of OpenAPI v3 made out of those of v2, for extension servers that have no others. */
+/**
+ * Makes an OpenAPI v3 document from a v2 one, for extension servers that have no other. One pass rewrites every
+ * reference, which is all that schemas need. Then templates say where each field of a v3 object comes from.
+ */
 import { isJsonObject } from '../../schema/json.ts';
-import type { Json } from './json.ts';
+import { type Json, mapObjects, withoutUndefined } from './json.ts';
 
-const METHODS = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch'];
-const OPERATION = ['description', 'externalDocs', 'tags', 'summary', 'deprecated', 'operationId'];
-const PARAMETER = ['name', 'description', 'in', 'required', 'allowEmptyValue'];
-const SIMPLE = ['type', 'format', 'uniqueItems'];
-
-const isObject = (value: unknown): value is Json => isJsonObject(value);
-const strings = (value: unknown): string[] =>
-  Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
-const list = (value: unknown): Json[] => (Array.isArray(value) ? value.filter(isObject) : []);
-
-/** As kube-aggregator does it: what v3 has no place for is left out. Throws TypeError for what is no document. */
-export function openApi3Of(document: unknown): Json {
-  if (!isObject(document)) throw new TypeError('not an OpenAPI v2 document');
-  const { info, externalDocs, paths, definitions, parameters, responses, securityDefinitions, produces } = document;
-  const types = strings(produces);
-  return {
-    openapi: '3.0.0',
-    info: isObject(info) ? info : {},
-    ...(isObject(externalDocs) && { externalDocs }),
-    paths: mapOf(paths, pathOf) ?? {},
-    components: defined({
-      schemas: mapOf(definitions, schemaOf),
-      parameters: mapOf(parameters, parameterOf),
-      responses: mapOf(responses, (response) => responseOf(response, types)),
-      securitySchemes: mapOf(securityDefinitions, schemeOf),
-    }),
-  };
+function withV3Reference(object: Json): Json {
+  const { $ref, ...siblings } = object;
+  const [, section, name] =
+    (typeof $ref === 'string' && /^#\/(definitions|parameters|responses)\/(.*)$/.exec($ref)) || [];
+  if (!section) return object;
+  if (section !== 'definitions') return { $ref: `#/components/${section}/${name}` };
+  const reference = { $ref: `#/components/schemas/${name}` };
+  // v3 ignores the siblings of a reference.
+  return Object.keys(siblings).length > 0 ? { ...siblings, allOf: [reference] } : reference;
 }
 
-/** Prototypes of objects are nobody's business here: names may be those of what every object has. */
-function mapOf(value: unknown, convert: (one: Json) => Json): Json | undefined {
-  if (!isObject(value)) return undefined;
+/** Converts an object. `owner` is the operation or document, which has the media types. */
+type Convert = (from: Json, owner: Json) => Json;
+
+/** Keeps extensions and the `copied` fields, and adds what `computed` returns. Other fields have no place in v3. */
+const template =
+  (copied: readonly string[], computed: Convert): Convert =>
+  (from, owner) => {
+    if (typeof from.$ref === 'string') return { $ref: from.$ref };
+    const kept = Object.entries(from).filter(([field]) => field.startsWith('x-') || copied.includes(field));
+    return withoutUndefined({ ...Object.fromEntries(kept), ...computed(from, owner) });
+  };
+
+const objectsIn = (list: unknown): Json[] => (Array.isArray(list) ? list.filter(isJsonObject) : []);
+
+function mapValues(map: unknown, convert: Convert, owner: Json = {}): Json | undefined {
+  if (!isJsonObject(map)) return undefined;
   return Object.fromEntries(
-    Object.entries(value).flatMap(([name, one]) => (isObject(one) ? [[name, convert(one)] as const] : [])),
+    Object.entries(map).flatMap(([name, one]) => (isJsonObject(one) ? [[name, convert(one, owner)]] : [])),
   );
 }
 
-const defined = (value: Json): Json => Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined));
-const extensions = (from: Json): Json =>
-  Object.fromEntries(Object.entries(from).filter(([name]) => name.startsWith('x-')));
-const picked = (from: Json, names: readonly string[]): Json =>
-  Object.fromEntries(names.filter((name) => Object.hasOwn(from, name)).map((name) => [name, from[name]]));
+const content = (schema: unknown, types: unknown): Json | undefined =>
+  isJsonObject(schema) && Array.isArray(types) && types.length > 0
+    ? Object.fromEntries(types.map((type) => [type, { schema }]))
+    : undefined;
 
-function referenceOf(reference: string): string {
-  const [, kind = '', name = ''] = /^#\/(definitions|parameters|responses)\/(.*)$/.exec(reference) ?? [];
-  return kind === '' ? reference : `#/components/${kind === 'definitions' ? 'schemas' : kind}/${name}`;
-}
+const parameter = template(
+  ['name', 'description', 'in', 'required', 'allowEmptyValue'],
+  ({ schema, type, format, uniqueItems }) => ({
+    schema: isJsonObject(schema) ? schema : withoutUndefined({ type, format, uniqueItems }),
+  }),
+);
 
-function pathOf(item: Json): Json {
-  const operations = METHODS.flatMap((method) => {
-    const operation = item[method];
-    return isObject(operation) ? [[method, operationOf(operation)] as const] : [];
-  });
+const response = template(['description'], ({ schema }, { produces }) => ({ content: content(schema, produces) }));
+
+const operation = template(['description', 'externalDocs', 'tags', 'summary', 'deprecated', 'operationId'], (from) => {
+  const { body: [body] = [], others } = Object.groupBy(objectsIn(from.parameters), ({ name, schema }) =>
+    name === 'body' && isJsonObject(schema) ? 'body' : 'others',
+  );
   return {
-    ...extensions(item),
-    ...Object.fromEntries(operations),
-    ...(Array.isArray(item.parameters) && { parameters: list(item.parameters).map(parameterOf) }),
+    parameters: others?.map((one) => parameter(one, from)),
+    requestBody: body && { content: content(body.schema, from.consumes) ?? {} },
+    responses: mapValues(from.responses, response, from) ?? {},
   };
-}
+});
 
-function operationOf(operation: Json): Json {
-  const parameters = list(operation.parameters);
-  const isBody = ({ name, schema }: Json) => name === 'body' && isObject(schema);
-  const body = parameters.find(isBody)?.schema;
-  const others = parameters.filter((parameter) => !isBody(parameter)).map(parameterOf);
-  const produces = strings(operation.produces);
-  return defined({
-    ...extensions(operation),
-    ...picked(operation, OPERATION),
-    parameters: others.length > 0 ? others : undefined,
-    requestBody: isObject(body) ? { content: contentOf(body, strings(operation.consumes)) } : undefined,
-    responses: mapOf(operation.responses, (response) => responseOf(response, produces)) ?? {},
-  });
-}
+const pathItem = template([], ({ get, put, post, delete: remove, options, head, patch, parameters }, owner) => ({
+  ...mapValues({ get, put, post, delete: remove, options, head, patch }, operation),
+  parameters: Array.isArray(parameters) ? objectsIn(parameters).map((one) => parameter(one, owner)) : undefined,
+}));
 
-function contentOf(schema: Json, types: readonly string[]): Json {
-  return Object.fromEntries(types.map((type) => [type, { schema: schemaOf(schema) }]));
-}
+const securityScheme = template(
+  ['type', 'description', 'name', 'in'],
+  ({ flow, authorizationUrl, tokenUrl, scopes }) => ({
+    flows: typeof flow === 'string' ? { [flow]: withoutUndefined({ authorizationUrl, tokenUrl, scopes }) } : undefined,
+  }),
+);
 
-function responseOf(response: Json, produces: readonly string[]): Json {
-  if (typeof response.$ref === 'string') return { $ref: referenceOf(response.$ref) };
+/** Throws TypeError for what is no document. */
+export function openApi3Of(v2: unknown): Json {
+  const document = mapObjects(v2, withV3Reference);
+  if (!isJsonObject(document)) throw new TypeError('not an OpenAPI v2 document');
+  const { info, externalDocs } = document;
   return {
-    ...extensions(response),
-    ...picked(response, ['description']),
-    ...(isObject(response.schema) && produces.length > 0 && { content: contentOf(response.schema, produces) }),
+    openapi: '3.0.0',
+    info: isJsonObject(info) ? info : {},
+    ...(isJsonObject(externalDocs) && { externalDocs }),
+    paths: mapValues(document.paths, pathItem) ?? {},
+    components: withoutUndefined({
+      schemas: mapValues(document.definitions, (schema) => schema),
+      parameters: mapValues(document.parameters, parameter),
+      responses: mapValues(document.responses, response, document),
+      securitySchemes: mapValues(document.securityDefinitions, securityScheme),
+    }),
   };
-}
-
-function parameterOf(parameter: Json): Json {
-  if (typeof parameter.$ref === 'string') return { $ref: referenceOf(parameter.$ref) };
-  const { schema } = parameter;
-  return {
-    ...extensions(parameter),
-    ...picked(parameter, PARAMETER),
-    schema: isObject(schema) ? schemaOf(schema) : picked(parameter, SIMPLE),
-  };
-}
-
-function schemeOf(scheme: Json): Json {
-  const { flow, authorizationUrl, tokenUrl, scopes } = scheme;
-  return defined({
-    ...extensions(scheme),
-    ...picked(scheme, ['type', 'description', 'name', 'in']),
-    flows: typeof flow === 'string' ? { [flow]: defined({ authorizationUrl, tokenUrl, scopes }) } : undefined,
-  });
-}
-
-function schemaOf(schema: Json): Json {
-  const { $ref, ...rest } = schema;
-  const converted = Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, withinSchema(name, value)]));
-  if (typeof $ref !== 'string') return converted;
-  const reference = { $ref: referenceOf($ref) };
-  // In v3 nothing stands beside a reference.
-  return Object.keys(rest).length > 0 ? { ...converted, allOf: [reference] } : reference;
-}
-
-function withinSchema(name: string, value: unknown): unknown {
-  switch (name) {
-    case 'properties':
-      return mapOf(value, schemaOf) ?? {};
-    case 'items':
-    case 'additionalProperties':
-    case 'additionalItems':
-    case 'not':
-      return isObject(value) ? schemaOf(value) : Array.isArray(value) ? list(value).map(schemaOf) : value;
-    case 'allOf':
-    case 'anyOf':
-    case 'oneOf':
-      return list(value).map(schemaOf);
-    default:
-      return value;
-  }
 }

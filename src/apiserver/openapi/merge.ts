@@ -1,11 +1,8 @@
-/** What documents of OpenAPI v2 that extension servers have add to this server's own. */
-
+/** Adds the OpenAPI v2 documents of extension servers to this server's own. */
 import { deepEqual } from '../../schema/equal.ts';
-import { isJsonContainer } from '../../schema/json.ts';
-import type { Json } from './json.ts';
+import { isJsonObject } from '../../schema/json.ts';
+import { type Json, mapObjects, sortedByName } from './json.ts';
 
-const DEFINITION = '#/definitions/';
-const PARAMETER = '#/parameters/';
 const KINDS = 'x-kubernetes-group-version-kind';
 
 /** The three parts of a document that are merged. */
@@ -15,132 +12,106 @@ export interface SwaggerPart {
   readonly parameters: Json;
 }
 
-/**
- * The paths of a document that begin with `prefix`, and the definitions they need; definitions that nothing ever
- * needed stay as well. Throws TypeError for what is no such document.
- */
-export function partBelow(document: unknown, prefix: string): SwaggerPart {
-  const all = object(document);
-  const definitions = object(all.definitions ?? {});
-  const parameters = object(all.parameters ?? {});
-  const paths = Object.fromEntries(Object.entries(object(all.paths ?? {})).filter(([path]) => path.startsWith(prefix)));
-  const needed = references([all.paths, definitions, parameters]);
-  const still = references([paths, definitions, parameters]);
-  const kept = Object.entries(definitions).filter(
-    ([name]) => still.has(DEFINITION + name) || !needed.has(DEFINITION + name),
-  );
-  return { paths, definitions: Object.fromEntries(kept), parameters };
+function object(value: unknown): Json {
+  if (!isJsonObject(value)) throw new TypeError('not an OpenAPI document');
+  return value;
 }
 
-/**
- * The first part with everything in the others. Where two have a path, the first one's counts; another definition or
- * parameter of a name that is taken gets a name of its own, "NAME_v2". Descriptions do not tell definitions apart:
- * this server's are in its own words, and its types would stand in the document twice.
- */
-export function merged(first: SwaggerPart, others: readonly SwaggerPart[]): SwaggerPart {
-  const { paths, definitions, parameters } = first;
-  const into: Parts = {
-    paths: new Map(Object.entries(paths)),
-    definitions: new Map(Object.entries(definitions)),
-    parameters: new Map(Object.entries(parameters)),
-  };
-  for (const other of others) add(into, other);
-  return { paths: sorted(into.paths), definitions: sorted(into.definitions), parameters: sorted(into.parameters) };
-}
-
-/** Maps, since names may be those of what every object has. */
-type Parts = Readonly<Record<keyof SwaggerPart, Map<string, unknown>>>;
-
-function add(into: Parts, part: SwaggerPart): void {
-  const paths = Object.entries(part.paths).filter(([path]) => !into.paths.has(path));
-  if (paths.length === 0) return;
-  const definitions = renames(into.definitions, part.definitions, sameDefinition);
-  const parameters = renames(into.parameters, part.parameters, deepEqual);
-  const refs = new Map<string, string>();
-  for (const [from, to] of definitions) refs.set(DEFINITION + from, DEFINITION + to);
-  for (const [from, to] of parameters) refs.set(PARAMETER + from, PARAMETER + to);
-  const copy = (value: unknown) => (refs.size > 0 ? renamed(value, refs) : value);
-  for (const [name, value] of Object.entries(part.definitions)) {
-    const to = definitions.get(name) ?? name;
-    const existing = into.definitions.get(to);
-    into.definitions.set(to, existing === undefined ? copy(value) : withKinds(object(existing), object(value)));
-  }
-  for (const [name, value] of Object.entries(part.parameters)) {
-    const to = parameters.get(name) ?? name;
-    if (!into.parameters.has(to)) into.parameters.set(to, copy(value));
-  }
-  for (const [path, value] of paths) into.paths.set(path, copy(value));
-}
-
-/** New names for what has another's name and is not the same. */
-function renames(
-  taken: ReadonlyMap<string, unknown>,
-  added: Json,
-  same: (a: unknown, b: unknown) => boolean,
-): ReadonlyMap<string, string> {
-  const names = new Map<string, string>();
-  const used = new Set<string>();
-  for (const [name, value] of Object.entries(added)) {
-    if (!taken.has(name) || same(taken.get(name), value)) continue;
-    let to = name;
-    for (let i = 2; ; i++) {
-      to = `${name}_v${i}`;
-      if (taken.has(to) ? same(taken.get(to), value) : !used.has(to) && !Object.hasOwn(added, to)) break;
-    }
-    used.add(to);
-    names.set(name, to);
-  }
-  return names;
-}
-
-const sameDefinition = (a: unknown, b: unknown): boolean => deepEqual(withoutWords(a, true), withoutWords(b, true));
-
-/** A schema without its descriptions; `top` without the kinds that it is. */
-function withoutWords(value: unknown, top = false): unknown {
-  if (Array.isArray(value)) return value.map((one) => withoutWords(one));
-  if (!isJsonContainer(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value)
-      // A property of this name has a schema, not a text.
-      .filter(([key, one]) => !(key === 'description' && typeof one === 'string') && !(top && key === KINDS))
-      .map(([key, one]) => [key, withoutWords(one)]),
-  );
-}
-
-/** A definition that is the kinds of both. */
-function withKinds(definition: Json, other: Json): Json {
-  const kinds = Array.isArray(definition[KINDS]) ? definition[KINDS] : [];
-  const more = Array.isArray(other[KINDS]) ? other[KINDS] : [];
-  const added = more.filter((one) => !kinds.some((known) => deepEqual(known, one)));
-  if (added.length === 0) return definition;
-  const key = (kind: Json) => `${kind.group}/${kind.version}.${kind.kind}`;
-  const all = [...kinds, ...added].map(object).sort((a, b) => (key(a) < key(b) ? -1 : 1));
-  return { ...definition, [KINDS]: all };
-}
-
-function renamed(value: unknown, refs: ReadonlyMap<string, string>): unknown {
-  if (Array.isArray(value)) return value.map((one) => renamed(one, refs));
-  if (!isJsonContainer(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => {
-      const to = key === '$ref' && typeof one === 'string' ? refs.get(one) : undefined;
-      return [key, to ?? renamed(one, refs)];
-    }),
-  );
-}
-
-function references(value: unknown, found = new Set<string>()): ReadonlySet<string> {
-  if (typeof value !== 'object' || value === null) return found;
-  if ('$ref' in value && typeof value.$ref === 'string') found.add(value.$ref);
-  for (const one of Object.values(value)) references(one, found);
+function referencesIn(value: unknown): ReadonlySet<unknown> {
+  const found = new Set<unknown>();
+  mapObjects(value, (one) => {
+    found.add(one.$ref);
+    return one;
+  });
   return found;
 }
 
-function object(value: unknown): Json {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new TypeError('not an OpenAPI document');
-  return value as Json; // an object of JSON
+/**
+ * A document without the paths outside `prefix`, and without the definitions that only those paths refer to.
+ * Throws TypeError for what is no such document.
+ */
+export function partBelow(document: unknown, prefix: string): SwaggerPart {
+  const { paths, definitions, parameters } = object(document);
+  const below = Object.entries(object(paths ?? {})).filter(([path]) => path.startsWith(prefix));
+  const [before, after] = [referencesIn(paths), referencesIn([below, definitions, parameters])];
+  const isOrphan = (ref: string) => before.has(ref) && !after.has(ref);
+  const kept = Object.entries(object(definitions ?? {})).filter(([name]) => !isOrphan(`#/definitions/${name}`));
+  return {
+    paths: Object.fromEntries(below),
+    definitions: Object.fromEntries(kept),
+    parameters: object(parameters ?? {}),
+  };
 }
 
-const sorted = (part: ReadonlyMap<string, unknown>): Json =>
-  Object.fromEntries([...part].sort(([a], [b]) => (a < b ? -1 : 1)));
+/** Definitions and parameters, by the reference that points to each. */
+type Pool = Map<string, unknown>;
+
+const poolOf = (part: SwaggerPart): Pool =>
+  new Map(
+    (['definitions', 'parameters'] as const).flatMap((section) =>
+      Object.entries(part[section]).map(([name, value]) => [`#/${section}/${name}`, value] as const),
+    ),
+  );
+
+const sectionOf = (pool: Pool, prefix: string): Json =>
+  sortedByName(
+    [...pool].flatMap(([ref, value]) => (ref.startsWith(prefix) ? [[ref.slice(prefix.length), value] as const] : [])),
+  );
+
+/**
+ * What makes a definition the one it is. This server's descriptions are in its own words, so comparing them would
+ * put every built-in type into the document twice. A property named "description" is an object, and stays.
+ */
+const structureOf = (definition: unknown): unknown =>
+  mapObjects({ ...object(definition), [KINDS]: undefined }, (one) =>
+    typeof one.description === 'string' ? { ...one, description: undefined } : one,
+  );
+
+/** The first of REF, REF_v2, REF_v3... that holds the same already, or that neither document uses otherwise. */
+function slotFor(ref: string, incoming: Pool, pool: Pool): string {
+  const identity = ref.startsWith('#/definitions/') ? structureOf : (parameter: unknown) => parameter;
+  for (let slot = ref, n = 2; ; slot = `${ref}_v${n++}`) {
+    if (
+      pool.has(slot)
+        ? deepEqual(identity(pool.get(slot)), identity(incoming.get(ref)))
+        : slot === ref || !incoming.has(slot)
+    )
+      return slot;
+  }
+}
+
+/** A definition that two documents share is of the kinds of both. */
+function withKindsOf(definition: Json, other: Json): Json {
+  const byKey = ({ [KINDS]: kinds }: Json) =>
+    (Array.isArray(kinds) ? kinds : [])
+      .map(object)
+      .map((one) => [`${one.group}/${one.version}.${one.kind}`, one] as const);
+  const all = new Map([...byKey(definition), ...byKey(other)]);
+  return all.size > byKey(definition).length
+    ? { ...definition, [KINDS]: Object.values(sortedByName(all)) }
+    : definition;
+}
+
+/** The first part with everything in the others. An earlier part keeps its paths and names. */
+export function merged(first: SwaggerPart, others: readonly SwaggerPart[]): SwaggerPart {
+  const paths = new Map(Object.entries(first.paths));
+  const pool = poolOf(first);
+  for (const other of others) {
+    const added = Object.entries(other.paths).filter(([path]) => !paths.has(path));
+    if (added.length === 0) continue;
+    const incoming = poolOf(other);
+    const slots = new Map<unknown, string>([...incoming.keys()].map((ref) => [ref, slotFor(ref, incoming, pool)]));
+    const relinked = (value: unknown) =>
+      mapObjects(value, (one) => (slots.has(one.$ref) ? { ...one, $ref: slots.get(one.$ref) } : one));
+    for (const [ref, value] of incoming) {
+      const slot = slots.get(ref) ?? ref;
+      pool.set(slot, pool.has(slot) ? withKindsOf(object(pool.get(slot)), object(value)) : relinked(value));
+    }
+    for (const [path, item] of added) paths.set(path, relinked(item));
+  }
+  return {
+    paths: sortedByName(paths),
+    definitions: sectionOf(pool, '#/definitions/'),
+    parameters: sectionOf(pool, '#/parameters/'),
+  };
+}

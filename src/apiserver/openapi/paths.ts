@@ -3,7 +3,7 @@ import type { SubresourceData, Verb } from '../../schema/model.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { returnsDeleted } from '../resources/returns-deleted.ts';
 import type { Definitions } from './definitions.ts';
-import { type GroupVersionKind, gvk, type Json } from './json.ts';
+import { type GroupVersionKind, gvk, type Json, sortedByName } from './json.ts';
 import {
   collectionParameters,
   connections,
@@ -101,7 +101,7 @@ export class Paths {
   }
 
   all(): Json {
-    return Object.fromEntries(Object.entries(this.#paths).sort(([a], [b]) => (a < b ? -1 : 1)));
+    return sortedByName(Object.entries(this.#paths));
   }
 
   /** What version 2 has as `parameters`: those that operations refer to. */

@@ -1,4 +1,4 @@
-import type { Json } from './json.ts';
+import { type Json, sortedByName } from './json.ts';
 
 /** Old kubectl look for these two in each operation itself. */
 const inPlace: ReadonlySet<unknown> = new Set(['fieldValidation', 'dryRun']);
@@ -28,7 +28,7 @@ export class SharedParameters {
 
   /** By name, sorted. */
   all(): Json {
-    return Object.fromEntries([...this.#byName].sort(([a], [b]) => (a < b ? -1 : 1)));
+    return sortedByName(this.#byName);
   }
 }
 

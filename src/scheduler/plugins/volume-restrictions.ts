@@ -23,7 +23,7 @@ export function volumeRestrictions({ volumes: cache }: Handle): AnyPlugin {
     events: ['Node/Add', 'AssignedPod/Delete', 'PersistentVolumeClaim/Add'],
     preFilter(state, { pod, claims }, nodes) {
       const { namespace = '' } = pod.metadata;
-      const disks = pod.spec.volumes?.filter(isDisk) ?? [];
+      const disks = pod.spec.volumes?.flatMap(disksOf) ?? [];
       const users: ClaimUser[] = [];
       for (const { persistentVolumeClaim } of claims.length > 0 ? (pod.spec.volumes ?? []) : []) {
         if (!persistentVolumeClaim) continue;
@@ -41,10 +41,10 @@ export function volumeRestrictions({ volumes: cache }: Handle): AnyPlugin {
       return undefined;
     },
     filter(state, { pod }, node) {
-      const { disks = [], users = [] } = state.read<{ disks: Volume[]; users: ClaimUser[] }>(name) ?? {};
+      const { disks = [], users = [] } = state.read<{ disks: DiskUse[]; users: ClaimUser[] }>(name) ?? {};
       for (const other of disks.length > 0 ? node.pods.values() : [])
-        for (const volume of other.pod.spec.volumes ?? [])
-          if (disks.some((disk) => conflict(disk, volume))) return diskConflict;
+        for (const used of other.pod.spec.volumes?.flatMap(disksOf) ?? [])
+          if (disks.some((disk) => conflict(disk, used))) return diskConflict;
       // Asked anew: they may have been taken off their node, to see whether that makes room.
       const { namespace = '' } = pod.metadata;
       return users.some((user) => user.node.usesClaim(namespace, user.claimName)) ? podConflict : undefined;
@@ -52,24 +52,22 @@ export function volumeRestrictions({ volumes: cache }: Handle): AnyPlugin {
   };
 }
 
-const isDisk = ({ gcePersistentDisk, awsElasticBlockStore, iscsi, rbd }: Volume): boolean =>
-  !!(gcePersistentDisk ?? awsElasticBlockStore ?? iscsi ?? rbd);
-
-/** Whether two volumes are one disk, and one of the two may write to it. */
-function conflict(a: Volume, b: Volume): boolean {
-  const write = (one?: { readOnly?: boolean }, other?: { readOnly?: boolean }) => !(one?.readOnly && other?.readOnly);
-  const [gce, otherGce] = [a.gcePersistentDisk, b.gcePersistentDisk];
-  if (gce && gce.pdName === otherGce?.pdName && write(gce, otherGce)) return true;
-  const { awsElasticBlockStore: ebs } = a;
-  if (ebs && ebs.volumeID === b.awsElasticBlockStore?.volumeID) return true;
-  if (a.iscsi && a.iscsi.iqn === b.iscsi?.iqn && write(a.iscsi, b.iscsi)) return true;
-  const [rbd, otherRbd] = [a.rbd, b.rbd];
-  return (
-    rbd !== undefined &&
-    otherRbd !== undefined &&
-    rbd.monitors.some((monitor) => otherRbd.monitors.includes(monitor)) &&
-    rbd.pool === otherRbd.pool &&
-    rbd.image === otherRbd.image &&
-    write(rbd, otherRbd)
-  );
+/** A volume's use of a disk. Volumes are the same disk if they have an identity in common. */
+interface DiskUse {
+  readonly id: string;
+  readonly exclusive: boolean;
 }
+
+function disksOf({ gcePersistentDisk: gce, awsElasticBlockStore: ebs, iscsi, rbd }: Volume): readonly DiskUse[] {
+  const use = (readOnly: boolean | undefined, ...id: unknown[]): DiskUse => ({
+    id: JSON.stringify(id),
+    exclusive: !readOnly,
+  });
+  if (gce) return [use(gce.readOnly, 'gce', gce.pdName)];
+  // Not even readers can share an EBS volume.
+  if (ebs) return [use(false, 'ebs', ebs.volumeID)];
+  if (iscsi) return [use(iscsi.readOnly, 'iscsi', iscsi.iqn)];
+  return rbd?.monitors.map((monitor) => use(rbd.readOnly, 'rbd', monitor, rbd.pool, rbd.image)) ?? [];
+}
+
+const conflict = (a: DiskUse, b: DiskUse): boolean => a.id === b.id && (a.exclusive || b.exclusive);

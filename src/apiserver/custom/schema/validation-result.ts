@@ -14,8 +14,6 @@ export interface Problem {
 /** What came of checking a value. */
 export class ValidationResult {
   readonly problems: Problem[] = [];
-  /** How much there was to check: of several schemas that do not fit, the one with the most is reported. */
-  matches = 0;
 
   add(problem: Problem): void {
     if (!this.problems.some(({ text }) => text === problem.text)) this.problems.push(problem);
@@ -23,7 +21,6 @@ export class ValidationResult {
 
   merge(other: ValidationResult): void {
     for (const problem of other.problems) this.add(problem);
-    this.matches += other.matches;
   }
 }
 

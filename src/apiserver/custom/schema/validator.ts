@@ -13,6 +13,7 @@ import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { quote } from '../../../schema/quote.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
+import { closestAlternative } from './closest-alternative.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';
 import { numberCheck } from './numbers.ts';
@@ -24,7 +25,7 @@ export type Check = (value: unknown, path: string, out: ValidationResult, old: C
 /** Compiles a schema. It must not refer to others. */
 export function compileCheck(schema: JsonSchema): Check {
   const type = typeCheck(schema);
-  const junctors = junctorCheck(schema);
+  const logical = junctorChecks(schema);
   const string = stringCheck(schema);
   const number = numberCheck(schema);
   const list = listCheck(schema);
@@ -32,28 +33,12 @@ export function compileCheck(schema: JsonSchema): Check {
   const object = objectCheck(schema);
   return (value, path, out, old) => {
     type?.(value, path, out);
-    if (value === null) {
-      if (!type) out.matches++;
-      values?.(value, path, out);
-      return;
-    }
-    out.matches += type ? 5 : 4;
-    junctors?.(value, path, out, old);
-    if (typeof value === 'string') {
-      out.matches += 1;
-      string?.(value, path, out);
-    } else if (isJsonNumber(value)) {
-      out.matches += 2;
-      number?.(value, path, out);
-    } else if (Array.isArray(value)) {
-      out.matches += 2;
-      list?.(value, path, out, old);
-    }
+    if (value !== null) for (const check of logical) check(value, path, out);
+    if (typeof value === 'string') string?.(value, path, out);
+    else if (isJsonNumber(value)) number?.(value, path, out);
+    else if (Array.isArray(value)) list?.(value, path, out, old);
     values?.(value, path, out);
-    if (isJsonObject(value)) {
-      out.matches += 1;
-      object?.(value, path, out, old);
-    }
+    if (isJsonObject(value)) object?.(value, path, out, old);
   };
 }
 
@@ -71,8 +56,7 @@ function checkPart(
   }
   const own = new ValidationResult();
   check(value, path, own, old);
-  if (own.problems.length > 0 && old.unchanged) out.matches += own.matches;
-  else out.merge(own);
+  if (own.problems.length > 0 && !old.unchanged) out.merge(own);
 }
 
 const jsonType = (value: unknown): { readonly type: string; readonly format: string } => {
@@ -104,22 +88,17 @@ function typeCheck(schema: JsonSchema): SimpleCheck | undefined {
   return (value, path, out) => {
     if (value === null) {
       if (types.length > 0 && !schema.nullable) out.add(typeProblem(path, wanted, 'null'));
-      else out.matches++;
       return;
     }
     const got = jsonType(value);
-    if (got.type === plain) {
-      out.matches++;
-      return;
-    }
+    if (got.type === plain) return;
     const fits =
       types.includes(got.type) ||
       (got.type === 'number' && types.includes('integer') && isWhole(value as number)) ||
       (got.type === 'integer' && types.includes('number'));
     const texty = got.type === 'string' || got.type === 'array';
     if (!texty && format !== '' && !fits && got.format !== format) out.add(typeProblem(path, format, got.format));
-    else if (fits || (texty && format !== '' && !numeric)) out.matches++;
-    else out.add(typeProblem(path, wanted, got.type));
+    else if (!fits && !(texty && format !== '' && !numeric)) out.add(typeProblem(path, wanted, got.type));
   };
 }
 
@@ -175,9 +154,7 @@ function stringCheck(schema: JsonSchema): ((value: string, path: string, out: Va
   return (value, path, out) => {
     const problem = bounds(value, path);
     if (problem) out.add(problem);
-    if (!isFormatted) return;
-    out.matches++;
-    if (isFormatted(value)) return;
+    if (!isFormatted || isFormatted(value)) return;
     const text = `${path} in body must be of type ${format}: ${quote(value)}`;
     out.add({ text, at: (base) => fieldErrors.typeInvalid(resolvePath(base, path), value, text) });
   };
@@ -255,64 +232,55 @@ type ObjectCheck = (object: JsonObject, path: string, out: ValidationResult, old
 const memberOld = (old: Correlated | undefined, path: string, name: string): Correlated | undefined =>
   path === '' && (name === 'apiVersion' || name === 'kind') ? undefined : old?.key(name);
 
-/** anyOf, oneOf, allOf and not. Within them nothing is passed over for being as it was. */
-function junctorCheck(schema: JsonSchema): Check | undefined {
-  const compileAll = (schemas: readonly JsonSchema[] = []) => schemas.map(compileCheck);
-  const [anyOf, oneOf, allOf] = [compileAll(schema.anyOf), compileAll(schema.oneOf), compileAll(schema.allOf)];
-  const not = schema.not && compileCheck(schema.not);
-  if (anyOf.length + oneOf.length + allOf.length === 0 && !not) return undefined;
-  const run = (check: Check, value: unknown, path: string): ValidationResult => {
-    const outcome = new ValidationResult();
-    check(value, path, outcome, undefined);
-    return outcome;
-  };
+interface Junctor {
+  /** The error, given how many of all branches match. */
+  readonly failure: (matching: number, all: number) => string | undefined;
+  /** Whose errors explain a failure. */
+  readonly explains: 'closest' | 'all' | 'none';
+  readonly oneSuffices?: true;
+}
+
+const junctors = {
+  anyOf: { explains: 'closest', oneSuffices: true, failure: () => 'must validate at least one schema (anyOf)' },
+  oneOf: {
+    explains: 'closest',
+    failure: (matching) =>
+      matching === 1
+        ? undefined
+        : `must validate one and only one schema (oneOf). Found ${matching === 0 ? 'none valid' : `${matching} valid alternatives`}`,
+  },
+  allOf: {
+    explains: 'all',
+    failure: (matching, all) =>
+      matching === all ? undefined : `must validate all the schemas (allOf)${matching === 0 ? '. None validated' : ''}`,
+  },
+  not: { explains: 'none', failure: (matching) => (matching === 0 ? undefined : 'must not validate the schema (not)') },
+} satisfies Record<string, Junctor>;
+
+/** Ratcheting does not reach into the branches. */
+function branchCheck({ failure, explains, oneSuffices }: Junctor, branches: readonly JsonSchema[]): SimpleCheck {
+  const checks = branches.map(compileCheck);
   return (value, path, out) => {
-    if (anyOf.length > 0) {
-      const { good, best } = alternatives(anyOf, true, (check) => run(check, value, path));
-      if (good.length === 0) out.add(rootProblem(`${quote(path)} must validate at least one schema (anyOf)`));
-      const told = good[0] ?? best;
-      if (told) out.merge(told);
+    const outcomes: ValidationResult[] = [];
+    for (const check of checks) {
+      const outcome = new ValidationResult();
+      check(value, path, outcome, undefined);
+      if (oneSuffices && outcome.problems.length === 0) return;
+      outcomes.push(outcome);
     }
-    if (oneOf.length > 0) {
-      const { good, best } = alternatives(oneOf, false, (check) => run(check, value, path));
-      if (good.length !== 1) {
-        const why = good.length === 0 ? 'Found none valid' : `Found ${good.length} valid alternatives`;
-        out.add(rootProblem(`${quote(path)} must validate one and only one schema (oneOf). ${why}`));
-      }
-      const told = good.length === 1 ? good[0] : best;
-      if (told) out.merge(told);
-    }
-    if (allOf.length > 0) {
-      const outcomes = allOf.map((check) => run(check, value, path));
-      for (const outcome of outcomes) out.merge(outcome);
-      const valid = outcomes.filter(({ problems }) => problems.length === 0).length;
-      if (valid < outcomes.length) {
-        out.add(
-          rootProblem(`${quote(path)} must validate all the schemas (allOf)${valid === 0 ? '. None validated' : ''}`),
-        );
-      }
-    }
-    if (not && run(not, value, path).problems.length === 0) {
-      out.add(rootProblem(`${quote(path)} must not validate the schema (not)`));
-    }
+    const matching = outcomes.filter(({ problems }) => problems.length === 0).length;
+    const text = failure(matching, checks.length);
+    if (text === undefined) return;
+    if (explains === 'all') for (const outcome of outcomes) out.merge(outcome);
+    out.add(rootProblem(`${quote(path)} ${text}`));
+    const closest = explains === 'closest' && matching === 0 && outcomes[closestAlternative(branches, value)];
+    if (closest) out.merge(closest);
   };
 }
 
-/** The schemas that fit, and if none does the one that comes closest. */
-function alternatives(
-  checks: readonly Check[],
-  firstOnly: boolean,
-  run: (check: Check) => ValidationResult,
-): { readonly good: readonly ValidationResult[]; readonly best: ValidationResult | undefined } {
-  const good: ValidationResult[] = [];
-  let best: ValidationResult | undefined;
-  for (const check of checks) {
-    const outcome = run(check);
-    if (outcome.problems.length === 0) {
-      good.push(outcome);
-      best = undefined;
-      if (firstOnly) break;
-    } else if (good.length === 0 && (!best || outcome.matches > best.matches)) best = outcome;
-  }
-  return { good, best };
+function junctorChecks(schema: JsonSchema): SimpleCheck[] {
+  return (['anyOf', 'oneOf', 'allOf', 'not'] as const).flatMap((keyword) => {
+    const branches = [schema[keyword] ?? []].flat();
+    return branches.length > 0 ? branchCheck(junctors[keyword], branches) : [];
+  });
 }
