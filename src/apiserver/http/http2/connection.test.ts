@@ -120,6 +120,13 @@ describe('mistakes end the connection with the right code', () => {
     ['a window too large', errorCode.flowControl, (c) => c.send(frameType.windowUpdate, 0, 0, uint32(0x7fffffff))],
     ['a PING of seven bytes', errorCode.frameSize, (c) => c.send(frameType.ping, 0, 0, Buffer.alloc(7))],
     ['a frame too large', errorCode.frameSize, (c) => c.send(frameType.ping, 0, 0, Buffer.alloc(16_385))],
+    ['PRIORITY on stream 0', errorCode.protocol, (c) => c.send(frameType.priority, 0, 0, Buffer.alloc(5, 1))],
+    [
+      'a SETTINGS ack with a payload',
+      errorCode.frameSize,
+      (c) => c.send(frameType.settings, flag.ack, 0, Buffer.alloc(6)),
+    ],
+    ['a lower stream ID', errorCode.protocol, (c) => [5, 3].map((id) => c.get(id))],
     ['a push', errorCode.protocol, (c) => c.send(frameType.pushPromise, 0, 1, Buffer.alloc(4))],
     [
       'unexpected CONTINUATION frame',

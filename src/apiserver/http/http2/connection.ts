@@ -4,6 +4,7 @@ import type { Limits } from '../../../component-base/http/limits.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import type { FramedBlock } from '../transport/framed.ts';
 import { writeBufferBudget } from '../transport/write-buffer-budget.ts';
+import { ClosedStreams } from './closed-streams.ts';
 import { FrameReader } from './frame-reader.ts';
 import {
   ConnectionError,
@@ -33,12 +34,12 @@ const MAX_WAITING = 512 * 1024;
 /** Acknowledgements that may wait for a client that does not read. */
 const MAX_CONTROL = 1000;
 const MAX_CONTINUATIONS = 32;
+const LINGER_MS = 500;
 
 /**
  * The server's side of one HTTP/2 connection (RFC 9113). Written for what an API server does: many small answers on
  * few connections, which leave in one write a turn of the event loop, and endless answers that share their bytes.
- * Node's own http2 makes a JavaScript stream and several native ones for every request, which costs three times what
- * the API server itself needs for a GET.
+ * docs/design.md says why it is not node:http2.
  */
 export class Http2Connection {
   readonly #socket: TLSSocket;
@@ -55,13 +56,14 @@ export class Http2Connection {
     (type, flags, id, payload) => this.#dispatch(type, flags, id, payload),
   );
   #settled = false;
-  #lastStream = 0;
+  readonly #ids = new ClosedStreams();
   #closing = false;
+  #lingering: NodeJS.Timeout | undefined;
   #dead = false;
   #controls = 0;
 
   /** A header block of which CONTINUATION frames are still to come. */
-  #block: { stream: number; parts: Buffer[]; bytes: number; endStream: boolean } | undefined;
+  #block: { stream: number; parts: Buffer[]; bytes: number; endStream: boolean; valid: boolean } | undefined;
 
   #peerFrame = FRAME_LIMIT;
   #peerStreamWindow = DEFAULT_WINDOW;
@@ -75,7 +77,7 @@ export class Http2Connection {
 
   constructor(connection: Connection, limits: Limits, handle: (exchange: Exchange) => void) {
     this.connection = connection;
-    connection.retire = () => this.shutdown();
+    connection.retire = () => this.#retire();
     this.#socket = connection.socket;
     this.#limits = limits;
     this.#handle = handle;
@@ -99,6 +101,16 @@ export class Http2Connection {
     this.#endIfDone();
   }
 
+  /** Like `shutdown`, but control frames that crossed the GOAWAY are still answered. */
+  #retire(): void {
+    if (this.#closing || this.#dead) return;
+    this.#lingering = setTimeout(() => {
+      this.#lingering = undefined;
+      this.#endIfDone();
+    }, LINGER_MS);
+    this.shutdown();
+  }
+
   #idle(): void {
     if (this.#streams.size === 0) this.shutdown();
   }
@@ -106,6 +118,7 @@ export class Http2Connection {
   #die(): void {
     if (this.#dead) return;
     this.#dead = true;
+    clearTimeout(this.#lingering);
     this.#frames.stop();
     this.#output.drop();
     for (const stream of [...this.#streams.values()]) stream.lost();
@@ -114,7 +127,7 @@ export class Http2Connection {
   }
 
   #endIfDone(): void {
-    if (!this.#closing || this.#streams.size > 0 || this.#dead) return;
+    if (!this.#closing || this.#lingering || this.#streams.size > 0 || this.#dead) return;
     this.#output.end();
     // A client that does not hang up is not waited for.
     this.#socket.setTimeout(this.#limits.shutdownMs, () => this.#socket.destroy());
@@ -131,7 +144,7 @@ export class Http2Connection {
   #goaway(code: ErrorCode, why: string): void {
     const debug = Buffer.from(why);
     const payload = Buffer.alloc(8 + debug.length);
-    payload.writeUInt32BE(this.#lastStream, 0);
+    payload.writeUInt32BE(this.#ids.last, 0);
     payload.writeUInt32BE(code, 4);
     debug.copy(payload, 8);
     this.#frame(frameType.goaway, 0, 0, payload);
@@ -185,9 +198,11 @@ export class Http2Connection {
         this.#continuation(flags, payload);
         break;
       case frameType.priority:
+        if (id === 0) throw new ConnectionError(errorCode.protocol, 'PRIORITY');
         if (payload.length !== 5) throw new ConnectionError(errorCode.frameSize, 'PRIORITY');
+        if (dependsOnItself(id, payload)) throw new ConnectionError(errorCode.protocol, 'a stream depends on itself');
         this.#resetLimiter.spend();
-        return;
+        break;
       case frameType.rstStream:
         this.#reset(id, payload);
         break;
@@ -198,6 +213,8 @@ export class Http2Connection {
         this.#ping(flags, id, payload);
         break;
       case frameType.goaway:
+        if (id !== 0) throw new ConnectionError(errorCode.protocol, 'GOAWAY');
+        if (payload.length < 8) throw new ConnectionError(errorCode.frameSize, 'GOAWAY');
         this.shutdown();
         break;
       case frameType.windowUpdate:
@@ -210,7 +227,7 @@ export class Http2Connection {
 
   #data(flags: number, id: number, payload: Buffer): void {
     const stream = this.#streams.get(id);
-    if (!stream && (id === 0 || id > this.#lastStream)) throw new ConnectionError(errorCode.protocol, 'DATA');
+    if (!stream && this.#ids.stateOf(id) === 'idle') throw new ConnectionError(errorCode.protocol, 'DATA');
     // Padding counts too.
     this.#receiveWindow -= payload.length;
     if (this.#receiveWindow < 0) throw new ConnectionError(errorCode.flowControl, 'connection window exceeded');
@@ -219,22 +236,31 @@ export class Http2Connection {
     if (body.length === 0 && !ends) this.#resetLimiter.spend();
     if (!stream?.receiving) {
       this.consumed(payload.length);
-      if (!stream) return;
-      this.resetStream(stream, errorCode.streamClosed);
+      if (stream) this.resetStream(stream, errorCode.streamClosed);
+      else if (this.#ids.stateOf(id) !== 'reset') this.#refuse(id, errorCode.streamClosed);
       return;
     }
-    if (!stream.receive(body, payload.length, ends)) this.resetStream(stream, errorCode.flowControl);
+    this.#deliver(stream, body, payload.length, ends);
+  }
+
+  #deliver(stream: Http2Stream, body: Buffer, weight: number, ends: boolean): void {
+    const error = stream.receive(body, weight, ends);
+    if (error === undefined) return;
+    this.consumed(weight);
+    this.resetStream(stream, error);
   }
 
   #headers(flags: number, id: number, payload: Buffer): void {
     let block = unpad(flags, payload);
+    let valid = true;
     if (flags & flag.priority) {
       if (block.length < 5) throw new ConnectionError(errorCode.frameSize, 'HEADERS');
+      valid = !dependsOnItself(id, block);
       block = block.subarray(5);
     }
     const endStream = (flags & flag.endStream) !== 0;
-    if (flags & flag.endHeaders) this.#open(id, block, endStream);
-    else this.#block = { stream: id, parts: [Buffer.from(block)], bytes: block.length, endStream };
+    if (flags & flag.endHeaders) this.#open(id, block, endStream, valid);
+    else this.#block = { stream: id, parts: [Buffer.from(block)], bytes: block.length, endStream, valid };
   }
 
   #continuation(flags: number, payload: Buffer): void {
@@ -246,26 +272,26 @@ export class Http2Connection {
       throw new ConnectionError(errorCode.enhanceYourCalm, 'header block too large');
     if (!(flags & flag.endHeaders)) return;
     this.#block = undefined;
-    this.#open(block.stream, Buffer.concat(block.parts), block.endStream);
+    this.#open(block.stream, Buffer.concat(block.parts), block.endStream, block.valid);
   }
 
-  #open(id: number, block: Buffer, endStream: boolean): void {
+  #open(id: number, block: Buffer, endStream: boolean, valid: boolean): void {
     if (id % 2 === 0) throw new ConnectionError(errorCode.protocol, 'client stream IDs must be odd');
     const headers = new HeaderBlock(this.#limits.headerBytes, this.connection);
     // Decoded even when it is to be refused: the table must stay in step.
     this.#decoder.decode(block, headers.field);
     const known = this.#streams.get(id);
     if (known) {
-      if (!endStream || !known.receiving) {
-        this.resetStream(known, errorCode.protocol);
-        return;
-      }
-      // Trailers: nothing in the API reads them.
-      known.receive(Buffer.alloc(0), 0, true);
+      if (!known.receiving) this.resetStream(known, errorCode.streamClosed);
+      else if (!endStream || !valid || !headers.areTrailers) this.resetStream(known, errorCode.protocol);
+      // Nothing in the API reads trailers.
+      else this.#deliver(known, Buffer.alloc(0), 0, true);
       return;
     }
-    if (id <= this.#lastStream) {
-      // Late trailers of a stream that was reset here.
+    const state = this.#ids.stateOf(id);
+    if (state === 'skipped') throw new ConnectionError(errorCode.protocol, 'stream IDs must increase');
+    if (state === 'closed') throw new ConnectionError(errorCode.streamClosed, 'HEADERS on a closed stream');
+    if (state === 'reset') {
       this.#resetLimiter.spend();
       return;
     }
@@ -273,14 +299,14 @@ export class Http2Connection {
       this.#refuse(id, errorCode.refusedStream);
       return;
     }
-    this.#lastStream = id;
+    this.#ids.opened(id);
     if (this.#streams.size >= this.#limits.concurrentStreams) {
       this.#resetLimiter.spend();
       this.#refuse(id, errorCode.refusedStream);
       return;
     }
     const request = headers.finish();
-    if (!request) {
+    if (!request || !valid || (endStream && request.contentLength)) {
       this.#refuse(id, errorCode.protocol);
       return;
     }
@@ -292,7 +318,7 @@ export class Http2Connection {
 
   #reset(id: number, payload: Buffer): void {
     if (payload.length !== 4) throw new ConnectionError(errorCode.frameSize, 'RST_STREAM');
-    if (id === 0 || id > this.#lastStream) throw new ConnectionError(errorCode.protocol, 'RST_STREAM');
+    if (this.#ids.stateOf(id) === 'idle') throw new ConnectionError(errorCode.protocol, 'RST_STREAM');
     this.#resetLimiter.spend();
     const stream = this.#streams.get(id);
     if (stream) {
@@ -303,8 +329,9 @@ export class Http2Connection {
 
   #peerSettings(flags: number, id: number, payload: Buffer): void {
     if (id !== 0) throw new ConnectionError(errorCode.protocol, 'SETTINGS');
+    if (flags & flag.ack ? payload.length > 0 : payload.length % 6 !== 0)
+      throw new ConnectionError(errorCode.frameSize, 'SETTINGS');
     if (flags & flag.ack) return;
-    if (payload.length % 6 !== 0) throw new ConnectionError(errorCode.frameSize, 'SETTINGS');
     for (let i = 0; i < payload.length; i += 6) {
       const value = payload.readUInt32BE(i + 2);
       switch (payload.readUInt16BE(i)) {
@@ -312,7 +339,10 @@ export class Http2Connection {
           if (value > MAX_WINDOW) throw new ConnectionError(errorCode.flowControl, 'SETTINGS');
           const delta = value - this.#peerStreamWindow;
           this.#peerStreamWindow = value;
-          for (const stream of this.#streams.values()) stream.sendWindow += delta;
+          for (const stream of this.#streams.values()) {
+            stream.sendWindow += delta;
+            if (stream.sendWindow > MAX_WINDOW) throw new ConnectionError(errorCode.flowControl, 'SETTINGS');
+          }
           break;
         }
         case setting.maxFrameSize:
@@ -346,7 +376,7 @@ export class Http2Connection {
       this.#pumpAll();
       return;
     }
-    if (id > this.#lastStream) throw new ConnectionError(errorCode.protocol, 'WINDOW_UPDATE');
+    if (this.#ids.stateOf(id) === 'idle') throw new ConnectionError(errorCode.protocol, 'WINDOW_UPDATE');
     const stream = this.#streams.get(id);
     if (!stream) return;
     stream.sendWindow += increment;
@@ -398,12 +428,14 @@ export class Http2Connection {
   #refuse(id: number, code: ErrorCode): void {
     const payload = Buffer.alloc(4);
     payload.writeUInt32BE(code, 0);
+    this.#ids.resetByServer(id);
     this.#control(frameType.rstStream, 0, id, payload);
   }
 
   resetStream(stream: Http2Stream, code: ErrorCode): void {
     const payload = Buffer.alloc(4);
     payload.writeUInt32BE(code, 0);
+    this.#ids.resetByServer(stream.id);
     this.#frame(frameType.rstStream, 0, stream.id, payload);
     stream.lost();
     this.forget(stream);
@@ -507,5 +539,7 @@ export class Http2Connection {
     setImmediate(this.#flush);
   }
 }
+
+const dependsOnItself = (id: number, priority: Buffer) => (priority.readUInt32BE(0) & 0x7fff_ffff) === id;
 
 const headersTooLarge = Buffer.from('Request Header Fields Too Large\n');

@@ -7,6 +7,7 @@ export interface RequestHead {
   readonly method: string;
   readonly path: string;
   readonly headers: IncomingHttpHeaders;
+  readonly contentLength?: number;
   readonly tooLarge: boolean;
 }
 
@@ -23,7 +24,7 @@ const single: ReadonlySet<string> = new Set([
 const token = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
 const control = /[\0\r\n]/;
 
-/** Takes the fields of a request's header block and judges them: RFC 9113, section 8. */
+/** Collects and validates the fields of a request's header block: RFC 9113, section 8. */
 export class HeaderBlock {
   readonly #limit: number;
   readonly #connection: Connection;
@@ -79,7 +80,8 @@ export class HeaderBlock {
     const before = headers[name];
     if (before === undefined) {
       if (!token.test(name)) this.#malformed = true;
-      else if (hopByHop.has(name) && !(name === 'te' && value === 'trailers')) this.#malformed = true;
+      else if (hopByHop.has(name) && name !== 'trailer' && !(name === 'te' && value === 'trailers'))
+        this.#malformed = true;
       else headers[name] = value;
     } else if (single.has(name)) {
       if (name === 'content-length' && value !== before) this.#malformed = true;
@@ -91,6 +93,11 @@ export class HeaderBlock {
     }
   }
 
+  /** Trailers may not have pseudo-header fields. */
+  get areTrailers(): boolean {
+    return !this.#malformed && (this.#method ?? this.#path ?? this.#scheme ?? this.#authority) === undefined;
+  }
+
   /** Undefined when the request is malformed. */
   finish(): RequestHead | undefined {
     if (this.#size > this.#limit)
@@ -100,6 +107,9 @@ export class HeaderBlock {
     const path = originForm(target);
     if (path === undefined) return undefined;
     if (this.#authority !== undefined) this.#headers.host ??= this.#authority;
-    return { method: this.#method, path, headers: this.#headers, tooLarge: false };
+    const length = this.#headers['content-length'];
+    if (length !== undefined && !/^\d{1,15}$/.test(length)) return undefined;
+    const contentLength = length === undefined ? undefined : Number(length);
+    return { method: this.#method, path, headers: this.#headers, contentLength, tooLarge: false };
   }
 }

@@ -10,8 +10,7 @@ import {
   type ResponseStream,
 } from '../transport/exchange.ts';
 import { blockOf, type FramedBlock } from '../transport/framed.ts';
-import type { ErrorCode } from './frames.ts';
-import { errorCode, STREAM_WINDOW } from './frames.ts';
+import { type ErrorCode, errorCode, STREAM_WINDOW } from './frames.ts';
 import { fieldBound, writeField, writeStatus } from './hpack.ts';
 import type { RequestHead } from './request-headers.ts';
 
@@ -58,6 +57,8 @@ export class Http2Stream implements Exchange, ResponseStream {
   #receiving: boolean;
   #chunks: Buffer[] = [];
   #buffered = 0;
+  /** What content-length still promises. */
+  #expected: number | undefined;
   #receiveWindow = STREAM_WINDOW;
   /** Bytes, padding included, that count against the connection's window until they are read. */
   unread = 0;
@@ -91,6 +92,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     this.method = request.method;
     this.url = request.path;
     this.headers = request.headers;
+    this.#expected = request.contentLength;
     this.#receiving = !complete;
     this.sendWindow = sendWindow;
     this.#bodyTimeoutMs = bodyTimeoutMs;
@@ -146,15 +148,19 @@ export class Http2Stream implements Exchange, ResponseStream {
     return this.#receiving;
   }
 
-  /** False when the client sent more than it was allowed to. `weight` is what counts for the windows. */
-  receive(body: Buffer, weight: number, ends: boolean): boolean {
+  /** Returns a stream error if the data breaks the window or content-length. `weight` includes padding. */
+  receive(body: Buffer, weight: number, ends: boolean): ErrorCode | undefined {
     this.#receiveWindow -= weight;
-    if (this.#receiveWindow < 0) return false;
+    if (this.#receiveWindow < 0) return errorCode.flowControl;
+    if (this.#expected !== undefined) {
+      this.#expected -= body.length;
+      if (this.#expected < 0 || (ends && this.#expected > 0)) return errorCode.protocol;
+    }
     if (this.#closed) {
       // The answer is complete: what still comes is thrown away, and the connection's other streams keep their window.
       this.#connection.consumed(weight);
       if (ends) this.#over();
-      return true;
+      return undefined;
     }
     this.unread += weight;
     if (body.length > 0) {
@@ -164,7 +170,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     }
     if (ends) this.#receiving = false;
     this.#progress();
-    return true;
+    return undefined;
   }
 
   readBody(limit: number): Promise<Buffer> {
