@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { nodeFlags } from '../src/cluster/supervisor/process.ts';
 import { installDefinitions } from './custom-resources.ts';
-import { Kubernetes } from './kubernetes.ts';
+import { Kubernetes, unthrottled } from './kubernetes.ts';
 import { Client, createAll, createNamespace, load } from './load.ts';
 import { memoryPerNode, threeNodesReady } from './nodes.ts';
 import { account, configMap, node, pod, secret, smallPod } from './objects.ts';
@@ -180,14 +180,12 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 
-/** At their default of 20 to 50 requests a second, the peer's rate limits would be all that is measured. */
-const unthrottled = ['--kube-api-qps=5000', '--kube-api-burst=5000'];
-const flags = { 'kube-controller-manager': unthrottled, 'kube-scheduler': unthrottled };
 const { peer } = values;
 const lines = [peer === undefined ? ['Row', 'Skiff'] : ['Row', 'Skiff', 'Kubernetes']];
 for (const row of rows) {
   const line = [row, (await (comparable[row]?.(() => Server.start()) ?? skiffOnly[row]?.())) ?? ''];
-  if (peer !== undefined) line.push((await comparable[row]?.(() => Kubernetes.start(peer, { flags }))) ?? '');
+  if (peer !== undefined)
+    line.push((await comparable[row]?.(() => Kubernetes.start(peer, { flags: unthrottled }))) ?? '');
   console.error(line.join(': '));
   lines.push(line);
 }

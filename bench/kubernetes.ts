@@ -17,6 +17,11 @@ export interface KubernetesOptions {
   readonly flags?: Partial<Record<Program, readonly string[]>>;
 }
 
+/** At their default of 20 to 50 requests a second, the peer's rate limits would be all that is measured. */
+export const unthrottled = Object.fromEntries(
+  clients.map((program) => [program, ['--kube-api-qps=5000', '--kube-api-burst=5000']]),
+);
+
 export class Kubernetes implements ControlPlane {
   url = '';
   readyAfterMs = 0;

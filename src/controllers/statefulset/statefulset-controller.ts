@@ -4,7 +4,7 @@ import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/e
 import { isFederationTemplate } from '../../api/federation-template.ts';
 import { labelSelector } from '../../api/labels.ts';
 import { untilNextAvailable } from '../../api/pod-status.ts';
-import { claimOwnedObjects, indexByController } from '../../client/controller-ref.ts';
+import { claimOwnedObjects, controlledBy, indexByController } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
@@ -19,6 +19,7 @@ import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { WriteTracker } from '../shared/write-tracker.ts';
 import { Claims } from './claims.ts';
+import { Frontiers, narrowedTo } from './frontier.ts';
 import { missingLabels, newPod, ordinalOf, podNameOf, usesCurrentRevision } from './identity.ts';
 import { membersOf, plan } from './plan.ts';
 import { cleanUpRevisions, type Revisions, syncRevisions } from './revisions.ts';
@@ -47,6 +48,7 @@ class StatefulSetController {
   readonly #pods: Informer<Pod>;
   readonly #revisions: Informer<ControllerRevision>;
   readonly #claims: Claims;
+  readonly #frontiers = new Frontiers();
   readonly #writes = new WriteTracker();
   readonly informers: readonly { readonly hasSynced: Promise<void> }[];
 
@@ -64,8 +66,12 @@ class StatefulSetController {
   observe(queue: WorkQueue): (() => void)[] {
     const wake = (set: StatefulSet) => queue.add(keyOf(set));
     // Names make doing the same thing twice harmless: nothing is expected.
-    const expectations = new Expectations(this.#context.clock);
+    const { clock } = this.#context;
+    const expectations = new Expectations(clock);
+    const observe = (deleted: boolean) => (pod: Pod) => this.#frontiers.observe(pod, deleted, clock.now());
+    const [changed, deleted] = [observe(false), observe(true)];
     return [
+      this.#pods.addHandler({ onAdd: changed, onUpdate: (_, pod) => changed(pod), onDelete: deleted }),
       this.#sets.addHandler({ onAdd: wake, onUpdate: (_, set) => wake(set), onDelete: wake }),
       observePods({
         pods: this.#pods,
@@ -73,6 +79,8 @@ class StatefulSetController {
         queue,
         expectations,
         selectorOf: (set) => set.spec.selector,
+        // With a frontier a pass is cheap, so there is no reason to batch events.
+        isSettled: (set) => this.#frontiers.has(set),
       }),
     ];
   }
@@ -82,6 +90,7 @@ class StatefulSetController {
     const set = this.#sets.store.get(namespace, name);
     if (!set || isFederationTemplate(set)) {
       this.#writes.forget(key);
+      this.#frontiers.forget(key);
       return;
     }
     // Which revision a new pod gets depends on what the last pass wrote to the status.
@@ -89,26 +98,21 @@ class StatefulSetController {
     const { client, clock } = this.#context;
     const revisions = await syncRevisions(client, this.#revisions, set);
     if (!revisions) return;
-    const mine = await claimOwnedObjects({
-      client,
-      objects: this.#pods,
-      owner: set,
-      owners: statefulsets,
-      selector: labelSelector(set.spec.selector),
-      matches: (pod) => ordinalOf(set, pod) >= 0,
-    });
+    const revision = revisions.update.metadata.name;
+    const frontier = this.#frontiers.advance(set, revision, (pod) => this.#pods.store.get(namespace, pod), clock.now());
+    const mine = frontier ? [frontier.pod ?? []].flat() : await this.#claimPods(set, revision);
     let replaced: readonly Pod[] = [];
     let failure: unknown;
     if (!set.metadata.deletionTimestamp) {
       try {
-        replaced = await this.#act(set, mine, revisions);
+        replaced = await this.#act(set, frontier ? narrowedTo(set, frontier) : set, mine, revisions);
       } catch (error) {
         failure = error;
       }
     }
     const now = clock.now();
     const { current, update } = revisions;
-    const status = calculateStatus(set, { pods: mine, current, update, replaced, now });
+    const status = calculateStatus(set, { pods: mine, settled: frontier?.settled, current, update, replaced, now });
     if (!sameStatus(set.status, status)) {
       const written = await writeStatus(client, statefulsets, set, (fresh) => ({ ...fresh, status }));
       if (written) this.#writes.wrote(key, written);
@@ -119,10 +123,35 @@ class StatefulSetController {
     if (wait !== undefined) queue.addAfter(key, wait);
   }
 
-  /** Returns the pods that were deleted for an update. */
-  async #act(set: StatefulSet, mine: readonly Pod[], revisions: Revisions): Promise<readonly Pod[]> {
+  async #claimPods(set: StatefulSet, revision: string): Promise<readonly Pod[]> {
+    const { client, clock } = this.#context;
+    const mine = await claimOwnedObjects({
+      client,
+      objects: this.#pods,
+      owner: set,
+      owners: statefulsets,
+      selector: labelSelector(set.spec.selector),
+      matches: (pod) => ordinalOf(set, pod) >= 0,
+    });
+    // Adoption waits for the API server, so the cache may have moved on.
+    const cached = controlledBy(this.#pods, set);
+    if (
+      cached.length === mine.length &&
+      mine.every((pod, i) => pod === cached[i] && this.#claims.areRetained(set, pod))
+    )
+      this.#frontiers.remember(set, revision, mine, clock.now());
+    return mine;
+  }
+
+  /** `scope` is the set, or the part of it that `mine` covers. Returns the pods that were deleted for an update. */
+  async #act(
+    set: StatefulSet,
+    scope: StatefulSet,
+    mine: readonly Pod[],
+    revisions: Revisions,
+  ): Promise<readonly Pod[]> {
     const { clock, features = defaultFeatures } = this.#context;
-    const todo = plan(set, membersOf(set, mine), revisions.update.metadata.name, clock.now(), features.gates);
+    const todo = plan(scope, membersOf(scope, mine), revisions.update.metadata.name, clock.now(), features.gates);
     for (const pod of todo.pending) {
       await this.#claims.ensure(set, ordinalOf(set, pod));
       await this.#claims.retain(set, pod);

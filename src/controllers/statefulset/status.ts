@@ -6,6 +6,8 @@ import { revisionOf } from './identity.ts';
 
 export interface StatusInput {
   readonly pods: readonly Pod[];
+  /** Further pods, which are available and of the update revision. */
+  readonly settled?: number;
   readonly current: ControllerRevision;
   readonly update: ControllerRevision;
   /** Pods that this pass has deleted for an update, which `pods` do not show. */
@@ -14,12 +16,14 @@ export interface StatusInput {
 }
 
 export function calculateStatus(set: StatefulSet, input: StatusInput): StatefulSetStatus {
-  const { pods, current, update, replaced, now } = input;
+  const { pods, settled = 0, current, update, replaced, now } = input;
   const { minReadySeconds = 0, replicas: wanted = 1, updateStrategy } = set.spec;
-  let readyReplicas = 0;
-  let availableReplicas = 0;
-  let currentReplicas = 0 - replaced.filter((pod) => revisionOf(pod) === current.metadata.name).length;
-  let updatedReplicas = 0;
+  let readyReplicas = settled;
+  let availableReplicas = settled;
+  let currentReplicas =
+    (current.metadata.name === update.metadata.name ? settled : 0) -
+    replaced.filter((pod) => revisionOf(pod) === current.metadata.name).length;
+  let updatedReplicas = settled;
   for (const pod of pods) {
     if (pod.status.phase === 'Running' && isPodReady(pod)) {
       readyReplicas++;
@@ -35,10 +39,10 @@ export function calculateStatus(set: StatefulSet, input: StatusInput): StatefulS
     updateStrategy.type !== 'OnDelete' &&
     updatedReplicas === wanted &&
     readyReplicas === wanted &&
-    pods.length === wanted;
+    pods.length + settled === wanted;
   return {
     observedGeneration: set.metadata.generation,
-    replicas: pods.length,
+    replicas: pods.length + settled,
     readyReplicas,
     currentReplicas: over ? updatedReplicas : Math.max(0, currentReplicas),
     updatedReplicas,

@@ -1,0 +1,99 @@
+import type { StatefulSet } from '../../api/apps/v1.gen.ts';
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { labelSelector } from '../../api/labels.ts';
+import { controllerOf } from '../../api/owner-references.ts';
+import { isPodActive, isPodAvailable } from '../../api/pod-status.ts';
+import { keyOf } from '../../client/store.ts';
+import { missingLabels, ordinalOf, ordinalRange, podNameOf, revisionOf } from './identity.ts';
+
+/** Where an ordered scale-up stands. */
+export interface Frontier {
+  /** This many pods from the first ordinal on are available and up to date, and need no attention. */
+  readonly settled: number;
+  /** The pod after them, if it exists. There are no others. */
+  readonly pod: Pod | undefined;
+}
+
+interface Memo {
+  readonly set: StatefulSet;
+  readonly revision: string;
+  settled: number;
+}
+
+const isOwn = ({ set }: Memo, pod: Pod) =>
+  controllerOf(pod)?.uid === set.metadata.uid && labelSelector(set.spec.selector).matches(pod.metadata.labels);
+
+const isAvailable = ({ set }: Memo, pod: Pod, now: number) =>
+  isPodActive(pod) && pod.status.phase === 'Running' && isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
+
+const isSettled = (memo: Memo, pod: Pod, now: number) =>
+  isOwn(memo, pod) && isAvailable(memo, pod, now) && revisionOf(pod) === memo.revision && !missingLabels(memo.set, pod);
+
+/**
+ * An OrderedReady StatefulSet is reconciled several times for each pod that it adds. Remembering which pods are done
+ * keeps that from costing the square of its size. Anything unexpected drops the memo, and the next pass reads all pods.
+ */
+export class Frontiers {
+  readonly #memos = new Map<string, Memo>();
+
+  has(set: StatefulSet): boolean {
+    return this.#memos.has(keyOf(set));
+  }
+
+  forget(key: string): void {
+    this.#memos.delete(key);
+  }
+
+  /** Starts a memo if `pods`, all that the set has right now, are a settled prefix and at most the pod after it. */
+  remember(set: StatefulSet, revision: string, pods: readonly Pod[], now: number): void {
+    const memo = { set, revision, settled: 0 };
+    const { start, end } = ordinalRange(set);
+    const last = start + pods.length - 1;
+    const isExpected = (pod: Pod, ordinal = ordinalOf(set, pod)) =>
+      ordinal === last || (ordinal >= start && ordinal < last && isSettled(memo, pod, now));
+    if (set.spec.podManagementPolicy === 'Parallel' || last >= end - 1 || !pods.every((pod) => isExpected(pod))) return;
+    this.#memos.set(keyOf(set), { ...memo, settled: Math.max(0, pods.length - 1) });
+  }
+
+  /** Call for every change of any pod. */
+  observe(pod: Pod, deleted: boolean, now: number): void {
+    if (this.#memos.size === 0) return;
+    const key = keyOf(pod).replace(/-\d+$/, '');
+    const memo = this.#memos.get(key);
+    if (!memo) return;
+    const index = ordinalOf(memo.set, pod) - ordinalRange(memo.set).start;
+    const staysSettled = index >= 0 && index < memo.settled && !deleted && isSettled(memo, pod, now);
+    if (index !== memo.settled && !staysSettled) this.#memos.delete(key);
+  }
+
+  /** Undefined if the set needs a pass over all its pods. */
+  advance(
+    set: StatefulSet,
+    revision: string,
+    podNamed: (name: string) => Pod | undefined,
+    now: number,
+  ): Frontier | undefined {
+    const memo = this.#memos.get(keyOf(set));
+    const { uid, generation, deletionTimestamp } = set.metadata;
+    const { start, end } = ordinalRange(set);
+    if (
+      memo?.revision === revision &&
+      memo.set.metadata.uid === uid &&
+      memo.set.metadata.generation === generation &&
+      !deletionTimestamp
+    ) {
+      let pod = podNamed(podNameOf(set, start + memo.settled));
+      if (pod && isSettled(memo, pod, now)) pod = podNamed(podNameOf(set, start + ++memo.settled));
+      if (start + memo.settled < end && (!pod || (isOwn(memo, pod) && !isAvailable(memo, pod, now))))
+        return { settled: memo.settled, pod };
+    }
+    this.#memos.delete(keyOf(set));
+    return undefined;
+  }
+}
+
+/** The set as if it had only the frontier's ordinal. Planning for that gives the same steps as planning for all. */
+export const narrowedTo = (set: StatefulSet, { settled }: Frontier): StatefulSet => ({
+  ...set,
+  spec: { ...set.spec, replicas: 1, ordinals: { start: ordinalRange(set).start + settled } },
+});
