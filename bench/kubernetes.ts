@@ -106,7 +106,9 @@ export class Kubernetes implements ControlPlane {
     const log = openSync(this.#path(`${program}.log`), 'w');
     const all = [...args, ...(this.#options.flags?.[program] ?? [])];
     const child = spawn(join(this.#binaries, program), all, { stdio: ['ignore', log, log] });
-    process.once('exit', () => child.kill('SIGKILL'));
+    const kill = () => child.kill('SIGKILL');
+    process.once('exit', kill);
+    child.once('exit', () => process.off('exit', kill));
     child.once('exit', (code) => {
       if (!code || child.killed) return;
       console.error(`${program} exited with status ${code}:`);

@@ -18,7 +18,12 @@ interface Memo {
   readonly set: StatefulSet;
   readonly revision: string;
   settled: number;
+  /** When the status may be written next. */
+  statusAt?: number;
 }
+
+/** From this many pods on, the status is written at intervals: each write would hold up the next pod. */
+const STATUS_BATCHING = { pods: 20, ms: 100 };
 
 const isOwn = ({ set }: Memo, pod: Pod) =>
   controllerOf(pod)?.uid === set.metadata.uid && labelSelector(set.spec.selector).matches(pod.metadata.labels);
@@ -53,6 +58,16 @@ export class Frontiers {
       ordinal === last || (ordinal >= start && ordinal < last && isSettled(memo, pod, now));
     if (set.spec.podManagementPolicy === 'Parallel' || last >= end - 1 || !pods.every((pod) => isExpected(pod))) return;
     this.#memos.set(keyOf(set), { ...memo, settled: Math.max(0, pods.length - 1) });
+  }
+
+  /** How long a status update should wait. 0 counts as the update being written. */
+  statusDelay(key: string, now: number): number {
+    const memo = this.#memos.get(key);
+    if (!memo || memo.settled < STATUS_BATCHING.pods) return 0;
+    const delay = (memo.statusAt ?? now) - now;
+    if (delay > 0 && delay <= STATUS_BATCHING.ms) return delay;
+    memo.statusAt = now + STATUS_BATCHING.ms;
+    return 0;
   }
 
   /** Call for every change of any pod. */

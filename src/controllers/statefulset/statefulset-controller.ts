@@ -113,7 +113,9 @@ class StatefulSetController {
     const now = clock.now();
     const { current, update } = revisions;
     const status = calculateStatus(set, { pods: mine, settled: frontier?.settled, current, update, replaced, now });
-    if (!sameStatus(set.status, status)) {
+    const delay = this.#frontiers.statusDelay(key, now);
+    if (delay > 0) queue.addAfter(key, delay);
+    else if (!sameStatus(set.status, status)) {
       const written = await writeStatus(client, statefulsets, set, (fresh) => ({ ...fresh, status }));
       if (written) this.#writes.wrote(key, written);
     }
