@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
 import { echoPod, echoService } from '../e2e/network-pods.ts';
-import { BUSYBOX_ARCHIVE, busyboxPod, GuestCluster, START_TIMEOUT } from './guest-cluster.ts';
+import { BUSYBOX_ARCHIVE, busyboxPod, GuestCluster } from './guest-cluster.ts';
 
 const cluster = GuestCluster.forTests();
 const LIMIT_MIB = 2048;
@@ -11,13 +11,13 @@ beforeAll(async () => {
   await cluster.sh(`systemctl start docker
     cd $(mktemp -d); mkdir root var; mkdir -m 1777 tmp; ln -s ../run var/run
     tar -c . -C / etc bin sbin lib lib64 | docker import - skiff-node
-    docker run -d --name node --hostname node --privileged --memory ${LIMIT_MIB}m -e ${START_TIMEOUT} \\
+    docker run -d --name node --hostname node --privileged --memory ${LIMIT_MIB}m \\
       --tmpfs /run:exec -v /var/lib/skiff -v /usr:/usr:ro -v /opt:/opt:ro -p 127.0.0.1:6443:6443 \\
       skiff-node bash -c 'sleep infinity & wait'`);
 });
 
 test('pods and Services work in a privileged container with a cgroup namespace', async () => {
-  await inContainer('skiff up --server-flag bind-address=0.0.0.0');
+  await inContainer('skiff up');
   await inContainer(`skiff image load ${BUSYBOX_ARCHIVE}`);
   await cluster.connect('docker exec node cat /root/.kube/config');
   await cluster.apply(echoService('echo'));
@@ -29,8 +29,8 @@ test("the node's memory is the container's limit, and pods stay inside the conta
   const capacity = await cluster.kubectl('get', 'node', 'node', '-o', 'jsonpath={.status.capacity.memory}');
   expect([`${LIMIT_MIB * 1024}Ki`, '2Gi']).toContain(capacity);
   expect(await cluster.exec('client', 'cat /sys/fs/cgroup/memory.max')).toBe(String(64 * 1024 ** 2));
-  const cgroup = await cluster.sh("cat /proc/$(pgrep -n -f 'sleep 1000$')/cgroup");
-  expect(cgroup).toMatch(/^0::\/system.slice\/docker-\w+.scope\/skiff\/kubepods\/burstable\/pod/);
+  const cgroup = await cluster.cgroupOf('client');
+  expect(cgroup).toMatch(/^\/system.slice\/docker-\w+.scope\/skiff\/kubepods\/burstable\/pod/);
 });
 
 test('workloads return after the container is restarted', async () => {

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import type { Pod } from '../../src/api/core/v1.gen.ts';
 import { busyboxImage, busyboxImageName } from '../e2e/busybox-image.ts';
@@ -10,9 +11,8 @@ import { kubectlProgram } from '../e2e/requirements.ts';
 import { eventually } from '../e2e/skiff-cluster.ts';
 import { Guest, SLOW } from './guest.ts';
 
-export const BUSYBOX_ARCHIVE = '/opt/busybox.tar';
+export const BUSYBOX_ARCHIVE = '/opt/skiff/busybox.tar';
 export const KUBELET_CONFIG = '/etc/skiff-kubelet.yaml';
-export const START_TIMEOUT = `SKIFF_START_TIMEOUT=${SLOW.withinMs / 1000}`;
 const API_PORT = 6443;
 
 /** A shell loop that ends at SIGTERM, after running `onTerm`. */
@@ -31,6 +31,7 @@ export const busyboxPod = (name: string, container: object = {}, spec: object = 
 
 /** A guest with the packed npm package installed. kubectl runs on the host, where it is fast. */
 export class GuestCluster {
+  readonly #dir = mkdtempSync(join(tmpdir(), 'skiff-vm-'));
   #guest: Guest | undefined;
 
   /** Boots before the file's tests, and prints the logs after one that fails. */
@@ -40,7 +41,10 @@ export class GuestCluster {
     afterEach(async ({ task }) => {
       if (task.result?.state === 'fail') await cluster.#printLogs();
     });
-    afterAll(() => cluster.#guest?.remove());
+    afterAll(async () => {
+      await cluster.#guest?.remove();
+      rmSync(cluster.#dir, { recursive: true });
+    });
     return cluster;
   }
 
@@ -50,7 +54,7 @@ export class GuestCluster {
   }
 
   sh(script: string, input?: string): Promise<string> {
-    return this.guest.sh(`export ${START_TIMEOUT}\n${script}`, input);
+    return this.guest.sh(script, input);
   }
 
   writeKubeletConfig(fields: object): Promise<void> {
@@ -60,7 +64,7 @@ export class GuestCluster {
 
   /** Points kubectl at the cluster and waits for its API server. Needed again after a logout or a reboot. */
   async connect(readKubeconfig = 'cat ~/.kube/config'): Promise<void> {
-    writeFileSync(join(this.guest.dir, 'kubeconfig'), await this.sh(readKubeconfig));
+    writeFileSync(join(this.#dir, 'kubeconfig'), await this.sh(readKubeconfig));
     await this.guest.forward(API_PORT);
     await eventually(() => this.kubectl('get', '--raw', '/readyz'), SLOW);
   }
@@ -81,11 +85,17 @@ export class GuestCluster {
   }
 
   async ready(...pods: string[]): Promise<void> {
-    await this.kubectl('wait', '--for=condition=Ready', '--timeout=300s', 'pod', ...pods);
+    await this.kubectl('wait', '--for=condition=Ready', '--timeout=900s', 'pod', ...pods);
   }
 
   async pod(name: string): Promise<Pod> {
     return JSON.parse(await this.kubectl('get', 'pod', name, '-o', 'json'));
+  }
+
+  /** The cgroup of the pod's container; empty if it is not running. */
+  async cgroupOf(pod: string): Promise<string> {
+    const id = (await this.pod(pod)).status.containerStatuses?.[0]?.containerID?.split('//')[1];
+    return this.sh(`find /sys/fs/cgroup -type d -name '*${id}*' -printf '/%P'`);
   }
 
   exec(pod: string, script: string): Promise<string> {
@@ -93,11 +103,11 @@ export class GuestCluster {
   }
 
   async #kubectl(args: readonly string[], input?: string): Promise<string> {
-    const { dir, namespace } = this.guest;
-    const env = { ...process.env, HOME: dir };
+    const { namespace } = this.guest;
+    const env = { ...process.env, HOME: this.#dir };
     const { code, stdout, stderr } = await namespace.run(
       kubectlProgram,
-      ['--kubeconfig', join(dir, 'kubeconfig'), ...args],
+      ['--kubeconfig', join(this.#dir, 'kubeconfig'), ...args],
       {
         env,
         input,
@@ -108,17 +118,17 @@ export class GuestCluster {
     return stdout.trim();
   }
 
+  /** npm runs on the host, because the guest reaches no registry. The result is a disk, mounted at /opt/skiff. */
   async #install(): Promise<void> {
-    const guest = await Guest.boot();
-    this.#guest = guest;
-    // npm runs on the host, because the guest reaches no registry.
-    await installTarball(await packTarball(guest.dir), join(guest.dir, 'skiff'));
-    const excluded = ['*.map', '*.d.ts', '*.md'].map((pattern) => `--exclude=${pattern}`);
-    const archive = execFileSync('tar', ['-C', guest.dir, ...excluded, '-c', 'skiff'], { maxBuffer: 1 << 30 });
-    await guest.sh('tar -C /opt -x; ln -s /opt/skiff/node_modules/.bin/skiff /usr/local/bin/', archive);
+    const [project, disk] = [join(this.#dir, 'project'), join(this.#dir, 'project.raw')];
+    await installTarball(await packTarball(this.#dir), project);
     const image = await busyboxImage();
-    await guest.write(BUSYBOX_ARCHIVE, readFileSync(image));
+    copyFileSync(image, join(project, basename(BUSYBOX_ARCHIVE)));
     rmSync(dirname(image), { recursive: true });
+    execFileSync('mkfs.ext4', ['-q', '-d', project, disk, '1G']);
+    this.#guest = await Guest.boot(this.#dir, disk);
+    await this.sh(`echo '/dev/vdb /opt/skiff ext4 ro' >>/etc/fstab; mount --mkdir /opt/skiff
+      ln -s /opt/skiff/node_modules/.bin/skiff /usr/local/bin/`);
   }
 
   async #printLogs(): Promise<void> {

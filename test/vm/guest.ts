@@ -1,15 +1,14 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CommandResult, NetworkNamespace } from '../e2e/network-namespace.ts';
 import { eventually } from '../e2e/skiff-cluster.ts';
 import { type GuestImage, guestImage } from './guest-image.ts';
 
 const SSH_PORT = 2222;
-/** Emulation is ten to twenty times slower than the host. */
-export const SLOW = { withinMs: 900_000 };
+/** Emulation is about 30 times slower than the host. */
+export const SLOW = { withinMs: 1_500_000 };
 
 /**
  * A Debian virtual machine under QEMU's software emulation, reached over SSH. QEMU runs in a network namespace with no
@@ -17,22 +16,22 @@ export const SLOW = { withinMs: 900_000 };
  */
 export class Guest {
   readonly namespace: NetworkNamespace;
-  /** Scratch space on the host. */
-  readonly dir: string;
+  readonly #dir: string;
   readonly #image: GuestImage;
   readonly #qemu: ChildProcess;
 
-  private constructor(namespace: NetworkNamespace, image: GuestImage) {
+  private constructor(namespace: NetworkNamespace, image: GuestImage, dir: string, dataDisk: string) {
     this.namespace = namespace;
-    this.dir = mkdtempSync(join(tmpdir(), 'skiff-vm-'));
+    this.#dir = dir;
     this.#image = image;
-    this.#qemu = namespace.spawn('qemu-system-x86_64', qemuArgs(image, join(this.dir, 'console.log')));
+    this.#qemu = namespace.spawn('qemu-system-x86_64', qemuArgs(image, dataDisk, join(this.#dir, 'console.log')));
     this.#qemu.stderr?.pipe(process.stderr);
   }
 
-  static async boot(): Promise<Guest> {
+  /** `dir` is scratch space on the host. The image file `dataDisk` becomes /dev/vdb. */
+  static async boot(dir: string, dataDisk: string): Promise<Guest> {
     const image = guestImage();
-    const guest = new Guest(await NetworkNamespace.create(`skiff-vm-${process.pid}`), image);
+    const guest = new Guest(await NetworkNamespace.create(`skiff-vm-${process.pid}`), image, dir, dataDisk);
     try {
       await guest.#waitForBoot('');
       return guest;
@@ -45,7 +44,7 @@ export class Guest {
 
   /** What the kernel and systemd have printed on the serial port. */
   get console(): string {
-    return readFileSync(join(this.dir, 'console.log'), { encoding: 'utf8', flag: 'a+' });
+    return readFileSync(join(this.#dir, 'console.log'), { encoding: 'utf8', flag: 'a+' });
   }
 
   /** Runs a shell script as root in a login session. */
@@ -87,7 +86,6 @@ export class Guest {
     await this.logOut();
     if (this.#qemu.kill('SIGKILL')) await once(this.#qemu, 'exit');
     await this.namespace.remove();
-    rmSync(this.dir, { recursive: true });
   }
 
   #bootId(): Promise<string> {
@@ -108,12 +106,12 @@ export class Guest {
       StrictHostKeyChecking: 'no',
       UserKnownHostsFile: '/dev/null',
       LogLevel: 'ERROR',
-      ConnectTimeout: 60,
-      ServerAliveInterval: 30,
+      ConnectTimeout: 120,
+      ServerAliveInterval: 60,
       // A key exchange takes seconds under emulation.
       ControlMaster: 'auto',
       ControlPersist: 'yes',
-      ControlPath: join(this.dir, 'ssh'),
+      ControlPath: join(this.#dir, 'ssh'),
     }).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
     const target = ['-F', 'none', '-i', this.#image.sshKey, '-p', String(SSH_PORT), 'root@127.0.0.1'];
     const args = [...options, ...flags, ...target, ...(command ? [command] : [])];
@@ -121,9 +119,11 @@ export class Guest {
   }
 }
 
-function qemuArgs({ disk, kernel, initrd }: GuestImage, consoleFile: string): string[] {
+function qemuArgs({ disk, kernel, initrd }: GuestImage, dataDisk: string, consoleFile: string): string[] {
   const options = {
     accel: 'tcg',
+    // The guest's clock counts 2 ns per instruction, so its timeouts hold however slow or busy the host is.
+    icount: 'shift=1',
     cpu: 'Nehalem',
     smp: '1',
     m: '3G',
@@ -132,9 +132,9 @@ function qemuArgs({ disk, kernel, initrd }: GuestImage, consoleFile: string): st
     kernel,
     initrd,
     append: 'root=/dev/vda rw console=ttyS0 loglevel=3 mitigations=off init_on_alloc=0',
-    drive: `file=${disk},format=raw,if=virtio,snapshot=on`,
     nic: `user,model=virtio-net-pci,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:${SSH_PORT}-:22`,
     device: 'virtio-rng-pci',
   };
-  return ['-nodefaults', ...Object.entries(options).flatMap(([name, value]) => [`-${name}`, value])];
+  const drives = [disk, dataDisk].flatMap((file) => ['-drive', `file=${file},format=raw,if=virtio,snapshot=on`]);
+  return ['-nodefaults', ...drives, ...Object.entries(options).flatMap(([name, value]) => [`-${name}`, value])];
 }

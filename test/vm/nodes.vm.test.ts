@@ -15,7 +15,7 @@ test('two nodes run as services, and return after a power failure', async () => 
   await expect.poll(askEcho).toMatch(/^echo /);
   await cluster.guest.reboot('sync; echo b >/proc/sysrq-trigger');
   await cluster.connect();
-  await expect.poll(askEcho, { timeout: 600_000 }).toMatch(/^echo /);
+  await expect.poll(askEcho).toMatch(/^echo /);
   await cluster.sh('skiff reset --yes');
   expect(await cluster.sh("systemctl list-units --plain --no-legend 'skiff*'")).toBe('');
 });
@@ -37,6 +37,6 @@ test("an agent follows the systemd cgroup driver of the system's containerd", as
     skiff up --agent-flag container-runtime-endpoint=unix:///run/containerd/containerd.sock`);
   await cluster.connect();
   await cluster.run(busyboxPod('external', { resources: { limits: { memory: '64Mi' } } }));
-  const cgroup = await cluster.sh("cat /proc/$(pgrep -n -f 'sleep 1000$')/cgroup");
+  const cgroup = await cluster.cgroupOf('external');
   expect(cgroup).toMatch(/skiff-kubepods-burstable-pod\w+\.slice\/cri-containerd-\w+\.scope$/);
 });

@@ -147,10 +147,7 @@ test('LimitedSwap lets only Burstable containers swap', async () => {
   // A tenth of the guest's memory, so a tenth of its swap.
   expect(Math.round((await read('swapping', 'memory.swap.max')) / MIB)).toBeOneOf([25, 26]);
   expect(await read('default', 'memory.swap.max')).toBe(0);
-  const id = (await cluster.pod('swapping')).status.containerStatuses?.[0]?.containerID?.split('//')[1];
-  await cluster.sh(
-    `echo 8M >/sys/fs/cgroup$(systemctl show -P ControlGroup cri-containerd-${id}.scope)/memory.reclaim || true`,
-  );
+  await cluster.sh(`echo 8M >/sys/fs/cgroup${await cluster.cgroupOf('swapping')}/memory.reclaim || true`);
   expect(await read('swapping', 'memory.swap.current')).toBeGreaterThan(0);
   await cluster.kubectl('delete', 'pod', 'swapping');
 });

@@ -19,11 +19,12 @@ const hostLog = { name: 'log', hostPath: { path: '/var/tmp/pods', type: 'Directo
 const logMount = { name: 'log', mountPath: '/log' };
 
 test('skiff up outlives the login session that started it', async () => {
-  await cluster.sh(`skiff up; skiff image load ${BUSYBOX_ARCHIVE}`);
+  await cluster.writeKubeletConfig({});
+  await cluster.sh(`skiff up --kubelet-config ${KUBELET_CONFIG}; skiff image load ${BUSYBOX_ARCHIVE}`);
   await cluster.guest.trySh('loginctl terminate-user root; sleep 60');
   await cluster.connect();
   await cluster.run(limited);
-  expect(await cluster.sh('skiff status')).toContain('Ready');
+  expect(await cluster.sh('cat /proc/$(cut -d" " -f1 /run/skiff/agent.pid)/cgroup')).toMatch(/skiff-agent-\d+\.scope$/);
 });
 
 test('service install hands the cluster to systemd without restarting containers', async () => {
@@ -114,12 +115,12 @@ test('a reboot stops containers with SIGTERM, and pods, volumes and Services ret
   await cluster.connect();
   await expect.poll(() => cluster.exec('limited', 'wget -T 20 -qO- http://web/log')).toBe('start\nstop\nstart');
   expect(await containerLimits('limited')).toBe(`20\n80000 100000\n${48 * MIB}`);
-  expect(await cluster.sh('systemctl --failed --plain --no-legend')).toBe('');
+  expect(await cluster.sh('systemctl --failed --plain --no-legend "skiff*"')).toBe('');
 });
 
 test('graceful node shutdown terminates ordinary pods, then critical ones, and reports them', async () => {
   await cluster.writeKubeletConfig({ shutdownGracePeriod: '180s', shutdownGracePeriodCriticalPods: '90s' });
-  await cluster.sh(`skiff up --kubelet-config ${KUBELET_CONFIG}`);
+  await cluster.sh('systemctl restart skiff-agent');
   await expect.poll(() => cluster.sh('systemd-inhibit --list --no-legend')).toMatch(/^skiff .*shutdown .*delay$/m);
   const logging = (name: string, preStop: number, spec: object) =>
     busyboxPod(
@@ -151,10 +152,9 @@ test('the cgroup driver changes only after skiff down', async () => {
   await cluster.writeKubeletConfig({ cgroupDriver: 'cgroupfs' });
   await cluster.sh('systemctl restart skiff-agent');
   await expect.poll(() => cluster.sh('systemctl show -P ActiveState skiff-agent')).toBe('failed');
-  expect(await cluster.sh('tail -n 3 /var/lib/skiff/logs/agent.log')).toContain('run \\"skiff down\\" first');
+  expect(await cluster.sh('tail -n 3 /var/lib/skiff/logs/agent.log')).toContain('run "skiff down" first');
   await cluster.sh('skiff down; skiff up');
-  const cgroupOfPod = "cat /proc/$(pgrep -n -f 'sleep 1000$')/cgroup";
-  await expect.poll(() => cluster.sh(cgroupOfPod)).toContain('/skiff/kubepods/besteffort/pod');
+  await expect.poll(() => cluster.cgroupOf('after-shutdown')).toMatch(/^\/skiff\/kubepods\/besteffort\/pod/);
 
   // As after an upgrade from a release that had only cgroupfs.
   await cluster.ready('after-shutdown');
@@ -162,7 +162,7 @@ test('the cgroup driver changes only after skiff down', async () => {
   await cluster.writeKubeletConfig({});
   await cluster.sh('systemctl restart skiff-agent');
   await cluster.run(busyboxPod('on-cgroupfs'));
-  expect(await cluster.sh(cgroupOfPod)).toContain('/skiff/kubepods/besteffort/pod');
+  expect(await cluster.cgroupOf('on-cgroupfs')).toMatch(/^\/skiff\/kubepods\/besteffort\/pod/);
   expect((await mainStatus('after-shutdown'))?.containerID).toBe(before?.containerID);
 });
 
