@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
+import { slicePath } from '../../src/dataplane/systemd.ts';
 import type { SkiffCluster } from './skiff-cluster.ts';
 
 /** What of a cluster runs on this machine, by the numbers of its processes. */
@@ -103,7 +104,11 @@ function commandOf(pid: number): string {
 /** Control groups of version 1 are a tree a controller, those of version 2 one tree. */
 function groups(instance: string): string[] {
   const root = '/sys/fs/cgroup';
-  const found = spawnSync('find', [root, '-maxdepth', '2', '-type', 'd', '-name', instance], { encoding: 'utf8' });
+  const found = spawnSync(
+    'find',
+    [root, '-maxdepth', '2', '-type', 'd', '(', '-name', instance, '-o', '-path', root + slicePath(instance), ')'],
+    { encoding: 'utf8' },
+  );
   return found.stdout.split('\n').filter(Boolean);
 }
 

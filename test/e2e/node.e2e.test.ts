@@ -187,7 +187,8 @@ function processesOfPod(uid: string): number[] {
     .map(Number)
     .filter((pid) => {
       try {
-        return readFileSync(`/proc/${pid}/cgroup`, 'utf8').includes(`/pod${uid}/`);
+        // The systemd driver writes dashes as underscores.
+        return readFileSync(`/proc/${pid}/cgroup`, 'utf8').replaceAll('_', '-').includes(`pod${uid}`);
       } catch {
         return false;
       }

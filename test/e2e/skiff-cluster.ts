@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
 import { readSettings } from '../../src/cluster/data-dir/settings.ts';
 import { type WorkerNode, workersOf } from '../../src/cluster/nodes/topology.ts';
+import { slicePath } from '../../src/dataplane/systemd.ts';
 import { busyboxImage } from './busybox-image.ts';
 import { type CommandResult, NetworkNamespace } from './network-namespace.ts';
 import { kubectlProgram } from './requirements.ts';
@@ -104,6 +105,7 @@ export class SkiffCluster {
     found.push(...stdout.split('\n').filter((line) => line.includes('skiff')));
     for (const { instance, runDir } of [clusterPaths(this.dataDir), ...this.workers.map(({ paths }) => paths)]) {
       list('find', ['/sys/fs/cgroup', '-maxdepth', '2', '-name', instance], /./);
+      list('find', [`/sys/fs/cgroup${slicePath(instance)}`, '-maxdepth', '0'], /./);
       list('cat', ['/proc/self/mountinfo'], new RegExp(`${runDir}/`));
     }
     return found;

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { slicePath, systemdManagesCgroups } from '../../src/dataplane/systemd.ts';
 import { CgroupFs } from '../../src/kubelet/cgroups/cgroup-fs.ts';
 import { formatCpuSet } from '../../src/kubelet/config/cpu-set.ts';
 import { readTopology } from '../../src/kubelet/cpu-manager/topology.ts';
@@ -136,6 +137,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('kubelet configuration', { 
   it('pods share a memory limit, and are evicted below it and for soft thresholds', async () => {
     const node = await newNode();
     const cgroups = new CgroupFs(silent);
+    const name = `/${node.paths.instance}/kubepods`;
+    const kubepods = systemdManagesCgroups() ? slicePath(name) : name;
     const reserved = `/${node.paths.instance}-reserved`;
     await cgroups.create(reserved);
     onTestFinished(() => cgroups.remove(reserved));
@@ -147,7 +150,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('kubelet configuration', { 
       evictionPressureTransitionPeriod: '1s',
     });
     expect(await node.get('node/node-a', '.status.allocatable.memory')).toBe('156Mi');
-    expect((await cgroups.readLimits(`/${node.paths.instance}/kubepods`))?.memory).toBe(256 * MIB);
+    expect((await cgroups.readLimits(kubepods))?.memory).toBe(256 * MIB);
     expect((await cgroups.readLimits(reserved))?.memory).toBe(Number(memory));
     const polite = { command: ['sh', '-c', 'trap "sleep 2; exit 7" TERM; sleep 9999 & wait'] };
     await node.create(
@@ -181,7 +184,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('kubelet configuration', { 
       /^Failed Evicted .*resource: pids/,
     );
     expect(await node.get('pod/calm', '..exitCode')).toBe('7');
-    expect((await cgroups.readLimits(`/${node.paths.instance}/kubepods`))?.memory).toBeUndefined();
+    expect((await cgroups.readLimits(kubepods))?.memory).toBeUndefined();
   });
 
   it.skipIf(availableParallelism() < 2)('exclusive CPUs survive a restart and a damaged checkpoint', async () => {
