@@ -98,6 +98,15 @@ it('does not prepare a device for a new claim until the old one is unprepared', 
   await node.run(b);
 });
 
+it('does not prepare a claim while its predecessor of the same name is prepared', async () => {
+  await register();
+  await claim('c', ['a']);
+  await node.run(pod('a'));
+  await node.client.resource(resourceclaims).delete('default', 'c');
+  await claim('c', ['b'], { device: 'gpu-0' });
+  await expect(node.run(pod('b'))).rejects.toThrow('old ResourceClaim with same name c and different UID');
+});
+
 it.each([
   ['a restart', () => node.restart(), []],
   ['a reboot', () => node.reboot(), ['prepare c']],

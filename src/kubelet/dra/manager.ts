@@ -159,12 +159,15 @@ export class DraManager {
   }
 
   /** The control plane frees a claim as soon as its pod has ended or is force-deleted, which may be before it is unprepared. */
-  #checkNoOverlap({ uid, name, exclusive, drivers }: AllocatedClaim): void {
+  #checkNoOverlap({ uid, namespace, name, exclusive, drivers }: AllocatedClaim): void {
     for (const { claim } of this.#entries.values()) {
       if (claim.uid === uid) {
         if (deepEqual([claim.exclusive, claim.drivers], [exclusive, drivers])) continue;
         throw new Error(`the previous allocation of ResourceClaim ${name} has not been unprepared yet`);
       }
+      // A driver may keep its state by name.
+      if (claim.namespace === namespace && claim.name === name)
+        throw new Error(`old ResourceClaim with same name ${name} and different UID ${claim.uid} still exists`);
       const device = claim.exclusive.find((one) => exclusive.includes(one));
       if (device) throw new Error(`device ${device} has not been unprepared for its previous ResourceClaim yet`);
     }
