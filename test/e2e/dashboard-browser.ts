@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { findProgram } from '../../src/utils/find-program.ts';
 import type { NetworkNamespace } from './network-namespace.ts';
@@ -93,6 +94,15 @@ export async function accessibilityViolations(page: Page): Promise<string[]> {
   return page.evaluate(`axe.run({ preload: false, resultTypes: ['violations'] }).then(({ violations }) => violations
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .flatMap(({ id, nodes }) => nodes.map(({ html, failureSummary }) => [location.pathname, id, html, failureSummary].join(' '))))`);
+}
+
+/** The gzipped size of the scripts that the page has loaded from this checkout's build. */
+export async function loadedScriptBytes(page: Page): Promise<number> {
+  const urls = await page.evaluate<string[]>('performance.getEntriesByType("resource").map(({ name }) => name)');
+  const files = urls
+    .flatMap((url) => /[^/]+\.js$/.exec(url) ?? [])
+    .map((name) => join(import.meta.dirname, '../../dist/dashboard', name));
+  return files.reduce((sum, file) => sum + gzipSync(readFileSync(file)).length, 0);
 }
 
 export const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();

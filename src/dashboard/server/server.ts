@@ -91,9 +91,8 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
     if (rest !== 'streams' && rest !== 'exec') throw new HttpError(404, 'No such route.');
     sockets.handleUpgrade(request, socket, head, (browser) => {
       browser.on('error', () => browser.terminate());
-      const parameters = new URLSearchParams(search);
       if (rest === 'streams') serveStreams(browser, contexts);
-      else void serveExec(browser, () => contexts.cluster(parameters.get('context') ?? ''), parameters);
+      else void serveExec(browser, contexts, new URLSearchParams(search));
     });
   }
 

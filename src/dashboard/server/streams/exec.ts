@@ -1,10 +1,13 @@
 import { WebSocket } from 'ws';
 import { pods } from '../../../api/core/v1.gen.ts';
 import { resourcePath } from '../../../client/http/paths.ts';
+import type { Clock } from '../../../utils/clock.ts';
 import { messageOf } from '../../../utils/message-of.ts';
-import { type Cluster, responseError } from '../kube/cluster.ts';
+import { responseError } from '../kube/cluster.ts';
+import type { KubeContexts } from '../kube/contexts.ts';
 
 const SHELL = ['sh', '-c', 'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh'];
+const STDIN_CHANNEL = 0;
 /** The channel that carries the final Status. */
 const STATUS_CHANNEL = 3;
 /** Output that the terminal has not drawn yet. A small window lets Ctrl+C stop a flood at once. */
@@ -14,7 +17,7 @@ const MAX_INPUT_BYTES = 16 << 20;
 /** Joins the browser to a shell in a container. Both sides speak channel.k8s.io: a message starts with its channel. */
 export async function serveExec(
   browser: WebSocket,
-  cluster: () => Cluster,
+  contexts: KubeContexts,
   parameters: URLSearchParams,
 ): Promise<void> {
   const fail = (error: unknown) => {
@@ -31,9 +34,10 @@ export async function serveExec(
     const [namespace = '', pod = '', container = '', command] = ['namespace', 'pod', 'container', 'command'].map(
       (key) => parameters.get(key) ?? '',
     );
+    const cluster = contexts.cluster(parameters.get('context') ?? '');
     const options = new URLSearchParams({ container, stdin: 'true', stdout: 'true', tty: 'true' });
     for (const word of command ? command.trim().split(/\s+/) : SHELL) options.append('command', word);
-    const { url, headers, agent } = await cluster().target(`${resourcePath(pods, namespace, pod, 'exec')}?${options}`);
+    const { url, headers, agent } = await cluster.target(`${resourcePath(pods, namespace, pod, 'exec')}?${options}`);
     if (browser.readyState !== WebSocket.OPEN) return;
     const shell = new WebSocket(url, ['v5.channel.k8s.io', 'v4.channel.k8s.io'], {
       headers,
@@ -46,10 +50,21 @@ export async function serveExec(
     shell.on('error', fail).once('open', () => browser.resume());
     relay(browser, shell);
     shell.once('close', () => browser.close());
-    browser.once('close', () => shell.terminate());
+    browser.once('close', () => void hangUp(shell, cluster.clock));
   } catch (error) {
     fail(error);
   }
+}
+
+/** containerd leaves a shell running when its client is gone. Ctrl+C and Ctrl+D end it, and a program that it runs. */
+async function hangUp(shell: WebSocket, clock: Clock): Promise<void> {
+  shell.removeAllListeners('message').resume();
+  for (const key of [0x03, 0x04, 0x04, 0x04]) {
+    if (shell.readyState !== WebSocket.OPEN) break;
+    shell.send(Buffer.of(STDIN_CHANNEL, key));
+    await clock.sleep(300);
+  }
+  shell.terminate();
 }
 
 /** A text message from the browser is the number of bytes that it has drawn. */

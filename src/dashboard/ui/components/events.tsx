@@ -1,3 +1,4 @@
+import { useMemo } from 'preact/hooks';
 import type { Event } from '../../../api/core/v1.gen.ts';
 import { groupOf } from '../../model/resources.ts';
 import type { Objects } from '../data/use-watch.ts';
@@ -17,9 +18,12 @@ interface Props {
 
 /** The latest events, newest first. */
 export function EventList({ events: { items, loaded, failure }, limit, compact, none }: Props) {
+  const latest = useMemo(
+    () => items.map((event) => ({ event, time: eventTime(event) })).sort((a, b) => b.time - a.time),
+    [items],
+  );
   if (failure && items.length === 0) return <FailureState failure={failure} />;
   if (items.length === 0) return loaded ? <p class="muted padded">{none}</p> : <Loading lines={2} />;
-  const latest = items.map((event) => ({ event, time: eventTime(event) })).sort((a, b) => b.time - a.time);
   return (
     <ul class="findings">
       {latest.slice(0, limit).map(({ event, time }) => {

@@ -1,21 +1,15 @@
-import { daemonsets, deployments, replicasets, statefulsets } from '../../../api/apps/v1.gen.ts';
-import { cronjobs, jobs } from '../../../api/batch/v1.gen.ts';
+import { cronjobs } from '../../../api/batch/v1.gen.ts';
 import { type Container, type ContainerStatus, type PodSpec, pods } from '../../../api/core/v1.gen.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { isKind } from '../../model/resources.ts';
 import { toneOf } from '../../model/table.ts';
 import { Card, SimpleTable } from '../components/layout.tsx';
+import { isWorkload } from './selectors.ts';
 
 function podSpecOf(object: KubeObject): PodSpec | undefined {
   if (isKind(object, pods)) return object.spec;
   if (isKind(object, cronjobs)) return object.spec.jobTemplate.spec?.template.spec;
-  const templated =
-    isKind(object, deployments) ||
-    isKind(object, statefulsets) ||
-    isKind(object, daemonsets) ||
-    isKind(object, replicasets) ||
-    isKind(object, jobs);
-  return templated ? object.spec.template?.spec : undefined;
+  return isWorkload(object) ? object.spec.template?.spec : undefined;
 }
 
 function State({ status }: { readonly status: ContainerStatus | undefined }) {

@@ -1,5 +1,14 @@
-import { daemonsets, deployments, replicasets, statefulsets } from '../../../api/apps/v1.gen.ts';
-import { jobs } from '../../../api/batch/v1.gen.ts';
+import {
+  type DaemonSet,
+  type Deployment,
+  daemonsets,
+  deployments,
+  type ReplicaSet,
+  replicasets,
+  type StatefulSet,
+  statefulsets,
+} from '../../../api/apps/v1.gen.ts';
+import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
 import { namespaces, nodes, pods, replicationcontrollers, services } from '../../../api/core/v1.gen.ts';
 import { networkpolicies } from '../../../api/networking/v1.gen.ts';
 import { poddisruptionbudgets } from '../../../api/policy/v1.gen.ts';
@@ -9,16 +18,17 @@ import { selectorText } from '../../model/selector.ts';
 import type { UsageTarget } from '../charts/use-usage.ts';
 import { type Filter, fieldIs } from '../data/use-watch.ts';
 
+export const isWorkload = (object: KubeObject): object is Deployment | StatefulSet | DaemonSet | ReplicaSet | Job =>
+  isKind(object, deployments) ||
+  isKind(object, statefulsets) ||
+  isKind(object, daemonsets) ||
+  isKind(object, replicasets) ||
+  isKind(object, jobs);
+
 /** The label selector of a workload's pods. */
 export function workloadSelector(object: KubeObject): string | undefined {
   if (isKind(object, replicationcontrollers)) return selectorText({ matchLabels: object.spec.selector });
-  const isWorkload =
-    isKind(object, deployments) ||
-    isKind(object, statefulsets) ||
-    isKind(object, daemonsets) ||
-    isKind(object, replicasets) ||
-    isKind(object, jobs);
-  return isWorkload ? selectorText(object.spec.selector) : undefined;
+  return isWorkload(object) ? selectorText(object.spec.selector) : undefined;
 }
 
 /** The pods that are, or serve, an object: those whose logs belong to it. */

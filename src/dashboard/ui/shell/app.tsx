@@ -61,7 +61,11 @@ function Shell() {
   const page = [context.value, ...pagePath.value].join('/');
   useConnection();
   useShortcuts(setOverlay);
-  useEffect(() => setOverlay((shown) => (shown === 'menu' ? undefined : shown)), [page]);
+  useEffect(() => {
+    setOverlay((shown) => (shown === 'menu' ? undefined : shown));
+    // The link that led here is gone, and the keyboard should continue in the new page.
+    if (document.activeElement === document.body) document.querySelector('main')?.focus();
+  }, [page]);
   return (
     <div class="shell">
       <button type="button" class="skip" onClick={() => document.querySelector('main')?.focus()}>

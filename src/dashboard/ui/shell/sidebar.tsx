@@ -12,6 +12,7 @@ import {
   HardDrive,
   KeyRound,
   type LucideIcon,
+  Puzzle,
   Rocket,
   Route,
   Server,
@@ -49,6 +50,7 @@ const SECTIONS: Readonly<Record<string, readonly (readonly [resource: string, ic
     ['nodes', Server],
     ['namespaces', Folder],
     ['events', Activity],
+    ['customresourcedefinitions.apiextensions.k8s.io', Puzzle, 'CRDs'],
   ],
 };
 

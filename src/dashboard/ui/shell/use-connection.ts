@@ -1,7 +1,7 @@
 import { useLayoutEffect } from 'preact/hooks';
 import { api, disconnected, info, refreshInfo } from '../data/cluster.ts';
 import { context } from '../data/location.ts';
-import { signedOut } from '../data/session.ts';
+import { failureOf, signedOut } from '../data/session.ts';
 
 const PING_MS = 2000;
 const PING_TIMEOUT_MS = 10_000;
@@ -14,15 +14,15 @@ export function useConnection(): void {
     let timer: number | undefined;
     let [stopped, refreshed] = [false, 0];
     const ping = () =>
-      api('/version', { signal: AbortSignal.timeout(PING_TIMEOUT_MS) }).then(
-        () => true,
-        () => false,
-      );
+      api('/version', { signal: AbortSignal.timeout(PING_TIMEOUT_MS) }).catch((error: unknown) => {
+        if (!stopped) disconnected.value = failureOf(error);
+      });
     const check = async () => {
-      const due = !info.peek() || disconnected.peek() || Date.now() - refreshed > DISCOVERY_MS;
-      if ((!document.hidden || !info.peek()) && (due || !(await ping()))) {
+      if (!info.peek() || (!document.hidden && (disconnected.peek() || Date.now() - refreshed > DISCOVERY_MS))) {
         refreshed = Date.now();
         await refreshInfo();
+      } else if (!document.hidden) {
+        await ping();
       }
       if (!stopped && !signedOut.peek()) timer = setTimeout(check, PING_MS);
     };
