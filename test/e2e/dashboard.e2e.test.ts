@@ -1,7 +1,9 @@
+import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
-import { stopComponent } from '../../src/cluster/supervisor/supervision.ts';
+import { readRecord } from '../../src/cluster/supervisor/process.ts';
+import { componentState } from '../../src/cluster/supervisor/supervision.ts';
 import { busyboxImageName } from './busybox-image.ts';
 import {
   accessibilityViolations,
@@ -16,7 +18,7 @@ import {
   typeManifest,
 } from './dashboard-browser.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';
-import { SkiffCluster } from './skiff-cluster.ts';
+import { eventually, SkiffCluster } from './skiff-cluster.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('chromium');
 if (reason) console.log(`end-to-end tests of the dashboard are skipped: ${reason}`);
@@ -174,14 +176,23 @@ describe.skipIf(reason !== undefined)('skiff dashboard in Chromium', () => {
   it('recovers after a restart of the server, without a reload', async () => {
     await open('r/pods');
     await until(() => page.getByRole('link', { name: /^web-/ }).count()).toBe(2);
-    await stopComponent(clusterPaths(cluster.dataDir), 'server');
-    await see(page, 'Disconnected. Showing the last known state');
-    expect(await page.getByRole('link', { name: /^web-/ }).count()).toBe(2);
-    await expectAccessible();
-    expect(await cluster.skiff('up')).toMatchObject({ code: 0 });
+    const paths = clusterPaths(cluster.dataDir);
+    const [supervisor, { pid }] = [readRecord(join(paths.runDir, 'server.pid')), await componentState(paths, 'server')];
+    if (!supervisor || !pid) throw new Error('the server is not running under its supervisor');
+    // A stopped supervisor keeps the server down while the page is checked.
+    process.kill(supervisor.pid, 'SIGSTOP');
+    try {
+      process.kill(pid, 'SIGKILL');
+      await see(page, 'Disconnected. Showing the last known state');
+      expect(await page.getByRole('link', { name: /^web-/ }).count()).toBe(2);
+      await expectAccessible();
+    } finally {
+      process.kill(supervisor.pid, 'SIGCONT');
+    }
+    await page.getByRole('alert').waitFor({ state: 'detached' });
+    await eventually(() => kubectl('get --raw /readyz'));
     await kubectl(`run huge --image=${busyboxImageName} --overrides={"spec":{"nodeSelector":{"no":"node"}}}`);
     await page.getByRole('link', { name: 'huge' }).waitFor();
-    await page.getByRole('alert').waitFor({ state: 'detached' });
   });
 
   it('lets a read-only user diagnose and read logs, and change nothing', async () => {

@@ -333,8 +333,8 @@ describe.skipIf(!binaries || whyNoProgram('chromium') !== undefined)('the dashbo
   let directory: string;
 
   beforeAll(async () => {
-    kubernetes = await Kubernetes.start(binaries);
     directory = mkdtempSync(join(tmpdir(), 'skiff-dashboard-'));
+    kubernetes = await Kubernetes.start(binaries);
     const kubeconfig = join(directory, 'kubeconfig');
     const config = {
       clusters: [{ name: 'peer', cluster: { server: kubernetes.url, 'insecure-skip-tls-verify': true } }],

@@ -70,7 +70,7 @@ export function ListPage({ resource }: { readonly resource: Resource }) {
           </>
         }
       >
-        {resource.verbs.includes('create') && (
+        {resource.verbs.includes('create') && resource.kind !== 'Event' && (
           <ActionButton
             icon={Plus}
             needs={[{ ...resource, verb: 'create', namespace: createIn }]}
