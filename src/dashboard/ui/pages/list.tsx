@@ -7,7 +7,7 @@ import { searchRows } from '../../model/table.ts';
 import { ActionButton, SearchBox, Toggle } from '../components/controls.tsx';
 import { PageHeader } from '../components/layout.tsx';
 import { ResourceTable } from '../components/resource-table.tsx';
-import { Empty, FailureState, Loading } from '../components/states.tsx';
+import { Empty, FailureState, Loading, Notice } from '../components/states.tsx';
 import { useSortedTable } from '../components/use-sorted-table.ts';
 import { info, namespace } from '../data/cluster.ts';
 import { navigate, pageHref, param, setParams } from '../data/location.ts';
@@ -94,6 +94,11 @@ export function ListPage({ resource }: { readonly resource: Resource }) {
         </label>
         {collection.columns.some(({ priority }) => priority > 0) && <Toggle name="wide">All columns</Toggle>}
       </div>
+      {!!collection.failure?.code && rows.length > 0 && (
+        <Notice tone="warning" title="This list is out of date. Retrying.">
+          <p>{collection.failure.message}</p>
+        </Notice>
+      )}
       <div class="card shrink">{content()}</div>
     </div>
   );
