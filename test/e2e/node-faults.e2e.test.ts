@@ -28,7 +28,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())(
       expect(found.map((line) => line.split(' ')[0])).toEqual(['mount', 'cgroup', 'address', 'process']);
     });
 
-    it.each(seededKills(1, 2).map((kill) => [describeKill(kill), kill] as const))(
+    it.each(seededKills(48, 1).map((kill) => [describeKill(kill), kill] as const))(
       'heals after a kill of %s',
       (_, kill) => lifeWithKill(run, kill),
     );
