@@ -81,7 +81,7 @@ export class DashboardProcess {
 
 export interface Tab {
   readonly page: Page;
-  readonly errors: readonly string[];
+  readonly errors: string[];
   /** The URL of the overview. */
   readonly home: string;
 }

@@ -70,7 +70,7 @@ describe.skipIf(reason !== undefined)('skiff dashboard in Chromium', () => {
     tab = await dashboard.signIn(browser);
     page = tab.page;
   });
-  afterEach(() => expect(tab.errors).toEqual([]));
+  afterEach(() => expect(tab.errors.splice(0)).toEqual([]));
   afterAll(async () => {
     await browser?.close();
     const code = await dashboard?.stop();

@@ -87,7 +87,7 @@ async function stop(): Promise<void> {
   await dashboard?.stop();
 }
 
-afterEach(() => expect(tab.errors).toEqual([]));
+afterEach(() => expect(tab.errors.splice(0)).toEqual([]));
 
 /** What must work on any cluster. */
 function commonTests(): void {

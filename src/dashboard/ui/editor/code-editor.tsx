@@ -18,6 +18,15 @@ const highlighting = HighlightStyle.define([
   { tag: [tags.comment, tags.meta, tags.punctuation], color: 'var(--muted)' },
 ]);
 
+/** When typing replaces coloured text, Chrome writes a style attribute, which the Content-Security-Policy reports. */
+const typeOverSelection = EditorView.domEventHandlers({
+  beforeinput({ inputType, data, isComposing }, view) {
+    if (inputType !== 'insertText' || !data || isComposing || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+});
+
 interface Props {
   readonly text: string;
   /** Without it, the text is read-only. */
@@ -35,6 +44,7 @@ export function CodeEditor({ text, onChange }: Props) {
   useLayoutEffect(() => {
     const editing = [
       history(),
+      typeOverSelection,
       highlightActiveLine(),
       autocompletion({ override: [complete], icons: false }),
       keymap.of([...historyKeymap, indentWithTab]),
