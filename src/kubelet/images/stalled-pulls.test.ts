@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import type { Pod } from '../../api/core/v1.gen.ts';
+import type { EventRecorder } from '../../client/recorder.ts';
+import { FakeClock } from '../../utils/clock.ts';
+import { ImageManager } from './manager.ts';
+
+it('a stalled pull gets an event, gives up its slot once, and fails after five minutes', async () => {
+  const clock = new FakeClock();
+  const started: string[] = [];
+  const reasons: string[] = [];
+  const recorder: EventRecorder = { event: (_, __, reason) => void reasons.push(reason), as: () => recorder };
+  const images = new ImageManager({
+    clock,
+    recorder,
+    parallel: 1,
+    progress: async () => 'same',
+    pullSecrets: async () => [],
+    pullRecords: { allows: async () => true, record: (_, __, pull) => pull() },
+    cri: {
+      imageStatus: async () => undefined,
+      pullImage: (image, _, __, signal) => {
+        started.push(image);
+        return new Promise((_, reject) => signal?.addEventListener('abort', () => reject(new Error('cancelled'))));
+      },
+    },
+  });
+  const metadata = { name: 'p', uid: 'p', resourceVersion: '1', creationTimestamp: '' };
+  const pod: Pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [] }, status: {} };
+  const pull = (image: string) => images.ensure(pod, { image }).catch((error: Error) => error.message);
+  const wait = async (seconds: number) => {
+    for (let i = 0; i < seconds; i += 10) await clock.advance(10_000);
+  };
+  const [first] = [pull('a:1'), pull('b:1')];
+  await clock.advance(0);
+  await wait(30);
+  expect(started).toEqual(['a:1']);
+  await wait(10);
+  expect([started, reasons.at(-1)]).toEqual([['a:1', 'b:1'], 'PullStalled']);
+  await wait(270);
+  expect(await first).toBe('the pull made no progress for 5 minutes');
+  for (const image of ['c:1', 'd:1']) void pull(image);
+  await clock.advance(0);
+  expect(started).toEqual(['a:1', 'b:1', 'c:1']);
+});
