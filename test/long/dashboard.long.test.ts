@@ -210,7 +210,11 @@ describe.skipIf(reason !== undefined)('the dashboard of the installed package', 
     await click(page, 'Connect');
     await see(page, '/ #');
     await page.keyboard.type('seq 999999999\n');
-    await see(page, /^\d{5,}\s*$/);
+    await page
+      .locator('.xterm-rows')
+      .getByText(/^\d{6,}\s*$/)
+      .first()
+      .waitFor();
     const [pod] = (await page.getByLabel('Container').inputValue()).split('/');
     await page.getByRole('link', { name: 'Summary' }).click();
     await until(() => kubectl(`exec ${pod} -- ps -o args`)).toBe('COMMAND\nhttpd -f\nps -o args\n');
