@@ -1,4 +1,5 @@
 import { denialAnnotations } from '../../../apiserver/audit/denial-log.ts';
+import { deniedByPolicy } from '../../../cluster/explain/admission.ts';
 import type { DeniedRequest } from '../../../cluster/explain/audit-log.ts';
 import { explanationOf } from '../../../cluster/explain/denied.ts';
 import { stringField } from '../http/messages.ts';
@@ -14,7 +15,7 @@ const PLUGINS: readonly (readonly [RegExp, string])[] = [
 ];
 
 const AUTHORIZER =
-  /User "(?<user>[^"]*)" cannot (?<verb>\S+) (?:path "(?<path>[^"]*)"|resource "(?<resource>[^"/]*)\/?(?<subresource>[^"]*)" in API group "(?<group>[^"]*)"(?: in the namespace "(?<namespace>[^"]*)")?)/;
+  /User "(?<user>[^"]*)" cannot (?<verb>[\w:-]+) (?:path "(?<path>[^"]*)"|resource "(?<resource>[^"/]*)\/?(?<subresource>[^"]*)" in API group "(?<group>[^"]*)"(?: in the namespace "(?<namespace>[^"]*)")?)/;
 
 const MAX_MESSAGE_LENGTH = 16_384;
 
@@ -22,8 +23,11 @@ const MAX_MESSAGE_LENGTH = 16_384;
  * Reconstructs a denied request from the API server's message. The log that the CLI reads is a file of the server, which
  * the user's credentials do not cover.
  */
-export function deniedRequestOf(text: string, defaultNamespace: string): DeniedRequest | undefined {
+function deniedRequestOf(text: string, defaultNamespace: string): DeniedRequest | undefined {
   const message = text.trim().slice(0, MAX_MESSAGE_LENGTH);
+  // The message may be any user's text, and these names go into suggested commands.
+  const { policy = '', binding = '' } = deniedByPolicy(message) ?? {};
+  if (/[^\w.-]/.test(policy + binding)) return undefined;
   const denied = AUTHORIZER.exec(message)?.groups;
   const plugin = PLUGINS.find(([pattern]) => pattern.test(message))?.[1];
   const unauthorized = /\bUnauthorized\b/.test(message);

@@ -170,6 +170,10 @@ test.each([
   expect((await ui.call('explain/denied', { message, namespace: 'shop' })).join('\n')).toContain(expected);
 });
 
-test('another error is not explained as a denial', async () => {
-  expect(await ui.call('explain/denied', { message: 'pods "p" not found' })).toEqual([]);
+test.each([
+  'pods "p" not found',
+  'User "ann" cannot get;id resource "pods" in API group ""',
+  "ValidatingAdmissionPolicy 'p' with binding 'b; id' denied request: no",
+])('suggests no command for %s', async (message) => {
+  expect(await ui.call('explain/denied', { message })).toEqual([]);
 });
