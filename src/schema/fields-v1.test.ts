@@ -61,10 +61,10 @@ test('a lazy value is indistinguishable from the parsed text', () => {
 test('a value that is parsed again is trusted only if all its neighbours were', () => {
   const shape = {};
   const parsed = { 'f:restored': {} };
-  const trusted = restoredFields(parsed, shape);
+  const trusted = restoredFields(JSON.stringify(parsed), shape);
   expect(trusted).toEqual(parsed);
   expect(commonFit([trusted, trusted])).toBe(shape);
-  expect(commonFit([trusted, restoredFields({ 'f:z': {}, 'f:a': {} }, undefined)])).toBeUndefined();
+  expect(commonFit([trusted, fieldsOfText('{"f:z":{},"f:a":{}}')])).toBeUndefined();
 });
 
 test('comparing and encoding do not parse a lazy value', () => {

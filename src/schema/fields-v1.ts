@@ -85,10 +85,9 @@ export function commonFit(values: readonly unknown[]): object | undefined {
   return rest.every((fits) => fits === first) ? first : undefined;
 }
 
-/** The lazy form of a parsed copy of a value whose `commonFit` was `fits`. */
-export function restoredFields(value: JsonObject, fits: object | undefined): JsonObject {
-  if (!fits) return compactFields(value) ?? value;
-  const restored = canonicalFields(JSON.stringify(value), Object.keys(value));
+/** The value for the text of one whose `commonFit` was `fits`. */
+export function restoredFields(text: string, fits: object): JsonObject {
+  const restored = canonicalFields(text, splitFields(text, Number.POSITIVE_INFINITY)?.keys ?? []);
   const source = sourceOf(restored);
   if (source) source.fits = fits;
   return restored;

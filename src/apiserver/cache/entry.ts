@@ -1,13 +1,13 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { commonFit, restoredFields } from '../../schema/fields-v1.ts';
+import { commonFit } from '../../schema/fields-v1.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
-import { isJsonObject, parseExactJson } from '../../schema/json.ts';
 import { jsonGrowth, jsonSize } from '../../schema/json-size.ts';
 import type { KeyValue, PutOperation } from '../../store/store.ts';
 import { Slab } from '../../utils/slab.ts';
 import type { Stored } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { metadataEnd, metadataStart, resourceVersionOffset } from './json-bytes.ts';
+import { parseStored, parseWritten } from './parse-stored.ts';
 import { changedSections } from './stored-text.ts';
 
 const VERSION = '"resourceVersion":"';
@@ -48,6 +48,7 @@ export class Entry implements Stored {
   #object: WeakRef<KubeObject> | undefined;
   /** What was known of the managedFields when they were written, for an object that is parsed again. */
   #fits: object | undefined;
+  #managers = 0;
   #labels: Readonly<Record<string, string>> | undefined;
   #fields: Readonly<Record<string, string>> | undefined;
   #departed: Entry | undefined;
@@ -147,7 +148,9 @@ export class Entry implements Stored {
     this.#at = at + VERSION.length;
     // The third section ends before the brace that closes the metadata.
     if (this.#ends?.[2]) this.#metadataEnd = this.#ends[2] + version.length + 1;
-    this.#fits = commonFit(this.#held?.metadata.managedFields?.map(({ fieldsV1 }) => fieldsV1) ?? []);
+    const managedFields = this.#held?.metadata.managedFields ?? [];
+    this.#fits = commonFit(managedFields.map(({ fieldsV1 }) => fieldsV1));
+    this.#managers = managedFields.length;
     this.#object = this.#held && new WeakRef(this.#held);
     this.#held = this.#sections = this.#value = undefined;
     return json;
@@ -212,8 +215,7 @@ export class Entry implements Stored {
   get object(): KubeObject {
     let object = this.#parsed;
     if (!object) {
-      // The bytes are this server's own: what it wrote, it decoded before.
-      object = deepFreeze(withLazyFields(parseExactJson(this.json.toString()) as Mutable<KubeObject>, this.#fits));
+      object = this.#fits ? parseWritten(this.json, this.#managers, this.#fits) : parseStored(this.json);
       this.#object = new WeakRef(object);
     }
     return object;
@@ -278,13 +280,6 @@ export class EntryPut implements PutOperation {
   get value(): Buffer {
     return this.decoded.value;
   }
-}
-
-function withLazyFields(object: Mutable<KubeObject>, fits: object | undefined): KubeObject {
-  for (const entry of object.metadata.managedFields ?? []) {
-    if (isJsonObject(entry.fieldsV1)) entry.fieldsV1 = restoredFields(entry.fieldsV1, fits);
-  }
-  return object;
 }
 
 const textOf = (object: KubeObject) => (): Sections => changedSections(object).map((text = '') => text);

@@ -11,7 +11,7 @@ const METADATA = Buffer.from('"metadata":');
 const UID = Buffer.from('"uid":');
 
 /** The offset of the comma or brace that ends the member starting at `start`. */
-function memberEnd(json: Buffer, start: number): number {
+export function memberEnd(json: Buffer, start: number): number {
   let depth = 0;
   for (let i = start; i < json.length; i++) {
     const byte = json[i];

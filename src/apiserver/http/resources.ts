@@ -2,6 +2,7 @@ import { ApiError, errors } from '../../api/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import type { Limits } from '../../component-base/http/limits.ts';
 import { quote } from '../../schema/quote.ts';
+import { Entry } from '../cache/entry.ts';
 import { checkSelection } from '../cache/field-labels.ts';
 import { tableResource } from '../custom/scale-table.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
@@ -338,7 +339,8 @@ function respondStored(
   const { exchange, warnings } = request;
   checkTransform(asked, at.resource, false);
   // What an eviction or a binding came to is told as it is.
-  const rep = stored.object.kind === 'Status' ? untransformed(asked) : asked;
+  // An entry is never a Status, and may have to be parsed to tell its kind.
+  const rep = !(stored instanceof Entry) && stored.object.kind === 'Status' ? untransformed(asked) : asked;
   request.observer?.answersObject(stored.object, () => shownAs(services, request, at, stored, rep));
   switch (rep.as) {
     case '':

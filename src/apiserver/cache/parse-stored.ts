@@ -1,0 +1,39 @@
+import type { KubeObject, Mutable } from '../../api/resource.ts';
+import { compactFields, restoredFields } from '../../schema/fields-v1.ts';
+import { deepFreeze } from '../../schema/freeze.ts';
+import { isJsonObject, parseExactJson } from '../../schema/json.ts';
+import { memberEnd } from './json-bytes.ts';
+
+// Metadata comes first, and nothing else in it has this form: quotes in strings are escaped, and labels and annotations
+// have strings for values.
+const FIELDS = Buffer.from('"fieldsV1":{');
+
+// The bytes are this server's own: what it wrote, it decoded before.
+const parse = (text: string) => parseExactJson(text) as Mutable<KubeObject>;
+
+/** The frozen object of stored JSON, with lazy FieldsV1 values. */
+export function parseStored(json: Buffer): KubeObject {
+  const object = parse(json.toString());
+  for (const entry of object.metadata.managedFields ?? []) {
+    if (isJsonObject(entry.fieldsV1)) entry.fieldsV1 = compactFields(entry.fieldsV1) ?? entry.fieldsV1;
+  }
+  return deepFreeze(object);
+}
+
+/** The same if the object had `entries` managedFields entries with the `commonFit` `fits`. Their values are not parsed. */
+export function parseWritten(json: Buffer, entries: number, fits: object): KubeObject {
+  const texts: string[] = [];
+  let rest = '';
+  let at = 0;
+  while (texts.length < entries) {
+    const start = json.indexOf(FIELDS, at) + FIELDS.length - 1;
+    rest += `${json.toString(undefined, at, start)}0`;
+    at = memberEnd(json, start);
+    texts.push(json.toString(undefined, start, at));
+  }
+  const object = parse(rest + json.toString(undefined, at));
+  object.metadata.managedFields?.forEach((entry, i) => {
+    entry.fieldsV1 = restoredFields(texts[i] ?? '{}', fits);
+  });
+  return deepFreeze(object);
+}
