@@ -5,6 +5,7 @@ import { backupCommand, restoreCommand } from './commands/backup.ts';
 import { certsCommand } from './commands/certs.ts';
 import { addCompletionCommands } from './commands/completion.ts';
 import { dashboardCommand } from './commands/dashboard.ts';
+import { diagnosticsCommand } from './commands/diagnostics.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { explainCommand } from './commands/explain.ts';
 import { federationCommand } from './commands/federation.ts';
@@ -48,6 +49,7 @@ First steps:
     statusCommand(),
     listCommand(),
     logsCommand(),
+    diagnosticsCommand(),
     dashboardCommand(),
     nodeCommand(),
     serviceCommand(),

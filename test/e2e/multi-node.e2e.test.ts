@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { busyboxImageName } from './busybox-image.ts';
 import {
   answers,
   applyAndWait,
@@ -154,8 +155,38 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
     );
   });
 
+  it('writes diagnostics of all nodes, without planted secrets, keys or tokens', async () => {
+    const token = await host.sh('kubectl create token default');
+    await host.sh(`
+      kubectl create secret generic db --from-literal=url=planted-in-secret
+      kubectl create configmap settings --from-literal=url=planted-in-configmap
+      kubectl run broken --image=${busyboxImageName} --env=DSN=planted-in-env --command -- /missing '$(DSN)' --password=planted-in-flag
+      kubectl annotate pod broken note='planted-in-secret ${token}'
+      echo 'ERROR leaked planted-in-secret and ${token}' >>/var/lib/skiff-a/nodes/host-2/logs/agent.log
+      kubectl wait pod/broken --for=jsonpath='{.status.containerStatuses[0].restartCount}'=1 --timeout=60s`);
+    const summary = await host.sh('skiff diagnostics --name a up.tar.gz');
+    expect(summary).toContain('Nodes: host, host-2, host-3');
+    expect(summary).toMatch(/Pod default\/broken: .*\/missing/);
+    expect(summary).toContain('host-2/agent.log: ERROR leaked [redacted] and [redacted]');
+    expect(summary).not.toContain('Not collected');
+    expect(await host.sh('stat -c %a up.tar.gz')).toBe('600');
+    expect(await host.sh('tar xzOf up.tar.gz diagnostics/nodes/host-3/addresses.txt')).toContain('10.200.1.3');
+    expect(await host.sh('tar xzOf up.tar.gz diagnostics/nodes/host-3/nftables.txt')).toContain(service);
+    expect(await host.sh('tar xzOf up.tar.gz diagnostics/nodes/host-3/runtime.json')).toContain('busybox');
+    const everything = await host.sh('tar xzOf up.tar.gz');
+    expect(everything.match(/.{0,80}(planted-in|PRIVATE KEY)/g)).toBeNull();
+    expect(everything.includes(token.slice(-40))).toBe(false);
+    expect((await host.attempt('skiff diagnostics --name a up.tar.gz')).stderr).toContain('exists already');
+  });
+
   it('leaves nothing after down', async () => {
     await host.sh('skiff down --name a');
     expect(await host.kernelState()).toBe(before);
+  });
+
+  it('writes diagnostics without an API server', async () => {
+    expect(await host.sh('skiff diagnostics --name a down.tar.gz')).toContain('the API server does not answer');
+    const log = await host.sh('tar xzOf down.tar.gz diagnostics/nodes/host-2/agent.log');
+    expect(log).toMatch(/leaked .* and \[redacted\]/);
   });
 });

@@ -147,6 +147,15 @@ describe.skipIf(reason !== undefined)('a node behind NAT', () => {
     expect(await kubectl('get --raw /apis/pod.example.com/v1')).toContain('APIResourceList');
   });
 
+  it("includes the node in the server's diagnostics", async () => {
+    const archive = join(cluster.home, 'diagnostics.tar.gz');
+    expect((await cluster.skiff('diagnostics', archive)).stdout).toContain('Nodes: server, hidden');
+    expect(await run('tar', ['xzOf', archive, 'diagnostics/nodes/hidden/routes.txt'])).toContain('via 192.168.88.1');
+    const [, token] = /--token (\S+)/.exec(agent.spawnargs.join(' ')) ?? [];
+    const everything = await run('tar', ['xzOf', archive]);
+    for (const secret of [token, tls.key.split('\n')[1]]) expect(secret && everything.includes(secret)).toBe(false);
+  });
+
   it("lets nobody else open the node's tunnel", async () => {
     const path = 'get --raw /api/v1/nodes/hidden/tunnel';
     for (const line of [path, `${path} --as system:node:other --as-group system:nodes`])

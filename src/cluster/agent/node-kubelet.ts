@@ -3,6 +3,7 @@ import { services } from '../../api/core/v1.gen.ts';
 import { agentNodes } from '../../client/agent-nodes.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { dnsServiceIP } from '../../component-base/service-addresses.ts';
+import { run } from '../../dataplane/run.ts';
 import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
 import type { KubeletConfig } from '../../kubelet/config/settings.ts';
 import { cdiDirOf } from '../../kubelet/containerd/containerd.ts';
@@ -115,6 +116,7 @@ export async function startNodeKubelet(
         client,
         metrics: context.metrics,
         hostLogDir: config.enableSystemLogHandler ? '/var/log' : undefined,
+        diagnostics: () => diagnose(context, config),
         tls: serving.current(),
         onTlsChange: serving.onChange,
         config,
@@ -146,6 +148,12 @@ export async function startNodeKubelet(
   network.onPodLinkLost(kubelet.podLinkLost);
   network.onNodeIPsChange(kubelet.setNodeIPs);
   onAddressChange((address) => credentials.setNodeIPs?.([address]));
+}
+
+async function diagnose({ paths, containerRuntimeEndpoint }: AgentContext, config: KubeletConfig): Promise<object> {
+  const { collectNode } = await import('../diagnostics/node.ts');
+  const settings = { args: process.argv.slice(2), kubelet: { ...config, staticPodURLHeader: undefined } };
+  return collectNode({ paths, run, runtimeSocket: containerRuntimeEndpoint ?? paths.containerd.socket, settings });
 }
 
 /** A file that was written for another cluster would break DNS in pods without a trace, hence the warnings. */

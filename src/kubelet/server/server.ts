@@ -46,6 +46,8 @@ export interface StreamsServerOptions extends ListenerOptions {
   readonly metrics?: Family;
   /** Served as /logs/, if set. */
   readonly hostLogDir?: string;
+  /** Served as /debug/diagnostics, if set. */
+  readonly diagnostics?: () => Promise<object>;
 }
 
 /**
@@ -112,6 +114,9 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
           if (!options.hostLogDir) throw new HttpError(405, 'logs endpoint is disabled.\n');
           response.setTimeout(limits.streamIdleMs);
           return sendNodeLog({ host: options.hostLogDir, pods: backend.logDir }, pathOf(request), rest, response);
+        case 'debug':
+          if (rest.join('/') !== 'diagnostics' || !options.diagnostics) break;
+          return send('application/json', JSON.stringify(await options.diagnostics()));
         case 'checkpoint':
           throw new HttpError(501, 'container checkpoints are not supported by this kubelet\n');
         case 'run': {
@@ -188,7 +193,7 @@ const contextOf = ({ clientCa, ...pair }: ServerTls, { tlsMinVersion, tlsCipherS
   });
 
 const streamed = new Set(['exec', 'attach', 'portForward']);
-const debugging = new Set([...streamed, 'run', 'containerLogs', 'logs', 'checkpoint', 'configz']);
+const debugging = new Set([...streamed, 'run', 'containerLogs', 'logs', 'checkpoint', 'configz', 'debug']);
 
 function pathOf(request: IncomingMessage): URL {
   const url = URL.parse(request.url ?? '/', 'https://kubelet');

@@ -1,0 +1,44 @@
+import { type Files, UNAVAILABLE } from './node.ts';
+
+const MAX_LINES = 50;
+const MAX_LINE = 500;
+
+/** Lines for one heading. A cluster with thousands of failing pods still gives a summary that can be read. */
+export class Section {
+  readonly #title: string;
+  readonly #lines = new Set<string>();
+  #more = 0;
+
+  constructor(title: string) {
+    this.#title = title;
+  }
+
+  add(line: string): void {
+    if (this.#lines.size < MAX_LINES) this.#lines.add(line);
+    else this.#more++;
+  }
+
+  /** `redact` runs before lines are shortened, because half a secret would no longer be recognised. */
+  render(redact: (text: string) => string): string {
+    if (this.#lines.size === 0) return '';
+    const lines = [...this.#lines].map(
+      (line) =>
+        `- ${redact(line)
+          .replace(/[\s\p{Cc}]+/gu, ' ')
+          .slice(0, MAX_LINE)}\n`,
+    );
+    return `${this.#title}\n${lines.join('')}${this.#more > 0 ? `- and ${this.#more} more\n` : ''}\n`;
+  }
+}
+
+/** Skiff's logs in either format, and containerd's. */
+const errorLine = /^.*(?:"level":(?:50|60|"error"|"fatal")|\blevel=(?:error|fatal)\b|\b(?:ERROR|FATAL)\b).*$/gm;
+
+/** Adds the last errors of a node's logs, and the files that could not be collected. */
+export function reviewNode(node: string, files: Files, errors: Section, gaps: Section): void {
+  for (const [name, text] of Object.entries(files)) {
+    if (text.startsWith(UNAVAILABLE)) gaps.add(`${node}/${name}: ${text.slice(UNAVAILABLE.length)}`);
+    else if (name.endsWith('.log'))
+      for (const line of text.match(errorLine)?.slice(-3) ?? []) errors.add(`${node}/${name}: ${line}`);
+  }
+}
