@@ -1,82 +1,79 @@
 /**
- * Who may write which part of a ResourceClaim's status: to write the status at all is not enough.
+ * Parts of a ResourceClaim's status need permissions beyond the one for the status subresource.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/
  */
-import type { AllocatedDeviceStatus, AllocationResult, ResourceClaim } from '../../api/resource/v1.gen.ts';
+import type { ResourceClaim, ResourceClaimStatus } from '../../api/resource/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { extraKeys, splitServiceAccountUsername } from '../../component-base/authentication/users.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import type { StrategyContext } from '../interfaces/strategy.ts';
 import { deviceKey } from './resource-claims.ts';
 
-const STATUS = Path.of('status');
+/** A part of the status, and what it takes to change it. */
+interface GuardedPart {
+  readonly field: string;
+  readonly before: unknown;
+  readonly after: unknown;
+  readonly target: { readonly subresource: string; readonly namespace: string; readonly name: string };
+  /** Any one of them is enough. */
+  readonly verbs: readonly string[];
+  readonly requirement: string;
+}
 
-/** The scheduler's part, everywhere, and for each driver what it says of its devices. */
+function guardedParts(claim: ResourceClaim, old: ResourceClaim, user: UserInfo, verb: string): readonly GuardedPart[] {
+  const binding: GuardedPart = {
+    field: 'allocation',
+    before: [old.status.allocation, old.status.reservedFor],
+    after: [claim.status.allocation, claim.status.reservedFor],
+    target: { subresource: 'binding', namespace: '', name: '' },
+    verbs: [verb],
+    requirement: `changing status.allocation or status.reservedFor requires resource="resourceclaims/binding", verb="${verb}"`,
+  };
+  // Deallocation removes the devices of all drivers.
+  if (!claim.status.allocation) return [binding];
+  const scopes = isPinnedToNodeOf(user, claim.status) ? ['associated-node', 'arbitrary-node'] : ['arbitrary-node'];
+  const verbs = scopes.map((scope) => `${scope}:${verb}`);
+  const [before, after] = [devicesByDriver(old.status), devicesByDriver(claim.status)];
+  const devicesOf = (name: string): GuardedPart => ({
+    field: 'devices',
+    before: before.get(name),
+    after: after.get(name),
+    target: { subresource: 'driver', namespace: claim.metadata.namespace ?? '', name },
+    verbs,
+    requirement: `changing status.devices requires resource="resourceclaims/driver", verb="[${verbs.join(' ')}]"`,
+  });
+  return [binding, ...[...new Set([...before.keys(), ...after.keys()])].sort().map(devicesOf)];
+}
+
+/** Keyed, because the order of the list does not matter. */
+function devicesByDriver({ devices = [] }: ResourceClaimStatus): ReadonlyMap<string, object> {
+  const byDriver = new Map<string, Record<string, object>>();
+  for (const device of devices)
+    getOrCreate(byDriver, device.driver ?? '', (): Record<string, object> => ({}))[deviceKey(device)] = device;
+  return byDriver;
+}
+
+/** Whether the user is a ServiceAccount whose token names a node, and the allocation selects exactly that node. */
+function isPinnedToNodeOf(user: UserInfo, { allocation }: ResourceClaimStatus): boolean {
+  const values = user.extra?.[extraKeys.nodeName] ?? [];
+  if (values.length !== 1 || !values[0] || !splitServiceAccountUsername(user.name)) return false;
+  const pinned = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values }] }];
+  return deepEqual(allocation?.nodeSelector?.nodeSelectorTerms, pinned);
+}
+
 export async function checkClaimPermissions(
-  { metadata, status }: ResourceClaim,
-  { status: old }: ResourceClaim,
+  claim: ResourceClaim,
+  old: ResourceClaim,
   { user, verb, refusal }: StrategyContext,
 ): Promise<readonly FieldError[]> {
-  const found: FieldError[] = [];
-  if (!deepEqual(status.allocation, old.allocation) || !deepEqual(status.reservedFor, old.reservedFor)) {
-    const why = await refusal({ verb, subresource: 'binding', namespace: '', name: '' });
-    const needed = `changing status.allocation or status.reservedFor requires resource="resourceclaims/binding", verb="${verb}"`;
-    if (why !== undefined)
-      found.push(fieldErrors.forbidden(STATUS.child('allocation'), `${needed} permission: ${why}`));
+  const errors: FieldError[] = [];
+  for (const { field, before, after, target, verbs, requirement } of guardedParts(claim, old, user, verb)) {
+    if (deepEqual(before, after)) continue;
+    const refusals = await Promise.all(verbs.map((verb) => refusal({ ...target, verb })));
+    if (!refusals.includes(undefined))
+      errors.push(fieldErrors.forbidden(Path.of('status').child(field), `${requirement} permission: ${refusals[0]}`));
   }
-  if (!status.allocation) return found;
-  const verbs = [`arbitrary-node:${verb}`];
-  if (runsOn(user, nodeOf(status.allocation))) verbs.unshift(`associated-node:${verb}`);
-  const needed = `changing status.devices requires resource="resourceclaims/driver", verb="[${verbs.join(' ')}]"`;
-  for (const driver of changedDrivers(status.devices, old.devices)) {
-    const asked = { subresource: 'driver', namespace: metadata.namespace ?? '', name: driver };
-    const why = await refusalOfAll(verbs, (verb) => refusal({ ...asked, verb }));
-    if (why !== undefined) found.push(fieldErrors.forbidden(STATUS.child('devices'), `${needed} permission: ${why}`));
-  }
-  return found;
-}
-
-/** One that is allowed is enough; else the first tells why not. */
-async function refusalOfAll(
-  verbs: readonly string[],
-  refusal: (verb: string) => Promise<string | undefined>,
-): Promise<string | undefined> {
-  const refused: string[] = [];
-  for (const verb of verbs) {
-    const why = await refusal(verb);
-    if (why === undefined) return undefined;
-    refused.push(why);
-  }
-  return refused[0];
-}
-
-/** Whose devices are not told of as before. */
-function changedDrivers(
-  now: readonly AllocatedDeviceStatus[] = [],
-  before: readonly AllocatedDeviceStatus[] = [],
-): readonly string[] {
-  const gone = new Map(before.map((device) => [deviceKey(device), device]));
-  const drivers = new Set<string>();
-  for (const device of now) {
-    const key = deviceKey(device);
-    if (!deepEqual(gone.get(key), device)) drivers.add(device.driver ?? '');
-    gone.delete(key);
-  }
-  for (const { driver } of gone.values()) drivers.add(driver ?? '');
-  return [...drivers].sort();
-}
-
-/** The one node that has the devices. */
-function nodeOf({ nodeSelector }: AllocationResult): string | undefined {
-  const [term, ...others] = nodeSelector?.nodeSelectorTerms ?? [];
-  if (!term || others.length > 0 || term.matchExpressions?.length || term.matchFields?.length !== 1) return undefined;
-  const [{ key, operator, values = [] } = {} as never] = term.matchFields;
-  return key === 'metadata.name' && operator === 'In' && values.length === 1 ? values[0] : undefined;
-}
-
-/** Whether the token of a service account belongs to a pod of that node. */
-function runsOn(user: UserInfo, node: string | undefined): boolean {
-  const nodes = user.extra?.[extraKeys.nodeName] ?? [];
-  return !!node && nodes.length === 1 && nodes[0] === node && splitServiceAccountUsername(user.name) !== undefined;
+  return errors;
 }
