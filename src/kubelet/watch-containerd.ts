@@ -1,6 +1,7 @@
 import type { ComponentManager } from '../component-base/component.ts';
 import { idleShims } from './containerd/idle-shims.ts';
 import { LeakCollector } from './containerd/leak-collector.ts';
+import { orphanedLeases } from './containerd/orphaned-leases.ts';
 import type { KubeletCore } from './core.ts';
 import { nodeReference } from './node/node-status.ts';
 
@@ -11,7 +12,12 @@ export function watchContainerd(
 ): void {
   const { containerd } = runtime;
   if (!containerd) return;
-  const collector = new LeakCollector(() => idleShims(containerd.socket, runtime.cri), { clock, log });
+  const { cniConfDir } = options.runtime;
+  const find = async () => [
+    ...(await idleShims(containerd.socket, runtime.cri)),
+    ...(cniConfDir ? await orphanedLeases(cniConfDir, runtime.cri) : []),
+  ];
+  const collector = new LeakCollector(find, { clock, log });
   manager.add('leak collector', collector).start();
   containerd.onExit((how) => {
     const message = `containerd has stopped (${how}) and is being restarted; containers keep running`;

@@ -40,6 +40,7 @@ export class CriClient {
   /** Called after each call, with its duration. */
   onCall: ((method: string, ms: number, failed: boolean) => void) | undefined;
   readonly #channel: Client;
+  #sandboxesInCreation = 0;
   readonly #runtime = methods(loadProto('runtime.v1', criProto), 'runtime.v1.RuntimeService');
   readonly #image = methods(loadProto('runtime.v1', criProto), 'runtime.v1.ImageService');
   readonly #events = methods(
@@ -80,15 +81,20 @@ export class CriClient {
     return this.#call(this.#runtime, 'Status', {});
   }
 
+  get isCreatingSandbox(): boolean {
+    return this.#sandboxesInCreation > 0;
+  }
+
   async runPodSandbox(config: PodSandboxConfig, runtimeHandler: string): Promise<string> {
     const request = { config, runtimeHandler };
+    this.#sandboxesInCreation++;
     // The network plugins run inside this call; the kubelet gives it twice the ordinary time.
     const answer = await this.#call<{ podSandboxId: string }>(
       this.#runtime,
       'RunPodSandbox',
       request,
       2 * CALL_TIMEOUT,
-    );
+    ).finally(() => this.#sandboxesInCreation--);
     return answer.podSandboxId;
   }
 
