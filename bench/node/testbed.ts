@@ -9,6 +9,7 @@ import { nodeFlags } from '../../src/cluster/supervisor/process.ts';
 import { busyboxImage } from '../../test/e2e/busybox-image.ts';
 import { PrivateHost } from '../../test/e2e/private-host.ts';
 import { whyNoContainers } from '../../test/e2e/requirements.ts';
+import { Client } from '../load.ts';
 import { PROGRAM, Server, stopProcess } from '../server.ts';
 
 /** The private host's name. */
@@ -77,6 +78,8 @@ export class Testbed {
   async startAgent(): Promise<RunningNode> {
     const args = [...nodeFlags, PROGRAM, 'agent', '--data-dir', this.server.dataDir];
     const node = await this.#start([['agent', process.execPath, args]]);
+    // The proxy is healthy before containerd listens; the node registers after that.
+    await this.#untilRegistered();
     const load = [PROGRAM, 'image', 'load', join(this.#dir, 'busybox.tar'), '--data-dir', this.server.dataDir];
     if (!this.#hasImage) execFileSync(process.execPath, load, { stdio: 'pipe' });
     this.#hasImage = true;
@@ -127,6 +130,16 @@ export class Testbed {
       ['kubelet', join(bin, 'kubelet'), kubelet],
       ['kube-proxy', join(bin, 'kube-proxy'), proxy],
     ]);
+  }
+
+  async #untilRegistered(): Promise<void> {
+    const client = new Client(this.server.url);
+    const deadline = performance.now() + START_TIMEOUT_MS;
+    while ((await client.request('GET', `/api/v1/nodes/${NODE}`)).status !== 200) {
+      if (performance.now() > deadline) throw new Error('the node did not register');
+      await sleep(100);
+    }
+    client.close();
   }
 
   async #start(
