@@ -9,6 +9,6 @@ export default defineConfig({
     testTimeout: 1_800_000,
     hookTimeout: 1_800_000,
     teardownTimeout: 60_000,
-    expect: { poll: { timeout: 600_000, interval: 3_000 } },
+    expect: { poll: { timeout: 300_000, interval: 3_000 } },
   },
 });

@@ -22,7 +22,7 @@ test('pods and Services work in a privileged container with a cgroup namespace',
   await cluster.connect('docker exec node cat /root/.kube/config');
   await cluster.apply(echoService('echo'));
   await cluster.run(echoPod('echo', 'node'), busyboxPod('client', { resources: { limits: { memory: '64Mi' } } }));
-  await expect.poll(() => cluster.exec('client', 'wget -T 20 -qO- http://echo/cgi-bin/who')).toMatch(/^echo /);
+  await expect.poll(() => cluster.exec('client', 'timeout 20 wget -qO- http://echo/cgi-bin/who')).toMatch(/^echo /);
 });
 
 test("the node's memory is the container's limit, and pods stay inside the container's cgroup", async () => {
@@ -36,7 +36,7 @@ test("the node's memory is the container's limit, and pods stay inside the conta
 test('workloads return after the container is restarted', async () => {
   await cluster.sh('docker restart -t 1 node');
   await inContainer('skiff up');
-  await expect.poll(() => cluster.exec('client', 'wget -T 20 -qO- http://echo/cgi-bin/who')).toMatch(/^echo /);
+  await expect.poll(() => cluster.exec('client', 'timeout 20 wget -qO- http://echo/cgi-bin/who')).toMatch(/^echo /);
 });
 
 test('an unprivileged container is refused with the remedy', async () => {

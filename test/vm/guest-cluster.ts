@@ -98,6 +98,14 @@ export class GuestCluster {
     return this.sh(`find /sys/fs/cgroup -type d -name '*${id}*' -printf '/%P'`);
   }
 
+  /** The units, cgroups, files, mounts and processes that a cluster could leave behind. */
+  leftovers(): Promise<string> {
+    return this.sh(`systemctl list-units --plain --no-legend 'skiff*' 'cri-containerd-*'
+      find /sys/fs/cgroup /run /etc/systemd -name '*skiff*' -not -name '*opt-skiff.mount'
+      grep skiff /proc/mounts | grep -v /opt/skiff || true
+      pgrep -a 'containerd|MainThread|node|busctl' || true`);
+  }
+
   exec(pod: string, script: string): Promise<string> {
     return this.kubectl('exec', pod, '--', 'sh', '-c', script);
   }

@@ -5,7 +5,7 @@ import { echoPod, echoService } from '../e2e/network-pods.ts';
 import { BUSYBOX_ARCHIVE, busyboxPod, GuestCluster } from './guest-cluster.ts';
 
 const cluster = GuestCluster.forTests();
-const askEcho = () => cluster.exec('client', 'wget -T 20 -qO- http://echo/cgi-bin/who');
+const askEcho = () => cluster.exec('client', 'timeout 20 wget -qO- http://echo/cgi-bin/who');
 
 test('two nodes run as services, and return after a power failure', async () => {
   await cluster.sh(`skiff service install --nodes 2; skiff image load ${BUSYBOX_ARCHIVE}`);

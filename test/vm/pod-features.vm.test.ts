@@ -181,3 +181,8 @@ test('crun runs a pod of its RuntimeClass, with limits and statistics', async ()
   const metrics = await cluster.kubectl('get', '--raw', '/api/v1/nodes/guest/proxy/metrics/resource');
   expect(metrics).toMatch(/^container_memory_working_set_bytes\{.*pod="crun"\} [1-9]/m);
 });
+
+test('reset removes the pods of both runtimes', async () => {
+  await cluster.sh('skiff reset --yes');
+  expect(await cluster.leftovers()).toBe('');
+});

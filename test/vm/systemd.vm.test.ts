@@ -113,9 +113,9 @@ test('a reboot stops containers with SIGTERM, and pods, volumes and Services ret
   expect(cluster.guest.console).not.toContain('Waiting for process');
   expect(await cluster.sh("journalctl -b -1 _PID=1 | grep 'timed out' || true")).toBe('');
   await cluster.connect();
-  await expect.poll(() => cluster.exec('limited', 'wget -T 20 -qO- http://web/log')).toBe('start\nstop\nstart');
+  await expect.poll(() => cluster.exec('limited', 'timeout 20 wget -qO- http://web/log')).toBe('start\nstop\nstart');
   expect(await containerLimits('limited')).toBe(`20\n80000 100000\n${48 * MIB}`);
-  expect(await cluster.sh('systemctl --failed --plain --no-legend "skiff*"')).toBe('');
+  expect(await cluster.sh('systemctl list-units --failed --plain --no-legend "skiff*"')).toBe('');
 });
 
 test('graceful node shutdown terminates ordinary pods, then critical ones, and reports them', async () => {
@@ -170,9 +170,5 @@ test('reset leaves no unit, cgroup, mount or process', async () => {
   await cluster.sh('skiff down; skiff up');
   await expect.poll(() => cluster.sh("systemctl list-units --plain --no-legend 'cri-containerd-*'")).not.toBe('');
   await cluster.sh('skiff reset --yes');
-  const leftovers = `systemctl list-units --plain --no-legend 'skiff*' 'cri-containerd-*'
-    find /sys/fs/cgroup /run /etc/systemd -name '*skiff*'
-    grep skiff /proc/mounts || true
-    pgrep -a 'containerd|node|busctl' || true`;
-  await expect.poll(() => cluster.sh(leftovers)).toBe('');
+  await expect.poll(() => cluster.leftovers()).toBe('');
 });
