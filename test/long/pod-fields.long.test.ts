@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { clusterPaths } from '../../src/cluster/data-dir/paths.ts';
 import { findProgram } from '../../src/utils/find-program.ts';
 import { busyboxImage, busyboxImageName as image } from '../e2e/busybox-image.ts';
 import { createPod } from '../e2e/image-pods.ts';
@@ -34,7 +35,7 @@ function startNode(programs: () => string[]) {
     cluster = await SkiffCluster.create('fields');
     cluster.env.PATH = [...programs(), process.env.PATH].join(':');
     await cluster.up();
-    for (const handler of ['crun', 'runc'])
+    for (const handler of ['crun', 'other'])
       await cluster.apply({ apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler });
   }, 600_000);
   afterAll(async () => {
@@ -80,7 +81,11 @@ async function localClaim(name: string, spec: object) {
 }
 
 describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
-  startNode(() => [wrapCrun(findProgram('crun') ?? ''), unpackContainerd('bookworm', dir)]);
+  startNode(() => {
+    const programs = unpackContainerd('bookworm', dir);
+    symlinkSync('containerd-shim-runc-v2', join(programs, 'containerd-shim-other-v2'));
+    return [wrapCrun(findProgram('crun') ?? ''), programs];
+  });
 
   it('runs a RuntimeClass with its handler', async () => {
     await run('crun', {}, { runtimeClassName: 'crun' });
@@ -88,6 +93,14 @@ describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
     expect(readFileSync(join(dir, 'crun.log'), 'utf8')).toMatch(new RegExp(` create .*${id}`));
     expect(await sh('crun', 'echo up')).toBe('up\n');
     expect(await get('node/node-a', '.status.runtimeHandlers[*].name')).toMatch(/ crun .*runc/);
+  });
+
+  it('finds an installed shim', async () => {
+    await run('other', {}, { runtimeClassName: 'other' });
+    const { socket } = clusterPaths(cluster.dataDir).containerd;
+    const id = (await get('pod/other', '..containerID')).replace('containerd://', '');
+    const { stdout } = await cluster.namespace.run('ctr', ['-a', socket, '-n', 'k8s.io', 'containers', 'info', id]);
+    expect(JSON.parse(stdout).Runtime.Name).toBe('io.containerd.other.v2');
   });
 
   it('refuses what this runtime would ignore', async () => {
