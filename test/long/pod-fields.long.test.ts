@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -20,6 +29,11 @@ const get = (object: string, path: string) => kubectl(`get ${object} -o jsonpath
 const sh = (pod: string, script: string) => cluster.kubectl(['exec', pod, '--', 'sh', '-c', script]);
 const mountOf = (volume: object, mount: object = {}) =>
   [{ volumeMounts: [{ name: 'v', mountPath: '/v', ...mount }] }, { volumes: [{ name: 'v', ...volume }] }] as const;
+
+async function podStats(pod: string) {
+  const { pods } = JSON.parse(await kubectl('get --raw /api/v1/nodes/node-a/proxy/stats/summary'));
+  return pods.find(({ podRef }: { podRef: { name: string } }) => podRef.name === pod);
+}
 
 async function run(name: string, container: object, spec: object) {
   await createPod(cluster, name, { image, ...container }, spec);
@@ -127,6 +141,10 @@ describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
     };
     await run('first', mounts, { ...volumes, securityContext: { runAsUser: 5, fsGroup: 6 } });
     expect(await sh('first', 'echo kept >/v/file; grep " /v " /proc/mounts')).toMatch(/ext4 .*noatime.*commit=17/);
+    await eventually(async () => {
+      const usage = (await podStats('first')).volume.find(({ name }: { name: string }) => name === 'v');
+      expect(usage.capacityBytes).toBeLessThan(16 << 20);
+    });
     await unmounted('first');
     await run('second', mounts, volumes);
     expect(await sh('second', 'cat /v/file; stat -c %u:%g /v/file')).toBe('kept\n5:6\n');
@@ -153,6 +171,7 @@ describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
     await run('huge', { ...mounts, resources: { limits: { memory: '64Mi', 'hugepages-2Mi': '4Mi' } } }, volumes);
     expect(await sh('huge', 'fallocate -l 4194304 /v/a; grep " /v " /proc/mounts')).toMatch(/hugetlbfs .*pagesize=2M/);
     await expect(sh('huge', 'fallocate -l 2097152 /v/b')).rejects.toThrow('No space left');
+    await eventually(async () => expect((await podStats('huge'))['ephemeral-storage'].usedBytes).toBeLessThan(1 << 20));
     await kubectl('delete pod/huge');
   });
 });

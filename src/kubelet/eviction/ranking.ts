@@ -99,5 +99,5 @@ export function exceededStorageLimit(
 
 /** Whether a pod has limits on storage at all, so that its disk usage must be looked at. */
 export const hasStorageLimits = (pod: Pod): boolean =>
-  (pod.spec.volumes ?? []).some((v) => v.emptyDir?.sizeLimit !== undefined && v.emptyDir.medium !== 'Memory') ||
+  (pod.spec.volumes ?? []).some((v) => v.emptyDir?.sizeLimit !== undefined && !v.emptyDir.medium) ||
   quantityOf(podTotals(pod.spec, 'limits'), 'ephemeral-storage') !== undefined;

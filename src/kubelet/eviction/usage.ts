@@ -46,7 +46,7 @@ export async function measurePods(
     const emptyDirs = new Map<string, number>();
     let volumes = 0;
     for (const { name, emptyDir } of disk ? (pod.spec.volumes ?? []) : []) {
-      if (!emptyDir || emptyDir.medium === 'Memory') continue;
+      if (!emptyDir || emptyDir.medium) continue;
       const used = await diskUsage(join(podsDir, uid, 'volumes', 'kubernetes.io~empty-dir', name));
       emptyDirs.set(name, used.bytes);
       volumes += used.bytes;

@@ -161,10 +161,10 @@ const usedOf = (disk: FilesystemUsage | null): DiskUsage => ({
   inodes: Number(disk?.inodesUsed?.value ?? 0),
 });
 
-/** Whether a volume takes of the node's disk: only an emptyDir does, unless it is in memory. */
+/** Whether a volume takes of the node's disk: only an emptyDir with the default medium does. */
 function isOnDisk({ spec }: Pod, name: string): boolean {
   const emptyDir = spec.volumes?.find((volume) => volume.name === name)?.emptyDir;
-  return emptyDir !== undefined && emptyDir.medium !== 'Memory';
+  return emptyDir !== undefined && !emptyDir.medium;
 }
 
 function memoryOf({ time: at, memory, swap, pressure }: GroupUsage): object {

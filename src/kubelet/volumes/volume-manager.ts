@@ -179,7 +179,7 @@ class NodeVolumes implements VolumeManager {
   }
 
   usage(pod: Pod, volume: Volume): Promise<VolumeUsage | undefined> {
-    return volumeUsage(this.#client, this.#csi, pod, volume);
+    return volumeUsage({ client: this.#client, csi: this.#csi, podsDir: this.#podsDir }, pod, volume);
   }
 
   mountedPods(): Promise<readonly string[]> {
