@@ -50,15 +50,16 @@ export class KubeletMetrics {
     this.#count('started_pods_errors_total', 'Failed attempts to start a pod sandbox.', '', Number(failed));
   }
 
-  sandboxAttempted({ spec }: Pod, failed: boolean): void {
-    if (spec.hostUsers !== false) return;
+  sandboxAttempted(pod: Pod, failed: boolean): void {
+    if (pod.spec.hostUsers !== false) return;
     this.#count('started_user_namespaced_pods_total', 'Attempts to start a pod with hostUsers: false.', '');
-    this.#count(
-      'started_user_namespaced_pods_errors_total',
-      'Failed attempts to start such a pod.',
-      '',
-      Number(failed),
-    );
+    this.startFailed(pod, Number(failed));
+  }
+
+  /** Of a sandbox or a container. */
+  startFailed({ spec }: Pod, times = 1): void {
+    if (spec.hostUsers !== false) return;
+    this.#count('started_user_namespaced_pods_errors_total', 'Failed starts with hostUsers: false.', '', times);
   }
 
   relisted(startedAt: number): void {

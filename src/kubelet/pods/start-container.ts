@@ -34,6 +34,7 @@ export async function startContainer(context: WorkerContext, request: StartReque
     await executor.start({ ...request, pod: { ...current, status } });
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
+    context.metrics.startFailed(pod);
     return { reason: error.reason, message: error.message, retryAfter: error.retryAfter };
   }
   allocation.setActuated(podUid(pod), container.name, amountsOf(container.resources, pod.spec.resources));
