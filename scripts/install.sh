@@ -34,6 +34,7 @@ if [ "$purpose" = test ]; then
   need etcdctl etcd-client
   need docker-registry docker-registry
   need skopeo skopeo
+  need crun crun
   need zstd zstd
   need curl curl
   need chromium chromium
