@@ -13,6 +13,8 @@ import { megabytes, printTable, rate } from './table.ts';
 
 const PODS = Number(process.argv[2] ?? 20_000);
 const CHANGES_PER_SECOND = 200;
+/** On a busy machine the rate falls, and the table says so. */
+const MAX_IN_FLIGHT = 50;
 const RUNS = 5;
 const HEAP_SECONDS = 20;
 const COLLECTION = '/api/v1/namespaces/default/pods';
@@ -60,7 +62,9 @@ async function peakHeap(page: Page): Promise<number> {
 
 async function timeKubectl(kubeconfig: string): Promise<Times> {
   const started = performance.now();
-  const child = spawn(kubectlProgram, ['--kubeconfig', kubeconfig, 'get', 'pods', '-A', '-o', 'wide']);
+  const child = spawn(kubectlProgram, ['--kubeconfig', kubeconfig, 'get', 'pods', '-A', '-o', 'wide'], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   const closed = once(child, 'close');
   await Promise.race([once(child.stdout, 'data'), closed]);
   const first = performance.now() - started;
@@ -82,14 +86,17 @@ function changePods(client: Client, names: readonly string[]): () => number {
   const started = performance.now();
   const seconds = () => (performance.now() - started) / 1000;
   const headers = { 'content-type': 'application/merge-patch+json' };
-  let [sent, accepted] = [0, 0];
+  let [sent, answered, accepted] = [0, 0, 0];
   const timer = setInterval(() => {
-    for (; sent < seconds() * CHANGES_PER_SECOND; sent++) {
+    for (; sent < seconds() * CHANGES_PER_SECOND && sent - answered < MAX_IN_FLIGHT; sent++) {
       const patch = { metadata: { labels: { change: String(sent) } } };
-      client.request('PATCH', `${COLLECTION}/${names[(sent * 7919) % names.length]}`, patch, headers).then(
-        ({ status }) => status === 200 && accepted++,
-        () => {},
-      );
+      void client
+        .request('PATCH', `${COLLECTION}/${names[(sent * 7919) % names.length]}`, patch, headers)
+        .then(
+          ({ status }) => status === 200 && accepted++,
+          () => {},
+        )
+        .finally(() => answered++);
     }
   }, 10).unref();
   return () => {
@@ -130,6 +137,7 @@ for (let run = 1; run <= RUNS; run++) {
   await page.getByRole('searchbox').pressSequentially('sim 123', { delay: 200 });
   await waitForTime(page, 'keys[6]');
   runs.push({ kubectl, first, all, keys: await page.evaluate<number[]>('times.keys') });
+  console.error(`run ${run}: first rows ${ms(first)}, all ${ms(all)}; kubectl ${ms(kubectl.all)}`);
   if (run === RUNS) {
     await page.getByRole('searchbox').fill('');
     listHeap = await peakHeap(page);
