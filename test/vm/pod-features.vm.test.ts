@@ -40,7 +40,8 @@ test('AppArmor profiles are enforced', async () => {
   const profileOf = (pod: string) => cluster.exec(pod, 'cat /proc/1/attr/current');
   expect(await profileOf('default')).toBe('cri-containerd.apparmor.d (enforce)');
   expect(await profileOf('localhost')).toBe('no-tmp (enforce)');
-  expect(await profileOf('unconfined')).toBe('unconfined');
+  // Debian 13 attaches a profile without rules to /usr/sbin/runc, which containers inherit.
+  expect(await profileOf('unconfined')).toBeOneOf(['unconfined', 'runc (unconfined)']);
   expect(await outcome('localhost', 'touch /tmp/file')).toContain('Permission denied');
   const [missing] = (await cluster.pod('missing-profile')).status.containerStatuses ?? [];
   expect(missing?.state?.waiting?.message).toContain('missing');
