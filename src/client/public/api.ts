@@ -73,6 +73,8 @@ export * from '../../api/events/v1.gen.ts';
 export * as eventsV1 from '../../api/events/v1.gen.ts';
 export * from '../../api/flowcontrol/v1.gen.ts';
 export * as flowcontrolV1 from '../../api/flowcontrol/v1.gen.ts';
+export * from '../../api/history/v1.gen.ts';
+export * as historyV1 from '../../api/history/v1.gen.ts';
 export * from '../../api/meta/v1.gen.ts';
 export * as metaV1 from '../../api/meta/v1.gen.ts';
 export * from '../../api/metrics/v1beta1.gen.ts';
