@@ -15,22 +15,23 @@ const common = {
   annotations: {},
 } as const;
 
+const containerStatus = (state: Container['state']): ContainerStatus => ({
+  ...common,
+  state,
+  startedAt: '1',
+  finishedAt: '2',
+  exitCode: 0,
+  reason: 'Completed',
+  message: '',
+  logPath: '',
+  resources: null,
+  mounts: [],
+  user: null,
+});
+
 it('an exit that comes before the runtime has noted the start is not missed', async () => {
   let state: Container['state'] = 'CONTAINER_CREATED';
   let tell: Parameters<RuntimeCacheOptions['cri']['subscribeEvents']>[1] = () => {};
-  const containerStatus = (): ContainerStatus => ({
-    ...common,
-    state,
-    startedAt: '1',
-    finishedAt: '2',
-    exitCode: 0,
-    reason: 'Completed',
-    message: '',
-    logPath: '',
-    resources: null,
-    mounts: [],
-    user: null,
-  });
   const clock = new FakeClock();
   const seen: (string | undefined)[] = [];
   const cache: RuntimeCache = new RuntimeCache({
@@ -38,7 +39,7 @@ it('an exit that comes before the runtime has noted the start is not missed', as
       listPodSandbox: async () => [],
       listContainers: async () => [{ ...common, podSandboxId: 's1', state }],
       podSandboxStatus: () => Promise.reject(new Error('there is no sandbox')),
-      containerStatus: async () => containerStatus(),
+      containerStatus: async () => containerStatus(state),
       subscribeEvents: (_, onEvent) => {
         tell = onEvent;
         return () => {};
@@ -61,3 +62,31 @@ it('an exit that comes before the runtime has noted the start is not missed', as
   expect(seen).toEqual(['exited']);
   cache.stop();
 });
+
+it.each(['CONTAINER_EXITED', 'CONTAINER_UNKNOWN', 'removed'] as const)(
+  'the next relist reports a container that a refresh, such as that of garbage collection, found %s',
+  async (end) => {
+    let state: Container['state'] | 'removed' = 'CONTAINER_RUNNING';
+    const changed: string[] = [];
+    const cache = new RuntimeCache({
+      cri: {
+        listPodSandbox: async () => [],
+        listContainers: async () => (state === 'removed' ? [] : [{ ...common, podSandboxId: 's1', state }]),
+        containerStatus: async () => containerStatus(state === 'removed' ? 'CONTAINER_EXITED' : state),
+        podSandboxStatus: () => Promise.reject(new Error('there is no sandbox')),
+        subscribeEvents: () => () => {},
+      },
+      clock: new FakeClock(),
+      log: silent,
+      onChange: (uid) => changed.push(uid),
+    });
+    await cache.refresh('u1');
+    await cache.relist();
+    expect(changed).toEqual([]);
+    state = end;
+    await cache.refresh('u1');
+    await cache.relist();
+    await cache.relist();
+    expect(changed).toEqual(['u1']);
+  },
+);

@@ -49,6 +49,8 @@ export class RuntimeCache {
   readonly #exited = new Map<string, RuntimeContainer>();
   /** Ready sandboxes without an interface, for which the runtime still reports an address. */
   readonly #disconnected = new WeakSet<RuntimeSandbox>();
+  /** Pods with an exit that `onChange` has not reported, because some other caller of `refresh` saw it first. */
+  readonly #unreported = new Set<string>();
   #timer: Timer | undefined;
   #unsubscribe: (() => void) | undefined;
   #stopped = false;
@@ -86,13 +88,13 @@ export class RuntimeCache {
 
   /** Drops the addresses of the ready sandbox that has `address`, so that its pod gets a new one. */
   markDisconnected(address: string): void {
-    const { onChange, log } = this.#options;
+    const { log } = this.#options;
     for (const { uid, sandboxes } of this.#pods.values()) {
       const sandbox = sandboxes.find(({ ready, ips }) => ready && ips.includes(address));
       if (!sandbox) continue;
       this.#disconnected.add(sandbox);
       this.refresh(uid).then(
-        () => onChange(uid),
+        () => this.#report(uid),
         (error: unknown) => log.warn({ err: error, uid }, 'cannot refresh a pod that lost its interface'),
       );
     }
@@ -124,7 +126,7 @@ export class RuntimeCache {
 
   /** Looks at everything; tells of pods that have changed since the last look. */
   async relist(): Promise<void> {
-    const { cri, clock, onChange, log } = this.#options;
+    const { cri, clock, log } = this.#options;
     const startedAt = clock.now();
     const [sandboxes, containers] = await Promise.all([cri.listPodSandbox(), cri.listContainers()]);
     const byPod = new Map<string, { sandboxes: PodSandbox[]; containers: Container[] }>();
@@ -144,11 +146,12 @@ export class RuntimeCache {
       if (!this.#differs(uid, now)) continue;
       try {
         await this.refresh(uid);
-        onChange(uid);
+        this.#report(uid);
       } catch (error) {
         log.warn({ err: error, uid }, 'failed to get pod status from the runtime');
       }
     }
+    for (const uid of this.#unreported) this.#report(uid);
     const alive = new Set(containers.map((c) => c.id));
     for (const id of this.#exited.keys()) if (!alive.has(id)) this.#exited.delete(id);
     this.#relisted = clock.now();
@@ -257,7 +260,13 @@ export class RuntimeCache {
     return built;
   }
 
+  #report(uid: string): void {
+    this.#unreported.delete(uid);
+    this.#options.onChange(uid);
+  }
+
   #put(uid: string, pod: RuntimePod | undefined): void {
+    if (hasNewExit(this.#pods.get(uid), pod)) this.#unreported.add(uid);
     for (const old of [...(this.#pods.get(uid)?.sandboxes ?? []), ...(this.#pods.get(uid)?.containers ?? [])]) {
       this.#owners.delete(old.id);
     }
@@ -304,7 +313,7 @@ export class RuntimeCache {
   }
 
   async #changed(id: string, ended: boolean): Promise<void> {
-    const { clock, cri, onChange, log } = this.#options;
+    const { clock, cri, log } = this.#options;
     try {
       let uid = this.#owners.get(id);
       if (!uid) {
@@ -322,7 +331,7 @@ export class RuntimeCache {
         if (!ended || !alive || this.#stopped) break;
         await clock.sleep(wait);
       }
-      onChange(uid);
+      this.#report(uid);
     } catch (error) {
       log.debug({ err: error, id }, 'failed to refresh a container after a runtime event');
     }
@@ -335,6 +344,17 @@ const states: Readonly<Record<Container['state'], RuntimeContainerState>> = {
   CONTAINER_EXITED: 'exited',
   CONTAINER_UNKNOWN: 'unknown',
 };
+
+/** Whether a container or sandbox has stopped, or has vanished while it ran. */
+function hasNewExit(before: RuntimePod | undefined, now: RuntimePod | undefined): boolean {
+  const liveness = (pod: RuntimePod | undefined) =>
+    new Map([
+      ...(pod?.sandboxes ?? []).map(({ id, ready }) => [id, ready] as const),
+      ...(pod?.containers ?? []).map(({ id, state }) => [id, state === 'created' || state === 'running'] as const),
+    ]);
+  const [was, is] = [liveness(before), liveness(now)];
+  return [...was.keys(), ...is.keys()].some((id) => was.get(id) !== false && !is.get(id));
+}
 
 function resourcesOf({ resources }: ContainerStatus): RuntimeContainer['resources'] {
   if (!resources?.linux) return undefined;
