@@ -1,6 +1,6 @@
 import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../../schema/quantity.ts';
+import { shellQuote } from '../data-dir/invocation.ts';
 import type { DeniedRequest } from './audit-log.ts';
-import { shellQuote } from './grant.ts';
 
 /** Why a request was denied, and what would allow it. */
 export interface Explanation {

@@ -2,9 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { shellQuote } from '../data-dir/invocation.ts';
 import { podSecurity, quota } from './admission.ts';
 import { explainDenied } from './denied.ts';
-import { minimalGrant, shellQuote } from './grant.ts';
+import { minimalGrant } from './grant.ts';
 
 const request = {
   user: 'jane',
@@ -157,4 +158,9 @@ describe('audit log', () => {
   it('is reported when missing', async () => {
     await expect(explainDenied({ dataDir: dir, last: 1 })).rejects.toThrow('refused.log does not exist');
   });
+});
+
+it('a verb is one word of the suggested command', () => {
+  const request = { user: 'u', group: '', resource: 'pods', subresource: '', namespace: 'n', name: '', path: '' };
+  expect(minimalGrant({ ...request, verb: 'get; id' }).commands[0]).toContain(` --verb='get; id' `);
 });

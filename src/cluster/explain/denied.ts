@@ -3,6 +3,7 @@ import { type Validation, validatingadmissionpolicies } from '../../api/admissio
 import { denialAnnotations as annotation } from '../../apiserver/audit/denial-log.ts';
 import type { Client } from '../../client/client.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { shellQuote } from '../data-dir/invocation.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { connect } from '../pki/connect.ts';
 import { deniedByPolicy, deniedByWebhook, type Explanation, explainPlugin } from './admission.ts';
@@ -110,7 +111,7 @@ function explainLimit({ annotations }: DeniedRequest): Explanation {
     remedy: [
       'Retry after the time in the Retry-After header.',
       level
-        ? `Or add seats: kubectl edit prioritylevelconfiguration ${level} (spec.limited.nominalConcurrencyShares)`
+        ? `Or add seats: kubectl edit prioritylevelconfiguration ${shellQuote(level)} (spec.limited.nominalConcurrencyShares)`
         : 'Or raise --max-requests-inflight and --max-mutating-requests-inflight of "skiff server".',
     ],
   };
@@ -195,9 +196,13 @@ async function explainPolicy(
     remedy: [
       ...(expressions.length > 0
         ? ['Make the object satisfy:', ...expressions.map(({ expression }) => `  ${expression}`)]
-        : [`Make the object satisfy the policy: kubectl get validatingadmissionpolicy ${policy} --output=yaml`]),
+        : [
+            `Make the object satisfy the policy: kubectl get validatingadmissionpolicy ${shellQuote(policy)} --output=yaml`,
+          ]),
       ...(binding
-        ? [`Or exclude the request from the binding: kubectl edit validatingadmissionpolicybinding ${binding}`]
+        ? [
+            `Or exclude the request from the binding: kubectl edit validatingadmissionpolicybinding ${shellQuote(binding)}`,
+          ]
         : []),
     ],
   };

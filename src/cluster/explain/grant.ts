@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { shellQuote } from '../data-dir/invocation.ts';
 
 /** The attributes of a request that an authorizer denied. */
 export interface AccessRequest {
@@ -61,7 +62,7 @@ export function minimalGrant(request: AccessRequest): Grant {
   const term = kind.toLowerCase();
   return {
     commands: [
-      `kubectl create ${term} ${roleName}${where} --verb=${verb} ${what}`,
+      `kubectl create ${term} ${roleName}${where} --verb=${shellQuote(verb)} ${what}`,
       `kubectl create ${term}binding ${roleName}${where} --${term}=${roleName} ${to}`,
     ],
     yaml: objects.map((object) => stringify(object)).join('---\n'),
@@ -92,7 +93,3 @@ function objectName(words: string): string {
     .replace(/-+$/, '');
   return name === '' ? 'allowed' : name;
 }
-
-/** Quotes any text as one shellQuote argument. */
-export const shellQuote = (term: string): string =>
-  /^[\w@%+=:,./-]+$/.test(term) ? term : `'${term.replaceAll("'", `'\\''`)}'`;
