@@ -20,6 +20,7 @@ import { Entry } from './entry.ts';
 import { History } from './history.ts';
 import { listRevision, readRevision } from './resource-version.ts';
 import { compileSelection, type Selection } from './selection.ts';
+import { type Snapshot, snapshotAt } from './snapshot.ts';
 import type { WatchCache } from './watch-cache.ts';
 import { MAX_QUEUED_BYTES, Watcher } from './watcher.ts';
 
@@ -161,7 +162,7 @@ export class Reader {
   }
 
   /**
-   * The state as of a revision: from the cache while nothing changed since, else from the store's history. A revision
+   * The state as of a revision: from the cache while it has the events since, else from the store's history. A revision
    * that is compacted is refused either way: pages must end some time, however quiet their collection.
    */
   async #at(
@@ -173,7 +174,8 @@ export class Reader {
     limit: number,
   ): Promise<Page> {
     if (revision < this.#store.compactedRevision) throw tooOld();
-    if (cache.since(revision)?.length === 0) return fromCache(cache, start, end, selection, limit, revision);
+    const snapshot = snapshotAt(cache, revision);
+    if (snapshot) return fromCache(snapshot, start, end, selection, limit, revision);
     const entries: Entry[] = [];
     const chunk = limit > 0 ? Math.max(limit, selection.all ? 0 : 500) : 0;
     let from = start;
@@ -331,7 +333,7 @@ interface Page {
 }
 
 async function fromCache(
-  cache: WatchCache,
+  cache: Snapshot,
   start: string,
   end: string,
   selection: Selection,
@@ -365,7 +367,7 @@ async function fromCache(
 }
 
 /** The object that a selector names, without walking the others; across namespaces there may be several of the name. */
-function one(cache: WatchCache, selection: Selection, start: string, end: string): readonly Entry[] {
+function one(cache: Snapshot, selection: Selection, start: string, end: string): readonly Entry[] {
   if (cache.namespaced && start === cache.prefix) return cache.range(start, end);
   const entry = cache.get(start + (selection.name ?? ''));
   return entry ? [entry] : [];
