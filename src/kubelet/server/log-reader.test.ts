@@ -199,3 +199,13 @@ describe('a log that is followed', () => {
     expect(source.listeners).toBe(0);
   });
 });
+
+it('without follow, leaves out what is written during the read', async () => {
+  await writeFile(path, line(1, 'one') + line(2, 'two'));
+  const { signal } = new AbortController();
+  const chunks: string[] = [];
+  for await (const chunk of readLog(path, await openLog(path), { ...all, tailLines: 1 }, new FakeSource(), signal)) {
+    if (chunks.push(chunk.toString()) === 1) await appendFile(path, line(3, 'three'));
+  }
+  expect(chunks).toEqual(['two\n']);
+});

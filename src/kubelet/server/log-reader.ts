@@ -46,13 +46,14 @@ export async function* readLog(
     if (follow) follower = new LogFollower(path, opened, source, signal);
     const lines = new LineFilter(options);
     let left = limitBytes ?? Number.MAX_SAFE_INTEGER;
-    let at = tailLines === undefined ? 0 : await startOfTail(handle, tailLines);
+    const { size } = await handle.stat();
+    let at = tailLines === undefined ? 0 : await startOfTail(handle, size, tailLines);
     const buffer = Buffer.allocUnsafe(CHUNK);
     while (!signal.aborted) {
       // Asked before the read: what is written until the end is read after it.
       const running = follow && source.isRunning();
       const changed = follower?.nextChange();
-      const { bytesRead } = await handle.read(buffer, 0, CHUNK, at);
+      const { bytesRead } = await handle.read(buffer, 0, follow ? CHUNK : Math.min(CHUNK, size - at), at);
       if (bytesRead > 0) {
         at += bytesRead;
         for (const text of lines.push(buffer.subarray(0, bytesRead))) {
@@ -83,8 +84,7 @@ export async function* readLog(
 }
 
 /** Where the last `count` lines begin. */
-async function startOfTail(handle: FileHandle, count: number): Promise<number> {
-  const { size } = await handle.stat();
+async function startOfTail(handle: FileHandle, size: number, count: number): Promise<number> {
   if (count === 0) return size;
   const buffer = Buffer.allocUnsafe(CHUNK);
   let seen = 0;
