@@ -9,6 +9,7 @@ import { startContainerd } from '../../kubelet/containerd/containerd.ts';
 import { killAll, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
+import { criReady } from '../../kubelet/runtime/connect.ts';
 import { restoreInhibitDelay } from '../../kubelet/shutdown/logind.ts';
 import { hasExternalPodNetwork } from '../../network/record.ts';
 import { tearDownNetwork } from '../../network/teardown.ts';
@@ -77,6 +78,8 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
     const containerd = await startContainerd({ dataDir: dir, runDir, slice, ...cni, clock: realClock, log });
     const cri = new CriClient(socket);
     try {
+      // containerd accepts connections before it has recovered its containers.
+      await criReady(cri, realClock);
       await untilAborted(drainRuntime(cri, realClock, GRACE_SECONDS, log), AbortSignal.timeout(DRAIN_TIMEOUT_MS));
     } finally {
       cri.close();

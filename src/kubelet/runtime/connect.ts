@@ -119,7 +119,7 @@ async function openClients(socket: string, clock: Clock) {
 }
 
 /** Waits until the runtime answers; resolves with "containerd://1.6.20". */
-async function criReady(cri: CriClient, clock: Clock): Promise<string> {
+export async function criReady(cri: CriClient, clock: Clock): Promise<string> {
   for (let attempt = 1; ; attempt++) {
     try {
       const { runtimeName, runtimeVersion } = await cri.version();
