@@ -92,7 +92,7 @@ export class Client {
   }
 
   /** Follows an answer that does not end; resolves when its headers are there. */
-  follow(path: string, data: (chunk: Buffer) => void): Promise<void> {
+  follow(path: string, data: (chunk: Buffer) => void, onEnd?: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const stream = this.#open('GET', path);
       stream.on('response', (headers) => {
@@ -101,7 +101,8 @@ export class Client {
       });
       stream.on('data', data);
       stream.on('end', () => {
-        throw new Error(`GET ${path}: the server ended the watch`);
+        if (!onEnd) throw new Error(`GET ${path}: the server ended the watch`);
+        onEnd();
       });
       stream.on('error', reject);
     });

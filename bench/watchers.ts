@@ -7,6 +7,7 @@ import { Client } from './load.ts';
 const [url = '', path = '', watchers = '0', events = '0'] = process.argv.slice(2);
 const NEWLINE = 10;
 const CONNECTIONS = 4;
+const RECENT_CHUNKS = 16;
 let left = Number(events);
 
 function count(chunk: Buffer): void {
@@ -15,7 +16,30 @@ function count(chunk: Buffer): void {
   process.send?.({ done: Date.now() });
 }
 
+/** kube-apiserver ends a watch whose buffer is full. Like client-go, this resumes after the last event. */
+function watch(client: Client, from = ''): Promise<void> {
+  const recent: Buffer[] = [];
+  const onData = (chunk: Buffer) => {
+    if (recent.push(chunk) > RECENT_CHUNKS) recent.shift();
+    count(chunk);
+  };
+  return client.follow(path + from, onData, () => {
+    const last = [
+      ...Buffer.concat(recent)
+        .toString()
+        .matchAll(/"resourceVersion":"(\d+)"/g),
+    ].at(-1)?.[1];
+    if (!last) throw new Error(`GET ${path}: the server ended the watch`);
+    console.error(`resuming a watch of ${url}`);
+    void watch(client, `&resourceVersion=${last}`);
+  });
+}
+
 const clients = Array.from({ length: CONNECTIONS }, () => new Client(url));
-await Promise.all(Array.from({ length: Number(watchers) }, (_, i) => clients[i % CONNECTIONS]?.follow(path, count)));
+await Promise.all(
+  Array.from({ length: Number(watchers) }, (_, i) => clients[i % CONNECTIONS] ?? [])
+    .flat()
+    .map((client) => watch(client)),
+);
 process.send?.({ ready: true });
 process.once('disconnect', () => process.exit());
