@@ -57,7 +57,7 @@ const layout: readonly LayoutEntry[] = [
   directory(
     'agent',
     'agent',
-    file(/kubelet\.kubeconfig|(api-servers|network-config)\.json/, 'agent'),
+    file(/kubelet\.kubeconfig|external-runtime|(api-servers|network-config)\.json/, 'agent'),
     directory('pki', 'agent', file(/kubelet-(client|server)-current\.pem/, 'agent')),
     directory(
       'kubelet',

@@ -5,6 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { markWorkerDir } from '../data-dir/worker-dirs.ts';
+import { externalRuntimeSocket, recordExternalRuntime } from './external-runtime.ts';
 import { removeDataDir } from './remove-data-dir.ts';
 
 it("deletes worker nodes' directories, and keeps the user's own under nodes/", async () => {
@@ -18,4 +19,15 @@ it("deletes worker nodes' directories, and keeps the user's own under nodes/", a
   markWorkerDir(join(dir, 'nodes', 'worker'));
   expect(await removeDataDir(record)).toEqual(['nodes']);
   expect(readdirSync(join(dir, 'nodes'), { recursive: true })).toEqual(['mine', 'mine/file']);
+});
+
+it('deletes the record of an external runtime', async () => {
+  const dir = realpathSync(mkdtempSync(join(tmpdir(), 'skiff-remove-')));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const paths = clusterPaths(dir);
+  const record = claimDataDir(paths, 'up');
+  mkdirSync(paths.agentDir, { recursive: true });
+  recordExternalRuntime(paths, 'unix:///run/other.sock');
+  expect(await removeDataDir(record)).toEqual([]);
+  expect(externalRuntimeSocket(paths)).toBeUndefined();
 });
