@@ -79,8 +79,8 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
     const cri = new CriClient(socket);
     try {
       // containerd accepts connections before it has recovered its containers.
-      await criReady(cri, realClock);
-      await untilAborted(drainRuntime(cri, realClock, GRACE_SECONDS, log), AbortSignal.timeout(DRAIN_TIMEOUT_MS));
+      const drained = criReady(cri, realClock).then(() => drainRuntime(cri, realClock, GRACE_SECONDS, log));
+      await untilAborted(drained, AbortSignal.timeout(DRAIN_TIMEOUT_MS));
     } finally {
       cri.close();
       await containerd.stop();
