@@ -2,6 +2,7 @@ import { closeSync, existsSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib';
 import type { Event, Node } from '../../api/core/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
+import { isSimulated } from '../../api/simulated-usage.ts';
 import type { Client } from '../../client/client.ts';
 import { run } from '../../dataplane/run.ts';
 import { isJsonObject } from '../../schema/json.ts';
@@ -63,7 +64,6 @@ export async function writeDiagnostics(file: string, options: DiagnosticsOptions
 }
 
 const isNode = (object: KubeObject): object is Node => object.kind === 'Node';
-const isSimulated = ({ status }: Node) => status.nodeInfo?.containerRuntimeVersion?.startsWith('simulated:');
 const isWarning = (object: KubeObject): object is Event =>
   object.kind === 'Event' && 'type' in object && object.type === 'Warning';
 

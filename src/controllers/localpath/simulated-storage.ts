@@ -1,5 +1,4 @@
 import {
-  type Node,
   nodes,
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -9,13 +8,12 @@ import {
   pods,
 } from '../../api/core/v1.gen.ts';
 import { claimNamesOf } from '../../api/persistent-volumes.ts';
+import { isSimulated } from '../../api/simulated-usage.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { storageClassOf } from '../../api/storage-class.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { DEFAULT_CLASS, ensureDefaultStorageClass } from './default-class.ts';
-
-const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.['skiff.dev/simulated'] === 'true';
 
 /**
  * Creates the default StorageClass in a cluster with simulated nodes, once a pod waits for a claim that nothing else
