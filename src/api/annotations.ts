@@ -8,3 +8,9 @@ export function withAnnotations<T extends KubeObject>(object: T, annotations: Re
   const { metadata } = object;
   return { ...object, metadata: { ...metadata, annotations: { ...metadata.annotations, ...annotations } } };
 }
+
+export const MIRROR_ANNOTATION = 'kubernetes.io/config.mirror';
+
+/** Whether the pod mirrors a static pod of its kubelet. */
+export const isMirror = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
+  metadata.annotations?.[MIRROR_ANNOTATION] !== undefined;

@@ -1,3 +1,4 @@
+import { isMirror } from '../../api/annotations.ts';
 import type { Container, Pod, ProjectedVolumeSource, ServiceAccount, VolumeProjection } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { Mutable } from '../../api/resource.ts';
@@ -6,7 +7,6 @@ import { type AdmissionReaders, admissionForbidden, isTrue, mutableOf, objectOf 
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { ENFORCE_MOUNTABLE_SECRETS } from '../strategies/core/config.ts';
 
-const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /** An hour and a bit: by the odd number the token request is known to come from here (see the token subresource). */
 const podTokenSeconds = 3607;
@@ -100,9 +100,6 @@ export function serviceAccount(
     );
   }
 }
-
-const isMirror = ({ metadata }: Pick<Pod, 'metadata'>): boolean =>
-  metadata.annotations?.[mirrorAnnotation] !== undefined;
 
 function checkMirror(request: AdmissionRequest): void {
   const why = mirrorPodProblem(objectOf<Pod>(request));

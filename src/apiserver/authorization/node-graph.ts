@@ -1,3 +1,4 @@
+import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import type { PersistentVolume, Pod } from '../../api/core/v1.gen.ts';
 import { visitReferences } from '../../api/pod-references.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
@@ -158,7 +159,7 @@ function usesOf(pod: Pod): ReadonlySet<string> {
   const uses = new Set<string>();
   const { annotations, namespace = '' } = pod.metadata;
   // A mirror pod is made by the kubelet itself and must not widen what it may read.
-  if (!pod.spec || annotations?.['kubernetes.io/config.mirror'] !== undefined) return uses;
+  if (!pod.spec || annotations?.[MIRROR_ANNOTATION] !== undefined) return uses;
   visitReferences(pod, (resource, name) => {
     if (name) uses.add(key(resource, namespace, name));
   });

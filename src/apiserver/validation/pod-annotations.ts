@@ -1,5 +1,6 @@
 /** Pod annotations that Kubernetes interprets. Most predate the fields that replaced them. */
 
+import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import type {
   AppArmorProfile,
   Pod,
@@ -36,16 +37,12 @@ import { type AnyContainer, everyContainer, someContainer } from './pod-scope.ts
 
 type Annotations = Readonly<Record<string, string>>;
 
-const MIRROR = 'kubernetes.io/config.mirror';
 const TOLERATIONS = 'scheduler.alpha.kubernetes.io/tolerations';
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
 const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
 const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/';
 const LOCALHOST = 'localhost/';
-
-/** Whether the pod mirrors a static pod of its kubelet. */
-export const isMirror = (pod: Pod): boolean => pod.metadata.annotations?.[MIRROR] !== undefined;
 
 /** The tolerations, or why they cannot be decoded. Nothing reads this annotation any more. */
 function readTolerations(text: string): readonly Toleration[] | string {
@@ -105,7 +102,7 @@ const isSeccomp = (key: string): boolean => key === SECCOMP_POD || key.startsWit
 
 export const podAnnotations = define<Annotations, PodSpec>(() => [
   entry(
-    MIRROR,
+    MIRROR_ANNOTATION,
     invalidIf((_value, _, spec) => !spec.nodeName, 'must set spec.nodeName if mirror pod annotation is set'),
   ),
   derived((all) => all[TOLERATIONS], encodedTolerations),
@@ -203,7 +200,7 @@ const fixedAnnotations = (
     [],
     when(differs, [
       forbiddenIf((_, key) => key.startsWith(APPARMOR), `may not ${verb} AppArmor annotations`),
-      forbiddenIf((_, key) => key === MIRROR, `may not ${verb} mirror pod annotation`),
+      forbiddenIf((_, key) => key === MIRROR_ANNOTATION, `may not ${verb} mirror pod annotation`),
     ]),
   );
 

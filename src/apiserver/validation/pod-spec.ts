@@ -1,3 +1,4 @@
+import { isMirror } from '../../api/annotations.ts';
 import type { ContainerPort, PodResourceClaim, PodSpec, PodTemplate, PodTemplateSpec } from '../../api/core/v1.gen.ts';
 import {
   between,
@@ -28,7 +29,7 @@ import {
   when,
   withContext,
 } from '../../api/validation/rules.ts';
-import { isMirror, podAnnotations, profilesMatchAnnotations } from './pod-annotations.ts';
+import { podAnnotations, profilesMatchAnnotations } from './pod-annotations.ts';
 import { containers, ephemeralContainers, initContainers } from './pod-containers.ts';
 import { dnsConfig } from './pod-dns.ts';
 import { fileVariableVolumes } from './pod-environment.ts';

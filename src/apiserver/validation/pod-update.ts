@@ -1,3 +1,4 @@
+import { isMirror } from '../../api/annotations.ts';
 import type {
   Container,
   EphemeralContainer,
@@ -38,7 +39,7 @@ import { Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { goValue } from './go-value.ts';
 import { anyPod } from './pod.ts';
-import { annotationsOfPod, annotationUpdate, isMirror } from './pod-annotations.ts';
+import { annotationsOfPod, annotationUpdate } from './pod-annotations.ts';
 import { unpaddedImage } from './pod-containers.ts';
 import { ephemeralContainerDiff, podSpecDiff } from './spec-diff.ts';
 

@@ -1,8 +1,7 @@
+import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 
 export type StaticPodSource = 'file' | 'http';
-
-export const MIRROR_ANNOTATION = 'kubernetes.io/config.mirror';
 
 /** The UID of the static pod that `pod` stands for in the API; undefined unless it is a mirror pod. */
 export const mirroredUid = (pod: Pod): string | undefined => pod.metadata.annotations?.[MIRROR_ANNOTATION];

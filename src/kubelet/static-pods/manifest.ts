@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
@@ -9,7 +10,7 @@ import { isJsonObject } from '../../schema/json.ts';
 import { quote } from '../../schema/quote.ts';
 import { formatTime } from '../../schema/time.ts';
 import { hasSeveralDocuments, parseYamlFile } from '../../schema/yaml/file.ts';
-import { MIRROR_ANNOTATION, type StaticPodSource, staticPodUid } from '../container/static-pod.ts';
+import { type StaticPodSource, staticPodUid } from '../container/static-pod.ts';
 
 /** Applies the API server's defaults to a pod, and returns why it would refuse the mirror pod, if so. */
 export type PreparePod = (pod: Mutable<Pod>) => string | undefined;

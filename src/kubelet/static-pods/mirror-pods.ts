@@ -1,3 +1,4 @@
+import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import { type Node, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isConflict, isNotFound, isReason } from '../../api/errors.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
@@ -8,7 +9,7 @@ import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { podUid } from '../container/pod.ts';
-import { MIRROR_ANNOTATION, mirroredUid, mirrorOf } from '../container/static-pod.ts';
+import { mirroredUid, mirrorOf } from '../container/static-pod.ts';
 import { SyncLoop } from '../util/sync-loop.ts';
 
 export interface MirrorPodsOptions {

@@ -1,3 +1,4 @@
+import { MIRROR_ANNOTATION } from '../../../api/annotations.ts';
 import type { Pod } from '../../../api/core/v1.gen.ts';
 import { errors } from '../../../api/errors.ts';
 import type { OwnerReference } from '../../../api/meta/v1.gen.ts';
@@ -5,8 +6,6 @@ import { visitReferences } from '../../../api/pod-references.ts';
 import { quote } from '../../../schema/quote.ts';
 import { objectOf } from '../../admission/readers.ts';
 import type { NodeWrite } from './write.ts';
-
-const mirrorAnnotation = 'kubernetes.io/config.mirror';
 
 /**
  * A kubelet may create only the mirror of a static pod. The node authorizer lets a node read whatever its pods
@@ -16,8 +15,8 @@ export function mirrorPodProblem({ request, node, readers }: NodeWrite): string 
   const pod = objectOf<Pod>(request);
   const { annotations, ownerReferences = [] } = pod.metadata;
   const who = `node ${quote(node)}`;
-  if (annotations?.[mirrorAnnotation] === undefined)
-    return `pod does not have ${quote(mirrorAnnotation)} annotation, ${who} can only create mirror pods`;
+  if (annotations?.[MIRROR_ANNOTATION] === undefined)
+    return `pod does not have ${quote(MIRROR_ANNOTATION)} annotation, ${who} can only create mirror pods`;
   if (pod.spec.nodeName !== node) return `${who} can only create pods with spec.nodeName set to itself`;
 
   const uid = readers.node(node)?.metadata.uid;
