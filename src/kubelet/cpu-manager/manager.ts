@@ -166,7 +166,8 @@ export class CpuManager {
   async #reconcile(): Promise<number> {
     const { checkpoint, config, runningContainers, setCpus } = this.#options;
     this.#prune();
-    const [before, failures] = [this.#applied, [] as unknown[]];
+    const before = this.#applied;
+    const failures: unknown[] = [];
     this.#applied = new Map();
     for (const { podUid: uid, name, id } of runningContainers()) {
       if (this.#isStatic && !this.#admitted.has(uid)) continue;
