@@ -1,5 +1,6 @@
 import type { Run } from '../dataplane/run.ts';
 import type { IPFamily } from '../utils/ip.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 
 interface RouteJson {
   readonly dst: string;
@@ -12,7 +13,7 @@ export async function readPodLinks(run: Run, families: readonly IPFamily[]): Pro
   const listings = await Promise.all(
     families.map((family) => run('ip', ['-json', family === 'IPv4' ? '-4' : '-6', 'route', 'show'])),
   );
-  const routes = listings.flatMap((listing): RouteJson[] => JSON.parse(listing || '[]'));
+  const routes = listings.flatMap((listing): RouteJson[] => jsonParse(listing || '[]'));
   return new Map(
     routes.flatMap(({ dst, dev = '', gateway }) =>
       // The name goes into rules.

@@ -1,5 +1,6 @@
 import type { Run } from '../dataplane/run.ts';
 import { addressInRange, familyOf, familyOfRange, type IPFamily, widthOf } from '../utils/ip.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 
 /** Marks routes as Skiff's (`ip route ... proto 153`). */
 export const ROUTE_PROTOCOL = '153';
@@ -98,14 +99,14 @@ export async function readHostState(run: Run): Promise<HostState> {
 }
 
 export async function readLinks(run: Run): Promise<Link[]> {
-  const links: LinkJson[] = JSON.parse(await run('ip', ['-json', '-details', 'address', 'show']));
+  const links: LinkJson[] = jsonParse(await run('ip', ['-json', '-details', 'address', 'show']));
   return links.map(toLink);
 }
 
 async function readRoutes(run: Run, family: IPFamily): Promise<Route[]> {
   // Numeric, because /etc/iproute2 may rename protocols and tables.
   const args = ['-json', '-Numeric', family === 'IPv4' ? '-4' : '-6', 'route', 'show', 'table', 'all'];
-  const routes: RouteJson[] = JSON.parse((await run('ip', args)) || '[]');
+  const routes: RouteJson[] = jsonParse((await run('ip', args)) || '[]');
   return routes.map((route) => toRoute(route, family));
 }
 

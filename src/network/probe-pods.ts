@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { run, systemEnv } from '../dataplane/run.ts';
 import { realClock } from '../utils/clock.ts';
 import { addressInRange, familyOf } from '../utils/ip.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 import { addressCommand, gatewayOf, hostRange, lastAddress } from './host-state.ts';
 
 export interface ProbeTargets {
@@ -55,7 +56,7 @@ export async function probeFromPod(podCIDR: string, targets: ProbeTargets): Prom
   const server = startProbePod(lastAddress(podCIDR));
   try {
     for (const pod of [client, server]) await pod.attach(gatewayOf(podCIDR));
-    return JSON.parse(await client.ask(JSON.stringify({ ...targets, pod: server.address })));
+    return jsonParse(await client.ask(JSON.stringify({ ...targets, pod: server.address })));
   } finally {
     await Promise.all([client.close(), server.close()]);
     lock.close();

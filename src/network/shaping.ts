@@ -1,5 +1,6 @@
 import type { KernelNames } from '../dataplane/names.ts';
 import type { Run } from '../dataplane/run.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 import type { HostState, Link } from './host-state.ts';
 
 /** Bits per second, as seen from the pod. Absent: unlimited. */
@@ -23,7 +24,7 @@ const HANDLE = '153:';
 const MIN_BURST_BYTES = 16 * 1024;
 const MAX_BURST_BYTES = 64 * 1024 * 1024;
 
-export const readQdiscs = async (run: Run): Promise<Qdisc[]> => JSON.parse(await run('tc', ['-json', 'qdisc', 'show']));
+export const readQdiscs = async (run: Run): Promise<Qdisc[]> => jsonParse(await run('tc', ['-json', 'qdisc', 'show']));
 
 /** Only outgoing packets can be queued, so what a pod sends is redirected through an ifb interface. */
 const ifbOf = (veth: string): string => `skiffbw${veth.slice(-8)}`;

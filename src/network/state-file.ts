@@ -1,6 +1,7 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { ignoreErrno } from '../utils/errno.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 
 const readText = async (path: string): Promise<string> =>
   (await readFile(path, 'utf8').catch(ignoreErrno('ENOENT'))) ?? '';
@@ -20,7 +21,7 @@ export async function writeStateFile(path: string, value: object): Promise<void>
 export async function readStateFile(path: string): Promise<Readonly<Record<string, unknown>>> {
   const text = await readText(path);
   try {
-    return { ...JSON.parse(text) };
+    return { ...jsonParse(text) };
   } catch {
     return {};
   }

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { VxlanIdentity } from '../dataplane/names.ts';
 import type { Run } from '../dataplane/run.ts';
 import { familyOf, familyOfRange } from '../utils/ip.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 import { addressCommand, gatewayOf, type Link } from './host-state.ts';
 
 const IPV6_MIN_MTU = 1280;
@@ -87,7 +88,7 @@ export async function readTunnelState(run: Run, link: Link | undefined): Promise
     run('ip', ['-json', 'neigh', 'show', 'dev', link.name, 'nud', 'permanent']),
     run('bridge', ['-json', 'fdb', 'show', 'dev', link.name]),
   ]);
-  const entries = (json: string): { dst?: string; lladdr?: string; mac?: string }[] => JSON.parse(json);
+  const entries = (json: string): { dst?: string; lladdr?: string; mac?: string }[] => jsonParse(json);
   return {
     link,
     neighbours: new Map(entries(neighbours).flatMap(({ dst, lladdr }) => (dst && lladdr ? [[dst, lladdr]] : []))),

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { realClock } from '../utils/clock.ts';
 import { findProgram } from '../utils/find-program.ts';
 import { getOrCreate } from '../utils/get-or-create.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 
 /** The first release with --reset-then-reuse-values. */
 const OLDEST_HELM_3_MINOR = 14;
@@ -93,7 +94,7 @@ export class Helm {
 
   /** Helm is trusted to print the type that belongs to the command. */
   async json<T>(flags: readonly string[], operands: readonly string[] = []): Promise<T> {
-    return JSON.parse(await this.run([...flags, '--output=json'], operands));
+    return jsonParse(await this.run([...flags, '--output=json'], operands));
   }
 }
 

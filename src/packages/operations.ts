@@ -1,5 +1,6 @@
 // Changing releases. Nothing here uninstalls or rolls back by itself: a failed release stays for the user to look at.
 import type { KubeObject } from '../api/resource.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 import type { Chart } from './charts.ts';
 import { diffObjects } from './diff.ts';
 import { flags, HelmError } from './helm.ts';
@@ -81,7 +82,7 @@ async function runOperation(session: Session, request: ReleaseRequest, more: rea
   const { operation, resetValues } = request;
   // --replace takes the place of a failed install only. Unlike an upgrade, it runs the install hooks again.
   const mode = operation === 'install' ? '--replace' : resetValues ? '--reset-values' : '--reset-then-reuse-values';
-  return JSON.parse(await runWithChart(session, request, [operation, '--output=json', mode, ...more]));
+  return jsonParse(await runWithChart(session, request, [operation, '--output=json', mode, ...more]));
 }
 
 /** Installs or upgrades. An install creates the namespace if that is missing. */

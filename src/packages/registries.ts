@@ -5,6 +5,7 @@ import { get as httpsGet } from 'node:https';
 import { join } from 'node:path';
 import { isJsonObject } from '../schema/json.ts';
 import { parseYaml } from '../schema/yaml/parse.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { replaceFile } from '../utils/replace-file.ts';
 import { flags, type Helm } from './helm.ts';
@@ -43,7 +44,7 @@ export async function readRegistries(helm: Helm): Promise<Registry[]> {
   const file = await registriesFile(helm);
   if (!existsSync(file)) return [];
   try {
-    const registries: unknown = JSON.parse(readFileSync(file, 'utf8'));
+    const registries: unknown = jsonParse(readFileSync(file, 'utf8'));
     if (Array.isArray(registries) && registries.every(isRegistry)) return registries;
     throw new Error('not a list of registries');
   } catch (error) {
@@ -113,7 +114,7 @@ async function readCatalog(helm: Helm, registry: Repository & Transport): Promis
       text += chunk;
       if (text.length > MAX_CATALOG_BYTES) throw new Error(`the response exceeds ${MAX_CATALOG_BYTES} bytes`);
     }
-    const catalog: unknown = JSON.parse(text);
+    const catalog: unknown = jsonParse(text);
     return isJsonObject(catalog) && Array.isArray(catalog.repositories) ? catalog.repositories.map(String) : [];
   } catch (error) {
     const remedy = 'Check the URL. A private CA needs --ca-file, and a registry without TLS needs --plain-http.';

@@ -3,6 +3,8 @@
  * ('k:{"name":"a"}'), values of sets ('v:"x"') and positions ("i:0"). A path is in the set when its node is a member.
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
+
+import { jsonParse } from '../utils/json-parse.ts';
 import { sortBy, sortStrings } from '../utils/small-sort.ts';
 import { canonicalFields, sourceOf, splitFields } from './fields-v1.ts';
 import { deepFreeze } from './freeze.ts';
@@ -215,7 +217,7 @@ export class FieldSet {
   /** The JSON form (FieldsV1), frozen. */
   toFieldsV1(): JsonObject {
     this.#json ??= this.member
-      ? deepFreeze<JsonObject>(JSON.parse(this.text))
+      ? deepFreeze<JsonObject>(jsonParse(this.text))
       : canonicalFields(this.text, this.#sortedSteps());
     return this.#json;
   }
@@ -238,7 +240,7 @@ export class FieldSet {
       set.#json = value;
       return set;
     }
-    const root = readNode(source ? JSON.parse(source.text) : value, 0);
+    const root = readNode(source ? jsonParse(source.text) : value, 0);
     // The root is no path; what has no members below it is empty.
     return root && FieldSet.node(false, root.children);
   }

@@ -2,6 +2,8 @@
  * FieldsV1 values kept as JSON text. managedFields are a third of a typical object and hardly anyone reads them, so the
  * value is a frozen object whose properties parse the text on first access. Encoders copy the text.
  */
+
+import { jsonParse } from '../utils/json-parse.ts';
 import { deepFreeze } from './freeze.ts';
 import { isJsonObject, type JsonObject } from './json.ts';
 
@@ -35,7 +37,7 @@ function getterOf(key: string): PropertyDescriptor {
       enumerable: true,
       get(this: LazyFields): unknown {
         const source = this[SOURCE];
-        if (source) source.parsed ??= deepFreeze(JSON.parse(source.text));
+        if (source) source.parsed ??= deepFreeze(jsonParse(source.text));
         return source?.parsed?.[key];
       },
     };
@@ -163,7 +165,7 @@ export function splitFields(
     if (end < 0 || text.charCodeAt(end) !== COLON) return undefined;
     if (depth === 1) {
       const key = text.slice(at + 1, end - 1);
-      keys.push(key.includes('\\') ? JSON.parse(text.slice(at, end)) : key);
+      keys.push(key.includes('\\') ? jsonParse(text.slice(at, end)) : key);
       valueStart = end + 1;
     }
     at = end + 1;

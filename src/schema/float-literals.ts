@@ -3,8 +3,9 @@
  * texts that have such numbers are parsed a second time, with a symbol in place of each: a scalar to patches, and
  * nothing that JSON could hold. `decode` refuses these symbols where Go refuses the numbers.
  */
+
+import { endOfString, jsonParse } from '../utils/json-parse.ts';
 import { MAX_DEPTH, nestsDeeper, reviveInt64 } from './json.ts';
-import { endOfString } from './strict.ts';
 
 /** The end of such a number, within strings too: rules out nearly all texts at the speed of a search. */
 const floatEnd = /\d[.eE][+-]?\d+\s*[,}\]]/;
@@ -15,7 +16,7 @@ const floatEnd = /\d[.eE][+-]?\d+\s*[,}\]]/;
  */
 export function withFloatLiterals(text: string): unknown {
   if (!floatEnd.test(text) || !hasFloatLiteral(text) || nestsDeeper(text, MAX_DEPTH)) return undefined;
-  return JSON.parse(text, (key, value: unknown, { source = '' }: { source?: string } = {}) =>
+  return jsonParse(text, (key, value: unknown, { source = '' }: { source?: string } = {}) =>
     typeof value === 'number' && /[.eE]/.test(source) ? Symbol(source) : reviveInt64(key, value, { source }),
   );
 }

@@ -1,5 +1,6 @@
 /** Plain JSON objects and what keeps them safe to copy: own keys only, `__proto__` as data, bounded depth. */
 
+import { jsonParse } from '../utils/json-parse.ts';
 import { fromBigInt, LargeInt } from './int64.ts';
 
 export type JsonObject = { [key: string]: unknown };
@@ -34,13 +35,13 @@ export function parseJson(text: string): unknown {
 
 /** JSON.parse that keeps int64 values exact. Use it for any text that holds API objects. */
 export const parseExactJson = (text: string): unknown =>
-  mayHaveLargeInt(text) ? parseWith(text, reviveInt64) : JSON.parse(text);
+  mayHaveLargeInt(text) ? parseWith(text, reviveInt64) : jsonParse(text);
 
 type Reviver = (key: string, value: unknown, context?: { source?: string }) => unknown;
 
 function parseWith(text: string, reviver: Reviver): unknown {
   try {
-    return JSON.parse(text, reviver);
+    return jsonParse(text, reviver);
   } catch (error) {
     // With a reviver, JSON.parse recurses.
     throw error instanceof RangeError ? new DepthError() : error;

@@ -5,6 +5,8 @@
  * Decoding drops unknown fields as it goes and only notes that there were some. These walks find out which, in the
  * order of the request and in Kubernetes' words; they run when there is something to tell, or nothing else to spare.
  */
+
+import { endOfString, jsonParse } from '../utils/json-parse.ts';
 import { isJsonObject, type JsonObject, MAX_DEPTH } from './json.ts';
 import type { ObjectSchema, Schema } from './model.ts';
 import { quote } from './quote.ts';
@@ -97,18 +99,6 @@ function countColons(text: string): number {
   return count;
 }
 
-/** The index of the quote that ends the string which begins at `start`. */
-export function endOfString(text: string, start: number): number {
-  let end = text.indexOf('"', start + 1);
-  while (end > 0) {
-    let slashes = 0;
-    while (text.charCodeAt(end - 1 - slashes) === 0x5c) slashes++;
-    if (slashes % 2 === 0) return end;
-    end = text.indexOf('"', end + 1);
-  }
-  return text.length;
-}
-
 /** Reads a valid JSON text member by member; it is the only reader that sees a name twice. */
 class Scanner {
   readonly #text: string;
@@ -136,7 +126,7 @@ class Scanner {
     const start = this.#at;
     this.#at = endOfString(this.#text, start) + 1;
     const raw = this.#text.slice(start, this.#at);
-    return raw.includes('\\') ? String(JSON.parse(raw)) : raw.slice(1, -1);
+    return raw.includes('\\') ? String(jsonParse(raw)) : raw.slice(1, -1);
   }
 
   #value(schema: Schema | null, path: string, isKind: boolean, depth: number): void {

@@ -4,6 +4,7 @@ import { archiveFrom } from '../../packages/charts.ts';
 import { flags } from '../../packages/helm.ts';
 import { transportFlags } from '../../packages/registries.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { CHART_NAME, CHART_RULE, CHART_URL, type HelmChartSpec } from './api.ts';
 import { secretValues } from './inputs.ts';
 import { networkEnv, withSandboxedHelm } from './sandbox.ts';
@@ -104,7 +105,7 @@ async function registryLogins(client: Client, namespace: string, spec: HelmChart
 
 function parseAuths(text: string): JsonObject | undefined {
   try {
-    const config: unknown = JSON.parse(text);
+    const config: unknown = jsonParse(text);
     return isJsonObject(config) && isJsonObject(config.auths) ? config.auths : undefined;
   } catch {
     // The parser's message would quote the text.

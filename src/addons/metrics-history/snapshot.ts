@@ -7,6 +7,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { HistorySubject } from '../../component-base/usage-history.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { HistoryDatabase } from './database.ts';
 import type { Marker } from './markers.ts';
 
@@ -89,7 +90,7 @@ function decodeRecord(bytes: Buffer, at: number) {
   const dataStart = jsonStart + bytes.readUInt32LE(at + 8);
   const end = dataStart + bytes.readUInt32LE(at + 12);
   if (end > bytes.length || crc32(bytes.subarray(at + 8, end)) !== bytes.readUInt32LE(at + 4)) return undefined;
-  const record: SnapshotRecord = JSON.parse(bytes.toString('utf8', jsonStart, dataStart));
+  const record: SnapshotRecord = jsonParse(bytes.toString('utf8', jsonStart, dataStart));
   return { record, data: bytes.subarray(dataStart, end), end };
 }
 

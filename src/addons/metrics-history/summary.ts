@@ -1,5 +1,7 @@
 /** Reads a kubelet's /stats/summary: https://kubernetes.io/docs/reference/instrumentation/node-metrics/ */
 
+import { jsonParse } from '../../utils/json-parse.ts';
+
 export interface Counter {
   /** By the node's clock, in milliseconds since the epoch. */
   readonly time: number;
@@ -26,7 +28,7 @@ export const SUMMARY_PATH = '/stats/summary?only_pod_usage=true';
 
 /** A node controls the text, so anything that is not a plausible number counts as missing. Throws on invalid JSON. */
 export function parseSummary(text: string): NodeSamples {
-  const summary: unknown = JSON.parse(text);
+  const summary: unknown = jsonParse(text);
   const pods = listOf(field(summary, 'pods')).map((pod) => {
     const ref = (name: string) => textOf(field(field(pod, 'podRef'), name));
     return [`${ref('namespace')}/${ref('name')}`, { ...sampleOf(pod), uid: ref('uid') }] as const;

@@ -1,6 +1,7 @@
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import { loopbackUser, type UserInfo } from '../../component-base/authentication/user.ts';
 import type { ObjectSchema, ResourceData } from '../../schema/model.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { AdmissionChain } from '../admission/chain.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
@@ -51,7 +52,7 @@ export async function runPlugins(plugins: readonly AdmissionPlugin[], test: Test
   const [resource = '', subresource = ''] = resourceAndSub.split('/');
   const data: ResourceData = { resource, singular: '', kind: test.kind, namespaced: true, verbs: [] };
   const copy = (object: object | undefined): Mutable<KubeObject> | undefined =>
-    object && { metadata: {}, ...JSON.parse(JSON.stringify(object)) };
+    object && { metadata: {}, ...jsonParse(JSON.stringify(object)) };
   const warnings: string[] = [];
   const request: AdmissionRequest & { readonly object: Mutable<KubeObject> | undefined } = {
     operation: test.operation ?? 'CREATE',

@@ -4,6 +4,7 @@ import { isAlreadyExists, isConflict } from '../../api/errors.ts';
 import { certificatesOf } from '../../component-base/authentication/ca-bundle.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ClientTrust } from '../authentication/client-trust.ts';
 import type { BootstrapClient } from '../bootstrap/client.ts';
@@ -102,7 +103,7 @@ function readCaFile(pem: string): string[] {
 
 function listIn(json: string): unknown[] {
   try {
-    const value: unknown = JSON.parse(json);
+    const value: unknown = jsonParse(json);
     return Array.isArray(value) ? value : [];
   } catch {
     return [];

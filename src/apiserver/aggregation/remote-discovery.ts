@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { aggregatorUser, RemoteError, type RemoteServer } from './remote-server.ts';
 
@@ -53,7 +54,7 @@ export async function fetchJson(server: RemoteServer, path: string, accept: stri
   try {
     const text = await textOf(answer);
     const tag = answer.headers.etag ?? createHash('sha256').update(text).digest('hex');
-    return { value: tag === known ? undefined : JSON.parse(text), tag };
+    return { value: tag === known ? undefined : jsonParse(text), tag };
   } catch (error) {
     throw new RemoteError(`${path}: ${messageOf(error)}`);
   }
@@ -82,7 +83,7 @@ export async function requestJson(
   }
   const status = answer.statusCode ?? 0;
   try {
-    return { status, value: JSON.parse(text) };
+    return { status, value: jsonParse(text) };
   } catch {
     return { status, value: text };
   }

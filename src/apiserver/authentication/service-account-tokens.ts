@@ -10,6 +10,7 @@ import {
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { extraKeys, serviceAccountGroups, serviceAccountUsername } from '../../component-base/authentication/users.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfaces/token-authenticator.ts';
 import type { Identity, NameAndUid } from './identity.ts';
@@ -322,7 +323,7 @@ const encode = (value: object): string => Buffer.from(JSON.stringify(value)).toS
 
 function decode(part: string): unknown {
   try {
-    return JSON.parse(Buffer.from(part, 'base64url').toString('utf8'));
+    return jsonParse(Buffer.from(part, 'base64url').toString('utf8'));
   } catch {
     return undefined;
   }

@@ -2,6 +2,7 @@ import { ApiError, errors } from '../../api/errors.ts';
 import { describe, kindOf } from '../../schema/go-type-names.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 
 /** Where the next page of a list starts, and at which revision; -1 is whatever is newest. */
 export interface ContinueToken {
@@ -51,7 +52,7 @@ const types = new Map([
 function parse(bytes: Buffer): Fields {
   const wrong = jsonSyntaxError(bytes);
   if (wrong !== undefined) throw invalid(wrong);
-  const value: unknown = JSON.parse(bytes.toString());
+  const value: unknown = jsonParse(bytes.toString());
   if (value === null) return {};
   if (!isJsonObject(value)) {
     throw invalid(`json: cannot unmarshal ${kindOf(value)} into Go value of type storage.continueToken`);

@@ -7,6 +7,7 @@ import { groupResourceName, type KubeObject, type Mutable, parseApiVersion } fro
 import { goJson } from '../../schema/go-text.ts';
 import { inKeyOrder, type JsonObject } from '../../schema/json.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { camelCased, goBehavior, metricStatusToV1, metricStatusToV2, metricToV1, metricToV2 } from './hpa.ts';
 
@@ -232,7 +233,7 @@ const eachOf =
 function parsed<T>(text: string | undefined, read: (value: unknown) => T): T | undefined {
   if (text === undefined) return undefined;
   try {
-    return read(JSON.parse(text));
+    return read(jsonParse(text));
   } catch {
     return undefined;
   }

@@ -1,6 +1,7 @@
 import { errors } from '../../api/errors.ts';
 import type { AddonEndpoint } from '../../component-base/addon-endpoint.ts';
 import { isJsonObject } from '../../schema/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { readBody } from './encoding/bodies.ts';
 import { authorize } from './request/authorize.ts';
@@ -35,7 +36,7 @@ export function findEndpoint(
 
 function parseBody(bytes: Buffer): unknown {
   try {
-    return bytes.length > 0 ? JSON.parse(bytes.toString()) : undefined;
+    return bytes.length > 0 ? jsonParse(bytes.toString()) : undefined;
   } catch (error) {
     throw errors.badRequest(`the body is not JSON: ${messageOf(error)}`);
   }

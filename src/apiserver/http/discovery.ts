@@ -3,6 +3,7 @@ import { model } from '../../api/model.ts';
 import { apiVersionOf } from '../../api/resource.ts';
 import { compareVersions } from '../../api/version-priority.ts';
 import { encodeProtoEnvelope, encodeProtoMessage } from '../../schema/protobuf.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { discoveredVerbs } from '../custom/kind.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
@@ -64,7 +65,7 @@ export class Discovery {
     const rep = negotiate(request.exchange.headers.accept, unchanged);
     const pretty = wantsPretty(request.query, request.userAgent);
     if (rep.mediaType !== PROTOBUF) return respondJson(request.exchange, 200, document, pretty ? withPretty(rep) : rep);
-    const bytes = inProtobuf('meta/v1', JSON.parse(document.toString()));
+    const bytes = inProtobuf('meta/v1', jsonParse(document.toString()));
     request.exchange.respond(200, commonHeaders(request.exchange, PROTOBUF), [bytes]);
   };
 
@@ -124,7 +125,7 @@ function respondAggregated(request: Request, { json, etag }: Document, form: For
     exchange.respond(304, headers, []);
     return;
   }
-  const bytes = form === PROTOBUF ? inProtobuf('apidiscovery/v2', JSON.parse(json.toString())) : json;
+  const bytes = form === PROTOBUF ? inProtobuf('apidiscovery/v2', jsonParse(json.toString())) : json;
   if (acceptsGzip(exchange)) return respondGzip(exchange, 200, headers, bytes);
   exchange.respond(200, headers, form === PROTOBUF ? [bytes] : [bytes, NEWLINE]);
 }

@@ -1,6 +1,7 @@
 import { errors } from '../../api/errors.ts';
 import { model } from '../../api/model.ts';
 import type { KubeObject } from '../../api/resource.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type {
   ApiCore,
   ConnectOptions,
@@ -82,7 +83,7 @@ export class FakeCore implements ApiCore {
     this.calls.push({ method: 'create', target, body, options });
     context.warn('unknown field "spec.x"');
     if (!('bytes' in body)) throw new Error('the front sends bytes');
-    const object: KubeObject = JSON.parse(body.bytes.toString());
+    const object: KubeObject = jsonParse(body.bytes.toString());
     return this.put(target.resource.data.resource, {
       ...object,
       metadata: { ...object.metadata, namespace: target.namespace },

@@ -2,6 +2,7 @@ import { type ClientHttp2Session, connect as connectHttp2, type IncomingHttpHead
 import { Agent, request as httpsRequest } from 'node:https';
 import { WebSocket } from 'ws';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { silent } from '../../utils/log.ts';
 import { createCertificate, generateKey, privateKeyPem } from '../../utils/x509.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
@@ -154,4 +155,4 @@ export function ask(
   });
 }
 
-export const json = (answer: TestResponse): Record<string, unknown> => JSON.parse(answer.body.toString());
+export const json = (answer: TestResponse): Record<string, unknown> => jsonParse(answer.body.toString());

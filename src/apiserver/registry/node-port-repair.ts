@@ -2,6 +2,7 @@ import type { Service } from '../../api/core/v1.gen.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { prefixEnd, type Store } from '../../store/store.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import { labelText, type Registry, type Values } from '../../utils/metrics.ts';
 import { NODE_PORTS_PREFIX, reservePort } from './service-allocator.ts';
@@ -130,7 +131,7 @@ export class NodePortRepair {
 
 /** Whether a port's key says that it is this Service's. */
 function holds(value: Buffer, { metadata }: Service): boolean {
-  const holder: unknown = JSON.parse(value.toString());
+  const holder: unknown = jsonParse(value.toString());
   if (!isJsonObject(holder) || !isJsonObject(holder.service)) return false;
   return holder.service.namespace === metadata.namespace && holder.service.name === metadata.name;
 }

@@ -32,6 +32,7 @@ import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { kindOf } from '../../schema/go-type-names.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 
 type Data = Readonly<Record<string, string>>;
 
@@ -95,7 +96,7 @@ function jsonObjectProblem(encoded: string): string | undefined {
   const problem = jsonSyntaxError(text);
   if (problem !== undefined) return problem;
   // Go decodes null into a map.
-  const value: unknown = JSON.parse(text);
+  const value: unknown = jsonParse(text);
   if (typeof value === 'object' && !Array.isArray(value)) return undefined;
   return `json: cannot unmarshal ${kindOf(value)} into Go value of type map[string]interface {}`;
 }

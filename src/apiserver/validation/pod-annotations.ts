@@ -33,6 +33,7 @@ import { DecodeError, decode } from '../../schema/decode.ts';
 import { kindOf } from '../../schema/go-type-names.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import { quote } from '../../schema/quote.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { type AnyContainer, everyContainer, someContainer } from './pod-scope.ts';
 
 type Annotations = Readonly<Record<string, string>>;
@@ -48,7 +49,7 @@ const LOCALHOST = 'localhost/';
 function readTolerations(text: string): readonly Toleration[] | string {
   const wrong = jsonSyntaxError(text);
   if (wrong !== undefined) return wrong;
-  const list: unknown = JSON.parse(text) ?? [];
+  const list: unknown = jsonParse(text) ?? [];
   if (!Array.isArray(list)) return `json: cannot unmarshal ${kindOf(list)} into Go value of type []core.Toleration`;
   const type = model.type('core/v1.Toleration');
   try {

@@ -3,6 +3,7 @@ import { promisify } from 'node:util';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { isErrno } from '../../utils/errno.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { KubeconfigSection } from './kubeconfig.ts';
 
 const TIMEOUT_MS = 60_000;
@@ -74,7 +75,7 @@ function readPlugin({ document, title, fields: { exec } }: KubeconfigSection): (
 function readCredential({ document, title }: KubeconfigSection, output: string, now: number): Credential {
   let parsed: unknown;
   try {
-    parsed = JSON.parse(output);
+    parsed = jsonParse(output);
   } catch {
     // The SyntaxError would quote the output. Reported below.
   }

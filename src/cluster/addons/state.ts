@@ -1,5 +1,6 @@
 import type { Addon } from '../../component-base/addon.ts';
 import { isJsonObject } from '../../schema/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 
 export const ADDON_NAMESPACE = 'kube-system';
 /** ConfigMap that users write: "enabled" or "disabled" by add-on name. */
@@ -62,7 +63,7 @@ export function decodeStatuses(data: Data = {}): Map<string, AddonStatus> {
 
 function decodeStatus(text: string): AddonStatus | undefined {
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = jsonParse(text);
     if (!isJsonObject(value) || typeof value.enabled !== 'boolean') return undefined;
     const [setting, problem] = [value.setting, value.problem].map((one) => (typeof one === 'string' ? one : undefined));
     return { enabled: value.enabled, setting, problem };

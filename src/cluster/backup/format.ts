@@ -1,6 +1,7 @@
 // The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, grid/*, volumes/**.
 import type { SnapshotRecord } from '../../store/snapshot.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { Fields } from '../data-dir/files.ts';
 
 /** Format 2 adds grid/*. A backup without such entries is written as format 1, which every release reads. */
@@ -21,7 +22,7 @@ export interface Manifest {
 }
 
 export function decodeManifest(text: string): Manifest {
-  const fields = new Fields(JSON.parse(text));
+  const fields = new Fields(jsonParse(text));
   const skiffBackupFormat = fields.number('skiffBackupFormat');
   if (skiffBackupFormat !== 1 && skiffBackupFormat !== BACKUP_FORMAT) {
     throw new ConfigurationError(

@@ -2,6 +2,7 @@
 import { basename, join } from 'node:path';
 import { isJsonObject } from '../../schema/json.ts';
 import type { RestoredRecord, SnapshotRecord } from '../../store/snapshot.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { MODEL_KEY } from '../storage/keys.ts';
 import type { Manifest } from './format.ts';
 
@@ -42,7 +43,7 @@ export function restoredRecord(record: SnapshotRecord, volumes: VolumePlacement)
 
 /** The record says up to which revision objects need defaulting. With an unknown hash, the next start renews that. */
 function withoutRevision(value: Buffer): Buffer {
-  const model: unknown = JSON.parse(value.toString());
+  const model: unknown = jsonParse(value.toString());
   return isJsonObject(model) && model.since !== 0 ? Buffer.from(JSON.stringify({ ...model, hash: '' })) : value;
 }
 
@@ -52,7 +53,7 @@ function relocatedVolume(name: string, value: Buffer, volumes: VolumePlacement):
     if (volumes.names.has(name)) volumes.onUnreadable(name);
     return value;
   }
-  const volume: unknown = JSON.parse(text);
+  const volume: unknown = jsonParse(text);
   const path = ['spec', 'local', 'path'].reduce(
     (at: unknown, field) => (isJsonObject(at) ? at[field] : undefined),
     volume,

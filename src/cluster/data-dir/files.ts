@@ -2,6 +2,7 @@ import { lstatSync, readFileSync, readlinkSync, realpathSync, rmdirSync } from '
 import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { messageOf } from '../../utils/message-of.ts';
 
 /** The result of `action`, or undefined if it fails with one of these error codes. */
@@ -85,7 +86,7 @@ export function readStateFile<T>(file: string, decode: (fields: Fields) => T, re
   const text = readIfPresent(file);
   if (text === undefined) return undefined;
   try {
-    return decode(new Fields(JSON.parse(text.replace(/^\uFEFF/, ''))));
+    return decode(new Fields(jsonParse(text.replace(/^\uFEFF/, ''))));
   } catch (error) {
     const cause = error instanceof SyntaxError ? 'invalid JSON' : messageOf(error);
     throw new ConfigurationError(`${file} is damaged (${cause}): ${remedy}.`);

@@ -1,6 +1,7 @@
 // Skiff 0.1.0 wrote no ownership record. Its data directories are recognized by their content.
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { readIfPresent, unlessErrno } from './files.ts';
 
 const DATABASE_PREFIX_BYTES = 4 << 20;
@@ -9,7 +10,7 @@ const DATABASE_PREFIX_BYTES = 4 << 20;
 export function legacySpelling(dataDir: string): string | undefined {
   const config = readIfPresent(join(dataDir, 'containerd', 'config.toml')) ?? '';
   const quoted = /^root = "(.*)\/containerd\/root"\nstate = "\/run\/skiff/m.exec(config)?.[1];
-  return quoted === undefined ? undefined : String(JSON.parse(`"${quoted}"`));
+  return quoted === undefined ? undefined : String(jsonParse(`"${quoted}"`));
 }
 
 export function isLegacyDataDir(dataDir: string): boolean {

@@ -1,6 +1,7 @@
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 
 /** A denied request, as recorded in an audit log. */
 export interface DeniedRequest {
@@ -79,7 +80,7 @@ const texts = (value: unknown): string[] =>
 function parseEvent(line: string): DeniedRequest | undefined {
   let event: unknown;
   try {
-    event = JSON.parse(line);
+    event = jsonParse(line);
   } catch {
     // A partly written line.
     return undefined;

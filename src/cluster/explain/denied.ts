@@ -3,6 +3,7 @@ import { type Validation, validatingadmissionpolicies } from '../../api/admissio
 import { denialAnnotations as annotation } from '../../apiserver/audit/denial-log.ts';
 import type { Client } from '../../client/client.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { shellQuote } from '../data-dir/invocation.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { connect } from '../pki/connect.ts';
@@ -178,7 +179,7 @@ function accessRequestOf(request: DeniedRequest): AccessRequest {
 
 function parseObject(json: string | undefined): JsonObject | undefined {
   try {
-    const value: unknown = JSON.parse(json ?? '');
+    const value: unknown = jsonParse(json ?? '');
     return isJsonObject(value) ? value : undefined;
   } catch {
     return undefined;

@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { run } from '../../dataplane/run.ts';
 import { fullImageName } from '../../kubelet/oci/image-name.ts';
 import { findProgram } from '../../utils/find-program.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { readTextFile } from '../../utils/text-file.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { exportImages } from '../nodes/image-sync.ts';
@@ -54,7 +55,7 @@ export function findImage(images: readonly ClusterImage[], name: string): Cluste
 
 /** An image's ID is the digest of its configuration. CRI returns only the OCI fields, which lack HEALTHCHECK. */
 export async function imageConfiguration({ containerd }: ClusterPaths, { id }: ClusterImage): Promise<unknown> {
-  return JSON.parse(await run('ctr', ['--address', containerd.socket, '--namespace', 'k8s.io', 'content', 'get', id]));
+  return jsonParse(await run('ctr', ['--address', containerd.socket, '--namespace', 'k8s.io', 'content', 'get', id]));
 }
 
 function qualify(name: string): string | undefined {

@@ -1,4 +1,5 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import { withRotatedFiles } from '../data-dir/log-files.ts';
 
@@ -97,7 +98,7 @@ export function failureMessage(lines: readonly string[]): string {
   const isFatal = (line: string) => /^(\{"level":60,|skiff: |error: |\w*Error\b|FATAL ERROR)/.test(line);
   const line = lines.findLast(isFatal) ?? lines.findLast((text) => text !== '') ?? 'it logged nothing';
   try {
-    const { msg = line, err }: { msg?: string; err?: { message?: string } } = JSON.parse(line);
+    const { msg = line, err }: { msg?: string; err?: { message?: string } } = jsonParse(line);
     const text = err?.message && !msg.includes(err.message) ? `${msg}: ${err.message}` : msg;
     return text.replace(/\s*\n\s*/g, ' ');
   } catch {

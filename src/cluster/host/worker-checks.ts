@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { findProgram } from '../../utils/find-program.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { Fields } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
@@ -32,7 +33,7 @@ async function checkWorker(cluster: ClusterPaths, node: WorkerNode): Promise<Che
     return [failed(title, 'stopped', `Start it: ${command('start')}`)];
   if (isPartitioned(node)) return [failed(title, 'partitioned', `Reconnect it: ${command('heal')}`)];
   try {
-    const failures = new Fields(JSON.parse(await statusOn(node)))
+    const failures = new Fields(jsonParse(await statusOn(node)))
       .objects('checks')
       .filter((check) => check.has('remedy'));
     if (failures.length === 0) return [passed(title, 'ready; its runtime, pod network and DNS work')];

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { InformerFactory } from '../../client/informer.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { read } from '../pki/key-pairs.ts';
@@ -22,7 +23,7 @@ export class KnownServers {
     this.#file = join(agentDir, 'api-servers.json');
     this.#log = log;
     try {
-      const saved: unknown = JSON.parse(read(this.#file) ?? '[]');
+      const saved: unknown = jsonParse(read(this.#file) ?? '[]');
       if (!Array.isArray(saved) || !saved.every(isServerUrl)) throw new Error('not a list of https URLs');
       this.#urls = saved;
     } catch (error) {

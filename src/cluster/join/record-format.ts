@@ -1,5 +1,6 @@
 import { type ConfigTypes, configKind } from '../../component-base/config-file/kinds.ts';
 import { decodeConfigValue } from '../../component-base/config-file/read.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 
 const apiVersion = 'internal.skiff.io/v1';
 
@@ -14,6 +15,6 @@ export function recordFormat<T extends object>(kind: string, types: ConfigTypes)
   const described = configKind<T>(kind, { [apiVersion]: types });
   return {
     encode: (record) => Buffer.from(JSON.stringify({ apiVersion, kind, ...record })),
-    decode: (bytes) => decodeConfigValue(JSON.parse(bytes.toString()), described).object,
+    decode: (bytes) => decodeConfigValue(jsonParse(bytes.toString()), described).object,
   };
 }

@@ -1,6 +1,7 @@
 // The state of a server's manifests directory, for "skiff status". It is a file, because each server has its own directory.
 import { readFileSync } from 'node:fs';
 import type { CheckResult } from '../../utils/check-result.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 
@@ -23,7 +24,7 @@ export function writeReport(file: string, report: ManifestsReport): void {
 export function checkManifests(file: string): CheckResult[] {
   const text = unlessErrno(['ENOENT', 'EACCES'], () => readFileSync(file, 'utf8'));
   if (text === undefined) return [];
-  const { dir, applied, problems }: ManifestsReport = JSON.parse(text);
+  const { dir, applied, problems }: ManifestsReport = jsonParse(text);
   const name = 'manifests';
   const remedy = 'Correct it. The server tries again when the file changes, and every 15 seconds.';
   if (problems.length > 0) return problems.map((message) => ({ name, healthy: false, message, remedy }));

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { deleteTableScript } from '../../dataplane/nft.ts';
 import { CommandError, type Run, run } from '../../dataplane/run.ts';
 import { familyOfRange } from '../../utils/ip.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { namespaceId, runOn } from './namespaces.ts';
 import { type LinkState, planHostLinks, planNodeLinks, type RouteState, renderNodeTable } from './network-plan.ts';
@@ -26,7 +27,7 @@ interface RouteJson {
 }
 
 async function readLinks(execute: Run): Promise<LinkState[]> {
-  const links: LinkJson[] = JSON.parse(await execute('ip', ['-json', '-details', 'address', 'show']));
+  const links: LinkJson[] = jsonParse(await execute('ip', ['-json', '-details', 'address', 'show']));
   return links.map(({ ifname, flags, mtu, master, linkinfo, addr_info = [] }) => ({
     name: ifname,
     up: flags.includes('UP'),
@@ -38,7 +39,7 @@ async function readLinks(execute: Run): Promise<LinkState[]> {
 }
 
 const listRoutes = async (execute: Run, ...args: readonly string[]): Promise<RouteJson[]> =>
-  JSON.parse(await execute('ip', ['-json', ...args]));
+  jsonParse(await execute('ip', ['-json', ...args]));
 
 async function readRoutes(execute: Run, cidrs: readonly string[]): Promise<RouteState[]> {
   const families = cidrs.map((cidr) => (familyOfRange(cidr) === 'IPv6' ? '-6' : '-4'));

@@ -6,6 +6,7 @@ import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { formatTime } from '../../schema/time.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { labelText } from '../../utils/metrics.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { hasOutOfServiceTaint } from '../shared/nodes.ts';
@@ -27,7 +28,7 @@ type Work =
 
 const keyFor = (work: Work): string => JSON.stringify(work);
 // Only `keyFor` makes keys of this queue.
-const workOf = (key: string): Work => JSON.parse(key) as Work;
+const workOf = (key: string): Work => jsonParse(key) as Work;
 
 /**
  * Removes pods that nobody else will: those of nodes that are gone or out of service, those being deleted that no node

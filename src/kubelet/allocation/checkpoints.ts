@@ -2,6 +2,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ResourceRequirements } from '../../api/core/v1.gen.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ReportCorruption } from '../util/corrupted-checkpoint.ts';
 import type { Allocation } from './allocation.ts';
@@ -38,7 +39,7 @@ export class Checkpoints {
       const text = await readFile(this.#file(uid), 'utf8').catch(() => undefined);
       if (text === undefined) continue;
       try {
-        found.set(uid, decode(JSON.parse(text)));
+        found.set(uid, decode(jsonParse(text)));
       } catch (error) {
         this.#log.warn({ err: error, uid }, 'failed to read the resource allocation checkpoint');
         reportCorruption?.(this.#file(uid), 'the pod is granted what its spec requests');

@@ -2,6 +2,7 @@ import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, watch } from
 import { join } from 'node:path';
 import { isJsonObject } from '../../schema/json.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import { makeDirectorySync } from '../../utils/make-directory.ts';
 import { loadProto } from '../../utils/proto.ts';
@@ -53,7 +54,7 @@ export async function inspectRuntime(socket: string): Promise<ExternalSettings> 
         throw error;
       },
     );
-    return externalSettings(JSON.parse(info.config ?? '{}'), reported?.linux?.cgroupDriver);
+    return externalSettings(jsonParse(info.config ?? '{}'), reported?.linux?.cgroupDriver);
   } finally {
     channel.close();
   }

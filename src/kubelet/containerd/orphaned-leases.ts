@@ -2,6 +2,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { ignoreErrno } from '../../utils/errno.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Leak } from './leak-collector.ts';
 
@@ -34,7 +35,7 @@ export async function orphanedLeases(
 
 async function readLeases(cniConfDir: string): Promise<{ file: string; owner: string }[]> {
   const text = await readFile(join(cniConfDir, '10-skiff.conflist'), 'utf8').catch(ignoreErrno('ENOENT'));
-  const list: ConfigList | undefined = text && JSON.parse(text);
+  const list: ConfigList | undefined = text && jsonParse(text);
   const dataDir = list?.plugins[0]?.ipam?.dataDir;
   if (!list || !dataDir) return [];
   const dir = join(dataDir, list.name);

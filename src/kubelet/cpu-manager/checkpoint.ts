@@ -2,6 +2,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { isJsonObject } from '../../schema/json.ts';
 import { isErrno } from '../../utils/errno.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { formatCpuSet, parseCpuSet } from '../config/cpu-set.ts';
 import type { Assignment } from './assignment.ts';
@@ -37,7 +38,7 @@ export const cpuCheckpoint = (file: string): CpuCheckpoint => ({
 });
 
 function decode(text: string): Assignments {
-  const state: unknown = JSON.parse(text);
+  const state: unknown = jsonParse(text);
   if (!isJsonObject(state) || !isJsonObject(state.entries) || state.checksum !== checksumOf(state.entries))
     throw new Error('checksum mismatch');
   const ofPod = (containers: unknown): Assignment =>

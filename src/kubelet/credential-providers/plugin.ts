@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { Provider } from './config.ts';
 
@@ -56,7 +57,7 @@ export async function runPlugin(
 function parseResponse(output: string, { apiVersion, defaultCacheDuration }: Provider): PluginResponse {
   let response: unknown;
   try {
-    response = JSON.parse(output);
+    response = jsonParse(output);
   } catch {
     throw new Error('the output is not JSON');
   }

@@ -1,5 +1,6 @@
 import { type Client, type ClientReadableStream, Metadata } from '@grpc/grpc-js';
 import type { MethodDefinition } from '@grpc/proto-loader';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { callUnary, containerdNamespace, type Methods, methods, openChannel, RpcError } from '../util/grpc.ts';
 import { containerdEventsProto, containerdSnapshotsProto, criProto } from './schema.ts';
@@ -217,7 +218,7 @@ export class CriClient {
   async imageChain(image: string): Promise<string> {
     const request = { image: { image }, verbose: true };
     const { info } = await this.#call<{ info: Record<string, string> }>(this.#image, 'ImageStatus', request);
-    const { chainID } = JSON.parse(info.info ?? '{}') as { readonly chainID?: unknown }; // checked below
+    const { chainID } = jsonParse(info.info ?? '{}') as { readonly chainID?: unknown }; // checked below
     if (typeof chainID !== 'string')
       throw new RpcError('NotFound', `the runtime reported no layers for image "${image}"`);
     return chainID;

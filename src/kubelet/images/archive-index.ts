@@ -1,4 +1,5 @@
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { fullImageName } from '../oci/image-name.ts';
 
@@ -108,7 +109,7 @@ function qualify(name: string): string {
 
 function parse(files: ReadonlyMap<string, string>, name: string): unknown {
   try {
-    return JSON.parse(files.get(name) ?? 'null');
+    return jsonParse(files.get(name) ?? 'null');
   } catch {
     throw new Error(`its ${name} is not valid JSON; save the image again`);
   }

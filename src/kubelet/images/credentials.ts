@@ -1,5 +1,6 @@
 import type { Secret } from '../../api/core/v1.gen.ts';
 import { isJsonObject } from '../../schema/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { AuthConfig } from '../cri/types.ts';
 import { canonicalRegistry, parseImageName } from '../oci/image-name.ts';
 
@@ -57,7 +58,7 @@ function entries(secret: Secret): Entry[] {
   return [];
 }
 
-const decode = (base64: string): unknown => JSON.parse(Buffer.from(base64, 'base64').toString('utf8'));
+const decode = (base64: string): unknown => jsonParse(Buffer.from(base64, 'base64').toString('utf8'));
 
 /** Case-insensitive, as Go decodes JSON. */
 function field(value: unknown, name: string): unknown {

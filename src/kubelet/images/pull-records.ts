@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { isJsonObject } from '../../schema/json.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ImageStore } from '../containerd/image-store.ts';
 import type { CriClient } from '../cri/client.ts';
@@ -137,7 +138,7 @@ const grantsOf = ({ ownerUid, auth }: Credential): string[] => [
 function decode(text: string): State | undefined {
   const strings = (value: unknown) => (Array.isArray(value) ? value.map(String) : []);
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = jsonParse(text);
     if (!isJsonObject(value) || !isJsonObject(value.grants)) return undefined;
     const grants = new Map(Object.entries(value.grants).map(([id, list]) => [id, strings(list)]));
     return { grants, intents: strings(value.intents) };

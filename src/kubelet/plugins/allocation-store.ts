@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 import { labels } from '../container/labels.ts';
 import type { CriClient } from '../cri/client.ts';
@@ -73,7 +74,7 @@ export class AllocationStore<State, Note> {
       const text = container.annotations[this.#annotation];
       const podUid = container.labels[labels.podUid];
       if (!text || !podUid || !(includeStopped || running.has(container.podSandboxId))) return [];
-      return { podUid, container: container.metadata.name, note: JSON.parse(text) };
+      return { podUid, container: container.metadata.name, note: jsonParse(text) };
     });
   }
 }

@@ -1,3 +1,4 @@
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Bridge } from './bridge.ts';
 import type { ChannelProtocol } from './websocket.ts';
 
@@ -73,7 +74,7 @@ const MAX_STATUS_BYTES = 64 * 1024;
 /** For clients of old: the text of a failure, nothing of a success. */
 function messageOf(status: string): string {
   try {
-    const parsed: unknown = JSON.parse(status);
+    const parsed: unknown = jsonParse(status);
     if (typeof parsed !== 'object' || parsed === null) return status;
     if ('status' in parsed && parsed.status === 'Success') return '';
     return 'message' in parsed && typeof parsed.message === 'string' ? parsed.message : status;

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { copyFile, readFile } from 'node:fs/promises';
 import { ignoreErrno } from '../../utils/errno.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
 
 export type Checkpoint<T> =
@@ -20,7 +21,7 @@ export async function readCheckpoint<T>(path: string): Promise<Checkpoint<T>> {
   const text = await readFile(path, 'utf8').catch(ignoreErrno('ENOENT'));
   if (text === undefined) return { state: 'missing' };
   const [json = '', sum] = text.split('\n');
-  if (sum === checksum(json)) return { state: 'intact', value: JSON.parse(json) };
+  if (sum === checksum(json)) return { state: 'intact', value: jsonParse(json) };
   await copyFile(path, `${path}.corrupted`);
   return { state: 'corrupted' };
 }

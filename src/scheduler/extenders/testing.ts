@@ -3,6 +3,7 @@ import { createServer, type RequestListener } from 'node:http';
 import { createServer as createHttpsServer, type ServerOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 
 /** The fields of all requests. */
 export interface ExtenderRequest {
@@ -20,7 +21,7 @@ type Verbs = Partial<Record<string, (request: ExtenderRequest) => unknown>>;
 export async function startExtender(verbs: Verbs, tls?: ServerOptions) {
   const requests: ExtenderRequest[] = [];
   const listener: RequestListener = async (request, response) => {
-    const body: ExtenderRequest = JSON.parse(await text(request));
+    const body: ExtenderRequest = jsonParse(await text(request));
     requests.push(body);
     const answer = (await verbs[request.url?.replace('/v1/', '') ?? '']?.(body)) ?? 404;
     if (typeof answer === 'number') response.writeHead(answer).end();

@@ -1,5 +1,6 @@
 import { isJsonObject } from '../../schema/json.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { EtcdKeyValue } from './proto.ts';
 
 /** Outside "/", so that backups leave it out: it belongs to one etcd's revisions. */
@@ -20,7 +21,7 @@ export class RevisionOffsets {
   readonly #steps: readonly Step[];
 
   constructor(record: Pick<EtcdKeyValue, 'value' | 'modRevision'> | undefined) {
-    const steps: unknown = record ? JSON.parse(record.value.toString()) : [];
+    const steps: unknown = record ? jsonParse(record.value.toString()) : [];
     this.#steps = (Array.isArray(steps) ? steps : [undefined]).map((step: unknown) => {
       if (isJsonObject(step) && typeof step.offset === 'number') {
         return { from: Number(step.from ?? record?.modRevision), offset: step.offset };

@@ -2,6 +2,7 @@ import type { Taint } from '../../../api/core/v1.gen.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import { isJsonObject } from '../../../schema/json.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { GROUP } from './names.ts';
 
 /** https://github.com/kubernetes/enhancements/tree/master/keps/sig-multicluster/4322-cluster-inventory */
@@ -41,7 +42,7 @@ export const capacityProperty = (name: 'nodes' | 'cpu' | 'memory' | 'pods'): str
 
 /** Throws if the annotation is malformed. */
 export function taintsOf({ metadata }: KubeObject): readonly Taint[] {
-  const list: unknown = JSON.parse(metadata.annotations?.[TAINTS_ANNOTATION] ?? '[]');
+  const list: unknown = jsonParse(metadata.annotations?.[TAINTS_ANNOTATION] ?? '[]');
   if (!Array.isArray(list)) throw new Error('expected a list of taints');
   return list.map((taint: unknown): Taint => {
     const { key, value, effect, timeAdded } = isJsonObject(taint) ? taint : {};

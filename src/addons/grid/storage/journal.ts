@@ -1,6 +1,7 @@
 import { constants, createReadStream } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { type BatchEvent, isBatchEvent } from '../core/events.ts';
 import { writeAt } from './data-file.ts';
 
@@ -37,7 +38,7 @@ export class Journal {
         const json = line.subarray(CHECKSUM_LENGTH);
         torn = line.toString('latin1', 0, CHECKSUM_LENGTH) !== checksum(json);
         if (torn) continue;
-        const events: unknown = JSON.parse(json.toString());
+        const events: unknown = jsonParse(json.toString());
         if (!Array.isArray(events) || !events.every(isBatchEvent))
           throw new Error(`${path} has an unknown record at byte ${size}; it may be from a newer Skiff`);
         for (const event of events) replay(event);

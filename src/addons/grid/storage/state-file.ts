@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { ignoreErrno } from '../../../utils/errno.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import { replaceFile } from '../../../utils/replace-file.ts';
 
@@ -11,7 +12,7 @@ export async function readState<T>(path: string, decode: (value: JsonObject) => 
   const text = await readFile(path, 'utf8').catch(ignoreErrno('ENOENT'));
   if (text === undefined) return undefined;
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = jsonParse(text);
     const state = isJsonObject(value) && value.format === FORMAT ? decode(value) : undefined;
     if (state !== undefined) return state;
   } catch (error) {

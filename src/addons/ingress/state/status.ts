@@ -4,6 +4,7 @@ import type { Client } from '../../../client/client.ts';
 import { Informer } from '../../../client/informer.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { isJsonObject } from '../../../schema/json.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import type { Problem } from '../model/model.ts';
 import type { NodeReport } from '../model/source.ts';
 
@@ -47,7 +48,7 @@ export function reportsIn(status: ConfigMap | undefined): Map<string, ProxyRepor
 
 function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return jsonParse(text);
   } catch {
     return undefined;
   }

@@ -1,6 +1,7 @@
 import type { Job } from '../../../api/batch/v1.gen.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { isJsonObject } from '../../../schema/json.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { ADDED_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { type Placement, withPlacement } from './owned-workloads.ts';
 
@@ -53,7 +54,7 @@ function parseAdded(text: string): {
 } {
   let value: unknown;
   try {
-    value = JSON.parse(text);
+    value = jsonParse(text);
   } catch {}
   const { nodeSelector, tolerations } = isJsonObject(value) ? value : {};
   return {

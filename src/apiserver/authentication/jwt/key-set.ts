@@ -1,6 +1,7 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { isJsonObject, parseJson } from '../../../schema/json.ts';
 import type { Clock } from '../../../utils/clock.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 import type { Fetched, HttpsClient } from './https.ts';
 import { type Jws, signedBy } from './jws.ts';
@@ -100,7 +101,7 @@ function readKeys(text: string): Key[] {
     if (!isJsonObject(jwk) || (jwk.kty !== 'RSA' && jwk.kty !== 'EC')) return [];
     try {
       const { kty, n, e, crv, x, y } = jwk;
-      const key = createPublicKey({ key: JSON.parse(JSON.stringify({ kty, n, e, crv, x, y })), format: 'jwk' });
+      const key = createPublicKey({ key: jsonParse(JSON.stringify({ kty, n, e, crv, x, y })), format: 'jwk' });
       return [{ id: typeof jwk.kid === 'string' ? jwk.kid : '', key }];
     } catch {
       return [];

@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 import { ApiError } from '../../../api/errors.ts';
 import { NoResponseError } from '../../../client/no-response-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import type { Failure } from '../../model/protocol.ts';
 
@@ -37,7 +38,7 @@ export async function readBody(stream: Readable, maxBytes: number): Promise<Buff
 
 export function parseObject(bytes: Buffer): JsonObject {
   try {
-    const value: unknown = JSON.parse(bytes.toString());
+    const value: unknown = jsonParse(bytes.toString());
     if (isJsonObject(value)) return value;
   } catch {
     // Reported below.

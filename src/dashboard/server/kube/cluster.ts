@@ -8,6 +8,7 @@ import { createHttpClient } from '../../../client/http/http-client.ts';
 import { isStatus } from '../../../client/http/transport.ts';
 import { parseExactJson } from '../../../schema/json.ts';
 import type { Clock } from '../../../utils/clock.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import { untilAborted } from '../../../utils/until-aborted.ts';
 import { HttpError, readBody } from '../http/messages.ts';
@@ -129,7 +130,7 @@ const connect = (config: ClientConfig): Socket =>
 export async function responseError(response: IncomingMessage): Promise<Error> {
   const text = (await readBody(response, 4 << 20)).toString();
   try {
-    const status: unknown = JSON.parse(text);
+    const status: unknown = jsonParse(text);
     if (isStatus(status)) return new ApiError({ ...status, code: response.statusCode });
   } catch {
     // A proxy in between answered.

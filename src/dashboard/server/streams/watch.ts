@@ -2,6 +2,7 @@ import { ApiError } from '../../../api/errors.ts';
 import type { Status } from '../../../api/meta/v1.gen.ts';
 import { LineSplitter } from '../../../client/http/lines.ts';
 import { query } from '../../../client/http/paths.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import type { Views, WatchRequest, WatchUpdate } from '../../model/protocol.ts';
 import { failureOf } from '../http/messages.ts';
 import { checkedApiPath } from '../kube/api-path.ts';
@@ -57,7 +58,7 @@ export async function streamWatch(
       lines.push(chunk, (line) => {
         const event:
           | { type: 'ERROR'; object: Status }
-          | { type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; object: Payload } = JSON.parse(line.toString());
+          | { type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; object: Payload } = jsonParse(line.toString());
         if (event.type === 'ERROR') throw new ApiError(event.object);
         resourceVersion = event.object.metadata.resourceVersion || resourceVersion;
         if (event.type === 'BOOKMARK') return;

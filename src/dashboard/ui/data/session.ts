@@ -1,4 +1,5 @@
 import { signal } from '@preact/signals';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import { textAt } from '../../model/fields.ts';
 import { type Failure, REQUEST_HEADER } from '../../model/protocol.ts';
@@ -49,7 +50,8 @@ export async function request<T>(url: string, { method, body, contentType, signa
     throw new RequestError({ code: 0, message });
   });
   const isJson = response.headers.get('content-type') === 'application/json';
-  const value = await (isJson ? response.json() : response.text());
+  const text = await response.text();
+  const value = isJson ? jsonParse(text) : text;
   if (response.ok) return value;
   if (response.status === 401 && !response.headers.has(REQUEST_HEADER)) signedOut.value = true;
   const message = textAt(value, 'message') ?? String(value);

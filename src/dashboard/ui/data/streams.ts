@@ -1,3 +1,4 @@
+import { jsonParse } from '../../../utils/json-parse.ts';
 import type {
   LogRequest,
   LogUpdate,
@@ -25,7 +26,7 @@ export function connectStreams(): void {
     for (const [id, { request }] of streams) send({ id, request });
   };
   socket.onmessage = ({ data }) => {
-    const { id, update } = JSON.parse(data);
+    const { id, update } = jsonParse(data);
     streams.get(id)?.receive(update);
   };
   socket.onclose = () => signedOut.peek() || setTimeout(connectStreams, RECONNECT_MS);

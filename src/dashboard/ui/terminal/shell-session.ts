@@ -1,5 +1,6 @@
 import { FitAddon } from '@xterm/addon-fit';
 import { Terminal } from '@xterm/xterm';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { openSocket } from '../data/session.ts';
 import { themeValue } from '../data/theme.ts';
 import { allowTerminalStyles } from './style-policy.ts';
@@ -58,7 +59,7 @@ export function startShell(
     const bytes = new Uint8Array(data);
     if (bytes[0] !== STATUS) terminal.write(bytes.subarray(1), () => acknowledge(bytes.length));
     else if (bytes.length > 1)
-      reason = JSON.parse(new TextDecoder().decode(bytes.subarray(1))).message ?? 'The shell exited.';
+      reason = jsonParse(new TextDecoder().decode(bytes.subarray(1))).message ?? 'The shell exited.';
   };
   socket.onclose = () => events.onEnd(reason);
   terminal.onData((text) => send(STDIN, text));

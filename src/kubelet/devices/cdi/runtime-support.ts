@@ -1,4 +1,5 @@
 import { isJsonObject } from '../../../schema/json.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 
 export const STANDARD_SPEC_DIRS = ['/etc/cdi', '/var/run/cdi'];
 
@@ -15,7 +16,7 @@ export interface RuntimeFacts {
  */
 export function runtimeSpecDirs({ runtimeName, runtimeVersion, config }: RuntimeFacts): readonly string[] | undefined {
   if (runtimeName !== 'containerd') return STANDARD_SPEC_DIRS;
-  const settings: unknown = JSON.parse(config ?? '{}');
+  const settings: unknown = jsonParse(config ?? '{}');
   if (!isJsonObject(settings) || settings.enableCDI !== true || /^v?1\.7\.[01]\b/.test(runtimeVersion))
     return undefined;
   return Array.isArray(settings.cdiSpecDirs) ? settings.cdiSpecDirs.map(String) : STANDARD_SPEC_DIRS;

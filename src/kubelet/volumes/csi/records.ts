@@ -3,6 +3,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { isJsonObject } from '../../../schema/json.ts';
 import { ignoreErrno } from '../../../utils/errno.ts';
+import { jsonParse } from '../../../utils/json-parse.ts';
 import { replaceFile } from '../../../utils/replace-file.ts';
 import { readCheckpoint, writeCheckpoint } from '../../util/checkpoint-file.ts';
 import type { ReportCorruption } from '../../util/corrupted-checkpoint.ts';
@@ -95,7 +96,7 @@ function writeBoth(path: string, record: VolumeRecord): void {
 
 function decode(text: string): VolumeRecord | undefined {
   try {
-    const value: unknown = JSON.parse(text);
+    const value: unknown = jsonParse(text);
     return isRecord(value) ? value : undefined;
   } catch {
     return undefined;
