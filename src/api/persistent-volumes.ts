@@ -6,6 +6,7 @@ import { compareQuantities } from '../schema/quantity.ts';
 import { hasAnnotation, withAnnotations } from './annotations.ts';
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod, Volume } from './core/v1.gen.ts';
 import { labelSelector } from './labels.ts';
+import { localPathNodeOf } from './local-path-orders.ts';
 import { compileNodeSelector, type NodeMatcher } from './node-affinity.ts';
 import { storageClassOf } from './storage-class.ts';
 
@@ -75,9 +76,11 @@ export function reserveFor(volume: PersistentVolume, claim: PersistentVolumeClai
 
 const matchers = new WeakMap<object, NodeMatcher>();
 
-/** Whether a volume can be reached from a node (`spec.nodeAffinity`). */
-export function isReachableFrom({ spec }: PersistentVolume, node: Node): boolean {
-  const required = spec.nodeAffinity?.required;
+/** Whether a volume can be reached from a node (`spec.nodeAffinity`). A local-path volume goes by the node's name alone. */
+export function isReachableFrom(volume: PersistentVolume, node: Node): boolean {
+  const pinned = localPathNodeOf(volume);
+  if (pinned !== undefined) return node.metadata.name === pinned;
+  const required = volume.spec.nodeAffinity?.required;
   if (!required) return true;
   let matches = matchers.get(required);
   if (!matches) {

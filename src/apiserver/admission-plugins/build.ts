@@ -22,6 +22,7 @@ import { extendedResourceToleration } from './extended-resource-toleration.ts';
 import type { AdmissionSettings } from './flags.ts';
 import { imagePolicyWebhook } from './image-policy.ts';
 import { limitRanger } from './limit-ranger.ts';
+import { localPathProtection } from './local-path.ts';
 import { allOrderedPlugins, type PluginName } from './names.ts';
 import { namespaceAutoProvision, namespaceExists } from './namespace-existence.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
@@ -126,6 +127,8 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
   return [
     ...made(allOrderedPlugins.slice(0, validating)),
     parts.beforeValidation,
+    // Guards of Skiff's own components. They cannot be disabled.
+    localPathProtection(readers, authorizer),
     ...made(allOrderedPlugins.slice(validating)),
   ];
 }

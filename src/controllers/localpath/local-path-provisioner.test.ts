@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { nodes, type PersistentVolumeClaim, persistentvolumeclaims, persistentvolumes } from '../../api/core/v1.gen.ts';
-import { orderAnnotation, ordersOf, PROVISIONER } from '../../api/local-path-orders.ts';
+import { NODE_ANNOTATION, orderAnnotation, ordersOf, PROVISIONER } from '../../api/local-path-orders.ts';
+import { isReachableFrom } from '../../api/persistent-volumes.ts';
 import type { Draft } from '../../api/resource.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { startPersistentVolumeBinder } from '../persistentvolume/persistent-volume-binder.ts';
@@ -14,6 +15,9 @@ let cluster: TestCluster;
 let directories: Set<string>;
 let deleted: Set<string>;
 let silent: Set<string>;
+/** Nodes with the agent of an earlier release, and volumes that are not empty. */
+let older: Set<string>;
+let withData: Set<string>;
 
 /** Answers as the agents of nodes do (src/kubelet/volumes/local-path.ts). */
 function startNodes({ client, informers }: ControllerContext) {
@@ -24,6 +28,8 @@ function startNodes({ client, informers }: ControllerContext) {
       else if (order === 'delete') {
         directories.delete(`${name} ${volume}`);
         deleted.add(volume);
+      } else if (order === 'cancel' && !older.has(name)) {
+        if (!withData.has(volume)) directories.delete(`${name} ${volume}`);
       } else continue;
       const annotations = { [orderAnnotation(volume)]: order === 'create' ? `/volumes/${volume}` : 'deleted' };
       await client.resource(nodes).patch('', name, { type: 'merge', body: { metadata: { annotations } } });
@@ -39,6 +45,8 @@ beforeEach(async () => {
   directories = new Set();
   deleted = new Set();
   silent = new Set();
+  older = new Set();
+  withData = new Set();
   cluster = await testCluster(
     startPersistentVolumeBinder,
     startPvProtectionController,
@@ -98,7 +106,12 @@ test('a claim gets a directory on the node of its pod, and takes it with it', as
       persistentVolumeReclaimPolicy: 'Delete',
       nodeAffinity: {
         required: {
-          nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['b'] }] }],
+          nodeSelectorTerms: [
+            {
+              matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['b'] }],
+              matchFields: [{ key: 'metadata.name', operator: 'In', values: ['b'] }],
+            },
+          ],
         },
       },
     },
@@ -209,4 +222,143 @@ test('no directory of a claim is ever deleted, and none is left, whatever fails 
   expect(kept).toEqual(claims.map(({ spec }) => spec.volumeName).sort());
   expect((await cluster.list(persistentvolumes)).map(({ metadata }) => metadata.name).sort()).toEqual(kept);
   expect(kept.filter((volume) => deleted.has(volume ?? ''))).toEqual([]);
+});
+
+const patchNode = async (name: string, metadata: object) => {
+  await cluster.client.resource(nodes).patch('', name, { type: 'merge', body: { metadata } });
+  await cluster.quiet();
+};
+const setHostname = (node: string, hostname: string) =>
+  patchNode(node, { labels: { 'kubernetes.io/hostname': hostname } });
+const nodesOf = async (name: string) => {
+  const volume = await cluster.get(persistentvolumes, name);
+  return (await cluster.list(nodes))
+    .filter((node) => isReachableFrom(volume, node))
+    .map(({ metadata }) => metadata.name);
+};
+/** As earlier releases created them. */
+const labelPinnedVolume = (name: string, hostname: string) =>
+  cluster.create(persistentvolumes, {
+    metadata: {
+      name,
+      annotations: { 'pv.kubernetes.io/provisioned-by': PROVISIONER },
+      finalizers: ['external-provisioner.volume.kubernetes.io/finalizer'],
+    },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      capacity: { storage: '1Gi' },
+      storageClassName: 'standard',
+      persistentVolumeReclaimPolicy: 'Delete',
+      local: { path: `/volumes/${name}` },
+      nodeAffinity: {
+        required: {
+          nodeSelectorTerms: [
+            { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [hostname] }] },
+          ],
+        },
+      },
+    },
+  });
+
+test('a volume stays on its node when hostname labels change', async () => {
+  await setHostname('b', 'a');
+  await claim('data');
+  await select('data', 'b');
+  const { name } = (await volumeOf('data')).metadata;
+  expect(await nodesOf(name)).toEqual(['b']);
+  await setHostname('b', 'other');
+  expect(await nodesOf(name)).toEqual(['b']);
+  await removeClaim('data');
+  expect([...directories]).toEqual([]);
+});
+
+test('volumes of earlier releases are pinned by name, and reclaimed by an earlier agent', async () => {
+  older.add('a').add('b');
+  await cluster.node('c', { 'kubernetes.io/hostname': 'custom' });
+  await setHostname('a', 'b');
+  for (const hostname of ['b', 'custom', 'absent']) await labelPinnedVolume(`on-${hostname}`, hostname);
+  await setHostname('a', 'absent');
+  expect(await Promise.all(['on-b', 'on-custom', 'on-absent'].map(nodesOf))).toEqual([['b'], ['c'], []]);
+  directories.add('b on-b');
+  await claim('data', { volumeName: 'on-b' });
+  await removeClaim('data');
+  expect([...directories]).toEqual([]);
+});
+
+test('a volume of an earlier release that matches several nodes is reported, and not erased', async () => {
+  for (const node of ['a', 'b']) await setHostname(node, 'shared');
+  await labelPinnedVolume('old', 'shared');
+  await claim('data', { volumeName: 'old' });
+  await removeClaim('data');
+  expect([...deleted]).toEqual([]);
+  expect((await cluster.events()).join()).toContain(`in the annotation ${NODE_ANNOTATION}`);
+});
+
+test.each(['create', '/volumes/pvc-unknown', 'delete'])(
+  'the order %s for a volume that the control plane does not know erases nothing',
+  async (order) => {
+    directories.add('a pvc-unknown');
+    withData.add('pvc-unknown');
+    silent.add('a');
+    await patchNode('a', { annotations: { [orderAnnotation('pvc-unknown')]: order } });
+    silent.clear();
+    await setHostname('a', 'wakes-the-agent');
+    expect([...directories]).toEqual(['a pvc-unknown']);
+    expect(await annotations()).toEqual([]);
+  },
+);
+
+test('deleting a volume that was never released keeps its data', async () => {
+  await labelPinnedVolume('available', 'a');
+  await cluster.client.resource(persistentvolumes).delete('', 'available');
+  await cluster.quiet();
+  expect(await cluster.list(persistentvolumes)).toEqual([]);
+  expect([...deleted]).toEqual([]);
+});
+
+test('an unanswered cancellation on an earlier agent does not block another node', async () => {
+  older.add('a');
+  silent.add('a');
+  await claim('data');
+  await select('data', 'a');
+  await select('data', 'b');
+  expect(await nodesOf((await volumeOf('data')).metadata.name)).toEqual(['b']);
+});
+
+test("another node's answer does not count, nor does a path without the volume's name", async () => {
+  silent.add('b');
+  const name = `pvc-${(await claim('data')).metadata.uid}`;
+  await select('data', 'b');
+  await patchNode('a', { annotations: { [orderAnnotation(name)]: `/volumes/${name}` } });
+  await patchNode('b', { annotations: { [orderAnnotation(name)]: '/etc' } });
+  expect(await cluster.list(persistentvolumes)).toEqual([]);
+  await patchNode('b', { annotations: { [orderAnnotation(name)]: `/volumes/${name}` } });
+  await removeClaim('data');
+  await patchNode('a', { annotations: { [orderAnnotation(name)]: 'deleted' } });
+  expect((await cluster.get(persistentvolumes, name)).status.phase).toBe('Released');
+});
+
+test("a claim's annotations do not override its StorageClass", async () => {
+  await cluster.create(storageclasses, {
+    metadata: { name: 'only-a' },
+    provisioner: PROVISIONER,
+    volumeBindingMode: 'WaitForFirstConsumer',
+    allowedTopologies: [{ matchLabelExpressions: [{ key: 'kubernetes.io/hostname', values: ['a'] }] }],
+  });
+  for (const storageClassName of ['only-a', 'missing']) {
+    await cluster.create(persistentvolumeclaims, {
+      metadata: {
+        name: storageClassName,
+        annotations: {
+          'volume.kubernetes.io/storage-provisioner': PROVISIONER,
+          'volume.kubernetes.io/selected-node': 'b',
+        },
+      },
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, storageClassName },
+    });
+  }
+  expect([...directories]).toEqual([]);
+  const events = (await cluster.events()).join();
+  expect(events).toContain('node "b" is not in its allowedTopologies');
+  expect(events).toContain('"missing": no such StorageClass');
 });

@@ -1,3 +1,4 @@
+import { withAnnotations } from '../../api/annotations.ts';
 import {
   type Node,
   nodes,
@@ -7,22 +8,30 @@ import {
   persistentvolumes,
 } from '../../api/core/v1.gen.ts';
 import { isAlreadyExists, isNotFound } from '../../api/errors.ts';
-import { type Order, orderAnnotation, ordersOf, PROVISIONER } from '../../api/local-path-orders.ts';
+import {
+  isLocalPathVolume,
+  NODE_ANNOTATION,
+  type Order,
+  orderAnnotation,
+  ordersOf,
+  PROVISIONER,
+} from '../../api/local-path-orders.ts';
 import { runsOtherKubelet } from '../../api/node-agent.ts';
-import { isReachableFrom, storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
+import { storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import type { Draft } from '../../api/resource.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
-import { storageClassOf } from '../../api/storage-class.ts';
+import { allowsTopologyOf, storageClassOf } from '../../api/storage-class.ts';
 import type { Informer } from '../../client/informer.ts';
 import { referenceTo } from '../../client/recorder.ts';
+import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { nextStep, type VolumeState } from './next-step.ts';
+import { inferNode, nodeTerm } from './volume-node.ts';
 
 /** Keeps a volume until its data is deleted, whoever deletes it; external-provisioner's name for it. */
 const FINALIZER = 'external-provisioner.volume.kubernetes.io/finalizer';
-const HOSTNAME = 'kubernetes.io/hostname';
 const BY_VOLUME = 'volume name';
 const ORDERS = 'local-path orders';
 
@@ -30,7 +39,7 @@ const volumeNameOf = (claim: PersistentVolumeClaim): string => `pvc-${claim.meta
 
 /**
  * Provisions volumes that are directories on the node where their first pod runs, for classes whose provisioner is
- * "skiff.dev/local-path". The agents of the nodes make and delete the directories (see `orders.ts`). What a claim asks
+ * "skiff.dev/local-path". The agents of the nodes make and delete the directories (see `local-path-orders.ts`). What a claim asks
  * for in size is written down and not enforced, so that claims can grow.
  */
 export function startLocalPathProvisioner(context: ControllerContext): ControllerHandle {
@@ -66,7 +75,7 @@ class LocalPathProvisioner {
             queue.add(volumeNameOf(claim));
         };
         const onVolume = (volume: PersistentVolume) => {
-          if (isOurs(volume)) queue.add(volume.metadata.name);
+          if (isLocalPathVolume(volume)) queue.add(volume.metadata.name);
         };
         const onNode = (node: Node) => {
           for (const volume of ordersOf(node).keys()) queue.add(volume);
@@ -74,9 +83,10 @@ class LocalPathProvisioner {
         return [
           this.#claims.addHandler({ onAdd: onClaim, onUpdate: (_, claim) => onClaim(claim), onDelete: onClaim }),
           this.#volumes.addHandler({ onAdd: onVolume, onUpdate: (_, volume) => onVolume(volume), onDelete: onVolume }),
+          this.#classes.addHandler({ onAdd: () => this.#claims.store.list().forEach(onClaim) }),
           this.#nodes.addHandler({
             onAdd: onNode,
-            onUpdate: (_, node) => onNode(node),
+            onUpdate: (before, node) => [before, node].forEach(onNode),
             // What was there is gone, or will be there again.
             onDelete: () => this.#volumes.store.list().forEach(onVolume),
           }),
@@ -88,20 +98,24 @@ class LocalPathProvisioner {
 
   async #reconcile(name: string): Promise<void> {
     const [claim] = this.#claims.store.byIndex(BY_VOLUME, name);
-    const [asked] = this.#nodes.store.byIndex(ORDERS, name);
     const volume = this.#volumes.store.get('', name);
-    const value = asked && ordersOf(asked).get(name);
-    const order = asked && value !== undefined ? { node: asked.metadata.name, value } : undefined;
-    const state: VolumeState = { name, claim, volume, order };
-    switch (nextStep(state)) {
+    const orders = new Map(
+      this.#nodes.store.byIndex(ORDERS, name).map((node) => [node.metadata.name, ordersOf(node).get(name) ?? '']),
+    );
+    const state: VolumeState = { name, claim, volume, orders };
+    const step = nextStep(state);
+    switch (step.do) {
       case 'create directory':
-        if (claim) await this.#requestDirectory(name, claim);
+        if (claim) await this.#requestDirectory(name, claim, step.node);
         return;
-      case 'create volume':
-        if (claim && asked && order) await this.#createVolume(name, claim, asked, order.value);
+      case 'create volume': {
+        const node = this.#nodes.store.get('', step.node);
+        if (claim && node) await this.#createVolume(name, claim, node, step.path);
         return;
+      }
       case 'delete directory':
-        await this.#deleteDirectory(state, asked);
+      case 'cancel order':
+        await this.#removeDirectory(state, step.node, step.do);
         return;
       case 'delete volume':
         if (volume) await this.#deleteVolume(volume);
@@ -110,9 +124,12 @@ class LocalPathProvisioner {
         if (claim && volume) await this.#resize(claim, volume);
         return;
       case 'clear order':
-        if (order) await this.#ask(order.node, name, null);
+        await this.#ask(step.node, name, null);
         return;
-      case 'let go':
+      case 'record node':
+        if (volume) await this.#recordNode(volume);
+        return;
+      case 'keep data':
         if (volume) await this.#removeFinalizer(volume);
         return;
       case 'wait':
@@ -128,8 +145,7 @@ class LocalPathProvisioner {
     }
   }
 
-  async #requestDirectory(name: string, claim: PersistentVolumeClaim): Promise<void> {
-    const node = claim.metadata.annotations?.[volumeAnnotations.selectedNode] ?? '';
+  async #requestDirectory(name: string, claim: PersistentVolumeClaim, node: string): Promise<void> {
     const why = this.#whyNot(claim, node);
     if (why === undefined) {
       await this.#ask(node, name, 'create');
@@ -145,12 +161,17 @@ class LocalPathProvisioner {
       .patch(namespace, claim.metadata.name, { type: 'merge', body });
   }
 
-  #whyNot({ spec }: PersistentVolumeClaim, node: string): string | undefined {
+  /** The claim's author can write its annotations, so the StorageClass has to confirm them. */
+  #whyNot(claim: PersistentVolumeClaim, node: string): string | undefined {
+    const { spec } = claim;
+    const storageClass = this.#classes.store.get('', storageClassOf(claim) ?? '');
+    if (storageClass?.provisioner !== PROVISIONER) return `no such StorageClass with the provisioner ${PROVISIONER}`;
     if (spec.volumeMode === 'Block') return 'local-path volumes do not support volumeMode Block';
     if (spec.selector) return 'claim.Spec.Selector is not supported';
     if (spec.dataSource ?? spec.dataSourceRef) return 'local-path volumes do not support dataSource';
     const selected = this.#nodes.store.get('', node);
     if (!selected) return `node ${quote(node)} not found`;
+    if (!allowsTopologyOf(storageClass, selected)) return `node ${quote(node)} is not in its allowedTopologies`;
     return runsOtherKubelet(selected)
       ? `node ${quote(node)} does not run Skiff's agent; use another StorageClass, or a nodeSelector for the pod`
       : undefined;
@@ -159,10 +180,6 @@ class LocalPathProvisioner {
   async #createVolume(name: string, claim: PersistentVolumeClaim, node: Node, path: string): Promise<void> {
     const storageClassName = storageClassOf(claim) ?? '';
     const policy = this.#classes.store.get('', storageClassName)?.reclaimPolicy ?? 'Delete';
-    const hostname = node.metadata.labels?.[HOSTNAME];
-    const place = hostname
-      ? { matchExpressions: [{ key: HOSTNAME, operator: 'In' as const, values: [hostname] }] }
-      : { matchFields: [{ key: 'metadata.name', operator: 'In' as const, values: [node.metadata.name] }] };
     const volume: Draft<PersistentVolume> = {
       metadata: {
         name,
@@ -178,7 +195,7 @@ class LocalPathProvisioner {
         storageClassName,
         claimRef: referenceTo(claim),
         local: { path },
-        nodeAffinity: { required: { nodeSelectorTerms: [place] } },
+        nodeAffinity: { required: { nodeSelectorTerms: [nodeTerm(node)] } },
       },
     };
     try {
@@ -189,14 +206,27 @@ class LocalPathProvisioner {
     }
   }
 
-  /** Data is not deleted on what an informer shows, which may be old. */
-  async #deleteDirectory({ name, claim, order }: VolumeState, asked: Node | undefined): Promise<void> {
+  /** Decides again on a fresh read, because the informer may be stale. */
+  async #removeDirectory(state: VolumeState, node: string, how: 'delete directory' | 'cancel order'): Promise<void> {
+    const { name } = state;
     const volume = await this.#fetch(name);
-    if (nextStep({ name, claim, volume, order }) !== 'delete directory') return;
-    const node = asked ?? this.#nodes.store.list().find((one) => volume && isReachableFrom(volume, one));
-    if (node) await this.#ask(node.metadata.name, name, 'delete');
+    if (!deepEqual(nextStep({ ...state, volume }), { do: how, node })) return;
+    if (how === 'cancel order') await this.#ask(node, name, 'cancel');
+    else if (this.#nodes.store.get('', node)) await this.#ask(node, name, 'delete');
     // The node is gone, and its disk with it.
     else if (volume) await this.#deleteVolume(volume);
+  }
+
+  async #recordNode(volume: PersistentVolume): Promise<void> {
+    const node = inferNode(volume, this.#nodes.store.list());
+    if (node !== undefined) {
+      await this.#context.client
+        .resource(persistentvolumes)
+        .update(withAnnotations(volume, { [NODE_ANNOTATION]: node }));
+      return;
+    }
+    const message = `nodeAffinity does not select exactly one node; name the node that has the data in the annotation ${NODE_ANNOTATION}`;
+    this.#recorder.event(volume, 'Warning', 'VolumeNodeUnknown', message);
   }
 
   async #deleteVolume(volume: PersistentVolume): Promise<void> {
@@ -237,6 +267,3 @@ class LocalPathProvisioner {
     this.#recorder.event(claim, 'Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
   }
 }
-
-const isOurs = ({ metadata }: PersistentVolume): boolean =>
-  metadata.annotations?.[volumeAnnotations.provisionedBy] === PROVISIONER;

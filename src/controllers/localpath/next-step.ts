@@ -1,5 +1,12 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/core/v1.gen.ts';
-import { type Order, PROVISIONER } from '../../api/local-path-orders.ts';
+import {
+  isErasable,
+  isLocalPathVolume,
+  isVolumePath,
+  localPathNodeOf,
+  type Order,
+  PROVISIONER,
+} from '../../api/local-path-orders.ts';
 import { storageOf, volumeAnnotations } from '../../api/persistent-volumes.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 
@@ -9,57 +16,77 @@ export interface VolumeState {
   /** The claim that it is for, unless that is gone. */
   readonly claim: PersistentVolumeClaim | undefined;
   readonly volume: PersistentVolume | undefined;
-  /** The node that has been asked for something, and what. */
-  readonly order: { readonly node: string; readonly value: Order } | undefined;
+  /** Orders and answers, by node name. */
+  readonly orders: ReadonlyMap<string, Order>;
 }
 
 export type Step =
-  /** Ask the node that the claim's pod is to run on for a directory. */
-  | 'create directory'
-  | 'create volume'
-  | 'delete directory'
-  | 'delete volume'
-  | 'resize'
-  /** The volume is deleted, and its data stays. */
-  | 'let go'
-  /** Nothing is left to be said to the node. */
-  | 'clear order'
-  /** Somebody else has to do something first. */
-  | 'wait';
+  | { readonly do: 'create directory' | 'delete directory' | 'cancel order' | 'clear order'; readonly node: string }
+  | { readonly do: 'create volume'; readonly node: string; readonly path: string }
+  /** "keep data": the PersistentVolume is being deleted without having been released with the Delete policy. */
+  | { readonly do: 'record node' | 'delete volume' | 'keep data' | 'resize' | 'wait' };
 
-/** What brings a volume nearer to what its claim, or the absence of one, asks for. */
-export function nextStep({ name, claim, volume, order }: VolumeState): Step {
-  if (volume) {
-    if (shouldReclaim(volume)) {
-      if (order?.value === 'deleted') return 'delete volume';
-      return order?.value === 'delete' ? 'wait' : 'delete directory';
-    }
-    if (order) return 'clear order';
-    // Whoever keeps the data may still delete the object.
-    if (volume.metadata.deletionTimestamp && volume.spec.persistentVolumeReclaimPolicy !== 'Delete') return 'let go';
-    return claim && isToGrow(claim) ? 'resize' : 'wait';
-  }
-  if (order?.value === 'delete') return 'wait';
-  if (order?.value === 'deleted') return 'clear order';
-  // Made already, and not to be seen yet.
-  if (claim?.spec.volumeName === name) return 'wait';
-  const wanted = claim && nodeFor(claim);
-  if (!order) return wanted ? 'create directory' : 'wait';
-  if (order.node !== wanted) return 'delete directory';
-  return order.value === 'create' ? 'wait' : 'create volume';
+const WAIT: Step = { do: 'wait' };
+
+/** The next action for a volume. Only the answer of the volume's own node counts. */
+export function nextStep(state: VolumeState): Step {
+  const { name, claim, volume, orders } = state;
+  if (volume) return volumeStep(state, volume);
+  // The volume may exist without being in the cache yet. Its directory is left alone, but must not be erased.
+  if (claim?.spec.volumeName === name)
+    return cancelOrders(new Map([...orders].filter(([, o]) => o === 'delete'))) ?? WAIT;
+  const node = claim && nodeFor(claim);
+  const stray = cancelOrders(orders, node);
+  if (stray || node === undefined) return stray ?? WAIT;
+  const order = orders.get(node) ?? '';
+  if (order === 'create') return WAIT;
+  return isVolumePath(order, name) ? { do: 'create volume', node, path: order } : { do: 'create directory', node };
 }
 
-/** The node on which a claim that waits for a volume of ours is to have it. */
+function volumeStep({ claim, orders }: VolumeState, volume: PersistentVolume): Step {
+  const node = localPathNodeOf(volume);
+  if (node === undefined) {
+    const [asked] = orders.keys();
+    if (asked !== undefined) return { do: 'clear order', node: asked };
+    if (!isLocalPathVolume(volume)) return WAIT;
+    return isDeletedWithoutData(volume, claim) ? { do: 'keep data' } : { do: 'record node' };
+  }
+  const stray = cancelOrders(orders, node);
+  if (stray) return stray;
+  const order = orders.get(node);
+  if (isErasable(volume)) {
+    if (order === 'deleted') return { do: 'delete volume' };
+    return order === 'delete' ? WAIT : { do: 'delete directory', node };
+  }
+  if (order !== undefined) return { do: 'clear order', node };
+  if (isDeletedWithoutData(volume, claim)) return { do: 'keep data' };
+  return claim && isToGrow(claim) ? { do: 'resize' } : WAIT;
+}
+
+/** Withdraws orders that no volume or claim accounts for. A directory that has data stays. */
+function cancelOrders(orders: VolumeState['orders'], except?: string): Step | undefined {
+  for (const [node, order] of orders) {
+    if (node !== except && order !== 'cancel')
+      return { do: order === 'deleted' ? 'clear order' : 'cancel order', node };
+  }
+  return undefined;
+}
+
+/** The node selected for a claim that waits for a local-path volume. */
 function nodeFor({ metadata, spec }: PersistentVolumeClaim): string | undefined {
   if (metadata.deletionTimestamp || spec.volumeName) return undefined;
   if (metadata.annotations?.[volumeAnnotations.storageProvisioner] !== PROVISIONER) return undefined;
   return metadata.annotations[volumeAnnotations.selectedNode];
 }
 
-/** Nobody has a volume any more, and its data is to go with it. */
-function shouldReclaim({ metadata, spec, status }: PersistentVolume): boolean {
-  if (spec.persistentVolumeReclaimPolicy !== 'Delete') return false;
-  return status.phase === 'Released' || (metadata.deletionTimestamp !== undefined && status.phase !== 'Bound');
+/** The object is being deleted, and will not be released with the Delete policy any more. */
+function isDeletedWithoutData(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): boolean {
+  const { metadata, spec, status } = volume;
+  if (!metadata.deletionTimestamp) return false;
+  if (spec.persistentVolumeReclaimPolicy !== 'Delete') return true;
+  if (status.phase === 'Bound' || status.phase === 'Released') return false;
+  // The binder has yet to set one of those phases, unless no claim has taken the volume.
+  return !spec.claimRef?.uid || (claim?.metadata.uid === spec.claimRef.uid && !claim.spec.volumeName);
 }
 
 const isToGrow = ({ spec, status }: PersistentVolumeClaim): boolean =>

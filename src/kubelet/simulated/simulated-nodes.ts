@@ -52,7 +52,11 @@ export async function startSimulatedNodes(options: SimulatedNodesOptions): Promi
     client,
     nodes: allNodes,
     isOwn: isAlive,
-    storage: { create: async (volume) => `/simulated/${volume}`, remove: async () => {} },
+    storage: {
+      create: async (volume) => `/simulated/${volume}`,
+      remove: async () => {},
+      removeIfEmpty: async () => {},
+    },
     clock,
     log,
   });

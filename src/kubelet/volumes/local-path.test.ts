@@ -71,7 +71,14 @@ it('answers what its own node is asked, and no other', async () => {
   for (const name of ['a', 'b']) await api.create('', { metadata: { name } });
   expect(await ask('create')).toEqual([join(dir, 'volumes', volume), 'create']);
   expect(await readdir(join(dir, 'volumes'))).toEqual([volume]);
+  const file = join(dir, 'volumes', volume, 'file');
+  await writeFile(file, 'x');
+  expect(await ask('cancel')).toEqual(['deleted', 'cancel']);
+  expect(await readFile(file, 'utf8')).toBe('x');
   expect(await ask('delete')).toEqual(['deleted', 'delete']);
+  expect(await readdir(join(dir, 'volumes'))).toEqual([]);
+  await ask('create');
+  expect(await ask('cancel')).toEqual(['deleted', 'cancel']);
   expect(await readdir(join(dir, 'volumes'))).toEqual([]);
   await agent.stop();
   informers.stop();

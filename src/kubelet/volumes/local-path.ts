@@ -1,13 +1,14 @@
-import { chmod, lstat } from 'node:fs/promises';
+import { chmod, lstat, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
-import { orderAnnotation, ordersOf } from '../../api/local-path-orders.ts';
+import { isUnanswered, orderAnnotation, ordersOf } from '../../api/local-path-orders.ts';
 import type { Client } from '../../client/client.ts';
 import { runController } from '../../client/controller.ts';
 import type { Informer } from '../../client/informer.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { ignoreErrno } from '../../utils/errno.ts';
 import type { Logger } from '../../utils/log.ts';
 import { makeDirectory } from '../../utils/make-directory.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
@@ -19,6 +20,8 @@ export interface LocalPathStorage {
   create(volume: string): Promise<string>;
   /** Deletes it with all that is in it; one that is not there is no error. */
   remove(volume: string): Promise<void>;
+  /** Leaves a directory that has data or is a mount point. */
+  removeIfEmpty(volume: string): Promise<void>;
 }
 
 /** Only what the provisioner could have named: nothing else in the directory, or out of it, can be meant. */
@@ -45,6 +48,10 @@ export function localPathStorage(dir: string, mounter: Pick<Mounter, 'mountsBelo
       if (mounts.length > 0) throw new Error(`cannot delete ${path}: still mounted: ${mounts.join(', ')}`);
       await removeTree(path);
     },
+    async removeIfEmpty(volume) {
+      if (VOLUME_NAME.test(volume))
+        await rmdir(pathOf(volume)).catch(ignoreErrno('ENOENT', 'ENOTEMPTY', 'ENOTDIR', 'EBUSY'));
+    },
   };
 }
 
@@ -58,15 +65,14 @@ export interface LocalPathAgentOptions {
   readonly log: Logger;
 }
 
-/** Does what the local-path provisioner asks of nodes: see `orders.ts` there. */
+/** Does what the local-path provisioner asks of nodes: see `local-path-orders.ts`. */
 export function startLocalPathAgent(options: LocalPathAgentOptions): { stop(): Promise<void> } {
   const { client, isOwn, storage, clock, log } = options;
   const queue = new WorkQueue({ name: 'local-path', clock });
   const check = (node: Node) => {
     const { name } = node.metadata;
     if (!isOwn(name)) return;
-    for (const [volume, order] of ordersOf(node))
-      if (order === 'create' || order === 'delete') queue.add(`${name}/${volume}`);
+    for (const [volume, order] of ordersOf(node)) if (isUnanswered(order)) queue.add(`${name}/${volume}`);
   };
   const removeHandler = options.nodes.addHandler({ onAdd: check, onUpdate: (_, node) => check(node) });
   const controller = runController({
@@ -79,9 +85,10 @@ export function startLocalPathAgent(options: LocalPathAgentOptions): { stop(): P
       try {
         // The informer may show what was asked long ago, and data is at stake.
         const order = ordersOf(await client.resource(nodes).get('', nodeName)).get(volume);
-        if (order !== 'create' && order !== 'delete') return;
+        if (!isUnanswered(order)) return;
         if (order === 'delete') await storage.remove(volume);
-        const answer = order === 'delete' ? 'deleted' : await storage.create(volume);
+        if (order === 'cancel') await storage.removeIfEmpty(volume);
+        const answer = order === 'create' ? await storage.create(volume) : 'deleted';
         const path = `/metadata/annotations/${orderAnnotation(volume).replaceAll('/', '~1')}`;
         await client.resource(nodes).patch('', nodeName, {
           type: 'json',

@@ -6,6 +6,7 @@ import {
   persistentvolumes,
   type Volume,
 } from '../../api/core/v1.gen.ts';
+import { localPathNodeOf } from '../../api/local-path-orders.ts';
 import { claimNameOf, ephemeralClaimProblem } from '../../api/persistent-volumes.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/quote.ts';
@@ -50,5 +51,8 @@ export async function boundVolume(
       `PV ${quote(bound)} has claimRef.UID ${quote(persistent.spec.claimRef?.uid ?? '')} but PVC has UID ${quote(claim.metadata.uid ?? '')}`,
     );
   }
+  // A pod with spec.nodeName bypasses the scheduler's check.
+  const home = localPathNodeOf(persistent);
+  if (home !== undefined && home !== pod.spec.nodeName) throw fail(`PV ${quote(bound)} is on node ${quote(home)}`);
   return { claim, persistent };
 }

@@ -557,6 +557,16 @@ describe('a claim', () => {
     expect(mounter.log).toEqual(['nfs files:/a retry=0,nfsvers=4.2,fg,ro', 'nfs files:/b retry=0,fg']);
   });
 
+  it('is not mounted from a local-path volume of another node', async () => {
+    await create({ hostPath: { path: podsDir } });
+    const annotations = { 'pv.kubernetes.io/provisioned-by': 'skiff.dev/local-path', 'skiff.dev/local-path-node': 'a' };
+    const body = { metadata: { annotations } };
+    await fixture.client.resource(persistentvolumes).patch('', 'pv-1', { type: 'merge', body });
+    const on = (nodeName: string) => mount({ ...claimed, spec: { ...claimed.spec, nodeName } });
+    await expect(on('b')).rejects.toThrow('PV "pv-1" is on node "a"');
+    await on('a');
+  });
+
   it('leads to a device', async () => {
     await create({ hostPath: { path: '/dev/null' }, volumeMode: 'Block' });
     const [container] = claimed.spec.containers;

@@ -10,6 +10,7 @@ import {
   volumeAnnotations,
 } from '../../api/persistent-volumes.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
+import { allowsTopologyOf } from '../../api/storage-class.ts';
 import { candidateVolumes } from '../../client/volume-index.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 import { quote } from '../../schema/quote.ts';
@@ -115,11 +116,7 @@ const NO_MATCHING_VOLUME = "node(s) didn't find available persistent volumes to 
 function whyNotProvisioned(claim: PersistentVolumeClaim, node: Node, cache: VolumeCache): string | undefined {
   const storageClass = cache.classOf(claim);
   if (!storageClass || storageClass.provisioner === 'kubernetes.io/no-provisioner') return NO_MATCHING_VOLUME;
-  const { allowedTopologies = [] } = storageClass;
-  const isAllowed = allowedTopologies.some(({ matchLabelExpressions = [] }) =>
-    matchLabelExpressions.every(({ key, values }) => values.includes(node.metadata.labels?.[key] ?? '')),
-  );
-  if (allowedTopologies.length > 0 && !isAllowed) return NO_MATCHING_VOLUME;
+  if (!allowsTopologyOf(storageClass, node)) return NO_MATCHING_VOLUME;
   return hasSpace(claim, storageClass, node, cache) ? undefined : 'node(s) did not have enough free storage';
 }
 

@@ -1,0 +1,71 @@
+import type { Node, PersistentVolume } from '../../api/core/v1.gen.ts';
+import {
+  isErasable,
+  isLocalPathVolume,
+  isUnanswered,
+  isVolumePath,
+  localPathNodeOf,
+  type Order,
+  orderAnnotation,
+  ordersOf,
+} from '../../api/local-path-orders.ts';
+import { quote } from '../../schema/quote.ts';
+import { type AdmissionReaders, admissionForbidden, objectOf, oldObjectOf, resourceOf } from '../admission/readers.ts';
+import { nodeNameOf } from '../authorization/node.ts';
+import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
+import type { Authorizer } from '../interfaces/authorizer.ts';
+import { mayAcrossCluster } from './permissions.ts';
+
+type Readers = Pick<AdmissionReaders, 'persistentVolume' | 'persistentVolumeClaim'>;
+
+/** Guards the data of local-path volumes. It is in the API server so that it also covers agents of earlier releases. */
+export function localPathProtection(readers: Readers, authorizer: Authorizer): AdmissionPlugin {
+  /** Removing an annotation is harmless: the provisioner repeats its order. */
+  async function checkOrders(request: AdmissionRequest): Promise<void> {
+    const node = objectOf<Node>(request);
+    const { name } = node.metadata;
+    const orders = ordersOf(node);
+    if (orders.size === 0) return;
+    const before = request.oldObject && ordersOf(oldObjectOf<Node>(request));
+    let isProvisioner: boolean | undefined;
+    for (const [volume, value] of orders) {
+      const asked = before?.get(volume);
+      if (value === asked) continue;
+      if (nodeNameOf(request.context.user) === name && isAnswer(value, asked, volume)) continue;
+      const deny = (why: string) => admissionForbidden(request, `annotation ${quote(orderAnnotation(volume))} ${why}`);
+      isProvisioner ??= await mayAcrossCluster(request, authorizer, 'update', 'persistentvolumes');
+      if (!isProvisioner)
+        throw deny('is reserved for the local-path provisioner, and for the answer of the node that it asks');
+      if (value !== 'delete') continue;
+      const stored = readers.persistentVolume(volume);
+      if (!stored || !isErasable(stored) || localPathNodeOf(stored) !== name)
+        throw deny('would erase a volume that was not released on this node with the Delete policy; delete its claim');
+    }
+  }
+
+  /** Such a volume, as exported from another control plane, would count as released and be erased at once. */
+  function checkNewVolume(request: AdmissionRequest): void {
+    const volume = objectOf<PersistentVolume>(request);
+    const { claimRef: { namespace = '', name = '', uid } = {}, persistentVolumeReclaimPolicy } = volume.spec;
+    if (!isLocalPathVolume(volume) || persistentVolumeReclaimPolicy !== 'Delete' || !uid) return;
+    const claim = readers.persistentVolumeClaim(namespace, name);
+    if (claim?.metadata.uid === uid) return;
+    throw admissionForbidden(
+      request,
+      'spec.claimRef.uid names a claim that does not exist, so the Delete policy would erase the data; remove spec.claimRef.uid to bind the volume by name',
+    );
+  }
+
+  return {
+    name: 'LocalPathProtection',
+    handles: (operation, group, resource) =>
+      group === '' &&
+      (operation === 'CREATE'
+        ? resource === 'nodes' || resource === 'persistentvolumes'
+        : operation === 'UPDATE' && resource === 'nodes'),
+    validate: (request) => (resourceOf(request) === 'nodes' ? checkOrders(request) : checkNewVolume(request)),
+  };
+}
+
+const isAnswer = (value: Order, asked: Order | undefined, volume: string): boolean =>
+  isUnanswered(asked) && (asked === 'create' ? isVolumePath(value, volume) : value === 'deleted');

@@ -1,0 +1,25 @@
+import type { Node, NodeSelectorTerm, PersistentVolume } from '../../api/core/v1.gen.ts';
+import { isReachableFrom } from '../../api/persistent-volumes.ts';
+
+const HOSTNAME = 'kubernetes.io/hostname';
+
+/** Selects a node by name. The label is added for kube-scheduler, which ignores matchFields in volumes. */
+export function nodeTerm({ metadata: { name, labels } }: Node): NodeSelectorTerm {
+  return {
+    ...(labels?.[HOSTNAME] === name && { matchExpressions: [{ key: HOSTNAME, operator: 'In', values: [name] }] }),
+    matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }],
+  };
+}
+
+/**
+ * The node of a volume that is pinned by the hostname label; undefined if that is ambiguous. The label is the node's name
+ * unless --node-labels overrode it, so a node of that name wins over one that only has the label.
+ */
+export function inferNode(volume: PersistentVolume, nodes: readonly Node[]): string | undefined {
+  const [term] = volume.spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const hostname = term?.matchExpressions?.find(({ key, operator }) => key === HOSTNAME && operator === 'In')
+    ?.values?.[0];
+  if (nodes.some(({ metadata }) => metadata.name === hostname)) return hostname;
+  const [node, other] = nodes.filter((one) => isReachableFrom(volume, one));
+  return other ? undefined : (node?.metadata.name ?? hostname);
+}
