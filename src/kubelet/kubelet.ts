@@ -138,7 +138,7 @@ async function drainAll({ options, runtime, cgroups, clock, log }: KubeletCore, 
   } finally {
     cri.close();
   }
-  for (const uid of await options.volumes.mountedPods()) await options.volumes.unmount(uid);
+  for (const uid of await options.volumes.mountedPods()) await options.volumes.remove(uid);
   await systemMounter.unmount(options.rootDir);
   await cgroups.tearDown();
 }

@@ -63,6 +63,30 @@ test('knows the claims of ephemeral volumes', async () => {
   expect(await claims()).toEqual(['p-v']);
 });
 
+test('a pod that has shut down releases its ephemeral claims, but not its other claims', async () => {
+  await claim('p-v');
+  await claim('data');
+  const spec = { accessModes: ['ReadWriteOnce' as const], resources: { requests: { storage: '1Gi' } } };
+  await cluster.create(pods, {
+    metadata: { name: 'p', finalizers: ['example.com/wait'] },
+    spec: {
+      nodeName: 'n',
+      containers: [{ name: 'c', image: 'i' }],
+      volumes: [
+        { name: 'v', ephemeral: { volumeClaimTemplate: { spec } } },
+        { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
+      ],
+    },
+  });
+  await cluster.client.resource(pods).delete(NAMESPACE, 'p');
+  await remove('p-v');
+  await remove('data');
+  expect(await claims()).toEqual(['data', 'p-v']);
+  await cluster.client.resource(pods).delete(NAMESPACE, 'p', { gracePeriodSeconds: 0 });
+  await cluster.quiet();
+  expect(await claims()).toEqual(['data']);
+});
+
 test('does not keep a claim for a pod that no node has', async () => {
   await claim('data');
   await pod(undefined, { persistentVolumeClaim: { claimName: 'data' } });

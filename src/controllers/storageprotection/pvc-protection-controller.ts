@@ -1,5 +1,5 @@
 import { type PersistentVolumeClaim, type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts';
-import { claimNamesOf } from '../../api/persistent-volumes.ts';
+import { claimNameOf, claimNamesOf } from '../../api/persistent-volumes.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
@@ -34,7 +34,12 @@ export function startPvcProtectionController(context: ControllerContext): Contro
       };
       return [
         claims.addHandler({ onAdd: enqueue, onUpdate: (_, claim) => enqueue(claim) }),
-        allPods.addHandler({ onDelete: release }),
+        allPods.addHandler({
+          onDelete: release,
+          onUpdate(before, pod) {
+            if (isShutDown(pod) || before.metadata.uid !== pod.metadata.uid) release(before);
+          },
+        }),
       ];
     },
     async reconcile(key) {
@@ -45,11 +50,23 @@ export function startPvcProtectionController(context: ControllerContext): Contro
         await withFinalizer(client, persistentvolumeclaims, claim, FINALIZER);
         return;
       }
-      const uses = (pod: Pod) => pod.spec.nodeName && claimNamesOf(pod).includes(name);
+      const uses = (pod: Pod) => usesClaim(pod, name);
       if (allPods.store.list(namespace).some(uses)) return;
       // A pod may have been bound that the informer does not show yet.
       const { items } = await client.resource(pods).list(namespace);
       if (!items.some(uses)) await withoutFinalizer(client, persistentvolumeclaims, claim, FINALIZER);
     },
   });
+}
+
+/** The kubelet is done with the pod, or it was force-deleted. Only finalizers keep it. */
+const isShutDown = ({ metadata }: Pod): boolean =>
+  metadata.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds === 0;
+
+/** In a foreground deletion a pod waits for its ephemeral claims, so they must not wait for the pod. */
+function usesClaim(pod: Pod, name: string): boolean {
+  const { nodeName, volumes = [] } = pod.spec;
+  return (
+    !!nodeName && volumes.some((volume) => claimNameOf(pod, volume) === name && !(volume.ephemeral && isShutDown(pod)))
+  );
 }

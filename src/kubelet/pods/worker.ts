@@ -440,8 +440,8 @@ export class PodWorker {
     }
     if (this.#removed) {
       if (runtime) await executor.removePod(runtime);
-      await unmount(this.#uid);
       await this.#context.cache.refresh(this.#uid);
+      await this.#context.volumes.remove(this.#uid);
       terminator.forget(this.#uid);
       statuses.forget(this.#uid);
       allocation.forget(this.#uid);

@@ -13,6 +13,7 @@ import { type Payload, writeAtomically } from './atomic-writer.ts';
 import { NotAttachedError } from './csi/attachment.ts';
 import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
+import type { ExclusiveVolumes } from './exclusive-volumes.ts';
 import { checkHostPath, type PathAliases, resolveHostPath } from './host-path.ts';
 import { setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
@@ -54,6 +55,7 @@ export interface SetUpOptions extends PayloadSources {
   readonly clock: Clock;
   readonly csi: CsiVolumes | undefined;
   readonly places: PathAliases;
+  readonly exclusive: ExclusiveVolumes;
 }
 
 const PERMISSIONS = 0o777;
@@ -144,6 +146,7 @@ export class VolumeSetUp {
 
   async #persistent(pod: Pod, volume: Volume, signal: AbortSignal, isMounted: boolean): Promise<MountedVolume> {
     const { claim, persistent } = await boundVolume(this.#options.client, pod, volume, isMounted);
+    await this.#options.exclusive.acquire(pod, claim, persistent);
     const { name, annotations } = persistent.metadata;
     const { local, mountOptions = [], nfs, volumeMode } = persistent.spec;
     const isClaimReadOnly = volume.persistentVolumeClaim?.readOnly ?? false;

@@ -63,8 +63,10 @@ export interface VolumeManager {
   update(pod: Pod): void;
   /** Brings all projected files up to date now, because their timers cannot be trusted after a clock jump. */
   refresh(): void;
-  /** Takes all volumes of a pod down and removes its directory; of an unknown pod: nothing. */
+  /** Unmounts and deletes the volumes of a pod that has ended. They cannot be set up again until `remove`. */
   unmount(podUid: string): Promise<void>;
+  /** Like `unmount`, for a pod that no longer exists: deletes its whole directory and forgets it. */
+  remove(podUid: string): Promise<void>;
   /** The uids of pods that have something left on disk (for cleaning up after a restart). */
   mountedPods(): Promise<readonly string[]>;
   /** Of a mounted claim or CSI volume. Undefined where it cannot be known. */

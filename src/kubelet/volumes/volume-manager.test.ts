@@ -341,7 +341,7 @@ describe('secrets and projections', () => {
     await mount(withToken({ securityContext: { fsGroup: 2000 } }));
     const file = join(volumeDir('projected'), 'token');
     expect([await mode(file), (await stat(file)).gid]).toEqual(['640', 2000]);
-    await manager.unmount('uid-1');
+    await manager.remove('uid-1');
     await mount(withToken({ securityContext: { runAsUser: 1000 } }));
     expect([await mode(file), (await stat(file)).uid]).toEqual(['600', 1000]);
   });
@@ -459,7 +459,7 @@ describe('a path of the host', () => {
     const file = join(podsDir, 'host/new/file');
     await mount(at(dir, 'DirectoryOrCreate'));
     expect((await stat(dir)).isDirectory()).toBe(true);
-    await manager.unmount('uid-1');
+    await manager.remove('uid-1');
     const volumes = await mount(at(file, 'FileOrCreate'));
     expect((await stat(file)).isFile()).toBe(true);
     expect((await volumes.mountsFor('main', none)).mounts[0]).toMatchObject({ hostPath: file, readonly: false });
@@ -490,18 +490,18 @@ describe('a path of the host', () => {
 describe('a claim', () => {
   const claimed = pod([{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]);
 
-  async function create(source: object, phase = 'Bound') {
+  async function create(source: object, phase = 'Bound', mode: 'ReadWriteOnce' | 'ReadWriteOncePod' = 'ReadWriteOnce') {
     const { client } = fixture;
     const claim = await client.resource(persistentvolumeclaims).create('default', {
       metadata: { name: 'data' },
-      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, volumeName: 'pv-1' },
+      spec: { accessModes: [mode], resources: { requests: { storage: '1Gi' } }, volumeName: 'pv-1' },
     });
     await client.resource(persistentvolumeclaims).updateStatus({ ...claim, status: { phase: phase as 'Bound' } });
     await client.resource(persistentvolumes).create('', {
       metadata: { name: 'pv-1' },
       spec: {
         capacity: { storage: '1Gi' },
-        accessModes: ['ReadWriteOnce'],
+        accessModes: [mode],
         claimRef: { namespace: 'default', name: 'data', uid: claim.metadata.uid },
         ...source,
       },
@@ -518,6 +518,44 @@ describe('a claim', () => {
     await writeFile(join(podsDir, 'disk', 'keep'), '');
     await manager.unmount('uid-1');
     expect(await readdir(join(podsDir, 'disk'))).toEqual(['keep']);
+  });
+
+  describe('with ReadWriteOncePod', () => {
+    const second = { ...claimed, metadata: { ...claimed.metadata, name: 'second', uid: 'uid-2' } };
+    const inUse =
+      'MountVolume.SetUp failed for volume "pv-1" : volume uses the ReadWriteOncePod access mode and is already in use by another pod';
+    beforeEach(() => create({ local: { path: podsDir } }, 'Bound', 'ReadWriteOncePod'));
+
+    it('is mounted for one of two pods that start together', async () => {
+      const results = await Promise.allSettled([mount(claimed), mount(second)]);
+      expect(results.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
+    });
+
+    it('stays with its pod across an agent restart, until that pod is unmounted', async () => {
+      await mount(claimed);
+      await manager.stop();
+      manager = newManager();
+      await expect(mount(second)).rejects.toThrow(inUse);
+      await mount(claimed);
+      await manager.unmount('uid-1');
+      await mount(second);
+    });
+
+    it('stays with a pod that an earlier release started', async () => {
+      await mkdir(join(podsDir, 'uid-1', 'containers'), { recursive: true });
+      for (const each of [second, claimed]) manager.update(each);
+      await expect(mount(second)).rejects.toThrow(inUse);
+      await manager.unmount('uid-1');
+      manager.update(claimed);
+      await mount(second);
+    });
+  });
+
+  it('with ReadWriteOnce is shared by the pods of a node', async () => {
+    await create({ local: { path: podsDir } });
+    await mount(claimed);
+    const second = await mount({ ...claimed, metadata: { ...claimed.metadata, uid: 'uid-2' } });
+    expect((await second.mountsFor('main', none)).mounts[0]?.hostPath).toBe(podsDir);
   });
 
   it('is read-only with the mount option ro', async () => {
@@ -665,9 +703,32 @@ describe('the end of a pod', () => {
     await mkdir(join(podsDir, 'uid-1', 'containers'));
     await manager.unmount('uid-1');
     expect(await readdir(join(podsDir, 'uid-1'))).toEqual(['containers']);
-    // Of a pod that nobody knows any more nothing is kept.
+    await manager.stop();
+    manager = newManager();
     await manager.unmount('uid-1');
+    expect(await readdir(join(podsDir, 'uid-1'))).toEqual(['containers']);
+    await manager.remove('uid-1');
     expect(await manager.mountedPods()).toEqual([]);
+  });
+
+  it('writes nothing once the teardown has begun', async () => {
+    const of = pod([{ name: 'v', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } }]);
+    const volumes = await mount(of);
+    const { unmount } = mounter;
+    mounter.unmount = async (target) => {
+      manager.update({ ...of });
+      manager.refresh();
+      await settle(20);
+      await unmount(target);
+    };
+    await manager.unmount('uid-1');
+    await expect(mount(of)).rejects.toThrow('torn down');
+    await expect(volumes.mountsFor('main', none)).rejects.toThrow('torn down');
+    expect([tokensAsked.length, await manager.mountedPods()]).toEqual([1, []]);
+    // A static pod comes back with the same UID.
+    await manager.remove('uid-1');
+    await mount(of);
+    expect(await text('projected', 'token')).toBe('token-2');
   });
 
   it('removes nothing while something is mounted that cannot be unmounted', async () => {

@@ -6,18 +6,21 @@ import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
+import { messageOf } from '../../utils/message-of.ts';
 import { podDescription, podUid } from '../container/pod.ts';
 import type { NodeAllocatable } from '../env/downward-api.ts';
 import { containerMounts } from './container-mounts.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
+import { ExclusiveVolumes } from './exclusive-volumes.ts';
 import type { PathAliases } from './host-path.ts';
-import { ObjectCache } from './object-cache.ts';
+import { MissingObjectError, ObjectCache } from './object-cache.ts';
 import { mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
 import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
 import type { MountImage, PodVolumes, VolumeManager } from './types.ts';
 import { volumeUsage } from './usage.ts';
+import { VolumeError } from './util/errors.ts';
 import { type Mounter, systemMounter } from './util/mounter.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
 import type { VolumeUsage } from './util/volume-usage.ts';
@@ -38,8 +41,10 @@ export interface VolumeManagerOptions {
   readonly places?: PathAliases;
 }
 
-/** Failed refreshes of files are tried again after so long; changes of objects come by themselves. */
-const REFRESH_RETRY = 10_000;
+const INITIAL_RETRY_MS = 10_000;
+/** Shorter than the last fifth of the shortest token lifetime, in which a token is renewed. */
+const MAX_RETRY_MS = 60_000;
+const TORN_DOWN = "the pod's volumes have been torn down";
 const MAX_ENV_FILE_BYTES = 1 << 20;
 
 interface PodState {
@@ -53,6 +58,8 @@ interface PodState {
   work: Promise<void>;
   /** A refresh is due already. */
   queued: boolean;
+  /** Consecutive failed refreshes. */
+  failures: number;
   timer: Timer | undefined;
   /** Over when the pod's volumes are taken down. */
   readonly abort: AbortController;
@@ -73,6 +80,9 @@ class NodeVolumes implements VolumeManager {
   readonly #setUp: VolumeSetUp;
   readonly #csi: CsiVolumes | undefined;
   readonly #pods = new Map<string, PodState>();
+  /** Pods whose teardown has begun. Nothing may be written to their directories. */
+  readonly #tornDown = new Set<string>();
+  readonly #exclusive: ExclusiveVolumes;
   #stopped = false;
 
   constructor(options: VolumeManagerOptions) {
@@ -89,11 +99,12 @@ class NodeVolumes implements VolumeManager {
     this.#client = client;
     this.#podsDir = podsDir;
     this.#clock = clock;
-    this.#log = options.log.child({ component: 'volumes' });
+    this.#log = options.log;
     this.#mounter = mounter;
     this.#objects = new ObjectCache(client, { clock, log: this.#log, random }, (uid) => this.#refreshSoon(uid));
     this.#tokens = new ServiceAccountTokens(client, clock, random);
     this.#csi = csi;
+    this.#exclusive = new ExclusiveVolumes(podsDir);
     this.#setUp = new VolumeSetUp({
       client,
       podsDir,
@@ -104,11 +115,13 @@ class NodeVolumes implements VolumeManager {
       tokens: this.#tokens,
       csi,
       places,
+      exclusive: this.#exclusive,
     });
   }
 
   async mount(pod: Pod, signal: AbortSignal, images: MountImage): Promise<PodVolumes> {
     const uid = podUid(pod);
+    if (this.#tornDown.has(uid)) throw new Error(TORN_DOWN);
     const state = this.#pods.get(uid) ?? this.#track(pod, false);
     state.pod = pod;
     const volumes = usedVolumes(pod);
@@ -116,6 +129,7 @@ class NodeVolumes implements VolumeManager {
     await this.#serialize(state, async () => {
       for (const volume of volumes) {
         if (signal.aborted) throw signal.reason;
+        state.abort.signal.throwIfAborted();
         // Live files are kept current by themselves once they are there.
         if (state.mounted.has(volume.name)) continue;
         // An image of several layers is an overlay, which cannot be idmapped.
@@ -128,16 +142,17 @@ class NodeVolumes implements VolumeManager {
     this.#schedule(uid, state);
     return {
       mountsFor: (container, env) =>
-        this.#serialize(state, () =>
-          containerMounts({
+        this.#serialize(state, () => {
+          state.abort.signal.throwIfAborted();
+          return containerMounts({
             pod: state.pod,
             podsDir: this.#podsDir,
             container,
             env,
             volumes: state.mounted,
             mounter: this.#mounter,
-          }),
-        ),
+          });
+        }),
       async readFile(name, path) {
         const volume = state.mounted.get(name);
         if (!volume) throw new Error('no container mounts the volume');
@@ -159,19 +174,30 @@ class NodeVolumes implements VolumeManager {
     this.#refreshSoon(podUid(pod));
   }
 
-  async unmount(podUid: string): Promise<void> {
+  unmount(podUid: string): Promise<void> {
+    return this.#tearDown(podUid, false);
+  }
+
+  async remove(podUid: string): Promise<void> {
+    await this.#tearDown(podUid, true);
+    this.#tornDown.delete(podUid);
+  }
+
+  async #tearDown(podUid: string, everything: boolean): Promise<void> {
+    this.#tornDown.add(podUid);
     const state = this.#pods.get(podUid);
     state?.timer?.stop();
-    state?.abort.abort();
-    this.#pods.delete(podUid);
+    state?.abort.abort(new Error(TORN_DOWN));
     this.#objects.use(podUid, []);
-    this.#tokens.forget(podUid);
     await state?.work;
+    this.#pods.delete(podUid);
+    this.#tokens.forget(podUid);
     const podDir = join(this.#podsDir, podUid);
     // Parts of volumes are mounted on top of them.
     await this.#mounter.unmount(join(podDir, 'volume-subpaths'));
     await this.#csi?.unmount(podUid);
-    await tearDown(this.#mounter, podDir, state === undefined);
+    await tearDown(this.#mounter, podDir, everything);
+    this.#exclusive.release(podUid);
   }
 
   refresh(): void {
@@ -205,6 +231,7 @@ class NodeVolumes implements VolumeManager {
       mounted: new Map(),
       work: Promise.resolve(),
       queued: false,
+      failures: 0,
       timer: undefined,
       abort: new AbortController(),
     };
@@ -214,8 +241,10 @@ class NodeVolumes implements VolumeManager {
 
   /** After a restart of the agent pods go on running, and their files must go on changing. */
   #adopt(pod: Pod): void {
-    if (this.#stopped || isPodTerminal(pod) || pod.metadata.deletionTimestamp) return;
     const uid = podUid(pod);
+    if (this.#stopped || this.#tornDown.has(uid)) return;
+    this.#exclusive.adopt(pod);
+    if (isPodTerminal(pod) || pod.metadata.deletionTimestamp) return;
     const volumes = usedVolumes(pod);
     if (!volumes.some((volume) => needsRefresh(volume) || mayBeCsi(volume))) return;
     if (!existsSync(join(this.#podsDir, uid, 'volumes'))) return;
@@ -236,32 +265,47 @@ class NodeVolumes implements VolumeManager {
   /** Makes live files current; several changes at once are one refresh. */
   #refreshSoon(uid: string): void {
     const state = this.#pods.get(uid);
-    if (!state || state.queued || this.#stopped) return;
+    if (!state || state.queued || state.abort.signal.aborted) return;
+    const { signal } = state.abort;
     state.queued = true;
     void this.#serialize(state, async () => {
       state.queued = false;
       let failed = false;
       for (const volume of usedVolumes(state.pod)) {
-        if (this.#stopped || this.#pods.get(uid) !== state) return;
+        if (signal.aborted) return;
         if (!isDue(state, volume)) continue;
         try {
-          const { signal } = state.abort;
           state.mounted.set(volume.name, await this.#setUp.setUp(state.pod, volume, signal, true));
         } catch (error) {
           failed = true;
-          this.#log.warn({ err: error, pod: podDescription(state.pod) }, 'failed to update the files of a volume');
+          if (!signal.aborted) this.#logRefreshFailure(state.pod, error);
         }
       }
-      this.#schedule(uid, state, failed ? this.#clock.now() + REFRESH_RETRY : undefined);
+      state.failures = failed ? state.failures + 1 : 0;
+      this.#schedule(uid, state);
     });
   }
 
-  #schedule(uid: string, state: PodState, retryAt?: number): void {
+  /** ConfigMaps, Secrets and ServiceAccounts may be deleted before their pods, as in a terminating namespace. */
+  #logRefreshFailure(pod: Pod, error: unknown): void {
+    const cause = error instanceof VolumeError ? error.cause : error;
+    const about = { pod: podDescription(pod), why: messageOf(error) };
+    if (pod.metadata.deletionTimestamp) this.#log.debug(about, 'cannot refresh a volume of a terminating pod');
+    else if (cause instanceof MissingObjectError) this.#log.info(about, 'volume source deleted, keeping its files');
+    else this.#log.warn(about, 'failed to refresh a volume, retrying');
+  }
+
+  #schedule(uid: string, state: PodState): void {
     state.timer?.stop();
     state.timer = undefined;
-    const due = [retryAt, ...[...state.mounted.values()].map((v) => v.refreshAt)].filter((at) => at !== undefined);
-    if (due.length === 0 || this.#stopped || this.#pods.get(uid) !== state) return;
-    state.timer = this.#clock.after(Math.max(Math.min(...due) - this.#clock.now(), 0), () => this.#refreshSoon(uid));
+    const now = this.#clock.now();
+    const waits = [...state.mounted.values()].map(({ refreshAt }) => (refreshAt ?? Number.POSITIVE_INFINITY) - now);
+    // A volume whose refresh failed is still overdue, and must wait for the backoff.
+    const wait = state.failures
+      ? Math.min(MAX_RETRY_MS, INITIAL_RETRY_MS * 2 ** (state.failures - 1), ...waits.filter((ms) => ms > 0))
+      : Math.min(...waits);
+    if (wait === Number.POSITIVE_INFINITY || state.abort.signal.aborted) return;
+    state.timer = this.#clock.after(Math.max(wait, 0), () => this.#refreshSoon(uid));
   }
 }
 

@@ -306,7 +306,7 @@ describe('a persistent volume', () => {
     await expect(mount(pod('a'))).rejects.toThrow(
       'MountVolume.MountDevice failed for volume "pv" : kubernetes.io/csi: driver name disks.example.com not found in the list of registered CSI drivers',
     );
-    await manager.unmount('a');
+    await manager.remove('a');
     let step = 'stage';
     const driver = await register({
       capabilities: ['STAGE_UNSTAGE_VOLUME'],

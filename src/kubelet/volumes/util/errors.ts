@@ -19,7 +19,7 @@ export const notAttached = (volume: string): Error =>
 /** A step for one volume went wrong, in the words of a FailedMount event. */
 export class VolumeError extends Error {
   constructor(step: string, volume: string, cause: unknown) {
-    super(`${step} failed for volume ${quote(volume)} : ${rpcMessage(cause)}`);
+    super(`${step} failed for volume ${quote(volume)} : ${rpcMessage(cause)}`, { cause });
     this.name = 'VolumeError';
   }
 }
