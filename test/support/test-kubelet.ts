@@ -182,7 +182,7 @@ export async function testKubelet(
     runtime,
     logDir,
     ca: authority.cert,
-    client: issue({ commonName: 'kube-apiserver-kubelet-client', organizations: ['system:masters'] }),
+    client: issue({ commonName: 'kube-apiserver-kubelet-client', organizations: [] }),
     certificate: issue,
     plane,
     serving,

@@ -1,12 +1,12 @@
 /** Passes requests on to extension API servers. */
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
-import { joinSockets } from '../../utils/sockets.ts';
 import { readBody } from '../http/encoding/bodies.ts';
 import type { Request } from '../http/request/request.ts';
 import { commonHeaders, respondText } from '../http/request/response.ts';
 import { type Exchange, hopByHop, type Upgrade } from '../http/transport/exchange.ts';
 import { relay, relayedHeaders } from '../http/upstream/forward.ts';
 import { forwardableHeaders, forwardablePath } from '../http/upstream/forwardable.ts';
+import { joinUpgraded } from '../http/upstream/upgrade.ts';
 import { RemoteError, type RemoteServer } from './remote-server.ts';
 
 /** Whom the server lets in is its business on its own address, not on this one's. */
@@ -98,11 +98,7 @@ async function proxyUpgrade(
     });
     const code = answer.statusCode ?? 0;
     if (upgraded) {
-      upgrade.take();
-      upgrade.socket.write(headOf(answer), 'latin1');
-      upgrade.socket.write(upgraded.head);
-      upgraded.socket.write(upgrade.head);
-      joinSockets(upgrade.socket, upgraded.socket);
+      joinUpgraded(upgrade, { answer, upgraded });
     } else if (code >= 400) {
       await relay(exchange, answer, exchange.stream(code, relayedHeaders(answer)));
     } else {
@@ -113,11 +109,4 @@ async function proxyUpgrade(
     if (!(error instanceof RemoteError) || exchange.status !== 0) throw error;
     respondText(exchange, 503, `${error.message === 'EOF' ? 'unexpected EOF' : error.message}\n`);
   }
-}
-
-/** The head of an answer as it came. */
-function headOf({ statusCode, statusMessage, rawHeaders }: IncomingMessage): string {
-  const lines = [`HTTP/1.1 ${statusCode} ${statusMessage}`];
-  for (let i = 0; i < rawHeaders.length; i += 2) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}`);
-  return `${lines.join('\r\n')}\r\n\r\n`;
 }

@@ -1,6 +1,5 @@
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { type Agent, request } from 'node:https';
-import type { Duplex } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import type { APIService } from '../../api/apiregistration/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
@@ -9,6 +8,7 @@ import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { plainHttp, transportProblem } from '../../component-base/webhook/transport-problem.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { KeyPair } from '../../utils/x509.ts';
+import type { UpgradeAnswer } from '../http/upstream/upgrade.ts';
 
 /** Connections that wait for the next request. */
 const MAX_FREE_SOCKETS = 25;
@@ -94,10 +94,7 @@ export class RemoteServer {
    * Asks to leave HTTP, over a connection of its own. `upgraded` is that connection, and what was read of it past the
    * answer's head; undefined where the server would not. Rejects with a RemoteError.
    */
-  async upgrade(options: Question): Promise<{
-    readonly answer: IncomingMessage;
-    readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer };
-  }> {
+  async upgrade(options: Question): Promise<UpgradeAnswer> {
     const { method, path, signal } = options;
     const where = { ...this.#tls, ...this.#client, ...(await this.address()) };
     return new Promise((resolve, reject) => {

@@ -354,3 +354,11 @@ test('many questions at a time', async () => {
   const answers = await Promise.all(Array.from({ length: 50 }, (_, i) => chain.authorize(ask(`user-${i}`))));
   expect(answers.every(({ allowed }) => allowed)).toBe(true);
 });
+
+test("without RBAC, the API server's kubelet client may call kubelets, and nothing else", async () => {
+  const { chain } = started({ authorizationMode: 'Node' });
+  const exec = { verb: 'create', resource: 'nodes', subresource: 'proxy', namespace: '' };
+  expect((await chain.authorize(ask('kube-apiserver-kubelet-client', exec))).allowed).toBe(true);
+  expect((await chain.authorize(ask('kube-apiserver-kubelet-client', { resource: 'secrets' }))).allowed).toBe(false);
+  expect((await chain.authorize(ask('jane', exec))).allowed).toBe(false);
+});

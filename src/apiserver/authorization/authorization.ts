@@ -15,6 +15,7 @@ import {
   parseAuthorizationConfiguration,
   type WebhookConfiguration,
 } from './config.ts';
+import { kubeletClientAuthorizer } from './kubelet-client.ts';
 import { compileMatchConditions } from './match-conditions.ts';
 import { AuthorizationMetrics } from './metrics.ts';
 import { alwaysAllow, alwaysDeny } from './modes.ts';
@@ -88,7 +89,8 @@ export class Authorization {
   }
 
   #links({ authorizers = [] }: AuthorizationConfiguration): readonly NamedAuthorizer[] {
-    return authorizers.map((one) => ({ type: one.type, name: one.name, authorizer: this.#make(one) }));
+    const links = authorizers.map((one) => ({ type: one.type, name: one.name, authorizer: this.#make(one) }));
+    return this.#types.has('RBAC') || this.#types.has('AlwaysAllow') ? links : [kubeletClientAuthorizer, ...links];
   }
 
   #make({ type, name, webhook }: AuthorizerConfiguration): NamedAuthorizer['authorizer'] {

@@ -69,8 +69,18 @@ describe('ensureBootstrap', () => {
     await ensureBootstrap(client);
   });
 
+  test("adds the role of the API server's kubelet client to a cluster of an earlier release", async () => {
+    const binding = 'clusterrolebindings//skiff:apiserver-kubelet-client';
+    stored.delete(binding);
+    await ensureBootstrap(client);
+    expect(stored.get(binding)).toMatchObject({
+      subjects: [{ kind: 'User', name: 'kube-apiserver-kubelet-client' }],
+      roleRef: { name: 'system:kubelet-api-admin' },
+    });
+  });
+
   test('makes all once, namespaces first, and then nothing', async () => {
-    expect(writes).toHaveLength(179);
+    expect(writes).toHaveLength(180);
     expect(writes.slice(0, 4)).toEqual(
       ['default', 'kube-system', 'kube-public', 'kube-node-lease'].map((n) => `create namespaces//${n}`),
     );

@@ -7,7 +7,7 @@ import { deepEqual } from '../../schema/equal.ts';
 import { uncovered } from '../authorization/rules.ts';
 import type { BootstrapClient } from './client.ts';
 import { ensureFlowControl } from './flow-control.ts';
-import { type BootstrapObjects, bootstrapObjects } from './objects.ts';
+import { type BootstrapObjects, bootstrapObjects, installerBindings } from './objects.ts';
 import { removeRetiredRbac } from './retired.ts';
 
 /**
@@ -22,6 +22,7 @@ export async function ensureBootstrap(client: BootstrapClient, gates?: FeatureGa
     ensure(client, all.clusterRoles, (live, wanted) => repairRole(live, wanted)),
     ensure(client, all.roles, (live, wanted) => repairRole(live, wanted)),
     ensure(client, all.clusterRoleBindings, (live, wanted) => repairBinding(live, wanted)),
+    ensure(client, installerBindings, (live, wanted) => repairBinding(live, wanted)),
     ensure(client, all.roleBindings, (live, wanted) => repairBinding(live, wanted)),
     ensure(client, all.priorityClasses, () => undefined),
     ensureFlowControl(client),

@@ -23,6 +23,7 @@ import {
 } from '../../api/rbac/v1.gen.ts';
 import { apiVersionOf, type Draft, type KubeObject, type ResourceType } from '../../api/resource.ts';
 import { type PriorityClass, priorityclasses } from '../../api/scheduling/v1.gen.ts';
+import { KUBELET_CLIENT_USER } from '../../component-base/authentication/users.ts';
 import {
   clusterRoleRules,
   controllerRules,
@@ -31,6 +32,7 @@ import {
   podGroupRules,
   read,
 } from '../authorization/cluster-role-rules.ts';
+import { KUBELET_CLIENT_ROLE } from '../authorization/kubelet-client.ts';
 
 /*
  * The objects that a Kubernetes API server makes by itself, as they are after aggregation and defaulting.
@@ -109,6 +111,18 @@ function allClusterRoleBindings(): Draft<ClusterRoleBinding>[] {
     ...Object.keys(controllerRules).map((name) => bind(`system:controller:${name}`, [account(name)])),
   ];
 }
+
+/** Bindings that Kubernetes leaves to its installer. */
+export const installerBindings: BootstrapObjects<ClusterRoleBinding> = {
+  type: clusterrolebindings,
+  objects: [
+    {
+      metadata: rbacMeta('skiff:apiserver-kubelet-client'),
+      subjects: [user(KUBELET_CLIENT_USER)],
+      roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name: KUBELET_CLIENT_ROLE },
+    },
+  ],
+};
 
 const leases = (resource: string) => on('create get list update watch', 'coordination.k8s.io', resource);
 

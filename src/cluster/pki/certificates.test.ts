@@ -13,8 +13,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
+import { createCertificate, generateKey, loadCa, privateKeyPem } from '../../utils/x509.ts';
 import { finishRotation, requestRotation } from './ca.ts';
 import { ensureCertificates } from './certificates.ts';
+import { writePair } from './key-pairs.ts';
 
 const day = 86_400_000;
 const names = { hostnames: ['box'], ips: ['10.96.0.1', 'fd00::7'], node: { name: 'box', ips: ['192.0.2.7'] } };
@@ -131,4 +133,23 @@ describe('a new authority', () => {
       expect(believes(again.serving.cert, first.ca.cert)).toBe(true);
     }
   });
+});
+
+test('the kubelet client is in no group, also after an upgrade from system:masters', () => {
+  const { ca } = ensureCertificates(dir, names);
+  const issuer = loadCa(ca);
+  const { publicKey, privateKey } = generateKey();
+  const cert = createCertificate({
+    subject: { commonName: 'kube-apiserver-kubelet-client', organizations: ['system:masters'] },
+    publicKey,
+    issuer,
+    signingKey: issuer.key,
+    notBefore: Date.now() - 60_000,
+    notAfter: issuer.notAfter,
+    usages: ['digital signature'],
+    extendedUsages: ['client auth'],
+  });
+  writePair(dir, 'apiserver-kubelet-client', { cert, key: privateKeyPem(privateKey) });
+  const { kubeletClient } = ensureCertificates(dir, names);
+  expect(new X509Certificate(kubeletClient.cert).subject).toBe('CN=kube-apiserver-kubelet-client');
 });

@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { KUBELET_CLIENT_USER } from '../../component-base/authentication/users.ts';
 import { DEFAULT_CLUSTER_DOMAIN } from '../../component-base/cluster-domain.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { realClock } from '../../utils/clock.ts';
@@ -101,7 +102,7 @@ export function ensureCertificates(
     controllerManager: leaf('controller-manager', client('system:kube-controller-manager')),
     scheduler: leaf('scheduler', client('system:kube-scheduler')),
     proxy: leaf('kube-proxy', client('system:kube-proxy')),
-    kubeletClient: leaf('apiserver-kubelet-client', client('kube-apiserver-kubelet-client', 'system:masters')),
+    kubeletClient: leaf('apiserver-kubelet-client', client(KUBELET_CLIENT_USER)),
     ...(node && {
       node: {
         client: leaf(`node-${node.name}-client`, client(`system:node:${node.name}`, 'system:nodes')),

@@ -51,3 +51,6 @@ export function asAuthenticated(user: UserInfo): UserInfo {
   authenticated.set(user, proved);
   return proved;
 }
+
+/** The API server's identity towards kubelets. */
+export const KUBELET_CLIENT_USER = 'kube-apiserver-kubelet-client';

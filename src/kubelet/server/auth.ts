@@ -67,7 +67,7 @@ export class ServerAuth {
   async check(request: IncomingMessage, path: string, verb = verbs[request.method ?? ''] ?? ''): Promise<void> {
     const user = this.#certificateUser(request) ?? (await this.#tokenUser(request));
     if (!user) throw new HttpError(401, 'Unauthorized');
-    // Its members may do everything: the API server calls with such a certificate.
+    // The API server would allow it anyway, and administrators need the kubelet when that is down.
     if (user.groups?.includes('system:masters')) return;
     const { nodeName: name } = this.#options;
     if (name === undefined) {

@@ -223,7 +223,10 @@ describe('the rest', () => {
     expect(kubelet.asked).toEqual([{ method: 'execSync', request: { containerId: 'c1', cmd: ['echo', 'hi'] } }]);
     expect(await get('/run/default/web/main?cmd=ls')).toBe('404 404 page not found\n');
     expect(await get('/logs/')).toBe('405 logs endpoint is disabled.\n');
-    expect(await get('/checkpoint/default/web/main')).toMatch(/^501 container checkpoints are not supported/);
+    const certificate = kubelet.certificate({ commonName: 'root', organizations: ['system:masters'] });
+    expect(await get('/checkpoint/default/web/main', { certificate })).toMatch(
+      /^501 container checkpoints are not supported/,
+    );
     expect((await get('/pods/%zz')).slice(0, 3)).toBe('400');
   });
 

@@ -232,6 +232,42 @@ test('an upgrade that is refused is answered in HTTP', async () => {
   expect(asked).toEqual([]);
 });
 
+const notSwitched = (status: string) => `HTTP/1.1 ${status}\r\ncontent-length: 4\r\n\r\nnope`;
+
+test.each([
+  [path('one', 'exec?command=ls'), notSwitched('400 Bad Request'), /^HTTP\/1.1 400 .*nope/s],
+  [path('one', 'attach'), notSwitched('200 OK'), /^HTTP\/1.1 503 .*invalid upgrade response: status code 200/s],
+  [path('one', 'portforward'), `HTTP/1.1 100 Continue\r\n\r\n${notSwitched('403 Forbidden')}`, /^HTTP\/1.1 403 /],
+  [path('one', 'exec?command=ls'), notSwitched('302 Found\r\nlocation: /elsewhere'), /^HTTP\/1.1 503 /],
+  [path('one', 'exec?command=ls'), 'not HTTP\r\n\r\n', /^HTTP\/1.1 503 /],
+])('without a 101, no byte of the client reaches the backend (%#)', async (url, response, expected) => {
+  let received = '';
+  const backendClosed = new Promise((resolve) => {
+    kubelet.removeAllListeners('upgrade').on('upgrade', (_, socket, head: Buffer) => {
+      received += head;
+      socket.on('data', (chunk) => (received += chunk));
+      socket.on('error', resolve).on('end', () => resolve(socket.destroy()));
+      socket.write(response);
+    });
+  });
+  const next = 'GET /next HTTP/1.1\r\nhost: x\r\n\r\n';
+  const client = connect({ host: '127.0.0.1', port: server.port, ca: testCertificate().cert });
+  client.write(`POST ${url} HTTP/1.1\r\nhost: x\r\nconnection: Upgrade\r\nupgrade: SPDY/3.1\r\n\r\n${next}`);
+  let got = '';
+  client.on('data', (chunk) => (got += chunk)).once('data', () => client.write(next));
+  await Promise.all([once(client, 'close'), backendClosed]);
+  expect(got).toMatch(expected);
+  expect(received).toBe('');
+});
+
+test('an upgrade request with a body is refused', async () => {
+  const client = connect({ host: '127.0.0.1', port: server.port, ca: testCertificate().cert });
+  const headers = 'host: x\r\nconnection: Upgrade\r\nupgrade: SPDY/3.1\r\ncontent-length: 2';
+  client.write(`POST ${path('one', 'attach')} HTTP/1.1\r\n${headers}\r\n\r\nhi`);
+  expect((await client.toArray()).join('')).toContain('an upgrade request must not have a body');
+  expect(asked).toEqual([]);
+});
+
 test('proxies', async () => {
   const backend = createServer((request, response) => response.end(request.url));
   await new Promise<void>((resolve) => backend.listen(0, '127.0.0.1', resolve));

@@ -5,7 +5,7 @@ import { type ApiError, errors } from '../../../api/errors.ts';
 import type { FindPodTunnel } from '../../../component-base/node-tunnel.ts';
 import { quote } from '../../../schema/quote.ts';
 import { isHostLocal } from '../../../utils/ip.ts';
-import type { Upstream } from '../upstream/tunnel.ts';
+import type { Upstream } from '../upstream/upstream.ts';
 
 /** `name`, `name:port` or `scheme:name:port` as the path of a proxy names its target; undefined for anything else. */
 export function splitSchemeNamePort(id: string): { scheme: string; name: string; port: string } | undefined {

@@ -5,7 +5,7 @@ import { ApiError, errors } from '../../../api/errors.ts';
 import { TunnelAgent } from '../../../component-base/node-tunnel.ts';
 import { readBody } from '../encoding/bodies.ts';
 import { type Exchange, hopByHop, type ResponseHeaders, type ResponseStream } from '../transport/exchange.ts';
-import { forwardedHeaders, type Upstream } from './tunnel.ts';
+import { forwardedHeaders, type Upstream } from './upstream.ts';
 
 /** How long a backend may take to begin its answer; what follows may take as long as it likes. */
 const ANSWER_MS = 30_000;

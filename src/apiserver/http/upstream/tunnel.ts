@@ -1,50 +1,66 @@
+import { request as httpRequest } from 'node:http';
 import { connect as connectTcp, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { errors } from '../../../api/errors.ts';
-import type { KubeletAddress } from '../../../component-base/node-connector.ts';
-import type { Destination } from '../../../component-base/node-tunnel.ts';
-import { joinSockets } from '../../../utils/sockets.ts';
+import { messageOf } from '../../../utils/message-of.ts';
 import type { Exchange } from '../transport/exchange.ts';
-import { forwardableHeaders } from './forwardable.ts';
-
-/** Where a request is passed on to; without `tls` in the clear. */
-export interface Upstream extends Destination {
-  readonly tls?: KubeletAddress['tls'];
-}
+import { relay, relayedHeaders } from './forward.ts';
+import { joinUpgraded, type UpgradeAnswer } from './upgrade.ts';
+import { forwardedHeaders, type Upstream } from './upstream.ts';
 
 /** How long a backend may take to accept a connection. */
 const CONNECT_MS = 30_000;
-
-export const authorityOf = ({ host, port }: Upstream): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
-
-/** The client's headers as a backend gets them. */
-export function forwardedHeaders(exchange: Exchange, upstream: Upstream): Record<string, string | string[]> {
-  const headers = forwardableHeaders(exchange);
-  headers.host = authorityOf(upstream);
-  headers['x-forwarded-for'] = exchange.connection.remoteAddress;
-  headers['x-forwarded-proto'] = 'https';
-  if (exchange.headers.host) headers['x-forwarded-host'] = exchange.headers.host;
-  return headers;
-}
+/** How long it may then take to answer. A kubelet first has the runtime start the stream. */
+const ANSWER_MS = 120_000;
 
 /**
- * Passes an upgrade on to a backend and from then on every byte both ways; the protocols (SPDY, WebSocket) are the
- * two ends' business. Rejects with ApiError where the backend cannot be reached.
+ * Passes an upgrade request to a backend, and joins the two connections if it answers 101. An error response is relayed,
+ * and ends both. Rejects with ApiError if the backend cannot be reached or answers anything else.
  */
 export async function tunnel(exchange: Exchange, upstream: Upstream, path: string): Promise<void> {
-  const { upgrade } = exchange;
+  const { upgrade, headers } = exchange;
   if (!upgrade) throw errors.badRequest('Upgrade request required');
+  if (headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0)
+    throw errors.badRequest('an upgrade request must not have a body');
   const backend = await dial(upstream, exchange.signal);
-  const head = [`${exchange.method} ${path} HTTP/1.1`];
-  for (const [name, value] of Object.entries(forwardedHeaders(exchange, upstream))) {
-    for (const one of typeof value === 'string' ? [value] : value) head.push(`${name}: ${one}`);
+  const { answer, upgraded } = await requestUpgrade(exchange, backend, upstream, path).catch((error: unknown) => {
+    backend.destroy();
+    throw errors.serviceUnavailable(`error trying to reach service: ${messageOf(error)}`);
+  });
+  if (upgraded) return joinUpgraded(upgrade, { answer, upgraded });
+  try {
+    const code = answer.statusCode ?? 0;
+    if (code < 400) throw errors.serviceUnavailable(`invalid upgrade response: status code ${code}`);
+    await relay(exchange, answer, exchange.stream(code, relayedHeaders(answer)));
+  } finally {
+    backend.destroy();
   }
-  upgrade.take();
-  const client = upgrade.socket;
-  backend.write(`${head.join('\r\n')}\r\n\r\n`);
-  if (upgrade.head.length > 0) backend.write(upgrade.head);
-  joinSockets(client, backend);
+}
+
+async function requestUpgrade(
+  exchange: Exchange,
+  backend: Duplex,
+  upstream: Upstream,
+  path: string,
+): Promise<UpgradeAnswer> {
+  const { method, signal } = exchange;
+  // Without a length, Node would send an empty chunked body, which the backend reads as the new protocol.
+  const headers = { ...forwardedHeaders(exchange, upstream), ...(method !== 'GET' && { 'content-length': '0' }) };
+  const sent = httpRequest({ method, path, headers, createConnection: () => backend });
+  const gone = () => sent.destroy(new Error('the client disconnected'));
+  const timer = setTimeout(() => sent.destroy(new Error('timed out waiting for the upgrade response')), ANSWER_MS);
+  signal.addEventListener('abort', gone);
+  try {
+    return await new Promise((resolve, reject) => {
+      sent.once('upgrade', (answer, socket, head) => resolve({ answer, upgraded: { socket, head } }));
+      sent.once('response', (answer) => resolve({ answer }));
+      sent.on('error', reject).end();
+    });
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', gone);
+  }
 }
 
 function dial(upstream: Upstream, signal: AbortSignal): Promise<Duplex> {
