@@ -2,6 +2,7 @@ import { Command, Option } from 'commander';
 import type { AgentFlags } from '../../cluster/agent/options.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { MAX_ORDINAL } from '../../cluster/data-dir/settings.ts';
+import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from '../flags/join-token.ts';
 import { kubeletOptions } from '../flags/kubelet.ts';
 import { registryOptions } from '../flags/registries.ts';
 import { UsageError } from '../flags/usage-error.ts';
@@ -16,8 +17,9 @@ export function agentCommand(): Command {
   const command = new Command('agent')
     .description('Run a node in the foreground: kubelet, service proxy, pod network, DNS')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
-    .option('--server <url>', 'URL of the API server; requires --token')
+    .option('--server <url>', 'URL of the API server; requires a token')
     .option('--token <token>', 'Bootstrap token from "skiff token create", or a node bearer token')
+    .option('--token-file <file>', TOKEN_FILE_HELP)
     .option('--ca-cert-hash <hash>', 'Hash that pins the cluster CA ("sha256:..."), from "skiff token create"')
     .option('--certificate-authority <file>', 'CA certificate that verifies --server')
     .option('--kubeconfig <file>', 'Kubeconfig of the node (default: DATA_DIR/node.kubeconfig)')
@@ -45,9 +47,10 @@ export function agentCommand(): Command {
       parseLocalhostPriority,
     )
     .addOption(logLevelOption())
-    .action(async (options: AgentFlags & { readonly logLevel: string }) => {
+    .action(async (options: AgentFlags & TokenFlags & { readonly logLevel: string }) => {
+      const token = takeJoinToken(options, options.server !== undefined, process.env);
       const { runAgent } = await import('../../cluster/agent/run.ts');
-      await runAgent(options);
+      await runAgent({ ...options, token });
     });
   for (const option of [...kubeletOptions(), ...registryOptions()]) command.addOption(option);
   return command;

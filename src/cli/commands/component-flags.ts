@@ -18,7 +18,7 @@ const setByUp = [
   'node-name',
   'node-ip',
 ];
-const forJoining = ['server', 'join', 'token', 'ca-cert-hash', 'certificate-authority', 'kubeconfig'];
+const forJoining = ['server', 'join', 'token', 'token-file', 'ca-cert-hash', 'certificate-authority', 'kubeconfig'];
 
 /** Later starts have another working directory. An option's placeholder tells which part of its value is a path. */
 function withAbsolutePaths({ flags }: Option, value: string, baseDir: string): string {

@@ -3,10 +3,11 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { JoinFlags } from '../../cluster/ha/join-server.ts';
 import type { Flag } from '../../cluster/join/shared-flags.ts';
+import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from './join-token.ts';
 
 /** Flags that describe one machine. A joining server inherits all others. */
 const machineFlags =
-  /^(data-dir|(bind|advertise)-address|node-name|manifests-dir|log-.*|backup-.*|tls-(cert-file|private-key-file|sni-cert-key)|join|token|ca-cert-hash)$/;
+  /^(data-dir|(bind|advertise)-address|node-name|manifests-dir|log-.*|backup-.*|tls-(cert-file|private-key-file|sni-cert-key)|join|token(-file)?|ca-cert-hash)$/;
 /** Names a file that the server writes. */
 const outputFlag = 'audit-log-path';
 
@@ -16,6 +17,7 @@ export function addJoinFlags(command: Command): Command {
     .optionsGroup('Joining as an additional server (see "skiff token create --role server"):')
     .option('--join <url>', 'URL of a running server, whose credentials and flags this one inherits')
     .option('--token <token>', 'Server join token; needed only for the first start')
+    .option('--token-file <file>', TOKEN_FILE_HELP)
     .option('--ca-cert-hash <hash>', 'Hash that pins the cluster CA ("sha256:...")');
   const shared: Flag[] = [];
   for (const option of command.options) {
@@ -28,7 +30,8 @@ export function addJoinFlags(command: Command): Command {
   }
   return command.hook('preAction', async () => {
     command.setOptionValue('sharedFlags', shared);
-    const options = command.opts<JoinFlags>();
+    const flags = command.opts<JoinFlags & TokenFlags>();
+    const options = { ...flags, token: takeJoinToken(flags, flags.join !== undefined, process.env) };
     const joining = (options.join ?? options.token ?? options.caCertHash) !== undefined;
     if (!joining && !existsSync(join(options.dataDir, 'join'))) return;
     const { inheritFlags } = await import('../../cluster/ha/join-server.ts');

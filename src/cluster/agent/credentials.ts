@@ -26,7 +26,9 @@ export async function loadCredentials(
   const { paths, nodeName } = about;
   const { server, token, caCertHash } = options;
   if ((server === undefined) !== (token === undefined) && !hasJoined(paths))
-    throw new ConfigurationError('--server and --token go together');
+    throw new ConfigurationError(
+      '--server and --token go together; the token may also come from --token-file or SKIFF_TOKEN',
+    );
   const certificateAuthority =
     options.certificateAuthority === undefined
       ? undefined

@@ -1,6 +1,7 @@
 import { createHash, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { type ConfigMap, configmaps } from '../../api/core/v1.gen.ts';
+import { NODE_NAME_IN_USE } from '../../api/node-name-in-use.ts';
 import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
@@ -73,7 +74,8 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   const common = { dir: paths.kubeletCertificates, clock, log, random: Math.random };
   let bootstrap: Client | undefined;
   let asNode: Client | undefined;
-  const client = new CertificateManager({
+  let refusal: ConfigurationError | undefined;
+  const client: CertificateManager = new CertificateManager({
     ...common,
     name: 'kubelet-client',
     signerName: signers.kubeletClient,
@@ -83,6 +85,11 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
       const who = asNode ?? bootstrap;
       if (!who) throw new Error('no credentials with which to request a certificate');
       return who;
+    },
+    onDenied(reason, message) {
+      if (reason !== NODE_NAME_IN_USE || asNode) return;
+      refusal = new ConfigurationError(message);
+      void client.stop();
     },
   });
   if (!client.current && (token === undefined || options.server === undefined)) {
@@ -97,11 +104,18 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   let ca = cluster.ca;
   if (!client.current) {
     bootstrap = createHttpClient({ config: { ...cluster, token }, userAgent: 'kubelet-bootstrap', clock });
-    log.info('requesting a client certificate with the bootstrap token');
+    log.info(
+      'requesting a client certificate with the bootstrap token; under the name of an existing Node this can take 40 s',
+    );
   }
   client.start();
-  await client.first();
-  await bootstrap?.close();
+  try {
+    await client.first();
+  } catch (error) {
+    throw refusal ?? error;
+  } finally {
+    await bootstrap?.close();
+  }
   const saveKubeconfig = () =>
     replaceFile(
       paths.kubeletKubeconfig,

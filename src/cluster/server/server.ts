@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { ComponentManager } from '../../component-base/component.ts';
 import { kubernetesServiceIP } from '../../component-base/service-addresses.ts';
 import { realClock } from '../../utils/clock.ts';
+import { localAddresses } from '../../utils/local-addresses.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { addons } from '../addons/catalog.ts';
@@ -105,7 +106,13 @@ function componentConfig(
       signing: {
         authority: () => keeper.current.ca,
         duration: flags.clusterSigningDuration ?? YEAR_MS,
-        reservedNames: () => [...names().dns, ...names().ips, ...(membership?.addresses ?? [])],
+        reservedNames: () => [
+          `.${clusterDomain}`,
+          ...names().dns,
+          ...names().ips,
+          ...localAddresses(),
+          ...(membership?.addresses ?? []),
+        ],
       },
     },
     scheduler: flags.disableScheduler ? undefined : { configuration: scheduling },

@@ -35,7 +35,10 @@ it.each(['k3s server', 'node app.js server', 'sudo skiff agent', 'node skiff log
   expect(parseComponentCommand(line.split(' '))).toBeUndefined();
 });
 
-it.each(['--token abc.def', '--token=abc.def'])('records the flags of a join without %s', (token) => {
-  const args = `--server https://a ${token} --ca-cert-hash sha256:1 --data-dir d --node-ip 10.0.0.2`.split(' ');
-  expect(restartArgs('agent', args, 'Box')).toEqual(['--node-ip', '10.0.0.2', '--node-name', 'box']);
-});
+it.each(['--token abc.def', '--token=abc.def', '--token-file /run/token', '--certificate-authority ca.crt'])(
+  'records the flags of a join without %s',
+  (token) => {
+    const args = `--server https://a ${token} --ca-cert-hash sha256:1 --data-dir d --node-ip 10.0.0.2`.split(' ');
+    expect(restartArgs('agent', args, 'Box')).toEqual(['--node-ip', '10.0.0.2', '--node-name', 'box']);
+  },
+);

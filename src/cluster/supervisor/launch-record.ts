@@ -22,7 +22,8 @@ export interface Launch {
 }
 
 /** Needed only to join. A token must not end up in a file or a systemd unit. */
-const joinFlags = ['--token', '--join', '--server', '--ca-cert-hash', '--certificate-authority'];
+const firstStartFlags = ['--token', '--token-file', '--join', '--ca-cert-hash'];
+const joinFlags = [...firstStartFlags, '--server', '--certificate-authority'];
 
 function withoutFlags(args: readonly string[], flags: readonly string[]): string[] {
   return args.filter((arg, i) => !flags.includes(arg.split('=', 1)[0] ?? '') && !flags.includes(args[i - 1] ?? ''));
@@ -33,7 +34,7 @@ export function restartArgs(component: Component, args: readonly string[], host 
   const kept = withoutFlags(args, [
     '--data-dir',
     '--name',
-    ...(flagValue(args, '--token') === undefined ? [] : joinFlags),
+    ...(firstStartFlags.some((flag) => flagValue(args, flag) !== undefined) ? joinFlags : []),
   ]);
   // The node's certificate is for this name, whatever the host is called later.
   const needsName = component === 'agent' && flagValue(args, '--node-name') === undefined;

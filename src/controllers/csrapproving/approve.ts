@@ -3,9 +3,15 @@ import { certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 
 /** Adds the condition by which signers know that they may sign. */
-export async function approve(client: Client, object: CertificateSigningRequest, message: string): Promise<void> {
-  const condition = { type: 'Approved', status: 'True', reason: 'AutoApproved', message };
-  const conditions = [...(object.status.conditions ?? []), condition];
+export const approve = (client: Client, object: CertificateSigningRequest, message: string): Promise<void> =>
+  decide(client, object, { type: 'Approved', reason: 'AutoApproved', message });
+
+export async function decide(
+  client: Client,
+  object: CertificateSigningRequest,
+  decision: { readonly type: 'Approved' | 'Denied'; readonly reason: string; readonly message: string },
+): Promise<void> {
+  const conditions = [...(object.status.conditions ?? []), { ...decision, status: 'True' }];
   await client
     .resource(certificatesigningrequests)
     .updateSubresource('', object.metadata.name, 'approval', { ...object, status: { ...object.status, conditions } });

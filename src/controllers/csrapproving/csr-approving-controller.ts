@@ -1,11 +1,17 @@
 import type { SubjectAccessReview } from '../../api/authorization/v1.gen.ts';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
+import { leases } from '../../api/coordination/v1.gen.ts';
+import { nodes } from '../../api/core/v1.gen.ts';
+import { NODE_NAME_IN_USE } from '../../api/node-name-in-use.ts';
 import type { ResourceType } from '../../api/resource.ts';
+import type { Client } from '../../client/client.ts';
+import { quote } from '../../schema/quote.ts';
 import type { CertificateRequest } from '../../utils/x509.ts';
-import { isDecided, kubeletClientProblem, parseRequest, signers } from '../csrsigning/requests.ts';
+import { isDecided, kubeletClientProblem, nodeUserPrefix, parseRequest, signers } from '../csrsigning/requests.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
-import { approve } from './approve.ts';
+import { approve, decide } from './approve.ts';
+import { NodeLiveness } from './node-liveness.ts';
 
 const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
   group: 'authorization.k8s.io',
@@ -43,16 +49,14 @@ const recognizers: readonly Recognizer[] = [
 const soonest = 200;
 const latest = 1_000_000;
 
-/**
- * Approves requests for kubelets' client certificates by those who are allowed to have them approved: nodes for
- * themselves, bootstrap tokens for new nodes.
- * https://kubernetes.io/docs/reference/access-authn-authz/kubelet-tls-bootstrapping/#approval
- */
-export function startCsrApprovingController(context: ControllerContext): ControllerHandle {
-  const { client, clock } = context;
-  const requests = context.informers.informer(certificatesigningrequests);
+const RECHECK_NAME_MS = 1000;
 
-  const mayHave = async ({ spec }: CertificateSigningRequest, subresource: string): Promise<boolean> => {
+/** Whether a CSR's author may create that subresource of certificatesigningrequests. */
+type MayHave = (object: CertificateSigningRequest, subresource: string) => Promise<boolean>;
+
+const reviewedBy =
+  (client: Client): MayHave =>
+  async ({ spec }, subresource) => {
     const { status } = await client.resource(subjectaccessreviews).create('', {
       spec: {
         user: spec.username,
@@ -71,15 +75,59 @@ export function startCsrApprovingController(context: ControllerContext): Control
     return status.allowed;
   };
 
+/**
+ * Approves requests for kubelets' client certificates by those who are allowed to have them approved: nodes for
+ * themselves, bootstrap tokens for names that no running node has.
+ * https://kubernetes.io/docs/reference/access-authn-authz/kubelet-tls-bootstrapping/#approval
+ */
+export function startCsrApprovingController(
+  context: ControllerContext,
+  mayHave = reviewedBy(context.client),
+): ControllerHandle {
+  const { client, clock, informers } = context;
+  const requests = informers.informer(certificatesigningrequests);
+  const allNodes = informers.informer(nodes);
+  const nodeLeases = informers.informer(leases, { namespace: 'kube-node-lease' });
+  const recorder = context.recorder.as('certificatesigningrequest-approving-controller');
+  const liveness = new NodeLiveness();
+
+  /** Resolves to whether the request is decided. */
+  async function decideJoin(object: CertificateSigningRequest, nodeName: string, approval: string): Promise<boolean> {
+    const node = allNodes.store.get('', nodeName);
+    const state = liveness.stateOf(nodeName, node, Date.parse(object.metadata.creationTimestamp), clock.now());
+    if (state === 'free') {
+      await approve(client, object, approval);
+      liveness.approved(nodeName, clock.now());
+    } else if (state === 'in use' && node) {
+      const message = `A running node is already named ${quote(nodeName)}. Join with another name: --node-name NAME (for Kubernetes' kubelet, --hostname-override).`;
+      await decide(client, object, { type: 'Denied', reason: NODE_NAME_IN_USE, message });
+      recorder.event(
+        node,
+        'Warning',
+        NODE_NAME_IN_USE,
+        `Denied CSR ${object.metadata.name}: another machine tried to join with this node's name`,
+      );
+    }
+    return state !== 'undecided';
+  }
+
   return startReconciler(context, {
     name: 'certificatesigningrequest-approving-controller',
     workers: 1,
-    waitFor: [requests],
+    waitFor: [requests, allNodes, nodeLeases],
     observe: (queue) => [
       requests.addHandler({
         onAdd: ({ metadata }) => queue.add(metadata.name),
         onUpdate: (_, { metadata }) => queue.add(metadata.name),
       }),
+      nodeLeases.addHandler({
+        onAdd: ({ metadata }) => liveness.heartbeat(metadata.name, clock.now(), false),
+        onUpdate: (before, { metadata, spec }) => {
+          if (before.spec?.renewTime !== spec?.renewTime) liveness.heartbeat(metadata.name, clock.now(), true);
+        },
+        onDelete: ({ metadata }) => allNodes.store.get('', metadata.name) ?? liveness.forget(metadata.name),
+      }),
+      allNodes.addHandler({ onDelete: ({ metadata }) => liveness.forget(metadata.name) }),
     ],
     async reconcile(name, queue) {
       const object = requests.store.get('', name);
@@ -87,11 +135,16 @@ export function startCsrApprovingController(context: ControllerContext): Control
       // Its name saves reading requests that no recognizer could know.
       if (object.spec.signerName !== signers.kubeletClient) return;
       const request = parseRequest(object);
+      const { commonName } = request.subject;
       let recognized = false;
       for (const { recognizes, subresource, message } of recognizers) {
         if (!recognizes(object, request)) continue;
         recognized = true;
-        if (await mayHave(object, subresource)) return approve(client, object, message);
+        if (!(await mayHave(object, subresource))) continue;
+        if (object.spec.username === commonName) return approve(client, object, message);
+        const decided = await decideJoin(object, commonName.slice(nodeUserPrefix.length), message);
+        if (!decided) queue.addAfter(name, RECHECK_NAME_MS);
+        return;
       }
       // Twice as old each time, as a backoff that needs no memory.
       const age = clock.now() - Date.parse(object.metadata.creationTimestamp ?? '');

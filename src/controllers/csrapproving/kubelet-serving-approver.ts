@@ -1,17 +1,11 @@
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
 import { type Node, nodes } from '../../api/core/v1.gen.ts';
-import type { CertificateRequest } from '../../utils/x509.ts';
-import {
-  isDecided,
-  kubeletServingProblem,
-  nodesGroup,
-  nodeUserPrefix,
-  parseRequest,
-  signers,
-} from '../csrsigning/requests.ts';
+import { servicecidrs } from '../../api/networking/v1.gen.ts';
+import { isDecided, kubeletServingProblem, nodeUserPrefix, parseRequest, signers } from '../csrsigning/requests.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { approve } from './approve.ts';
+import { requestsOnlyOwnNames } from './serving-names.ts';
 
 const message = 'Auto approving kubelet serving certificate: its SANs are addresses of the requesting node.';
 
@@ -26,11 +20,12 @@ export function startKubeletServingApprover(context: ControllerContext): Control
   if (!signing) return { stop: async () => {} };
   const requests = context.informers.informer(certificatesigningrequests);
   const known = context.informers.informer(nodes);
+  const serviceRanges = context.informers.informer(servicecidrs);
 
   return startReconciler(context, {
     name: 'kubelet-serving-approver-controller',
     workers: 1,
-    waitFor: [requests, known],
+    waitFor: [requests, known, serviceRanges],
     observe: (queue) => {
       const enqueue = ({ metadata, spec }: CertificateSigningRequest) => {
         if (spec.signerName === signers.kubeletServing) queue.add(metadata.name);
@@ -57,30 +52,12 @@ export function startKubeletServingApprover(context: ControllerContext): Control
       if (!object || object.status.certificate || isDecided(object)) return;
       const request = parseRequest(object);
       if (kubeletServingProblem(request, object.spec.usages ?? []) !== undefined) return;
-      if (requestsOnlyOwnNames(object, request, known.store.list(), signing.reservedNames?.() ?? []))
+      const ranges = [
+        ...(context.clusterCIDR?.split(',') ?? []),
+        ...serviceRanges.store.list().flatMap(({ spec }) => spec?.cidrs ?? []),
+      ];
+      if (requestsOnlyOwnNames(object, request, known.store.list(), signing.reservedNames?.() ?? [], ranges))
         await approve(client, object, message);
     },
   });
 }
-
-/** Whether the requestor is a node that asks for names which are its own, and neither another node's nor `reserved`. */
-export function requestsOnlyOwnNames(
-  { spec }: CertificateSigningRequest,
-  { subject, names }: CertificateRequest,
-  all: readonly Node[],
-  reserved: readonly string[],
-): boolean {
-  const { username = '', groups = [] } = spec;
-  if (username !== subject.commonName || !groups.includes(nodesGroup)) return false;
-  const nodeName = username.slice(nodeUserPrefix.length);
-  const own = all.find(({ metadata }) => metadata.name === nodeName);
-  if (!own) return false;
-  const wanted = [...names.dns, ...names.ips];
-  const addresses = addressesOf(own);
-  if (!wanted.every((name) => addresses.has(name))) return false;
-  const taken = new Set([...reserved, ...all.filter((node) => node !== own).flatMap((node) => [...addressesOf(node)])]);
-  return !wanted.some((name) => taken.has(name));
-}
-
-const addressesOf = ({ metadata, status }: Node): Set<string> =>
-  new Set([metadata.name, ...(status.addresses ?? []).map(({ address }) => address)]);

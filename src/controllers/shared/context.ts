@@ -67,7 +67,7 @@ export interface CertificateSigning {
   authority(): KeyPair;
   /** The longest life of a certificate: --cluster-signing-duration. Milliseconds. */
   readonly duration: number;
-  /** Names and addresses of the API server, which no node may serve under. */
+  /** Names, domains (".cluster.local") and addresses that no node may serve under. */
   reservedNames?(): readonly string[];
 }
 

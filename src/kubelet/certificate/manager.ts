@@ -33,6 +33,8 @@ export interface CertificateManagerOptions {
   readonly template: CertificateTemplate;
   /** Asks the API server; before there is a certificate, as somebody who may ask for the first. */
   readonly client: () => Client;
+  /** Told of each denied request. The manager retries unless it is stopped. */
+  readonly onDenied?: (reason: string, message: string) => void;
   readonly clock: Clock;
   readonly log: Logger;
   /** In [0, 1). */
@@ -144,6 +146,7 @@ export class CertificateManager {
         pause = INITIAL_BACKOFF_MS;
         fraction = 0.7 + 0.2 * random();
       } catch (error) {
+        if (this.#stopped.signal.aborted) return;
         this.#log.warn({ err: error }, 'certificate request failed, retrying');
         await clock.sleep(pause, signal);
         pause = Math.min(pause * 2, MAX_BACKOFF_MS);
@@ -171,6 +174,7 @@ export class CertificateManager {
         const check = ({ status }: CertificateSigningRequest) => {
           if (status.certificate) return resolve(Buffer.from(status.certificate, 'base64').toString());
           const no = status.conditions?.find(({ type }) => type === 'Denied' || type === 'Failed');
+          if (no?.type === 'Denied') this.#options.onDenied?.(no.reason ?? '', no.message ?? '');
           if (no) reject(new Error(`certificate request ${name} was ${no.type.toLowerCase()}: ${no.message ?? ''}`));
         };
         informer.addHandler({
@@ -213,7 +217,7 @@ export class CertificateManager {
       const isGood =
         certificate.checkPrivateKey(createPrivateKey(pair.key)) &&
         certificate.validToDate.getTime() > clock.now() &&
-        (certificate.subject ?? '').includes(`CN=${template.subject.commonName}`) &&
+        (certificate.subject ?? '').split('\n').includes(`CN=${template.subject.commonName}`) &&
         template.names.dns.every((name) => certificate.checkHost(name) !== undefined) &&
         template.names.ips.every((ip) => certificate.checkIP(ip) !== undefined);
       return isGood ? pair : undefined;

@@ -1,0 +1,157 @@
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
+import { leases } from '../../api/coordination/v1.gen.ts';
+import { namespaces, nodes } from '../../api/core/v1.gen.ts';
+import { formatMicroTime } from '../../schema/time.ts';
+import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
+import { parseRequest, signers } from '../csrsigning/requests.ts';
+import { startCsrApprovingController } from './csr-approving-controller.ts';
+import { requestsOnlyOwnNames } from './serving-names.ts';
+
+let cluster: TestCluster;
+let permitted: string;
+beforeEach(async () => {
+  permitted = 'nodeclient';
+  cluster = await testCluster((context) =>
+    startCsrApprovingController(context, async (_, subresource) => subresource === permitted),
+  );
+});
+afterEach(() => cluster.stop());
+
+function requestOf(node: string, names: { readonly dns?: readonly string[]; readonly ips?: readonly string[] } = {}) {
+  const subject = { commonName: `system:node:${node}`, organizations: ['system:nodes'] };
+  return Buffer.from(createCertificateRequest({ ...generateKey(), subject, names })).toString('base64');
+}
+
+const join = (name: string, node = 'pi') =>
+  cluster.create(certificatesigningrequests, {
+    metadata: { name },
+    spec: { signerName: signers.kubeletClient, usages: ['digital signature', 'client auth'], request: requestOf(node) },
+  });
+
+describe('a machine that joins', () => {
+  const decision = async (name: string) => (await cluster.get(certificatesigningrequests, name)).status.conditions?.[0];
+  const lease = () => cluster.client.resource(leases);
+  /** The node's clock is a day behind. */
+  const spec = () => ({ renewTime: formatMicroTime(cluster.clock.now() - 86_400_000) });
+  const register = async () => {
+    await cluster.client.resource(namespaces).create('', { metadata: { name: 'kube-node-lease' } });
+    await cluster.node('pi');
+    await lease().create('kube-node-lease', { metadata: { name: 'pi' }, spec: spec() });
+    await cluster.quiet();
+  };
+  const heartbeat = async () => {
+    await cluster.advance(10_000);
+    await lease().patch('kube-node-lease', 'pi', { type: 'merge', body: { spec: spec() } });
+    await cluster.quiet();
+  };
+
+  test('is denied the name of a running node, also after a restart of the server', async () => {
+    await register();
+    await cluster.restart();
+    await join('twin');
+    await join('other', 'pi-2');
+    expect(await decision('twin')).toBeUndefined();
+    expect(await decision('other')).toMatchObject({ type: 'Approved' });
+    await heartbeat();
+    await cluster.advance(1000);
+    expect(await decision('twin')).toMatchObject({
+      type: 'Denied',
+      reason: 'NodeNameInUse',
+      message: expect.stringContaining('--node-name'),
+    });
+    expect((await cluster.events()).join()).toContain('NodeNameInUse');
+  });
+
+  test('gets the name of a deleted Node at once', async () => {
+    await join('first');
+    await register();
+    await heartbeat();
+    await cluster.client.resource(nodes).delete('', 'pi');
+    await cluster.quiet();
+    await join('second');
+    expect(await decision('second')).toMatchObject({ type: 'Approved' });
+  });
+
+  test('gets the name of a Node that an administrator created for it', async () => {
+    await cluster.node('pi');
+    await join('first');
+    expect(await decision('first')).toMatchObject({ type: 'Approved' });
+  });
+
+  test('gets its name back after a reset, once the Lease has expired', async () => {
+    await register();
+    await heartbeat();
+    await join('again');
+    await cluster.advance(39_000);
+    expect(await decision('again')).toBeUndefined();
+    await cluster.advance(2000);
+    expect(await decision('again')).toMatchObject({ type: 'Approved' });
+  });
+
+  test('can repeat an interrupted join', async () => {
+    await join('first');
+    await join('retry');
+    await cluster.advance(21_000);
+    expect(await decision('retry')).toMatchObject({ type: 'Approved' });
+  });
+
+  test('loses against one that joined a moment earlier', async () => {
+    await join('first');
+    await join('twin');
+    await register();
+    await heartbeat();
+    await cluster.advance(1000);
+    expect([(await decision('first'))?.type, (await decision('twin'))?.type]).toEqual(['Approved', 'Denied']);
+  });
+
+  test('gets nothing without the permission', async () => {
+    permitted = 'selfnodeclient';
+    await join('first');
+    expect(await decision('first')).toBeUndefined();
+  });
+});
+
+test.each<[string, string, boolean]>([
+  ['edge', 'edge', true],
+  ['edge.example.org', 'edge.example.org', true],
+  ['edge', '192.0.2.7', true],
+  ['edge', '2001:db8::7', true],
+  ['edge', 'KUBERNETES.default.svc', false],
+  ['edge', '*.default.svc', false],
+  ['edge', 'bank.example.org', false],
+  ['edge', 'other', false],
+  ['kubernetes', 'kubernetes', false],
+  ['webhook.other.svc', 'webhook.other.svc', false],
+  ['web.other.svc.cluster.local', 'web.other.svc.cluster.local', false],
+  ['api.example.com', 'api.example.com', false],
+  ['a.wild.example.com', 'a.wild.example.com', false],
+  ['edge', '192.0.2.1', false],
+  ['edge', '::ffff:c000:201', false],
+  ['edge', '2001:db8::1', false],
+  ['edge', '2001:db8::8', false],
+  ['edge', '10.96.0.10', false],
+])(
+  'the serving certificate of node %s, which lists the address %s, is approved: %s',
+  async (name, address, expected) => {
+    const nodeAt = (name: string, address: string) =>
+      cluster.create(nodes, { metadata: { name }, status: { addresses: [{ type: 'InternalIP', address }] } });
+    const all = [await nodeAt(name, address), await nodeAt('other', '2001:DB8:0::8')];
+    const template = await join('csr', name);
+    const request = requestOf(name, /^[\d.]+$|:/.test(address) ? { ips: [address] } : { dns: [address] });
+    const object: CertificateSigningRequest = {
+      ...template,
+      spec: { ...template.spec, request, username: `system:node:${name}`, groups: ['system:nodes'] },
+    };
+    const reserved = [
+      'kubernetes',
+      'API.example.com.',
+      '*.wild.example.com',
+      '.cluster.local',
+      '192.0.2.1',
+      '2001:db8:0::1',
+    ];
+    expect(requestsOnlyOwnNames(object, parseRequest(object), all, reserved, ['10.96.0.0/16'])).toBe(expected);
+  },
+);

@@ -1,0 +1,42 @@
+import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
+import type { Node } from '../../api/core/v1.gen.ts';
+import { looseAddress, rangesContain } from '../../utils/ip.ts';
+import type { CertificateRequest } from '../../utils/x509.ts';
+import { nodesGroup, nodeUserPrefix } from '../csrsigning/requests.ts';
+
+/**
+ * Whether a node asks only for its own name, and for IP addresses of its Node that nothing else has. A node writes its
+ * own addresses, so DNS names among them prove nothing.
+ *
+ * `reserved` has the API server's names and addresses; one with a leading dot stands for a whole domain.
+ * `reservedRanges` are the CIDRs of pods and Services.
+ */
+export function requestsOnlyOwnNames(
+  { spec }: CertificateSigningRequest,
+  { subject, names }: CertificateRequest,
+  all: readonly Node[],
+  reserved: readonly string[],
+  reservedRanges: readonly string[] = [],
+): boolean {
+  const { username = '', groups = [] } = spec;
+  if (username !== subject.commonName || !groups.includes(nodesGroup)) return false;
+  const nodeName = username.slice(nodeUserPrefix.length);
+  const own = all.find(({ metadata }) => metadata.name === nodeName);
+  if (!own || names.dns.some((name) => name !== nodeName || isReservedName(name, reserved))) return false;
+  const addresses = new Set(ipsOf(own));
+  const taken = new Set([...normalized(reserved), ...all.flatMap((node) => (node === own ? [] : ipsOf(node)))]);
+  return names.ips
+    .map((ip) => looseAddress(ip) ?? '')
+    .every((ip) => addresses.has(ip) && !taken.has(ip) && !rangesContain(reservedRanges, ip));
+}
+
+/** The API server verifies webhooks and aggregated servers as NAME.NAMESPACE.svc. */
+const isReservedName = (name: string, reserved: readonly string[]): boolean =>
+  ['.svc', ...reserved].some((entry) => {
+    const pattern = entry.toLowerCase().replace(/^\*(?=\.)|\.$/g, '');
+    return pattern.startsWith('.') ? name.endsWith(pattern) : name === pattern;
+  });
+
+const normalized = (texts: readonly string[]): string[] => texts.flatMap((text) => looseAddress(text) ?? []);
+
+const ipsOf = ({ status }: Node): string[] => normalized((status.addresses ?? []).map(({ address }) => address));
