@@ -92,6 +92,7 @@ interface RouteJson {
 const ROUTE_TYPES: Readonly<Record<string, Route['type']>> = { 1: 'unicast', 7: 'unreachable', 9: 'throw' };
 const TABLES: Readonly<Record<string, string>> = { 254: 'main', 255: 'local' };
 
+/** Not atomic: links and routes may come and go between the reads, so one can lack what the other shows. */
 export async function readHostState(run: Run): Promise<HostState> {
   const links = await readLinks(run);
   const routes = await Promise.all([readRoutes(run, 'IPv4'), readRoutes(run, 'IPv6')]);

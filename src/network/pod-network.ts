@@ -16,6 +16,7 @@ import {
   readHostState,
 } from './host-state.ts';
 import { choosePaths, type Peer, type PeerPath } from './peers.ts';
+import { probePodLink } from './pod-link-probe.ts';
 import { leasesDir, type NetworkPaths, readNetworkRecord, writeNetworkRecord } from './record.ts';
 import { planRouting, type Routing, routingConflict } from './routing.ts';
 import { Sysctls } from './sysctl.ts';
@@ -116,7 +117,6 @@ export class PodNetwork {
     const parts = { 'pod-network': externalPodNetwork, proxy: externalProxy, dns: wanted.dnsDisabled };
     const disabled = Object.entries(parts).flatMap(([name, off]) => (off ? [name] : []));
     await writeNetworkRecord(paths.cniStateDir, { clusterCIDRs, serviceCIDRs, podCIDRs: this.#podCIDRs, disabled });
-    // Before the read, or a link that is newer than `host` would count as lost.
     for (const [address, link] of this.#announced) this.#pods.set(address, link);
     this.#announced.clear();
     const host = await readHostState(run);
@@ -195,8 +195,9 @@ export class PodNetwork {
     for (const [address, link] of podLinks(host)) if (this.#isPod(address)) this.#pods.set(address, link);
     for (const [address, link] of this.#pods) {
       if (links.has(link)) continue;
-      this.#pods.delete(address);
-      this.#options.onPodLinkLost?.(address);
+      const state = probePodLink(address, link, this.#options.sysctlRoot);
+      if (state !== 'present') this.#pods.delete(address);
+      if (state === 'lost') this.#options.onPodLinkLost?.(address);
     }
   }
 

@@ -1,0 +1,68 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { endianness, tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { probePodLink } from './pod-link-probe.ts';
+import { PodNetwork } from './pod-network.ts';
+
+const [ADDRESS, LINK] = ['10.244.0.5', 'veth00000001'];
+const ADDRESS_HEX = endianness() === 'LE' ? '0500F40A' : '0AF40005';
+let proc: string;
+
+beforeEach(() => {
+  proc = mkdtempSync(join(tmpdir(), 'skiff-proc-'));
+  onTestFinished(() => rmSync(proc, { recursive: true }));
+});
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(proc, path)), { recursive: true });
+  writeFileSync(join(proc, path), text);
+}
+
+/** The addresses reported as lost after a sync in which `ip` shows a pod's route, but not its link. */
+async function syncWithoutLink(): Promise<string[]> {
+  const lost: string[] = [];
+  write('sys/net/ipv4/ip_forward', '1');
+  const serviceCIDRs = ['10.96.0.0/16'];
+  const network = new PodNetwork({
+    paths: { clusterId: '', cniConfDir: join(proc, 'conf'), cniStateDir: join(proc, 'state') },
+    clusterCIDRs: ['10.244.0.0/16'],
+    serviceCIDRs,
+    vxlan: { port: 4789, vni: 1 },
+    sysctlRoot: join(proc, 'sys'),
+    run: async (_, args) => (args.includes('-4') ? JSON.stringify([{ dst: ADDRESS, dev: LINK }]) : '[]'),
+    onPodLinkLost: (address) => lost.push(address),
+  });
+  network.setPodCIDRs(['10.244.0.0/24']);
+  await network.sync({ nodeIPs: ['192.0.2.1'], serviceCIDRs });
+  return lost;
+}
+
+test('a pod link that is gone is reported', async () => {
+  write('net/route', 'Iface\tDestination\neth0\t00000000\n');
+  expect(await syncWithoutLink()).toEqual([ADDRESS]);
+});
+
+test('a pod that started after the links were listed is not lost', async () => {
+  write(`sys/net/ipv4/conf/${LINK}/forwarding`, '1');
+  expect(await syncWithoutLink()).toEqual([]);
+});
+
+test("a pod that has taken over a stopped pod's address is not lost", async () => {
+  write('net/route', `Iface\tDestination\nveth00000002\t${ADDRESS_HEX}\t00000000\n`);
+  expect(await syncWithoutLink()).toEqual([]);
+});
+
+test('an IPv6 address that another pod has is not lost', () => {
+  write(
+    'net/ipv6_route',
+    'fd000244000000000000000000000005 80 0 00 0 00000400 00000001 00000000 00000001 veth00000002\n',
+  );
+  const states = ['fd00:244::5', 'fd00:244::6'].map((address) => probePodLink(address, LINK, join(proc, 'sys')));
+  expect(states).toEqual(['reassigned', 'lost']);
+});
+
+test('a failed read reports no loss', async () => {
+  write('net/route/unreadable', '');
+  await expect(syncWithoutLink()).rejects.toThrow('EISDIR');
+});
