@@ -1,8 +1,9 @@
 import { createServer, type Server } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { container } from '../container/fixtures.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { container, pod } from '../container/fixtures.ts';
 import { probeHttp, probeTcp, resolvePort } from './handlers.ts';
+import { runProbe } from './manager.ts';
 
 const c = container('a', { ports: [{ name: 'web', containerPort: 8080, protocol: 'TCP' }] });
 let server: Server;
@@ -40,6 +41,46 @@ describe('HTTP', () => {
   it('says who asks', async () => {
     await get('/');
     expect(headers['user-agent']).toBe('kube-probe/1.36');
+  });
+
+  it('sends the headers that Go sends', async () => {
+    const given = { 'X-Site': 'Łódź', Constructor: 'c', Accept: '', Trailer: 'x', Host: 'łódź.example:80' };
+    const httpHeaders = Object.entries(given).map(([name, value]) => ({ name, value }));
+    expect((await probeHttp({ port, httpHeaders }, '127.0.0.1', c, 10_000)).result).toBe('success');
+    expect(Buffer.from(String(headers['x-site']), 'latin1').toString()).toBe('Łódź');
+    expect(headers).toMatchObject({ constructor: 'c', host: 'xn--d-uga0v4h.example:80' });
+    expect([headers.accept, headers.trailer]).toEqual([undefined, undefined]);
+  });
+
+  it('fails for a request that cannot be sent', async () => {
+    const httpHeaders = [{ name: 'X', value: 'a\nb' }];
+    expect((await probeHttp({ port, httpHeaders }, '127.0.0.1', c, 10_000)).result).toBe('failure');
+    expect(await get('/302?to=ftp://127.0.0.1/')).toEqual({
+      result: 'failure',
+      message: 'Get "ftp://127.0.0.1/": unsupported protocol scheme "ftp"',
+    });
+  });
+
+  it.each([
+    ['bare line feeds', 'HTTP/1.1 200 OK\nX: y\n\nok', 'success'],
+    ['a large header', `HTTP/1.1 200 OK\r\nX: ${'y'.repeat(100_000)}\r\n\r\n`, 'success'],
+    ['an upgrade', 'HTTP/1.1 101 Switching\r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n', 'failure'],
+  ])('reads a response with %s', async (_, response, result) => {
+    const raw = createTcpServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(response)));
+    await new Promise<void>((resolve) => raw.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => void raw.close());
+    expect(await probeHttp({ port: Object(raw.address()).port }, '127.0.0.1', c, 10_000)).toMatchObject({ result });
+  });
+
+  it.each([9_999_999, 2 ** 31 - 1])('accepts timeoutSeconds %i', async (timeoutSeconds) => {
+    const run = runProbe({ execSync: () => Promise.reject(new Error('unused')) });
+    const target = { pod: pod(), container: c, containerId: 'c', podIP: '127.0.0.1' };
+    for (const handler of [{ httpGet: { port } }, { tcpSocket: { port } }])
+      expect((await run({ ...handler, timeoutSeconds }, target)).result).toBe('success');
+  });
+
+  it('does not ask the node when the pod has no address', async () => {
+    for (const probe of [probeHttp, probeTcp]) expect((await probe({ port }, '', c, 10_000)).result).toBe('unknown');
   });
 
   it('gives up in time', async () => {

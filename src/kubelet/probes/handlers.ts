@@ -1,10 +1,14 @@
 import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { connect } from 'node:net';
+import { domainToASCII } from 'node:url';
 import { Client, credentials } from '@grpc/grpc-js';
 import type { MethodDefinition } from '@grpc/proto-loader';
 import type { GRPCAction, HTTPGetAction, TCPSocketAction } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/pod-containers.ts';
+import { isErrno } from '../../utils/errno.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
+import { messageOf } from '../../utils/message-of.ts';
 import { loadProto } from '../../utils/proto.ts';
 import { kubernetesVersion } from '../../utils/version.ts';
 
@@ -16,6 +20,19 @@ export interface ProbeOutcome {
 
 /** Bytes of an answer that are read and shown. */
 const MAX_BODY_BYTES = 10 * 1024;
+const MAX_HEADER_BYTES = 1 << 20;
+/** Go ignores these in a request's header map. */
+const FRAMING_HEADERS = ['content-length', 'transfer-encoding', 'trailer'];
+/** An empty host would mean the node itself. */
+const NO_ADDRESS: ProbeOutcome = { result: 'unknown', message: 'the pod has no IP address' };
+
+type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
+
+/** A socket that the agent cannot open says nothing about the container. */
+const agentFault = (error: Error): ProbeOutcome | undefined =>
+  isErrno(error, 'EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS')
+    ? { result: 'unknown', message: messageOf(error) }
+    : undefined;
 
 /** The number of a port given by number or by name; where there is none, that, in the kubelet's words. */
 export function resolvePort(port: number | string, container: AnyContainer): number | ProbeOutcome {
@@ -69,22 +86,34 @@ export function httpGet(
 ): Promise<HttpAnswer | ProbeOutcome> {
   const port = resolvePort(action.port, container);
   if (typeof port !== 'number') return Promise.resolve(port);
+  const host = action.host || podIP;
+  if (!host) return Promise.resolve(NO_ADDRESS);
   const scheme = (action.scheme ?? 'HTTP').toLowerCase();
   const path = action.path ?? '/';
-  const url = `${scheme}://${hostPort(action.host || podIP, port)}${path.startsWith('/') ? '' : '/'}${path}`;
-  const headers: Record<string, string[]> = {};
-  for (const { name, value } of action.httpHeaders ?? []) {
+  const url = `${scheme}://${hostPort(host, port)}${path.startsWith('/') ? '' : '/'}${path}`;
+  return fetchOnce(url, requestHeaders(action, userAgent), signal, 10);
+}
+
+/** As Go's HTTP client sends them. Node writes a header's characters as bytes, so UTF-8 is encoded here. */
+function requestHeaders({ httpHeaders = [] }: HTTPGetAction, userAgent: string): RequestHeaders {
+  const headers = new Map<string, string[]>();
+  for (const { name, value } of httpHeaders) {
     const lower = name.toLowerCase();
-    headers[lower] = [...(headers[lower] ?? []), value];
+    const isUnicodeHost = lower === 'host' && /\P{ASCII}/u.test(value);
+    const text = isUnicodeHost ? value.replace(/^[^:]*/, (domain) => domainToASCII(domain)) : value;
+    if (!FRAMING_HEADERS.includes(lower))
+      getOrCreate(headers, lower, () => []).push(Buffer.from(text).toString('latin1'));
   }
-  headers['user-agent'] ??= [`${userAgent}/${kubernetesVersion.slice(1).replace(/\.\d+$/, '')}`];
-  headers.accept ??= ['*/*'];
-  return fetchOnce(url, headers, signal, 10);
+  getOrCreate(headers, 'user-agent', () => [`${userAgent}/${kubernetesVersion.slice(1).replace(/\.\d+$/, '')}`]);
+  getOrCreate(headers, 'accept', () => ['*/*']);
+  // An empty value turns a default off.
+  for (const name of ['host', 'user-agent', 'accept']) if (headers.get(name)?.[0] === '') headers.delete(name);
+  return Object.fromEntries([...headers].map(([name, values]) => [name, name === 'host' ? values[0] : values]));
 }
 
 async function fetchOnce(
   url: string,
-  headers: Record<string, string[]>,
+  headers: RequestHeaders,
   signal: AbortSignal,
   redirects: number,
 ): Promise<HttpAnswer | ProbeOutcome> {
@@ -95,11 +124,14 @@ async function fetchOnce(
   } catch {
     return failed('invalid URL');
   }
+  if (!/^https?:$/.test(target.protocol))
+    return failed(`unsupported protocol scheme "${target.protocol.slice(0, -1)}"`);
   const answer = await new Promise<ProbeOutcome | HttpAnswer>((resolve) => {
     const options = {
-      headers: Object.fromEntries(
-        Object.entries(headers).map(([name, values]) => [name, name === 'host' ? values[0] : values]),
-      ),
+      headers,
+      // Go accepts bare line feeds and large headers, and shell scripts that answer probes rely on it.
+      insecureHTTPParser: true,
+      maxHeaderSize: MAX_HEADER_BYTES,
       agent: false as const,
       // A pod's certificate is its own affair; only whether it answers is asked.
       rejectUnauthorized: false,
@@ -122,9 +154,16 @@ async function fetchOnce(
       response.on('end', finish);
       response.on('error', (error) => resolve(failed(error.message)));
     });
-    request.on('error', (error: NodeJS.ErrnoException) => resolve(failed(goNetworkError(error, target))));
+    request.on('upgrade', ({ statusCode = 0 }, socket) => {
+      socket.destroy();
+      resolve({ status: statusCode, body: '' });
+    });
+    request.on('error', (error: NodeJS.ErrnoException) =>
+      resolve(agentFault(error) ?? failed(goNetworkError(error, target))),
+    );
     request.end();
-  });
+    // Node throws for a request that it cannot send, such as one with a line break in a header.
+  }).catch((error: unknown) => failed(messageOf(error)));
   if ('result' in answer) return answer;
   const { status, location } = answer;
   if (status >= 300 && status < 400 && location) {
@@ -164,6 +203,7 @@ export function probeTcp(
   const port = resolvePort(action.port, container);
   if (typeof port !== 'number') return Promise.resolve(port);
   const host = action.host || podIP;
+  if (!host) return Promise.resolve(NO_ADDRESS);
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: timeoutMs });
     const finish = (outcome: ProbeOutcome) => {
@@ -181,7 +221,7 @@ export function probeTcp(
           : error.code === 'EHOSTUNREACH'
             ? 'connect: no route to host'
             : error.message;
-      finish({ result: 'failure', message: `dial tcp ${hostPort(host, port)}: ${why}` });
+      finish(agentFault(error) ?? { result: 'failure', message: `dial tcp ${hostPort(host, port)}: ${why}` });
     });
   });
 }
@@ -196,6 +236,7 @@ let healthCheck: MethodDefinition<object, object> | undefined;
 
 /** The gRPC health checking protocol, without TLS. Never rejects. */
 export function probeGrpc(action: GRPCAction, podIP: string, timeoutMs: number): Promise<ProbeOutcome> {
+  if (!podIP) return Promise.resolve(NO_ADDRESS);
   if (!healthCheck) {
     const service = loadProto('grpc.health.v1', healthProto)['grpc.health.v1.Health'];
     // proto-loader types services and messages as one union; this one is the service above.

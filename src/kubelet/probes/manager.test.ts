@@ -7,7 +7,7 @@ import { ProbeManager, runProbe } from './manager.ts';
 
 let clock: FakeClock;
 let manager: ProbeManager;
-let answers: Record<string, ProbeOutcome['result']>;
+let answers: Record<string, ProbeOutcome['result'] | Error>;
 let asked: string[];
 let told: string[];
 let changes: number;
@@ -30,7 +30,9 @@ beforeEach(() => {
     run: async (probe) => {
       const name = probe.exec?.command?.[0] ?? '';
       asked.push(name);
-      return { result: answers[name] ?? 'success', message: 'words' };
+      const result = answers[name] ?? 'success';
+      if (result instanceof Error) throw result;
+      return { result, message: 'words' };
     },
   });
 });
@@ -58,6 +60,16 @@ describe('readiness', () => {
     await clock.advance(1);
     expect(manager.readiness(id)).toBe(true);
     expect(changes).toBe(1);
+  });
+
+  it('is probed again after a probe has thrown', async () => {
+    answers.ready = new Error('broken');
+    const id = start({ readinessProbe: probe('ready') });
+    await clock.advance(0);
+    expect(told).toEqual(['Warning Unhealthy Readiness probe errored and resulted in unknown state: broken']);
+    answers.ready = 'success';
+    await clock.advance(10_000);
+    expect(manager.readiness(id)).toBe(true);
   });
 
   it('goes after as many failures in a row as the threshold says, and comes back', async () => {
@@ -209,4 +221,13 @@ it('expands variables in the command of an exec probe', async () => {
   const target = { pod: pod({ containers: [c] }), container: c, containerId: 'id', podIP: '10.0.0.5' };
   await run({ exec: { command: ['check', '$(PORT)', '$$(PORT)', '$(date)'] } }, target);
   expect(commands).toEqual([['check', '80', '$(PORT)', '$(date)']]);
+});
+
+it.each([
+  ['failed to exec in container: timeout 1s exceeded: context deadline exceeded', 'failure'],
+  ['Deadline exceeded after 121.001s,LB pick: 0.001s', 'unknown'],
+])('an exec probe that ends with "%s" is a %s', async (message, result) => {
+  const run = runProbe({ execSync: () => Promise.reject(new Error(message)) });
+  const target = { pod: pod(), container: container('a'), containerId: 'c', podIP: '' };
+  expect(await run(probe('x'), target)).toMatchObject({ result });
 });

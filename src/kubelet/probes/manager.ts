@@ -2,6 +2,7 @@ import type { ContainerStatus, Pod, Probe } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
+import { messageOf } from '../../utils/message-of.ts';
 import type { ProbeResults } from '../container/actions.ts';
 import { containerReference, podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
@@ -22,7 +23,7 @@ export interface ProbeTarget {
   podIP: string;
 }
 
-/** Asks once; never rejects. */
+/** Asks once. A rejection counts as the result `unknown`. */
 export type RunProbe = (probe: Probe, target: ProbeTarget) => Promise<ProbeOutcome>;
 
 export interface ProbeManagerOptions {
@@ -201,7 +202,9 @@ class ProbeWorker {
   async #ask(): Promise<void> {
     const { clock, metrics } = this.#options;
     const askedAt = clock.now();
-    const outcome = await this.#options.run(this.#probe, this.#target);
+    const outcome = await this.#options
+      .run(this.#probe, this.#target)
+      .catch((error: unknown): ProbeOutcome => ({ result: 'unknown', message: messageOf(error) }));
     if (this.#stopped) return;
     const { pod, container } = this.#target;
     metrics?.observe(pod, container.name, this.#type, outcome.result, clock.now() - askedAt);
@@ -239,10 +242,13 @@ class ProbeWorker {
   }
 }
 
+/** 23 days. Node's timers overflow at 2^31 ms, and then fire at once. */
+const MAX_TIMEOUT_SECONDS = 2_000_000;
+
 /** Probes as they are run on a node. */
 export function runProbe(cri: Pick<CriClient, 'execSync'>): RunProbe {
   return async (probe, { container, containerId, podIP }) => {
-    const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000;
+    const timeoutMs = Math.min(probe.timeoutSeconds ?? 1, MAX_TIMEOUT_SECONDS) * 1000;
     if (probe.exec) {
       // As in Kubernetes, `valueFrom` is not resolved here.
       const env = new Map(container.env?.map(({ name, value = '' }) => [name, value]));
@@ -252,7 +258,8 @@ export function runProbe(cri: Pick<CriClient, 'execSync'>): RunProbe {
         const message = Buffer.concat([answer.stdout, answer.stderr]).toString('utf8', 0, 10 * 1024);
         return { result: answer.exitCode === 0 ? 'success' : 'failure', message };
       } catch (error) {
-        const timedOut = /deadline exceeded|timeout .* exceeded/i.test(rpcMessage(error));
+        // The runtime's words for a slow command. gRPC's "Deadline exceeded" means that the runtime did not answer.
+        const timedOut = /context deadline exceeded|timeout .* exceeded/.test(rpcMessage(error));
         if (!timedOut) return { result: 'unknown', message: rpcMessage(error) };
         return {
           result: 'failure',
