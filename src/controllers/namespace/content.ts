@@ -20,11 +20,15 @@ export interface PassOptions {
   readonly now: number;
   readonly resources: readonly CatalogEntry[];
   readonly extensions?: ExtensionResources | undefined;
+  /** Whether the name still belongs to the namespace that was deleted. */
+  readonly isSameNamespace: () => Promise<boolean>;
 }
 
 export interface PassResult extends RemainingContent {
   /** Seconds until what remains should be gone; 0 when nothing remains. */
   readonly estimate: number;
+  /** Those `errors` that are more than objects which are slow to terminate. */
+  readonly failures: readonly string[];
 }
 
 /** What is left of one resource after its objects were deleted. */
@@ -64,19 +68,21 @@ function* waves({ client, resources, extensions }: PassOptions): Iterable<readon
 
 function summarize(namespace: string, leftovers: readonly Leftover[]): Omit<PassResult, 'undiscovered'> {
   const names = leftovers.flatMap(({ items }) => items.flatMap(({ metadata }) => metadata.finalizers ?? []));
-  const errors = leftovers.flatMap((leftover) => {
-    if (secondsLeft(leftover) > 0) return [];
-    const { group, version, resource } = leftover.resource;
-    const gvr = `${group}/${version}, Resource=${resource}`;
-    return leftover.error ?? `unexpected items still remain in namespace: ${namespace} for gvr: ${gvr}`;
-  });
+  const errorOf = ({ resource: { group, version, resource }, error }: Leftover) =>
+    error ??
+    `unexpected items still remain in namespace: ${namespace} for gvr: ${group}/${version}, Resource=${resource}`;
+  const overdue = leftovers.filter((leftover) => secondsLeft(leftover) === 0);
   return {
     resources: leftovers.flatMap(({ resource, items }) => (items.length > 0 ? { resource, count: items.length } : [])),
     finalizers: new Map([...Map.groupBy(names, (name) => name)].map(([name, { length }]) => [name, length])),
-    errors,
-    estimate: Math.max(0, ...leftovers.map(secondsLeft)),
+    errors: overdue.map(errorOf),
+    failures: overdue.filter((leftover) => !isTerminating(leftover)).map(errorOf),
+    estimate: Math.max(0, ...leftovers.map((leftover) => secondsLeft(leftover) || FINALIZER_SECONDS)),
   };
 }
+
+const isTerminating = ({ items, error }: Leftover): boolean =>
+  error === undefined && items.every(({ metadata }) => metadata.deletionTimestamp);
 
 /** 0 if nothing explains why the objects still exist. */
 const secondsLeft = ({ items, grace }: Leftover): number =>
@@ -108,6 +114,8 @@ async function purge(options: PassOptions, resource: Resource, content: ContentC
     const items = await content.list(namespace);
     if (items.length === 0) return nothing;
     const grace = isPods(resource) ? await graceLeft(client, namespace, deletedAt, now) : 0;
+    // During a slow pass, someone may have removed the finalizer and created the namespace again.
+    if (!(await options.isSameNamespace())) return nothing;
     if (resource.verbs.includes('deletecollection')) await content.deleteCollection(namespace);
     else for (const { metadata } of items) await content.delete(namespace, metadata.name);
     return { resource, items: await content.list(namespace), grace };

@@ -1,7 +1,9 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { configmaps, namespaces, pods, secrets } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
+import { silent } from '../../utils/log.ts';
+import { deleteContent } from './content.ts';
 import { startNamespaceController } from './namespace-controller.ts';
 
 let cluster: TestCluster;
@@ -60,6 +62,28 @@ test('OrderedNamespaceDeletion namespace deletion should delete pod first', asyn
   });
   await cluster.reap();
   expect(await namespace()).toBeUndefined();
+});
+
+test('logs no warning while pods are slow to terminate', async () => {
+  const warn = vi.spyOn(silent, 'warn');
+  onTestFinished(() => warn.mockRestore());
+  await cluster.create(pods, { ...pod, spec: { ...pod.spec, terminationGracePeriodSeconds: 1 } });
+  await remove();
+  await cluster.advance(60_000);
+  expect((await conditions()).NamespaceContentRemaining).toContain('pods. has 1');
+  expect(warn).not.toHaveBeenCalled();
+  await cluster.reap();
+  expect(await namespace()).toBeUndefined();
+});
+
+test('deletes nothing from a new namespace of the same name', async () => {
+  await cluster.create(secrets, { metadata: { name: 's' } });
+  const resources = [{ ...secrets, custom: false, verbs: ['list', 'delete', 'deletecollection'] }];
+  const pass = { client: cluster.client, namespace: NAMESPACE, deletedAt: 0, now: 0, resources };
+  await deleteContent({ ...pass, isSameNamespace: async () => false });
+  expect(await cluster.list(secrets)).toHaveLength(1);
+  await deleteContent({ ...pass, isSameNamespace: async () => true });
+  expect(await cluster.list(secrets)).toEqual([]);
 });
 
 test('waits for finalizers and says for which', async () => {

@@ -33,10 +33,19 @@ export function startNamespaceController(context: ControllerContext): Controller
       return;
     }
     const resources = catalog.list();
-    const left = await deleteContent({ client, namespace: name, deletedAt, now, resources, extensions });
+    const isSameNamespace = async () => (await live(name))?.metadata.uid === namespace.metadata.uid;
+    const left = await deleteContent({
+      client,
+      namespace: name,
+      deletedAt,
+      now,
+      resources,
+      extensions,
+      isSameNamespace,
+    });
     const conditions = deletionConditions(namespace.status.conditions ?? [], left, now);
     const told = await tell(namespace, conditions);
-    const problems = [...(left.undiscovered.length > 0 ? [discoveryProblem(left.undiscovered)] : []), ...left.errors];
+    const problems = [...(left.undiscovered.length > 0 ? [discoveryProblem(left.undiscovered)] : []), ...left.failures];
     if (problems.length > 0) throw new Error(`deletion of namespace ${name} failed: ${problems.join(', ')}`);
     if (left.estimate > 0) {
       queue.addAfter(name, (Math.floor(left.estimate / 2) + 1) * 1000);
