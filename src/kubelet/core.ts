@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Node, nodes, type Pod, pods } from '../api/core/v1.gen.ts';
 import { Informer } from '../client/informer.ts';
 import { createEventRecorder, type EventRecorder } from '../client/recorder.ts';
@@ -11,6 +11,7 @@ import { makeDirectory } from '../utils/make-directory.ts';
 import { messageOf } from '../utils/message-of.ts';
 import { openPodCgroups, podSlice } from './cgroups/open.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
+import { podUid } from './container/pod.ts';
 import type { RuntimePod } from './container/state.ts';
 import { mirrorOf } from './container/static-pod.ts';
 import type { CriClient } from './cri/client.ts';
@@ -23,6 +24,7 @@ import { RuntimeCache } from './runtime/cache.ts';
 import { connectRuntime, type RuntimeConnection } from './runtime/connect.ts';
 import { checkResolvConf } from './runtime/host-resolvers.ts';
 import { findMissedOomKills } from './runtime/oom-kills.ts';
+import { writablePodFiles } from './runtime/pod-files.ts';
 import { podLogDir } from './runtime/sandbox-config.ts';
 import { detectNodeSupport, type NodeSupport } from './support/node-support.ts';
 import { sysctlAllowlist } from './support/sysctls.ts';
@@ -40,6 +42,10 @@ export interface KubeletCore {
   readonly podsDir: string;
   /** A directory on the filesystem that holds images. */
   readonly imageDir: string;
+  /** containerd's root directory. For an external runtime, the parent of its snapshotter's directory. */
+  readonly containerdRoot: string;
+  /** See `writablePodFiles`. */
+  readonly writableFiles: (pod: Pod) => readonly string[];
   readonly runtime: RuntimeConnection;
   readonly cri: CriClient;
   readonly cache: RuntimeCache;
@@ -93,6 +99,18 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     killsInRemovedCgroups: (uid: string) => cgroups.killsInRemovedCgroups(uid),
     reportCorruption: corruptionReporter(recorder, nodeName),
   };
+  const cache = new RuntimeCache({
+    primaryFamily: familyOf(options.nodeIPs[0] ?? ''),
+    cri: runtime.cri,
+    clock,
+    log,
+    onChange: (uid) => workers.wake(uid),
+    onRelist: (startedAt) => metrics.relisted(startedAt),
+    isOwn,
+    missedOomKills: cgroups.isV2 ? (uid, exits) => findMissedOomKills(oomKills, uid, exits) : undefined,
+  });
+  const imageDir = 'dataDir' in options.runtime ? options.runtime.dataDir : ((await imageFsOf(runtime.cri)) ?? rootDir);
+  const containerdRoot = 'dataDir' in options.runtime ? join(imageDir, 'root') : dirname(imageDir);
   return {
     options,
     clock,
@@ -101,19 +119,13 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     metrics,
     support: await detectNodeSupport(sysctls, runtime),
     podsDir,
-    imageDir: 'dataDir' in options.runtime ? options.runtime.dataDir : ((await imageFsOf(runtime.cri)) ?? rootDir),
+    imageDir,
+    containerdRoot,
+    writableFiles: (pod) =>
+      writablePodFiles({ podsDir, containerdRoot }, podUid(pod), cache.get(podUid(pod))?.sandboxes ?? []),
     runtime,
     cri: runtime.cri,
-    cache: new RuntimeCache({
-      primaryFamily: familyOf(options.nodeIPs[0] ?? ''),
-      cri: runtime.cri,
-      clock,
-      log,
-      onChange: (uid) => workers.wake(uid),
-      onRelist: (startedAt) => metrics.relisted(startedAt),
-      isOwn,
-      missedOomKills: cgroups.isV2 ? (uid, exits) => findMissedOomKills(oomKills, uid, exits) : undefined,
-    }),
+    cache,
     cgroups,
     podInformer,
     nodeInformer: new Informer(client.resource(nodes), { fieldSelector: `metadata.name=${nodeName}` }, dependencies),

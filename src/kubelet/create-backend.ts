@@ -11,7 +11,8 @@ import type { PodWorkers } from './pods/workers.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
 import type { VolumeManager } from './volumes/types.ts';
 
-interface BackendOptions extends Pick<KubeletBackend, 'nodeName' | 'cri' | 'logDir' | 'podsDir' | 'metrics'> {
+interface BackendOptions
+  extends Pick<KubeletBackend, 'nodeName' | 'cri' | 'logDir' | 'podsDir' | 'metrics' | 'writableFiles'> {
   readonly workers: PodWorkers;
   readonly informer: Informer<Pod>;
   readonly statuses: StatusManager;
@@ -30,6 +31,7 @@ export function createBackend(options: BackendOptions): KubeletBackend {
     logDir,
     podsDir,
     metrics: options.metrics,
+    writableFiles: options.writableFiles,
     pods: () => workers.list().map((w) => statuses.current(w.pod)),
     pod: (namespace, name) => {
       const stored = informer.store.get(namespace, name);

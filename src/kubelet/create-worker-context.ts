@@ -129,7 +129,7 @@ async function createExecutor(
     networkPolicy: options.networkPolicy,
     settings: options,
     resolveEnv: options.resolveEnv,
-    deviceEdits: (pod, container) => devices.containerEdits(pod, container),
+    deviceEdits: (pod, container, signal) => devices.containerEdits(pod, container, signal),
     ensureSandboxImage: core.runtime.ensureSandboxImage,
     isolation: (pod, handler) => podIsolation(isolation, pod, handler),
     runtimeHandler: (pod) => runtimeHandler(options.client, pod),

@@ -1,15 +1,19 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { expect, test, vi } from 'vitest';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Pod } from '../api/core/v1.gen.ts';
 import { pauseImage } from '../api/pause-image.ts';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { kubeletConfig } from './config/load.ts';
 import type { KubeletConfig } from './config/settings.ts';
-import { GarbageCollector } from './gc.ts';
+import { container, instance, pod, runtime, sandbox } from './container/fixtures.ts';
+import { GarbageCollector, type GarbageOptions } from './gc.ts';
 import { criImage, loadedRecord } from './images/fixtures.ts';
 import { STAGING_REPOSITORY } from './images/loaded.ts';
 
-function setUp(fields: Partial<KubeletConfig> = {}) {
+function setUp(fields: Partial<KubeletConfig> = {}, more: Partial<GarbageOptions> = {}) {
   const images = [
     criImage('pause', pauseImage),
     criImage('loaded by an earlier release', 'r.example:5000/a:1'),
@@ -26,16 +30,17 @@ function setUp(fields: Partial<KubeletConfig> = {}) {
     loadedRecord('r.example/e:1', 'sha256:4'),
   ];
   const clock = new FakeClock();
-  const removeImage = vi.fn();
-  const unused = {
-    imageStatus: vi.fn(),
-    removeContainer: vi.fn(),
-    removePodSandbox: vi.fn(),
+  const removeImage = vi.fn(async (_id: string) => {});
+  const cri = {
+    imageStatus: async (name: string) => images.find(({ repoTags }) => repoTags.includes(name)),
+    listContainers: async () => [],
+    removeContainer: vi.fn(async (_id: string) => {}),
+    removePodSandbox: vi.fn(async (_id: string) => {}),
     reopenContainerLog: vi.fn(),
   };
   const collector = new GarbageCollector({
     config: kubeletConfig(fields),
-    cri: { ...unused, listImages: async () => images, removeImage },
+    cri: { ...cri, listImages: async () => images, removeImage },
     imageStore: { list: async () => records },
     cache: { pods: () => [], refresh: vi.fn() },
     clock,
@@ -43,9 +48,11 @@ function setUp(fields: Partial<KubeletConfig> = {}) {
     recorder: { event: vi.fn(), as: vi.fn() },
     node: { kind: 'Node', name: 'n', uid: 'n' },
     imageDir: tmpdir(),
-    imageVolumes: () => [],
+    podsDir: '/nonexistent',
+    activePods: () => [],
+    ...more,
   });
-  return { collector, clock, removeImage };
+  return { collector, clock, cri, removeImage };
 }
 
 test('images unused for imageMaximumGCAge are removed from a disk with room', async () => {
@@ -70,4 +77,55 @@ test('disk pressure removes every unused image except the loaded ones', async ()
     'replaced by a newer load',
     'interrupted load',
   ]);
+});
+
+test('an image stays if a pod comes for it during the collection, and a failed removal stops nothing', async () => {
+  const active: Pod[] = [pod({ containers: [container('invalid', { image: 'Not Valid' })] })];
+  const { collector, removeImage } = setUp({ imageMinimumGCAge: '0s' }, { activePods: () => active });
+  removeImage.mockImplementationOnce(async () => {
+    active.push(pod({ containers: [container('a', { image: 'r.example/e:1' })] }));
+    throw new Error('timeout');
+  });
+  await collector.reclaim();
+  expect(removeImage.mock.calls.flat()).toEqual(['pulled', 'replaced by a newer load', 'interrupted load']);
+});
+
+function scratch(): string {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-gc-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  return dir;
+}
+
+test('old instances go with their termination logs, unless they may be running', async () => {
+  const podsDir = scratch();
+  const logs = join(podsDir, 'u1', 'containers', 'a');
+  mkdirSync(logs, { recursive: true });
+  const instances = (['running', 'exited', 'unknown', 'exited'] as const).map((state, i) => {
+    writeFileSync(join(logs, `${i}`), '');
+    return instance(container('a'), state, { id: `${i}`, sandboxId: `s${i}`, terminationLog: join(logs, `${i}`) });
+  });
+  const sandboxes = instances.map(({ sandboxId }, i) => sandbox({ id: sandboxId, ready: i === 0 }));
+  const cache = { pods: () => [runtime(instances, sandboxes)], refresh: vi.fn() };
+  const { collector, cri } = setUp({}, { podsDir, cache });
+  await collector.collectContainers();
+  expect([cri.removeContainer.mock.calls, cri.removePodSandbox.mock.calls]).toEqual([[['3']], [['s3']]]);
+  expect(readdirSync(logs)).toEqual(['0', '1', '2']);
+});
+
+test.each([
+  ['before', undefined, ['old']],
+  ['after', 'new', ['new', 'old']],
+])('no log is lost if the runtime fails %s it has opened the new one', async (_, written, expected) => {
+  const dir = scratch();
+  const logPath = join(dir, '0.log');
+  writeFileSync(logPath, 'old');
+  const cache = { pods: () => [runtime([instance(container('a'), 'running', { logPath })])], refresh: vi.fn() };
+  const { collector, cri } = setUp({ containerLogMaxSize: '1' }, { cache });
+  cri.reopenContainerLog.mockImplementation(async () => {
+    if (written) writeFileSync(logPath, written);
+    throw new Error('timeout');
+  });
+  await collector.rotateLogs();
+  expect(readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8'))).toEqual(expected);
+  expect(readFileSync(logPath, 'utf8')).toBe(expected[0]);
 });

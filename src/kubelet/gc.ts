@@ -1,22 +1,36 @@
 import { statSync } from 'node:fs';
-import { readdir, rename, rm, statfs } from 'node:fs/promises';
+import { link, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { Pod } from '../api/core/v1.gen.ts';
+import { allContainers } from '../api/pod-containers.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { quantityNumber } from '../schema/quantity.ts';
 import type { Clock } from '../utils/clock.ts';
+import { ignoreErrno } from '../utils/errno.ts';
 import type { Logger } from '../utils/log.ts';
 import { milliseconds } from './config/setting.ts';
 import type { KubeletConfig } from './config/settings.ts';
+import type { RuntimePod } from './container/state.ts';
 import type { ImageStore } from './containerd/image-store.ts';
 import type { CriClient } from './cri/client.ts';
 import { isLoaded } from './images/loaded.ts';
+import { withDefaultTag } from './oci/image-name.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
+import { removeTerminationLog } from './runtime/pod-files.ts';
+import { ignoreNotFound } from './runtime/terminator.ts';
+import { logFieldsOf } from './util/grpc.ts';
 
 export interface GarbageOptions {
   readonly config: KubeletConfig;
   readonly cri: Pick<
     CriClient,
-    'imageStatus' | 'listImages' | 'removeImage' | 'removeContainer' | 'removePodSandbox' | 'reopenContainerLog'
+    | 'imageStatus'
+    | 'listContainers'
+    | 'listImages'
+    | 'removeImage'
+    | 'removeContainer'
+    | 'removePodSandbox'
+    | 'reopenContainerLog'
   >;
   readonly imageStore: Pick<ImageStore, 'list'>;
   readonly cache: Pick<RuntimeCache, 'pods' | 'refresh'>;
@@ -26,8 +40,8 @@ export interface GarbageOptions {
   readonly node: { kind: string; name: string; uid: string };
   /** On the file system that images are on. */
   readonly imageDir: string;
-  /** Names of images whose files are volumes of pods. */
-  readonly imageVolumes: () => readonly string[];
+  readonly podsDir: string;
+  readonly activePods: () => readonly Pod[];
 }
 
 const CONTAINER_GC_INTERVAL_MS = 60_000;
@@ -64,29 +78,39 @@ export class GarbageCollector {
 
   /** Keeps the newest instance of each container and the one before it, and the newest sandbox of each pod. */
   async collectContainers(): Promise<void> {
-    const { cri, cache } = this.#options;
-    for (const pod of cache.pods()) {
-      const seen = new Map<string, number>();
-      let removed = false;
-      const kept = new Set<string>();
-      for (const container of pod.containers) {
-        const count = (seen.get(container.name) ?? 0) + 1;
-        seen.set(container.name, count);
-        if (count <= 2 || container.state === 'running') {
-          kept.add(container.sandboxId);
-          continue;
-        }
-        await cri.removeContainer(container.id);
-        await removeLogs(container.logPath);
-        removed = true;
+    for (const pod of this.#options.cache.pods())
+      await this.#collectPod(pod).catch(this.#warn('remove old containers', { uid: pod.uid }));
+  }
+
+  async #collectPod(pod: RuntimePod): Promise<void> {
+    const { cri, cache, podsDir } = this.#options;
+    const seen = new Map<string, number>();
+    let removed = false;
+    const kept = new Set<string>();
+    for (const { id, name, state, sandboxId, logPath, terminationLog } of pod.containers) {
+      const count = (seen.get(name) ?? 0) + 1;
+      seen.set(name, count);
+      // Removal kills, and a container in an unknown state may be running.
+      if (count <= 2 || state === 'running' || state === 'unknown') {
+        kept.add(sandboxId);
+        continue;
       }
-      for (const [i, sandbox] of pod.sandboxes.entries()) {
-        if (i === 0 || sandbox.ready || kept.has(sandbox.id)) continue;
-        await cri.removePodSandbox(sandbox.id);
-        removed = true;
-      }
-      if (removed) await cache.refresh(pod.uid);
+      await cri.removeContainer(id).catch(ignoreNotFound);
+      await removeLogs(logPath);
+      await removeTerminationLog(podsDir, pod.uid, name, terminationLog);
+      removed = true;
     }
+    for (const [i, sandbox] of pod.sandboxes.entries()) {
+      if (i === 0 || sandbox.ready || kept.has(sandbox.id)) continue;
+      await cri.removePodSandbox(sandbox.id).catch(ignoreNotFound);
+      removed = true;
+    }
+    if (removed) await cache.refresh(pod.uid);
+  }
+
+  /** For `catch`: one failure must not keep the remaining items from being collected. */
+  #warn(what: string, about: object): (error: unknown) => void {
+    return (error) => this.#options.log.warn({ ...about, ...logFieldsOf(error) }, `cannot ${what}`);
   }
 
   /** Takes away everything that nobody needs, because the disk is short. */
@@ -97,13 +121,10 @@ export class GarbageCollector {
 
   /** Removes unused images, least recently used first, while the disk is too full, past their maximum age, or `all`. Loaded images stay. */
   async collectImages(all = false): Promise<void> {
-    const { cri, cache, clock, config, imageVolumes, node, recorder } = this.#options;
+    const { cri, clock, config, imageStore, node, recorder } = this.#options;
     const now = clock.now();
-    const used = new Set(cache.pods().flatMap((pod) => pod.containers.map((c) => c.imageId)));
-    for (const name of imageVolumes()) {
-      const image = await cri.imageStatus(name);
-      if (image) used.add(image.id);
-    }
+    const resolved = new Map<string, string | undefined>();
+    const used = await this.#usedImages(resolved);
     const images = await cri.listImages();
     const present = new Set(images.map((i) => i.id));
     for (const id of this.#imagesSeen.keys()) if (!present.has(id)) this.#imagesSeen.delete(id);
@@ -117,20 +138,41 @@ export class GarbageCollector {
     const age = (id: string) => this.#imagesSeen.get(id) ?? { since: now, lastUsed: now };
     const isExpired = (id: string) => now - Math.max(age(id).since, age(id).lastUsed) > maxAge;
     if (toFree <= 0 && !images.some(({ id }) => isExpired(id))) return;
-    const records = await this.#options.imageStore.list();
+    const records = await imageStore.list();
     const candidates = images
       .filter((i) => !i.pinned && !isUsed(i, used) && !isLoaded(i, records))
       .filter((i) => now - age(i.id).since >= milliseconds(config.imageMinimumGCAge))
       .sort((a, b) => age(a.id).lastUsed - age(b.id).lastUsed || age(a.id).since - age(b.id).since);
     for (const image of candidates) {
       if (toFree <= 0 && !isExpired(image.id)) continue;
-      await cri.removeImage(image.id);
-      toFree -= Number(image.size);
+      // Removals are slow, and meanwhile the image may have been loaded again or a pod may have come for it.
+      if (isLoaded(image, await imageStore.list()) || isUsed(image, await this.#usedImages(resolved))) continue;
+      await cri.removeImage(image.id).then(
+        () => {
+          toFree -= Number(image.size);
+        },
+        this.#warn('remove an unused image', { image: image.id }),
+      );
     }
     if (toFree > 0 && !all) {
       const message = `Failed to garbage collect required amount of images. Attempted to free ${Math.ceil(toFree)} bytes more.`;
       recorder.event(node, 'Warning', 'FreeDiskSpaceFailed', message);
     }
+  }
+
+  /**
+   * The images of all containers in the runtime, another kubelet's included, and those that active pods have yet to
+   * use. `resolved` caches image IDs by name.
+   */
+  async #usedImages(resolved: Map<string, string | undefined>): Promise<Set<string>> {
+    const { activePods, cri } = this.#options;
+    const used = new Set((await cri.listContainers()).map(({ imageRef }) => imageRef));
+    for (const name of activePods().flatMap(imageNames)) {
+      if (!resolved.has(name)) resolved.set(name, (await cri.imageStatus(name))?.id);
+      const id = resolved.get(name);
+      if (id) used.add(id);
+    }
+    return used;
   }
 
   /** What the image filesystem holds above the low threshold, once it has reached the high one. */
@@ -146,25 +188,42 @@ export class GarbageCollector {
 
   /** A log that has grown too large is set aside, and the runtime begins a new one. */
   async rotateLogs(): Promise<void> {
-    const { cache, clock, config, cri } = this.#options;
+    const { cache, config } = this.#options;
     const maxBytes = quantityNumber(config.containerLogMaxSize);
-    for (const container of cache.pods().flatMap((pod) => pod.containers)) {
-      if (container.state !== 'running' || !container.logPath) continue;
-      if (sizeOf(container.logPath) < maxBytes) continue;
-      const rotated = (await rotatedLogs(container.logPath)).sort();
-      for (const old of rotated.slice(0, Math.max(0, rotated.length - (config.containerLogMaxFiles - 2))))
-        await rm(old, { force: true });
-      const time = new Date(clock.now()).toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-');
-      const aside = `${container.logPath}.${time}`;
-      await rename(container.logPath, aside);
-      try {
-        await cri.reopenContainerLog(container.id);
-      } catch (error) {
-        await rename(aside, container.logPath);
-        throw error;
-      }
+    for (const { id, state, logPath } of cache.pods().flatMap((pod) => pod.containers)) {
+      if (state === 'running' && logPath && sizeOf(logPath) >= maxBytes)
+        await this.#rotate(id, logPath).catch(this.#warn('rotate a log', { logPath }));
     }
   }
+
+  async #rotate(id: string, logPath: string): Promise<void> {
+    const { clock, config, cri } = this.#options;
+    const rotated = (await rotatedLogs(logPath)).sort();
+    for (const old of rotated.slice(0, Math.max(0, rotated.length - (config.containerLogMaxFiles - 2))))
+      await rm(old, { force: true });
+    const time = new Date(clock.now()).toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-');
+    const aside = `${logPath}.${time}`;
+    await rename(logPath, aside);
+    try {
+      await cri.reopenContainerLog(id);
+    } catch (error) {
+      // A call that timed out may have opened the new log, which a rename would overwrite.
+      await link(aside, logPath).then(() => rm(aside), ignoreErrno('EEXIST'));
+      throw error;
+    }
+  }
+}
+
+/** The valid image names of a pod's containers and volumes. */
+function imageNames(pod: Pod): string[] {
+  const ofVolumes = (pod.spec.volumes ?? []).map(({ image }) => image?.reference);
+  return [...allContainers(pod).map(({ image }) => image), ...ofVolumes].flatMap((name) => {
+    try {
+      return name ? withDefaultTag(name) : [];
+    } catch {
+      return [];
+    }
+  });
 }
 
 function isUsed(

@@ -1,3 +1,4 @@
+import { pods } from '../api/core/v1.gen.ts';
 import { ComponentManager } from '../component-base/component.ts';
 import type { KubeletBackend } from './backend/types.ts';
 import type { Containerd } from './containerd/containerd.ts';
@@ -80,7 +81,7 @@ async function startLoops(
   context: WorkerContext,
 ): Promise<void> {
   const { workers, statuses, cache, podInformer, nodeInformer, log } = core;
-  let isStopping = false;
+  const stopping = new AbortController();
   manager.add('status manager', statuses);
   manager.defer('pod workers', async () => {
     await Promise.all(workers.list().map((worker) => worker.stop()));
@@ -96,12 +97,12 @@ async function startLoops(
   manager.add('node status', node.agent).start();
   manager.add('node informer', nodeInformer).start();
   manager.add('pod informer', podInformer).start();
-  workers.follow(podInformer, context).catch((error: unknown) => {
-    if (!isStopping) log.error({ err: error }, 'failed to clean up orphaned pods');
+  const fieldSelector = `spec.nodeName=${core.options.nodeName}`;
+  const listPods = async () => (await core.options.client.resource(pods).list('', { fieldSelector })).items;
+  workers.follow(podInformer, context, listPods, stopping.signal).catch((error: unknown) => {
+    if (!stopping.signal.aborted) log.error({ err: error }, 'failed to clean up orphaned pods');
   });
-  manager.defer('orphaned pod cleanup', () => {
-    isStopping = true;
-  });
+  manager.defer('orphaned pod cleanup', () => stopping.abort());
   startStaticPods(manager, core, context);
   manager.add('garbage collector', node.garbage).start();
   manager.add('eviction manager', node.eviction).start();
@@ -121,7 +122,7 @@ function watchHost(manager: ComponentManager, core: KubeletCore, node: NodeManag
   const resolvConfSync = startResolvConfSync({
     settings: options,
     podsDir,
-    containerdDir: core.imageDir,
+    containerdRoot: core.containerdRoot,
     pods: () => workers.activePods(),
     sandbox: backend.sandbox,
     clock,

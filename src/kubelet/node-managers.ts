@@ -174,13 +174,13 @@ function createGarbageCollector(core: KubeletCore): GarbageCollector {
     node: nodeReference(core.options.nodeName),
     imageDir,
     imageStore: core.runtime.imageStore,
-    imageVolumes: () =>
-      workers.activePods().flatMap((pod) => (pod.spec.volumes ?? []).flatMap(({ image }) => image?.reference ?? [])),
+    podsDir: core.podsDir,
+    activePods: () => workers.activePods(),
   });
 }
 
 function createEvictionManager(
-  { options, clock, log, recorder, cri, podsDir, imageDir, workers, cgroups }: KubeletCore,
+  { options, clock, log, recorder, cri, podsDir, imageDir, workers, cgroups, writableFiles }: KubeletCore,
   allocation: AllocationManager,
   garbage: GarbageCollector,
   enforcer: AllocatableEnforcer,
@@ -199,7 +199,8 @@ function createEvictionManager(
     recorder,
     node: nodeReference(options.nodeName),
     observe: () => observations(options.rootDir, imageDir),
-    measure: (pods, disk) => measurePods({ cri, processes, podsDir, logDir: options.logDir }, pods, disk),
+    measure: (pods, disk) =>
+      measurePods({ cri, processes, writableFiles, podsDir, logDir: options.logDir }, pods, disk),
     pods: () => workers.list().flatMap((worker) => (worker.evictable ? allocation.allocated(worker.pod) : [])),
     evict: (pod, why) => workers.get(podUid(pod))?.terminate(why),
     isPresent: (uid) => workers.get(uid)?.active ?? false,

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
@@ -398,6 +398,58 @@ const scenarios: Record<string, () => Promise<void>> = {
     await podWith('late', (p) => !!p.status.containerStatuses?.[0]?.state.terminated, 'the end of its container');
     await api.delete('default', 'late');
     await gone('late');
+  },
+
+  'a container that cannot be created backs off, although each error is different': async () => {
+    const { cri } = kubelet.backend;
+    const { onCall } = cri;
+    const attempts: number[] = [];
+    cri.onCall = (method) => void (method === 'CreateContainer' && attempts.push(performance.now()));
+    const { metadata } = await run('refused', {
+      containers: [shell('true', { volumeMounts: [{ name: 'v', mountPath: '/v' }] })],
+      volumes: [{ name: 'v', hostPath: { path: '/proc/absent' } }],
+    });
+    await eventually('a second attempt', async () => attempts.length >= 2).finally(() => {
+      cri.onCall = onCall;
+    });
+    const [first = 0, second = 0] = attempts;
+    assert.ok(second - first >= 900, `retried after ${second - first} ms`);
+    await api.delete('default', 'refused');
+    await gone('refused');
+    await eventually('the removal of its directory', async () => !existsSync(join(podsDir, metadata.uid)));
+  },
+
+  'a pod that never restarts fails if its sandbox ends after its init container': async () => {
+    await run('stranded', {
+      restartPolicy: 'Never',
+      initContainers: [shell('true', { name: 'init' })],
+      containers: [{ name: 'main', image: 'absent:1', imagePullPolicy: 'Never' }],
+    });
+    const waits = (p: Pod) => p.status.containerStatuses?.[0]?.state.waiting?.reason === 'ErrImageNeverPull';
+    await kubelet.backend.cri.stopPodSandbox(kubelet.backend.sandbox(await podWith('stranded', waits, 'init')) ?? '');
+    const pod = await podWith('stranded', (p) => p.status.phase === 'Failed', 'failure');
+    assert.equal(pod.status.reason, 'SandboxLost');
+    assert.equal(pod.status.initContainerStatuses?.[0]?.restartCount, 0);
+    await api.delete('default', 'stranded');
+    await gone('stranded');
+  },
+
+  'each sandbox that the kubelet ends gets an event with the reason': async () => {
+    await run('unplugged', { containers: [shell('trap "exit 0" TERM; sleep 1000 & wait')] });
+    const { podIP = '' } = (await podWith('unplugged', isReady, 'readiness')).status;
+    kubelet.podLinkLost(podIP);
+    await podWith('unplugged', (p) => isReady(p) && p.status.podIP !== podIP, 'a new sandbox');
+    await api.delete('default', 'unplugged');
+    await gone('unplugged');
+    const seen = await eventually('events', async () => {
+      const list = (await reasons('unplugged')).filter((e) => /^\w*Sandbox/.test(e));
+      return list.length >= 3 && list.sort();
+    });
+    assert.deepEqual(seen, [
+      'SandboxChanged: Pod sandbox changed, it will be killed and re-created.',
+      'SandboxLost: Pod sandbox lost: it has no network interface with an IP address',
+      'StoppingSandbox: Stopping pod sandbox: the pod is being deleted',
+    ]);
   },
 
   'a new agent takes over what runs, and restarts nothing': async () => {

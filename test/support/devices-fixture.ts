@@ -91,7 +91,7 @@ export async function devicesFixture() {
     async run(pod: Pod, name = 'main') {
       const failure = await agent.devices.prepare(pod, never);
       if (failure) throw new Error(failure);
-      const edits = await agent.devices.containerEdits(pod, name);
+      const edits = await agent.devices.containerEdits(pod, name, new AbortController().signal);
       containers.push({
         ...{ id: name, podSandboxId: sandbox.id, image: { image: '' }, imageRef: '', createdAt: '' },
         state: 'CONTAINER_RUNNING',

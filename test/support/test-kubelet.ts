@@ -125,6 +125,7 @@ export async function testKubelet(
     nodeName: 'node-1',
     logDir,
     podsDir: logDir,
+    writableFiles: () => [],
     cri: {
       exec: url('exec'),
       attach: url('attach'),

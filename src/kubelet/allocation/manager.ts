@@ -47,6 +47,8 @@ export class AllocationManager {
   /** Pods whose resize has not been granted, in the order in which it is tried. */
   #deferred: Pod[] = [];
   #timer: Timer | undefined;
+  /** Pods that are being torn down, whose checkpoints must not be written again. */
+  readonly #ended = new Set<string>();
 
   constructor(options: AllocationOptions) {
     this.#options = options;
@@ -99,7 +101,7 @@ export class AllocationManager {
   update(pod: Pod): void {
     const uid = podUid(pod);
     const known = this.#pods.get(uid);
-    if (!known) return;
+    if (!known || this.#ended.has(uid)) return;
     if (isAllocated(pod, known.allocated)) {
       this.#deferred = this.#deferred.filter((p) => podUid(p) !== uid);
       if (this.#conditions.pending(uid)) {
@@ -187,6 +189,7 @@ export class AllocationManager {
 
   /** Nothing of the pod runs any more: what it had is free. */
   ended(uid: string): void {
+    this.#ended.add(uid);
     this.#conditions.forget(uid);
     this.#deferred = this.#deferred.filter((p) => podUid(p) !== uid);
     this.#options.checkpoints.remove(uid);
@@ -197,6 +200,7 @@ export class AllocationManager {
   forget(uid: string): void {
     this.ended(uid);
     this.#pods.delete(uid);
+    this.#ended.delete(uid);
   }
 
   #set(uid: string, checkpoint: Checkpoint): void {

@@ -35,6 +35,8 @@ export interface KubeletBackend {
   sandbox(pod: Pod): string | undefined;
   /** What a container uses, by the runtime's id, a pod, or all of them together; undefined: it is not there. */
   usage(pod?: Pod, container?: string): Promise<GroupUsage | undefined>;
+  /** Paths besides layers, logs and volumes that count as the pod's ephemeral storage. */
+  writableFiles(pod: Pod): readonly string[];
   /** Of a claim or CSI volume. */
   volumeUsage(pod: Pod, volume: Volume): Promise<VolumeUsage | undefined>;
   /** One of the processes of a container, by the runtime's id. */

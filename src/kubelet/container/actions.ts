@@ -59,9 +59,8 @@ export function computePodActions(
   probes: ProbeResults,
   resizes: ReadonlySet<string> = new Set(),
 ): PodActions {
-  const [sandbox, ...older] = runtime?.sandboxes ?? [];
-  const hasNetwork = pod.spec.hostNetwork || sandbox?.ips.length;
-  if (!sandbox?.ready || !hasNetwork || older.some(({ ready }) => ready)) {
+  const sandbox = runtime?.sandboxes[0];
+  if (!sandbox || sandboxProblem(pod, runtime)) {
     const start = firstInNewSandbox(pod, runtime);
     const attempt = sandbox ? sandbox.attempt + 1 : 0;
     return { killPod: true, createSandbox: start.length > 0, sandboxId: undefined, attempt, start, kill: [] };
@@ -93,6 +92,15 @@ export function computePodActions(
     start: killPod ? [] : [...ephemeral, ...steps.flatMap(({ start, container }) => (start ? container : []))],
     kill: killPod ? [] : steps.flatMap(({ kill }) => kill ?? []),
   };
+}
+
+/** Why the pod's sandbox cannot be used. Undefined if it can, or if the pod has none. */
+export function sandboxProblem(pod: Pod, runtime: RuntimePod | undefined): string | undefined {
+  const [sandbox, ...older] = runtime?.sandboxes ?? [];
+  if (!sandbox) return undefined;
+  if (!sandbox.ready) return 'the container runtime reports it as not ready';
+  if (!pod.spec.hostNetwork && sandbox.ips.length === 0) return 'it has no network interface with an IP address';
+  return older.some(({ ready }) => ready) ? 'an older sandbox of the pod is still running' : undefined;
 }
 
 type Role = 'init' | 'sidecar' | 'main';

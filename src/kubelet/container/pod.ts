@@ -1,7 +1,7 @@
 import { APPARMOR_PREFIX, profileOfAnnotation } from '../../api/app-armor.ts';
 import type { AppArmorProfile, ObjectReference, Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, allContainers } from '../../api/pod-containers.ts';
-import type { RuntimeContainer } from './state.ts';
+import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 import { isStaticPod } from './static-pod.ts';
 
 /** "name_namespace(uid)": how the kubelet's messages name a pod. */
@@ -67,4 +67,9 @@ export function containerReference(pod: Pod, container: string): ObjectReference
 export function appArmorProfile(pod: Pod, { name, securityContext }: AnyContainer): AppArmorProfile | undefined {
   const annotated = profileOfAnnotation(pod.metadata.annotations?.[APPARMOR_PREFIX + name] ?? '');
   return securityContext?.appArmorProfile ?? annotated ?? pod.spec.securityContext?.appArmorProfile;
+}
+
+/** Whether `id` is the newest instance of a container with a startup probe. */
+export function hasStartupProbe(pod: Pod, runtime: RuntimePod, id: string): boolean {
+  return allContainers(pod).some((c) => c.startupProbe && findContainer(runtime, c.name)?.id === id);
 }

@@ -46,6 +46,8 @@ export interface RuntimeContainer {
   readonly image: string;
   readonly imageId: string;
   readonly logPath: string;
+  /** The host path of its termination log. */
+  readonly terminationLog?: string | undefined;
   /** Seconds, as the pod asked when the container was made. */
   readonly graceSeconds: number | undefined;
   /** The user and groups of its first process, if the runtime reports them. */

@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import type { ContainerStatus, Pod, PodStatus } from '../../api/core/v1.gen.ts';
 import type { ComponentManager } from '../../component-base/component.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
+import { KeyedLock } from '../../utils/keyed-lock.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { removeTree } from '../../utils/remove-tree.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
 import { podUid } from '../container/pod.ts';
 import type { DraManager, DraOptions } from '../dra/manager.ts';
@@ -35,6 +37,8 @@ export class NodeDevices {
   readonly #options: NodeDevicesOptions;
   readonly #devicePlugins: OnDemand<DevicePlugins>;
   readonly #dra: OnDemand<DraManager>;
+  /** By pod UID: guards the pod's CDI specs and device nodes. */
+  readonly #files = new KeyedLock();
 
   constructor(options: NodeDevicesOptions) {
     this.#options = options;
@@ -97,7 +101,7 @@ export class NodeDevices {
   }
 
   /** What a container of a prepared pod needs; undefined if nothing. Call before each start. */
-  async containerEdits(pod: Pod, container: string): Promise<ContainerEdits | undefined> {
+  async containerEdits(pod: Pod, container: string, signal: AbortSignal): Promise<ContainerEdits | undefined> {
     const all = [
       ...((await this.#devicePlugins.loaded?.containerEdits(pod, container)) ?? []),
       ...(this.#dra.loaded?.containerEdits(pod, container) ?? []),
@@ -109,7 +113,11 @@ export class NodeDevices {
     const { cdiDir, hostPath, runtimeFacts } = this.#options;
     const name = `${podUid(pod)}-${container}`;
     const own = { name, specFile: join(cdiDir, `skiff-${name}.json`), nodesDir: this.#nodesDir(pod) };
-    return await injectCdiDevices(edits, { specDir: cdiDir, hostPath, own, runtime: await runtimeFacts() });
+    return await this.#files.run(podUid(pod), async () => {
+      // The caller stops waiting when the pod is deleted, and `release` may have run since.
+      signal.throwIfAborted();
+      return injectCdiDevices(edits, { specDir: cdiDir, hostPath, own, runtime: await runtimeFacts() });
+    });
   }
 
   /** Call once the pod's containers have stopped for good. Rejects, after an event, if a driver fails. */
@@ -117,9 +125,11 @@ export class NodeDevices {
     const { cdiDir, recorder } = this.#options;
     const [devicePlugins, dra] = [await this.#devicePlugins.ifUsed(), await this.#dra.ifUsed()];
     if (!this.pods().includes(podUid(pod))) return;
-    for (const file of (await readdir(cdiDir).catch(ignoreErrno('ENOENT'))) ?? [])
-      if (file.startsWith(`skiff-${podUid(pod)}-`)) await rm(join(cdiDir, file), { force: true });
-    await rm(this.#nodesDir(pod), { recursive: true, force: true });
+    await this.#files.run(podUid(pod), async () => {
+      for (const file of (await readdir(cdiDir).catch(ignoreErrno('ENOENT'))) ?? [])
+        if (file.startsWith(`skiff-${podUid(pod)}-`)) await rm(join(cdiDir, file), { force: true });
+      await removeTree(this.#nodesDir(pod));
+    });
     devicePlugins?.release(podUid(pod));
     await dra?.unprepare(pod).catch((error: unknown) => {
       const message = `Failed to unprepare dynamic resources: ${messageOf(error)}`;

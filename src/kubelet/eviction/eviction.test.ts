@@ -143,7 +143,7 @@ describe('the manager', () => {
     one('critical', {}, { priority: 2_000_000_000 }),
   ];
 
-  function configure(fields: Partial<KubeletConfig>) {
+  function configure(fields: Partial<KubeletConfig>, whileMeasuring = () => {}) {
     clock = new FakeClock();
     [seen, log, present] = [{}, [], new Set(['greedy'])];
     manager = new EvictionManager({
@@ -159,7 +159,10 @@ describe('the manager', () => {
       },
       node: { kind: 'Node', name: 'n', uid: 'n' },
       observe: () => seen,
-      measure: async () => new Map(pods.map((p) => [p.metadata.uid ?? '', uses(500 * MIB)])),
+      async measure() {
+        whileMeasuring();
+        return new Map(pods.map((p) => [p.metadata.uid ?? '', uses(500 * MIB)]));
+      },
       pods: () => pods.filter((p) => p.metadata.name !== 'greedy' || present.has('greedy')),
       evict: (p, why) => void log.push(`evict ${p.metadata.name} in ${why.maxGraceSeconds} s`),
       isPresent: (uid) => present.has(uid),
@@ -238,6 +241,15 @@ describe('the manager', () => {
     seen = { 'pid.available': { available: 1, capacity: 100 } };
     await clock.advance(10_000);
     expect([manager.has('PIDPressure'), evictions().length]).toEqual([hasPressure, count]);
+  });
+
+  it('evicts nothing if the pressure has passed while pods were measured', async () => {
+    configure({}, () => {
+      seen = available(2 * GIB);
+    });
+    seen = low;
+    await clock.advance(10_000);
+    expect(log).toEqual(['EvictionThresholdMet']);
   });
 
   it('makes room on disks without pods if it can', async () => {

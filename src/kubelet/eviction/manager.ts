@@ -120,6 +120,9 @@ export class EvictionManager {
     }
     const candidates = pods().filter((pod) => !isCritical(pod));
     const usage = await this.#options.measure(candidates, first.condition === 'DiskPressure');
+    // Measuring can take minutes, in which the pressure may have passed.
+    this.#podsMemory = await podsMemory();
+    if (!this.observe().some(({ signal, kind }) => signal === first.signal && kind === first.kind)) return;
     const [victim] = rank(candidates, usage, first);
     if (!victim) {
       log.warn({ resource: first.resource }, 'eviction threshold met, but no pod can be evicted');

@@ -10,6 +10,7 @@ import type { ContainerUsage, PodUsage } from './ranking.ts';
 export interface UsageOptions {
   readonly cri: Pick<CriClient, 'listContainerStats'>;
   readonly processes: (pod: Pod) => Promise<number>;
+  readonly writableFiles: (pod: Pod) => readonly string[];
   readonly podsDir: string;
   readonly logDir: string;
 }
@@ -21,7 +22,7 @@ export interface MeasuredPod extends PodUsage {
 
 /** What pods use. Directories are walked only where `disk` is asked for. */
 export async function measurePods(
-  { cri, processes, podsDir, logDir }: UsageOptions,
+  { cri, processes, writableFiles, podsDir, logDir }: UsageOptions,
   pods: readonly Pod[],
   disk: boolean,
 ): Promise<Map<string, MeasuredPod>> {
@@ -44,19 +45,24 @@ export async function measurePods(
     }
     if (containers.length === 0) continue;
     const emptyDirs = new Map<string, number>();
-    let volumes = 0;
+    let shared = 0;
+    for (const path of disk ? writableFiles(pod) : []) {
+      const used = await diskUsage(path);
+      shared += used.bytes;
+      inodes += used.inodes;
+    }
     for (const { name, emptyDir } of disk ? (pod.spec.volumes ?? []) : []) {
       if (!emptyDir || emptyDir.medium) continue;
       const used = await diskUsage(join(podsDir, uid, 'volumes', 'kubernetes.io~empty-dir', name));
       emptyDirs.set(name, used.bytes);
-      volumes += used.bytes;
+      shared += used.bytes;
       inodes += used.inodes;
     }
     const total = (of: (c: ContainerUsage) => number) => containers.reduce((sum, c) => sum + of(c), 0);
     found.set(uid, {
       containers,
       memory: total((c) => c.memory),
-      disk: total((c) => c.disk) + volumes,
+      disk: total((c) => c.disk) + shared,
       inodes,
       processes: await processes(pod),
       emptyDirs,
@@ -66,20 +72,24 @@ export async function measurePods(
 }
 
 const none = { bytes: 0, inodes: 0 };
+/** Further hard-linked files count once per name. */
+const MAX_HARD_LINKS = 1_000_000;
 
-/** What a directory takes of its file system, links not followed; what vanishes meanwhile does not count. */
+/** Like `du -x`: no symlinks, no other file systems, hard links once. What vanishes meanwhile does not count. */
 export async function diskUsage(path: string): Promise<{ readonly bytes: number; readonly inodes: number }> {
-  const stat = await lstat(path).catch(() => undefined);
-  if (!stat) return none;
-  let bytes = stat.blocks * 512;
-  let inodes = 1;
-  if (!stat.isDirectory()) return { bytes, inodes };
-  const entries = await opendir(path).catch(() => undefined);
-  if (!entries) return { bytes, inodes };
-  for await (const { name } of entries) {
-    const inner = await diskUsage(join(path, name));
-    bytes += inner.bytes;
-    inodes += inner.inodes;
+  const usage = { ...none };
+  const hardLinks = new Set<number>();
+  async function add(file: string, device?: number): Promise<void> {
+    const stat = await lstat(file).catch(() => undefined);
+    // On overlayfs, files may have another device number than their directory.
+    if (!stat || (stat.isDirectory() ? stat.dev !== (device ?? stat.dev) : hardLinks.has(stat.ino))) return;
+    usage.bytes += stat.blocks * 512;
+    usage.inodes++;
+    if (stat.isDirectory()) {
+      for await (const { name } of (await opendir(file).catch(() => undefined)) ?? [])
+        await add(join(file, name), stat.dev);
+    } else if (stat.nlink > 1 && hardLinks.size < MAX_HARD_LINKS) hardLinks.add(stat.ino);
   }
-  return { bytes, inodes };
+  await add(path);
+  return usage;
 }

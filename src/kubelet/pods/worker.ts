@@ -8,21 +8,24 @@ import { untilAborted } from '../../utils/until-aborted.ts';
 import { amountsOf } from '../allocation/amounts.ts';
 import { isEmptyPlan, planResize, type ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
-import { computePodActions } from '../container/actions.ts';
-import { containerSpec, podDescription, podUid } from '../container/pod.ts';
+import { computePodActions, type PodActions } from '../container/actions.ts';
+import { containerSpec, hasStartupProbe, podDescription, podUid } from '../container/pod.ts';
 import { planRestartAll, type RestartAllPlan } from '../container/restart-all.ts';
-import { findContainer, isStopped, type RuntimePod } from '../container/state.ts';
-import type { Termination } from '../container/termination.ts';
-import { ImageError } from '../images/manager.ts';
+import { isStopped, type RuntimePod } from '../container/state.ts';
+import { gracePeriod, type Termination, terminationReason } from '../container/termination.ts';
 import { StartGate } from '../support/start-gate.ts';
-import { RpcError } from '../util/grpc.ts';
-import type { PodVolumes } from '../volumes/types.ts';
+import { logFieldsOf } from '../util/grpc.ts';
+import { Retries } from './retries.ts';
+import { SandboxEvents } from './sandbox-events.ts';
+import { type ReadySandbox, setUpSandbox } from './set-up-sandbox.ts';
 import { startContainer } from './start-container.ts';
 import { podStatus } from './status.ts';
 import type { WorkerContext } from './worker-context.ts';
 
-const INITIAL_RETRY_MS = 1_000;
-const MAX_RETRY_MS = 8_000;
+const SANDBOX_LOST = {
+  reason: 'SandboxLost',
+  message: 'The pod sandbox ended before all containers had run, and the restart policy does not allow a new one',
+};
 
 /**
  * Reconciles one pod: runs it, terminates it and cleans up after it, one sync at a time.
@@ -34,6 +37,8 @@ export class PodWorker {
   readonly #context: WorkerContext;
   readonly #uid: string;
   readonly #gate: StartGate;
+  readonly #retries: Retries;
+  readonly #sandboxEvents: SandboxEvents;
   #pod: Pod;
   #removed = false;
   #stage: 'running' | 'terminating' | 'terminated' = 'running';
@@ -43,18 +48,15 @@ export class PodWorker {
   #rejected = false;
   /** The current limits of the pod's cgroup. */
   #limits: PodLimits | undefined;
-  #volumes: PodVolumes | undefined;
   readonly #waiting = new Map<string, { reason: string; message: string }>();
   #dirty = false;
   #busy: Promise<void> | undefined;
   #timer: Timer | undefined;
-  #retry = INITIAL_RETRY_MS;
-  #failing = false;
   #stopped = false;
   #gone = false;
   #step = new AbortController();
-  /** The kill in progress and its grace period in seconds. */
-  #killing: { readonly done: Promise<void>; grace: number } | undefined;
+  /** The grace period in seconds of the kill in progress. */
+  #killing: { grace: number } | undefined;
   #cleaned = false;
   /** Set once the node has decided to end the pod. */
   #evicted: Termination | undefined;
@@ -64,6 +66,8 @@ export class PodWorker {
     this.#pod = pod;
     this.#uid = podUid(pod);
     this.#gate = new StartGate(context);
+    this.#retries = new Retries(context.clock);
+    this.#sandboxEvents = new SandboxEvents(context);
   }
 
   get pod(): Pod {
@@ -100,6 +104,8 @@ export class PodWorker {
   }
 
   update(pod: Pod): void {
+    // A change of the spec may have removed the cause of a failure.
+    if (pod.metadata.generation !== this.#pod.metadata.generation) this.#retries.reset();
     this.#pod = pod;
     if (pod.metadata.deletionTimestamp) this.#step.abort(new Error('the pod is being deleted'));
     this.wake();
@@ -138,14 +144,15 @@ export class PodWorker {
       const startedAt = this.#context.clock.now();
       const wasAdmitted = this.#admitted;
       try {
-        this.#failing = false;
         next = await this.#advance();
-        if (!this.#failing) this.#retry = INITIAL_RETRY_MS;
+        this.#retries.reset('sync');
       } catch (error) {
         if (!this.#step.signal.aborted) {
-          this.#context.log.warn({ ...causeOf(error), pod: podDescription(this.#pod) }, 'failed to sync pod, retrying');
-          next = this.#retry;
-          this.#retry = Math.min(2 * this.#retry, MAX_RETRY_MS);
+          this.#context.log.warn(
+            { ...logFieldsOf(error), pod: podDescription(this.#pod) },
+            'failed to sync pod, retrying',
+          );
+          next = this.#retries.backOff('sync');
         }
       }
       const operation = this.#stage !== 'running' ? 'kill' : wasAdmitted ? 'sync' : 'create';
@@ -202,7 +209,8 @@ export class PodWorker {
   }
 
   async #keepRunning(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
-    const { allocation, cache, probes, recorder, terminator } = this.#context;
+    const { allocation, cache, probes, terminator } = this.#context;
+    this.#sandboxEvents.checkLost(pod, runtime);
     await this.#gate.update(this.#pod, runtime);
     probes.update(pod, runtime, this.#podIPs(runtime));
     if (this.#report(pod, runtime)) return this.#terminate(this.#context.statuses.current(this.#pod), runtime);
@@ -213,32 +221,31 @@ export class PodWorker {
       container: (name) => allocation.actuated(this.#uid, name),
       pod: allocation.actuatedPod(this.#uid),
     });
-    const actions = this.#gate.filter(computePodActions(pod, runtime, probes, plan.restart), runtime);
+    const needed = computePodActions(pod, runtime, probes, plan.restart);
+    if (needed.killPod && !needed.createSandbox && isStopped(runtime)) {
+      // Nothing runs and nothing may start, yet the phase is not terminal.
+      this.#failed ??= SANDBOX_LOST;
+      this.#dirty = true;
+      return undefined;
+    }
+    const actions = this.#gate.filter(needed, runtime);
     const { signal } = this.#step;
     const resizes = !isEmptyPlan(plan) && !actions.killPod;
     const idle = !actions.killPod && !actions.createSandbox && !actions.start.length && !actions.kill.length;
     if (idle && !resizes) return this.#untilDeadline(pod);
 
     let current = runtime;
-    const podIPs = this.#podIPs(runtime);
-    if (actions.killPod && runtime && !isStopped(runtime)) {
-      if (actions.createSandbox) {
-        const message = 'Pod sandbox changed, it will be killed and re-created.';
-        recorder.event(pod, 'Normal', 'SandboxChanged', message);
-      }
-      await untilAborted(terminator.killPod(pod, runtime), signal);
-    }
-    // A concurrent deletion may shorten the grace period, so the wait is abortable.
-    await untilAborted(Promise.all(actions.kill.map((kill) => terminator.kill(pod, kill, podIPs))), signal);
-    if (actions.killPod || actions.kill.length) {
+    if (runtime && ((actions.killPod && !isStopped(runtime)) || actions.kill.length)) {
+      const wait = await this.#kill(pod, runtime, actions);
+      if (wait > 0) return this.#untilDeadline(pod, wait);
       current = await cache.refresh(this.#uid);
       this.#dirty ||= !actions.createSandbox; // what was ended decides what comes next
     }
     const again = resizes ? await this.#resize(pod, plan) : undefined;
-    if (!actions.createSandbox && !actions.start.length) return again ?? this.#untilDeadline(pod);
+    if (!actions.createSandbox && !actions.start.length) return this.#untilDeadline(pod, again);
 
-    const sandbox = await this.#sandbox(pod, actions.createSandbox ? undefined : actions.sandboxId, actions.attempt);
-    if (!sandbox) return this.#retryLater();
+    const sandbox = await this.#sandbox(pod, actions);
+    if (typeof sandbox === 'number') return this.#untilDeadline(pod, sandbox);
     if (actions.createSandbox) {
       current = await cache.refresh(this.#uid);
       this.#report(pod, current);
@@ -254,9 +261,24 @@ export class PodWorker {
     if (this.#report(pod, current)) this.#dirty = true;
     // A sidecar or init container that has started lets the next one start.
     if (waits.length < actions.start.length && (pod.spec.initContainers?.length ?? 0) > 0) this.#dirty = true;
-    if (again !== undefined) waits.push(again);
-    const deadline = this.#untilDeadline(pod);
-    return waits.length || deadline !== undefined ? Math.min(...waits, deadline ?? Number.MAX_SAFE_INTEGER) : undefined;
+    return this.#untilDeadline(pod, again, ...waits);
+  }
+
+  /** Returns the remaining backoff, having done nothing, if the same kill was tried a moment ago. */
+  async #kill(pod: Pod, runtime: RuntimePod, actions: PodActions): Promise<number> {
+    const { recorder, terminator } = this.#context;
+    const operation = `kill ${actions.killPod ? runtime.sandboxes[0]?.id : actions.kill.map(({ id }) => id)}`;
+    const wait = this.#retries.remaining(operation);
+    if (wait > 0) return wait;
+    if (actions.createSandbox)
+      recorder.event(pod, 'Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
+    if (actions.killPod) this.#sandboxEvents.stopping(pod, runtime, 'no container is left to run');
+    const kills = actions.killPod
+      ? [terminator.killPod(pod, runtime)]
+      : actions.kill.map((kill) => terminator.kill(pod, kill, this.#podIPs(runtime)));
+    // A concurrent deletion may shorten the grace period, so the wait is abortable.
+    await untilAborted(Promise.all(kills), this.#step.signal).finally(() => this.#retries.backOff(operation));
+    return 0;
   }
 
   /** Kills without grace or hooks, and removes; the next step finds an empty sandbox. Returns the remaining backoff. */
@@ -271,7 +293,7 @@ export class PodWorker {
     // Removed containers have no backoff of their own, and a pod that always fails must not spin.
     const key = `${this.#uid}_*`;
     const left = crashes.remaining(key, trigger.finishedAt);
-    if (left > 0) return Math.min(left, this.#untilDeadline(pod) ?? left);
+    if (left > 0) return this.#untilDeadline(pod, left);
     for (const instance of remove) await executor.removeContainer(pod, instance);
     crashes.next(key, trigger.finishedAt);
     this.#waiting.clear();
@@ -284,6 +306,8 @@ export class PodWorker {
   /** Applies the allocated resources to running containers. Returns the retry delay on failure. */
   async #resize(pod: Pod, plan: ResizePlan): Promise<number | undefined> {
     const { allocation, cgroups, resize } = this.#context;
+    const wait = this.#retries.remaining('resize');
+    if (wait > 0) return wait;
     let again: number | undefined;
     try {
       await resize(pod, plan);
@@ -294,7 +318,7 @@ export class PodWorker {
       const why = messageOf(error);
       this.#context.log.warn({ why, pod: podDescription(pod) }, 'failed to resize pod, retrying');
       allocation.failed(pod, why);
-      again = this.#retryLater();
+      again = this.#retries.backOff('resize');
     }
     const runtime = await this.#context.cache.refresh(this.#uid);
     this.#limits = await cgroups.current(pod);
@@ -302,53 +326,33 @@ export class PodWorker {
     return again;
   }
 
-  /** Ensures the cgroup, volumes, devices and sandbox. Returns undefined if one is not ready. */
-  async #sandbox(
-    pod: Pod,
-    id: string | undefined,
-    attempt: number,
-  ): Promise<{ id: string; attempt: number } | undefined> {
-    const { allocation, cgroups, executor, mountImage, networkError, recorder, volumes } = this.#context;
-    const why = pod.spec.hostNetwork ? undefined : networkError();
+  /** Returns the milliseconds until the next attempt if the sandbox is not ready. */
+  async #sandbox(pod: Pod, { createSandbox, sandboxId, attempt }: PodActions): Promise<ReadySandbox | number> {
+    const why = pod.spec.hostNetwork ? undefined : this.#context.networkError();
     if (why) {
-      recorder.event(pod, 'Warning', 'NetworkNotReady', `network is not ready: ${why}`);
-      return undefined;
+      // Not held to its backoff: the pod starts as soon as the network is ready.
+      this.#context.recorder.event(pod, 'Warning', 'NetworkNotReady', `network is not ready: ${why}`);
+      return this.#retries.backOff('network');
     }
-    const noCgroup = (await this.#context.cgroupError()) ?? (await cgroups.create(pod).catch(messageOf));
-    if (noCgroup) {
-      recorder.event(pod, 'Warning', 'FailedToCreatePodContainer', `unable to create the pod cgroup: ${noCgroup}`);
-      return undefined;
-    }
-    this.#limits = await cgroups.current(pod);
-    if (pod.spec.resources && !allocation.actuatedPod(this.#uid)) {
-      allocation.setActuatedPod(this.#uid, amountsOf(pod.spec.resources));
-    }
-    try {
-      this.#volumes = await volumes.mount(pod, this.#step.signal, mountImage);
-    } catch (error) {
-      if (this.#step.signal.aborted) throw error;
-      if (error instanceof ImageError) this.#reportWaiting(pod, error.reason, error.message);
-      else recorder.event(pod, 'Warning', 'FailedMount', messageOf(error));
-      return undefined;
-    }
-    if (await this.#context.devices.prepare(pod, this.#step.signal)) return undefined;
-    if (id) return { id, attempt };
-    try {
-      const sandbox = { id: await executor.createSandbox(pod, attempt), attempt };
-      this.#context.metrics.sandboxAttempted(pod, false);
+    const wait = Math.max(this.#retries.remaining('set-up'), createSandbox ? this.#retries.remaining('sandbox') : 0);
+    if (wait > 0) return wait;
+    const sandbox = await setUpSandbox(this.#context, {
+      pod,
+      id: sandboxId,
+      attempt,
+      signal: this.#step.signal,
+      onLimits: (limits) => {
+        this.#limits = limits;
+      },
+      onWaiting: (reason, message) => this.#reportWaiting(pod, reason, message),
+    });
+    if (!sandbox) return this.#retries.backOff('set-up');
+    if (createSandbox) {
       this.#waiting.clear();
-      return sandbox;
-    } catch (error) {
-      this.#context.metrics.sandboxAttempted(pod, true);
-      this.#context.log.warn({ ...causeOf(error), pod: podDescription(pod) }, 'cannot create a sandbox');
-      if (pod.spec.runtimeClassName)
-        this.#reportWaiting(
-          pod,
-          'CreatePodSandboxError',
-          `no sandbox with RuntimeClass ${pod.spec.runtimeClassName}; see the FailedCreatePodSandBox event`,
-        );
-      return undefined;
+      // A sandbox that dies at once must not be recreated in a hot loop.
+      this.#retries.backOff('sandbox');
     }
+    return sandbox;
   }
 
   #reportWaiting(pod: Pod, reason: string, message: string): void {
@@ -360,10 +364,12 @@ export class PodWorker {
   async #start(
     pod: Pod,
     container: AnyContainer,
-    sandbox: { id: string; attempt: number },
+    sandbox: ReadySandbox,
     runtime: RuntimePod | undefined,
   ): Promise<number | undefined> {
-    if (!this.#volumes) return undefined; // #sandbox has mounted them
+    const operation = `start ${container.name}`;
+    const wait = this.#retries.remaining(operation);
+    if (wait > 0) return wait;
     const waiting = await startContainer(this.#context, {
       pod,
       latest: this.#pod,
@@ -371,55 +377,50 @@ export class PodWorker {
       sandbox,
       runtime,
       podIPs: this.#podIPs(runtime),
-      volumes: this.#volumes,
+      volumes: sandbox.volumes,
       previous: this.#waiting.get(container.name),
       signal: this.#step.signal,
     });
     if (!waiting) {
       this.#waiting.delete(container.name);
+      this.#retries.reset(operation);
       return undefined;
     }
     const { reason, message, retryAfter } = waiting;
     this.#waiting.set(container.name, { reason, message });
-    return retryAfter ?? this.#retryLater();
+    return retryAfter ?? this.#retries.backOff(operation);
   }
 
   async #terminate(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
+    if (!runtime || isStopped(runtime)) return this.#killing ? undefined : this.#finish(pod, runtime);
     const { log, terminator } = this.#context;
-    if (runtime && !isStopped(runtime)) {
-      if (!this.#removed) this.#report(pod, runtime);
-      const grace = this.#grace(pod, runtime);
-      if (!this.#killing) {
-        // A kill takes up to the grace period, so the worker keeps syncing meanwhile.
-        const unasked = pod.metadata.deletionGracePeriodSeconds === undefined;
-        const override = this.#evicted || (unasked && this.#removed) ? grace : undefined;
-        const done = terminator
-          .killPod(pod, runtime, override)
-          .catch((error: unknown) => {
-            // A stopping kubelet closes the runtime's connection under the kill.
-            if (this.#stopped) return;
-            log.warn({ ...causeOf(error), pod: podDescription(pod) }, 'failed to stop pod, retrying');
-            return this.#context.clock.sleep(INITIAL_RETRY_MS);
-          })
-          .finally(() => {
-            this.#killing = undefined;
-            this.wake();
-          });
-        this.#killing = { done, grace };
-      } else if (grace < this.#killing.grace) {
-        this.#killing.grace = grace;
-        await terminator.shortenGracePeriod(runtime, grace);
-      }
+    if (!this.#removed) this.#report(pod, runtime);
+    const grace = gracePeriod(pod, runtime, this.#evicted);
+    if (this.#killing) {
+      if (grace >= this.#killing.grace) return undefined;
+      this.#killing.grace = grace;
+      await terminator.shortenGracePeriod(runtime, grace);
       return undefined;
     }
-    if (this.#killing) return undefined;
-    return this.#finish(pod, runtime);
-  }
-
-  #grace(pod: Pod, runtime: RuntimePod): number {
-    const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds;
-    const own = asked ?? Math.max(2, ...runtime.containers.map((c) => c.graceSeconds ?? 0));
-    return Math.min(own, this.#evicted?.maxGraceSeconds ?? own);
+    const wait = this.#retries.remaining('terminate');
+    if (wait > 0) return wait;
+    this.#sandboxEvents.stopping(pod, runtime, terminationReason(pod, this.#failed, this.#removed));
+    const unasked = pod.metadata.deletionGracePeriodSeconds === undefined;
+    this.#killing = { grace };
+    // A kill takes up to the grace period, so the worker keeps syncing meanwhile.
+    void terminator
+      .killPod(pod, runtime, this.#evicted || (unasked && this.#removed) ? grace : undefined)
+      .catch((error: unknown) => {
+        // A stopping kubelet closes the runtime's connection under the kill.
+        if (!this.#stopped)
+          log.warn({ ...logFieldsOf(error), pod: podDescription(pod) }, 'failed to stop pod, retrying');
+      })
+      .finally(() => {
+        this.#killing = undefined;
+        this.#retries.backOff('terminate');
+        this.wake();
+      });
+    return undefined;
   }
 
   /** All containers have stopped: reports the final status and cleans up. */
@@ -429,13 +430,12 @@ export class PodWorker {
     if (!this.#cleaned) {
       if (!this.#removed) this.#report(pod, runtime);
       probes.remove(this.#uid);
+      allocation.ended(this.#uid);
       if (!pod.spec.hostNetwork) this.#context.networkPolicy?.setSandbox(pod, undefined);
       if (runtime) await terminator.releaseDeadSandboxes(runtime);
       await this.#context.devices.release(pod);
       await unmount(this.#uid);
       await cgroups.remove(this.#uid);
-      allocation.ended(this.#uid);
-      this.#volumes = undefined;
       this.#cleaned = true;
     }
     if (this.#removed) {
@@ -489,26 +489,13 @@ export class PodWorker {
     return this.#pod.spec.hostNetwork ? this.#context.hostIPs() : (runtime?.sandboxes[0]?.ips ?? []);
   }
 
-  #untilDeadline(pod: Pod): number | undefined {
+  /** The shortest of `waits` and the time until activeDeadlineSeconds. */
+  #untilDeadline(pod: Pod, ...waits: (number | undefined)[]): number | undefined {
     const { activeDeadlineSeconds } = pod.spec;
     const start = this.#context.statuses.current(this.#pod).status?.startTime;
-    if (activeDeadlineSeconds === undefined || !start) return undefined;
-    return Math.max(0, timeToMs(start) + activeDeadlineSeconds * 1000 - this.#context.clock.now());
+    const due = waits.filter((wait) => wait !== undefined);
+    if (activeDeadlineSeconds !== undefined && start)
+      due.push(Math.max(0, timeToMs(start) + activeDeadlineSeconds * 1000 - this.#context.clock.now()));
+    return due.length > 0 ? Math.min(...due) : undefined;
   }
-
-  #retryLater(): number {
-    const wait = this.#retry;
-    this.#failing = true;
-    this.#retry = Math.min(2 * wait, MAX_RETRY_MS);
-    return wait;
-  }
-}
-
-/** Runtime errors are logged without a stack trace. */
-const causeOf = (error: unknown) => (error instanceof RpcError ? { why: error.rpcMessage } : { err: error });
-
-function hasStartupProbe(pod: Pod, runtime: RuntimePod, id: string): boolean {
-  const name = runtime.containers.find((c) => c.id === id)?.name;
-  const specs = [...(pod.spec.initContainers ?? []), ...pod.spec.containers];
-  return specs.some((c) => c.name === name && c.startupProbe && findContainer(runtime, c.name)?.id === id);
 }

@@ -3,6 +3,7 @@ import type { Informer } from '../../client/informer.ts';
 import { podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
 import { mirroredUid, staticSourceOf } from '../container/static-pod.ts';
+import { Retries } from './retries.ts';
 import { PodWorker } from './worker.ts';
 import type { WorkerContext } from './worker-context.ts';
 
@@ -50,8 +51,16 @@ export class PodWorkers {
     };
   }
 
-  /** Keeps a worker for each pod of the informer. Resolves when orphaned pods have been dealt with. */
-  async follow(informer: Informer<Pod>, context: WorkerContext): Promise<void> {
+  /**
+   * Keeps a worker for each pod of the informer. Resolves when orphaned pods have been dealt with. `listPods` must be
+   * a consistent read: the informer's first list may come from an API server that lags behind.
+   */
+  async follow(
+    informer: Informer<Pod>,
+    context: WorkerContext,
+    listPods: () => Promise<readonly Pod[]>,
+    signal: AbortSignal,
+  ): Promise<void> {
     informer.addHandler({
       onAdd: (pod) => this.track(pod, context),
       onUpdate: (before, pod) => {
@@ -61,7 +70,19 @@ export class PodWorkers {
       onDelete: (pod) => this.get(podUid(pod))?.remove(),
     });
     await informer.hasSynced;
-    await this.removeOrphans(context, (uid) => !staticSourceOf(uid));
+    const retries = new Retries(context.clock);
+    while (!signal.aborted) {
+      try {
+        const existing = new Set((await listPods()).map(podUid));
+        return await this.removeOrphans(
+          context,
+          ({ uid }) => !signal.aborted && !existing.has(uid) && !staticSourceOf(uid),
+        );
+      } catch (error) {
+        if (!signal.aborted) context.log.warn({ err: error }, 'failed to list orphaned pods, retrying');
+        await context.clock.sleep(retries.backOff('orphans'), signal);
+      }
+    }
   }
 
   /** Starts or updates the pod's worker. A mirror pod has none: its static pod does. */
@@ -81,12 +102,13 @@ export class PodWorkers {
   }
 
   /** Pods deleted while the agent was down. Each gets a worker, which retries until the cleanup succeeds. */
-  async removeOrphans(context: WorkerContext, isOrphan: (uid: string) => boolean): Promise<void> {
+  async removeOrphans(context: WorkerContext, isOrphan: (pod: RuntimePod) => boolean): Promise<void> {
     const { cache, cgroups, devices, log, volumes } = context;
     const uids = [...cache.pods().map(({ uid }) => uid), ...(await volumes.mountedPods()), ...(await cgroups.pods())];
     for (const uid of [...uids, ...devices.pods()]) {
-      if (this.get(uid) || !POD_UID.test(uid) || !isOrphan(uid)) continue;
+      if (this.get(uid) || !POD_UID.test(uid)) continue;
       const runtime = cache.get(uid) ?? { uid, namespace: '', name: '', sandboxes: [], containers: [] };
+      if (!isOrphan(runtime)) continue;
       log.info({ uid }, 'removing an orphaned pod');
       this.#add(orphanPod(runtime), context).remove();
     }

@@ -266,6 +266,7 @@ export class RuntimeCache {
       image: status.image.image,
       imageId: status.imageRef,
       logPath: status.logPath,
+      terminationLog: status.annotations[annotations.terminationMessageFile],
       graceSeconds: grace === undefined ? undefined : Number(grace),
       ...(resources && { resources }),
       ...isolationOf(status),

@@ -218,6 +218,9 @@ describe('containers', () => {
     expect(() => config(spec, {}, image({ username: 'app' }))).toThrow(
       `container has runAsNonRoot and image has non-numeric user (app), cannot verify user is non-root ${where}`,
     );
+    for (const value of ['4294967296', '2147483648', '-1'])
+      expect(() => config(spec, {}, image({ uid: { value } }))).toThrow(`image has an invalid user id (${value})`);
+    expect(() => config(spec, {}, image({ uid: { value: '2147483647' } }))).not.toThrow();
     expect(config(spec, {}, image({ uid: { value: '5' } })).linux.securityContext.runAsUser).toEqual({ value: 5 });
   });
 

@@ -140,6 +140,8 @@ function securityContext(input: ContainerInput): ContainerConfig['linux']['secur
   };
 }
 
+const MAX_USER_ID = 2 ** 31 - 1;
+
 function verifyNonRoot(input: ContainerInput, user: number | undefined, imageUser: number | undefined): void {
   const { pod, container, image } = input;
   const required = container.securityContext?.runAsNonRoot ?? pod.spec.securityContext?.runAsNonRoot;
@@ -152,6 +154,11 @@ function verifyNonRoot(input: ContainerInput, user: number | undefined, imageUse
   } else if (imageUser === undefined) {
     throw new ContainerConfigError(
       `container has runAsNonRoot and image has non-numeric user (${image.username}), cannot verify user is non-root ${where}`,
+    );
+  } else if (imageUser < 0 || imageUser > MAX_USER_ID) {
+    // Older runtimes truncate such an ID, possibly to root (CVE-2024-40635).
+    throw new ContainerConfigError(
+      `container has runAsNonRoot and image has an invalid user id (${image.uid?.value}); it must be between 1 and ${MAX_USER_ID}, so fix the image or set runAsUser ${where}`,
     );
   }
 }

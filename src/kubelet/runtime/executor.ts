@@ -25,6 +25,7 @@ import { runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
 import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
+import { hostsFile, removeTerminationLog, terminationLogsDir } from './pod-files.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
 import { ignoreNotFound, type Terminator } from './terminator.ts';
@@ -48,7 +49,7 @@ export interface ExecutorOptions {
   readonly images: ImageManager;
   readonly recorder: EventRecorder;
   readonly resolveEnv: ResolveEnv;
-  readonly deviceEdits: (pod: Pod, container: string) => Promise<ContainerEdits | undefined>;
+  readonly deviceEdits: (pod: Pod, container: string, signal: AbortSignal) => Promise<ContainerEdits | undefined>;
   readonly clock: Clock;
   readonly terminator: Terminator;
   readonly ensureSandboxImage?: () => Promise<void>;
@@ -124,6 +125,10 @@ export class Executor {
     const id = await step('CreateContainerError', async () => {
       const resources = cpus.confine(podUid(pod), container.name, config.linux.resources);
       return cri.createContainer(sandbox.id, { ...config, linux: { ...config.linux, resources } }, podSandbox);
+    }).catch(async (error: unknown) => {
+      const file = config.annotations[annotations.terminationMessageFile];
+      await removeTerminationLog(this.#options.podsDir, podUid(pod), container.name, file);
+      throw error;
     });
     this.#recordEvent(pod, container.name, 'Normal', 'Created', 'Container created');
     await step('RunContainerError', () => cri.startContainer(id));
@@ -142,10 +147,10 @@ export class Executor {
     const earlier = findContainer(runtime, container.name);
     const logs = join(podLogDir(settings.logDir, pod), container.name);
     const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile });
-    const edits = await untilAborted(deviceEdits(pod, container.name), signal);
+    const edits = await untilAborted(deviceEdits(pod, container.name, signal), signal);
     const { mounts, devices } = await volumes.mountsFor(container.name, env);
     const directory = join(podsDir, podUid(pod));
-    const hosts = podFileMount(join(directory, 'etc-hosts'), '/etc/hosts');
+    const hosts = podFileMount(hostsFile(podsDir, podUid(pod)), '/etc/hosts');
     await mkdir(directory, { recursive: true, mode: 0o750 });
     await writeHostsFile(hosts.hostPath, pod, podIPs, settings.clusterDomain);
     const config = containerConfig({
@@ -159,7 +164,7 @@ export class Executor {
       volumeGroups: volumes.groups ?? [],
       memory: memory(),
       isolation,
-      terminationMessageFile: await this.#terminationMessageFile(directory, container),
+      terminationMessageFile: await this.#terminationMessageFile(pod, container),
       targetId: 'targetContainerName' in container ? targetOf(runtime, container.targetContainerName) : undefined,
     });
     await mkdir(logs, { recursive: true });
@@ -183,24 +188,24 @@ export class Executor {
   }
 
   /** Removes a stopped instance, and the logs of those before it. Its own log stays: the next one is numbered by it. */
-  async removeContainer(pod: Pod, { id, name, restartCount }: RuntimeContainer): Promise<void> {
-    const { cri, settings } = this.#options;
+  async removeContainer(pod: Pod, { id, name, restartCount, terminationLog }: RuntimeContainer): Promise<void> {
+    const { cri, podsDir, settings } = this.#options;
     const logs = join(podLogDir(settings.logDir, pod), name);
     for (const file of await readdir(logs).catch(() => []))
       if (Number.parseInt(file, 10) < restartCount) await rm(join(logs, file), { force: true });
     await cri.removeContainer(id).catch(ignoreNotFound);
+    await removeTerminationLog(podsDir, podUid(pod), name, terminationLog);
   }
 
   /** Takes everything that the runtime has of a stopped pod away, and the pod's logs. */
   async removePod(runtime: RuntimePod): Promise<void> {
-    const { cri, settings, podsDir } = this.#options;
+    const { cri, settings } = this.#options;
     for (const container of runtime.containers) await cri.removeContainer(container.id).catch(ignoreNotFound);
     for (const sandbox of runtime.sandboxes) {
       await cri.stopPodSandbox(sandbox.id).catch(ignoreNotFound);
       await cri.removePodSandbox(sandbox.id).catch(ignoreNotFound);
     }
     await removeTree(podLogDir(settings.logDir, { metadata: runtime }));
-    for (const part of ['etc-hosts', 'containers']) await removeTree(join(podsDir, runtime.uid, part));
   }
 
   async #prepareNetwork(
@@ -225,8 +230,8 @@ export class Executor {
     return sandboxConfig(pod, attempt, this.#options.cgroupPath(pod), this.#options.settings, isolation);
   }
 
-  async #terminationMessageFile(directory: string, container: AnyContainer): Promise<string> {
-    const dir = join(directory, 'containers', container.name);
+  async #terminationMessageFile(pod: Pod, container: AnyContainer): Promise<string> {
+    const dir = join(terminationLogsDir(this.#options.podsDir, podUid(pod)), container.name);
     await mkdir(dir, { recursive: true, mode: 0o750 });
     const file = join(dir, randomBytes(4).toString('hex'));
     // Whoever the container runs as must be able to write it.

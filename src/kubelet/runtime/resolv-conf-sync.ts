@@ -9,12 +9,13 @@ import { SyncLoop } from '../util/sync-loop.ts';
 import { type DnsSettings, podDnsConfig } from './dns.ts';
 import { hasContent } from './has-content.ts';
 import { type DnsConfig, hostResolvers } from './host-resolvers.ts';
+import { sandboxDir } from './pod-files.ts';
 
 export interface ResolvConfSyncOptions {
   readonly settings: DnsSettings;
   readonly podsDir: string;
   /** Of the containerd that Skiff runs. */
-  readonly containerdDir: string;
+  readonly containerdRoot: string;
   readonly pods: () => readonly Pod[];
   /** The ID of a pod's ready sandbox. */
   readonly sandbox: (pod: Pod) => string | undefined;
@@ -37,7 +38,7 @@ export async function recordResolvConf(podDir: string, config: Partial<DnsConfig
  * containerd bind-mounts is rewritten in place. A file that the pod has edited is left alone.
  */
 export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
-  const { containerdDir, pods, podsDir, sandbox, settings } = options;
+  const { containerdRoot, pods, podsDir, sandbox, settings } = options;
   let checked = new Map<string, string>();
   const loop = new SyncLoop(options, "cannot update pods' resolv.conf", async () => {
     const resolvers = await hostResolvers(settings);
@@ -48,7 +49,7 @@ export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
       const wanted = render(podDnsConfig(pod, settings, resolvers));
       next.set(id, wanted);
       if (checked.get(id) === wanted) continue;
-      const file = join(containerdDir, 'root', 'io.containerd.grpc.v1.cri', 'sandboxes', id, 'resolv.conf');
+      const file = join(sandboxDir(containerdRoot, id), 'resolv.conf');
       await update(file, join(podsDir, podUid(pod), RECORD), wanted).catch(ignoreErrno('ENOENT'));
     }
     checked = next;
@@ -61,12 +62,14 @@ export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
 async function update(file: string, record: string, wanted: string): Promise<void> {
   const given = await readFile(record, 'utf8');
   if (given === wanted) return;
-  if (await hasContent(file, given)) {
-    // Truncating first would show resolvers an empty file.
-    await writeFile(file, wanted, { flag: 'r+' });
-    await truncate(file, Buffer.byteLength(wanted));
-  }
-  await writeFile(record, wanted);
+  if (await hasContent(file, given)) await overwrite(file, wanted);
+  await overwrite(record, wanted);
+}
+
+/** Never creates the file, since its pod may be torn down. Truncating first would show resolvers an empty file. */
+async function overwrite(file: string, text: string): Promise<void> {
+  await writeFile(file, text, { flag: 'r+' });
+  await truncate(file, Buffer.byteLength(text));
 }
 
 /** Byte for byte as containerd writes it. */

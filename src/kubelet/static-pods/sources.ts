@@ -38,17 +38,18 @@ function fileSource({ staticPodPath: path, fileCheckFrequency }: KubeletConfig):
       }
       const names = found.isDirectory() ? (await readdir(path)).filter((name) => !name.startsWith('.')) : [''];
       const files = names.sort().map((name) => join(path, name));
-      return new Map(files.filter(isRegularFile).map((file) => [file, () => readBounded(file)]));
+      return new Map(files.filter(mayBeManifest).map((file) => [file, () => readBounded(file)]));
     },
     close: () => watcher?.close(),
   };
 }
 
-function isRegularFile(path: string): boolean {
+/** A file that cannot be examined is an unreadable manifest, not a deleted one. */
+function mayBeManifest(path: string): boolean {
   try {
-    return statSync(path).isFile();
+    return statSync(path, { throwIfNoEntry: false })?.isFile() ?? false;
   } catch {
-    return false;
+    return true;
   }
 }
 

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -79,9 +79,9 @@ describe('static pods', () => {
         remove,
         removeOrphans: async (isOrphan) =>
           leftovers
-            .map(({ metadata }) => metadata.uid)
+            .map(({ metadata: { uid, namespace = '', name } }) => ({ uid, namespace, name }))
             .filter(isOrphan)
-            .forEach(remove),
+            .forEach(({ uid }) => void remove(uid)),
       },
       report: (problem) => void state.log.push(problem),
       onChange() {},
@@ -115,6 +115,12 @@ describe('static pods', () => {
     ]);
   });
 
+  test('a manifest that is broken when the agent starts keeps the pods of the last agent', async () => {
+    const step = await setUp({ f: '{' }, parse(manifest('old')));
+    expect(await step()).toEqual([expect.stringMatching(/^f: line 1.*are kept until it is fixed$/)]);
+    expect(await step({ files: {} })).toEqual(['remove old']);
+  });
+
   test('a pod whose manifest changed while the agent was down is replaced', async () => {
     const step = await setUp({ f: manifest('new') }, parse(manifest('old')));
     expect(await step()).toEqual(['remove old']);
@@ -137,6 +143,8 @@ describe('sources', () => {
     expect(await read(0, { staticPodPath: dir })).toEqual(['a.yaml', 'b']);
     expect(await read(0, { staticPodPath: join(dir, 'b') })).toEqual(['b']);
     expect(await read(0, { staticPodPath: join(dir, 'missing') })).toEqual([]);
+    symlinkSync('loop', join(dir, 'loop'));
+    await expect(read(0, { staticPodPath: dir })).rejects.toThrow('loop');
   });
 
   test('a URL is read with its headers', async () => {

@@ -3,6 +3,7 @@ import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { podUid } from '../container/pod.ts';
+import type { RuntimePod } from '../container/state.ts';
 import { isStaticPod, staticSourceOf } from '../container/static-pod.ts';
 import { SyncLoop } from '../util/sync-loop.ts';
 import type { ManifestSource } from './sources.ts';
@@ -16,8 +17,8 @@ export interface StaticPodsOptions {
     pods(): readonly Pod[];
     add(pod: Pod): void;
     remove(uid: string): void;
-    /** Removes what an earlier agent left of pods with such UIDs. */
-    removeOrphans(isOrphan: (uid: string) => boolean): Promise<void>;
+    /** Removes what an earlier agent left of such pods. */
+    removeOrphans(isOrphan: (pod: Pick<RuntimePod, 'uid' | 'namespace' | 'name'>) => boolean): Promise<void>;
   };
   /** Called once for each new problem. */
   readonly report: (problem: string) => void;
@@ -42,6 +43,8 @@ export class StaticPods {
   #problems = new Set<string>();
   /** UIDs that were given to the workers, and not taken back. */
   readonly #started = new Set<string>();
+  /** UIDs of pods that were removed before all manifests could be read. */
+  readonly #removed = new Set<string>();
   #isRead = false;
   #isStopped = false;
   #settle: Timer | undefined;
@@ -66,7 +69,7 @@ export class StaticPods {
 
   /** Whether the static pod with this UID may be one of this source, although it has no worker. */
   mayHave(uid: string): boolean {
-    return !this.#isRead && staticSourceOf(uid) === this.#options.source.kind;
+    return !this.#isRead && staticSourceOf(uid) === this.#options.source.kind && !this.#removed.has(uid);
   }
 
   pods(): Pod[] {
@@ -81,9 +84,17 @@ export class StaticPods {
     });
     this.#parse(readers);
     if (!this.#isRead) {
+      // A manifest that this agent has never been able to read may define any pod that an earlier agent started.
+      const isComplete = this.#manifests.size === readers.size;
       const wanted = new Set(this.#desired.map(podUid));
-      await workers.removeOrphans((uid) => staticSourceOf(uid) === source.kind && !wanted.has(uid));
-      this.#isRead = true;
+      const replaced = new Set(this.#desired.map(fullName));
+      await workers.removeOrphans(
+        ({ uid, namespace, name }) =>
+          staticSourceOf(uid) === source.kind &&
+          !wanted.has(uid) &&
+          (isComplete || replaced.has(`${namespace}/${name}`)),
+      );
+      this.#isRead = isComplete;
     }
     this.#reconcile();
     if (source.intervalMs === undefined) this.#loop.stop();
@@ -101,7 +112,8 @@ export class StaticPods {
         const text = read();
         if (text !== manifest?.text) manifest = { text, pods: parse(text) };
       } catch (error) {
-        problems.add(`${origin}: ${messageOf(error)}${manifest ? '; its last valid version stays in use' : ''}`);
+        const kept = this.#isRead ? '' : '; static pods from before the agent started are kept until it is fixed';
+        problems.add(`${origin}: ${messageOf(error)}${manifest ? '; its last valid version stays in use' : kept}`);
       }
       if (manifest) this.#manifests.set(origin, manifest);
       for (const pod of manifest?.pods ?? []) {
@@ -129,6 +141,7 @@ export class StaticPods {
       this.#started.add(podUid(pod));
       workers.add(pod);
     }
+    if (!this.#isRead) for (const pod of others) this.#removed.add(podUid(pod));
     this.#recheck?.stop();
     if (others.some((pod) => staticSourceOf(podUid(pod)) === source.kind))
       this.#recheck = clock.after(REMOVAL_POLL_MS, () => this.#reconcile());

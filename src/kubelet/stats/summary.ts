@@ -110,6 +110,7 @@ export class StatsSummary {
           const own = volumes.get(podUid(pod)) ?? [];
           const total = sum([
             ...disks.flatMap(({ rootfs, logs }) => [rootfs, logs]),
+            ...(await Promise.all(this.#backend.writableFiles(pod).map((path) => diskUsage(path)))),
             ...own
               .filter(({ name }) => isOnDisk(pod, name))
               .map(({ usedBytes = 0, inodesUsed = 0 }) => ({

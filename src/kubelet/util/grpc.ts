@@ -104,3 +104,7 @@ function goName(name: string): string {
 function rpcError(error: ServiceError): RpcError {
   return new RpcError(codeNames.get(error.code) ?? 'Unknown', error.details || error.message);
 }
+
+/** For a log line: errors of the runtime and of plugins need no stack trace. */
+export const logFieldsOf = (error: unknown): object =>
+  error instanceof RpcError ? { why: error.rpcMessage } : { err: error };

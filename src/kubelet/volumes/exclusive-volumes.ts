@@ -6,6 +6,7 @@ import { claimNamesOf } from '../../api/persistent-volumes.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
 import { KeyedLock } from '../../utils/keyed-lock.ts';
 import { podUid } from '../container/pod.ts';
+import { terminationLogsDir } from '../runtime/pod-files.ts';
 import { podsOnDisk } from './tear-down.ts';
 import { VolumeError } from './util/errors.ts';
 
@@ -27,7 +28,7 @@ export class ExclusiveVolumes {
 
   adopt(pod: Pod): void {
     const claims = claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`);
-    if (claims.length > 0 && existsSync(join(this.#podsDir, podUid(pod), 'containers')))
+    if (claims.length > 0 && existsSync(terminationLogsDir(this.#podsDir, podUid(pod))))
       this.#adopted.set(podUid(pod), claims);
   }
 

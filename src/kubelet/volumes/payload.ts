@@ -90,7 +90,7 @@ export function downwardPayload(
   allocatable: NodeAllocatable,
 ): Payload {
   const files: Files = new Map();
-  const errors: string[] = [];
+  const errors: unknown[] = [];
   for (const { path, mode = defaultMode, fieldRef, resourceFieldRef } of items ?? []) {
     try {
       const text = fieldRef
@@ -99,7 +99,7 @@ export function downwardPayload(
       if (text === undefined) throw new Error(`unsupported fieldPath: ${fieldRef?.fieldPath}`);
       files.set(path, { data: Buffer.from(text), mode });
     } catch (error) {
-      errors.push(messageOf(error));
+      errors.push(error);
     }
   }
   throwAll(errors);
@@ -114,7 +114,7 @@ export async function projectedPayload(
   defaultMode: number,
 ): Promise<{ readonly payload: Payload; readonly refreshAt: number | undefined }> {
   const files: Files = new Map();
-  const errors: string[] = [];
+  const errors: unknown[] = [];
   let refreshAt: number | undefined;
   const namespace = pod.metadata.namespace ?? '';
   const owner = commonUser(pod);
@@ -147,7 +147,7 @@ export async function projectedPayload(
         );
       }
     } catch (error) {
-      errors.push(messageOf(error));
+      errors.push(error);
     }
   }
   throwAll(errors);
@@ -159,10 +159,10 @@ function merge(into: Files, payload: Payload): void {
 }
 
 /** As Kubernetes prints several errors in one. */
-function throwAll(errors: readonly string[]): void {
-  const distinct = [...new Set(errors)];
+function throwAll(errors: readonly unknown[]): void {
+  const distinct = [...new Set(errors.map(messageOf))];
   if (distinct.length === 0) return;
-  throw new Error(distinct.length === 1 ? distinct[0] : `[${distinct.join(', ')}]`);
+  throw new AggregateError(errors, distinct.length === 1 ? distinct[0] : `[${distinct.join(', ')}]`);
 }
 
 /** The user as whom all of the pod's containers run, if it is one and is named. */

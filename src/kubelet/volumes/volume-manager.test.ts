@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
 import {
@@ -19,7 +19,7 @@ import {
 import type { Client } from '../../client/client.ts';
 import { formatTime } from '../../schema/time.ts';
 import { settle } from '../../utils/clock.ts';
-import { silent } from '../../utils/log.ts';
+import { type Logger, silent } from '../../utils/log.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import type { VolumeManager } from './types.ts';
 import { type FakeMounter, fakeMounter } from './util/fake-mounter.ts';
@@ -58,13 +58,13 @@ afterEach(async () => {
   await rm(podsDir, { recursive: true, force: true });
 });
 
-function newManager(): VolumeManager {
+function newManager(log: Logger = silent): VolumeManager {
   return createVolumeManager({
     client: withTokens(fixture.client),
     podsDir,
     allocatable: { cpu: '2', memory: '1Gi', ephemeralStorage: '10Gi' },
     clock: fixture.clock,
-    log: silent,
+    log,
     random: () => 0,
     mounter,
   });
@@ -344,6 +344,27 @@ describe('secrets and projections', () => {
     await manager.remove('uid-1');
     await mount(withToken({ securityContext: { runAsUser: 1000 } }));
     expect([await mode(file), (await stat(file)).uid]).toEqual(['600', 1000]);
+  });
+});
+
+describe('a refresh that fails', () => {
+  const of = pod([
+    { name: 'v', projected: { sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'c' } }] } },
+  ]);
+
+  it('is no warning if the source was deleted, and backs off although the token is overdue', async () => {
+    const log = silent.child({});
+    const [info, warn] = [vi.spyOn(log, 'info'), vi.spyOn(log, 'warn')];
+    manager = newManager(log);
+    await createConfigMap('c', { a: '1' });
+    await mount(of);
+    await fixture.client.resource(configmaps).delete('default', 'c');
+    await eventually(async () => info.mock.calls.length > 0);
+    while (tokensAsked.length < 2) await fixture.clock.advance(60_000);
+    const failures = info.mock.calls.length;
+    for (let i = 0; i < 50; i++) await fixture.clock.advance(1);
+    expect(info.mock.calls.length).toBeLessThanOrEqual(failures + 1);
+    expect([warn.mock.calls, await text('projected', 'a')]).toEqual([[], '1']);
   });
 });
 

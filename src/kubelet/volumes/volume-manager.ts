@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
+import { isNotFound } from '../../api/errors.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/equal.ts';
@@ -20,7 +21,6 @@ import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
 import type { MountImage, PodVolumes, VolumeManager } from './types.ts';
 import { volumeUsage } from './usage.ts';
-import { VolumeError } from './util/errors.ts';
 import { type Mounter, systemMounter } from './util/mounter.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
 import type { VolumeUsage } from './util/volume-usage.ts';
@@ -288,10 +288,9 @@ class NodeVolumes implements VolumeManager {
 
   /** ConfigMaps, Secrets and ServiceAccounts may be deleted before their pods, as in a terminating namespace. */
   #logRefreshFailure(pod: Pod, error: unknown): void {
-    const cause = error instanceof VolumeError ? error.cause : error;
     const about = { pod: podDescription(pod), why: messageOf(error) };
     if (pod.metadata.deletionTimestamp) this.#log.debug(about, 'cannot refresh a volume of a terminating pod');
-    else if (cause instanceof MissingObjectError) this.#log.info(about, 'volume source deleted, keeping its files');
+    else if (isSourceDeleted(error)) this.#log.info(about, 'volume source deleted, keeping its files');
     else this.#log.warn(about, 'failed to refresh a volume, retrying');
   }
 
@@ -307,6 +306,12 @@ class NodeVolumes implements VolumeManager {
     if (wait === Number.POSITIVE_INFINITY || state.abort.signal.aborted) return;
     state.timer = this.#clock.after(Math.max(wait, 0), () => this.#refreshSoon(uid));
   }
+}
+
+function isSourceDeleted(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.every(isSourceDeleted);
+  if (error instanceof MissingObjectError || isNotFound(error)) return true;
+  return error instanceof Error && isSourceDeleted(error.cause);
 }
 
 /** Whether a volume must be set up again, now that something has changed or it is time. */

@@ -11,7 +11,8 @@ import { registrationProblem } from './node-record.ts';
 
 /** After an agent restart, drivers have this long to register again before they are removed from the CSINode. */
 const RESTART_GRACE_MS = 30_000;
-const RETRY_MS = 2_000;
+const INITIAL_RETRY_MS = 2_000;
+const MAX_RETRY_MS = 30_000;
 
 export interface DriversOptions {
   readonly client: Client;
@@ -30,6 +31,7 @@ interface Instance {
 /** The node's CSI drivers, and their record in the API. https://kubernetes-csi.github.io/docs/node-driver-registrar.html */
 export class Drivers {
   readonly #options: DriversOptions;
+  #retryMs = INITIAL_RETRY_MS;
   readonly #lock = new KeyedLock();
   readonly #removeHandler: () => void;
   /** Oldest first. A driver may have two instances during a rolling update. */
@@ -97,6 +99,7 @@ export class Drivers {
       if (this.#stopped) return;
       const registered = new Map(this.#instances.map(({ name, info }) => [name, info]));
       await reconcileCsiNode(client, nodeName, registered, (name) => this.#seen?.has(name) === false);
+      this.#retryMs = INITIAL_RETRY_MS;
     });
   }
 
@@ -105,7 +108,8 @@ export class Drivers {
     await this.#publish().catch((error: unknown) => {
       log.warn({ err: error }, 'cannot update the CSINode, retrying');
       this.#retry?.stop();
-      if (!this.#stopped) this.#retry = clock.after(RETRY_MS, () => void this.#publishEventually());
+      if (!this.#stopped) this.#retry = clock.after(this.#retryMs, () => void this.#publishEventually());
+      this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
     });
   }
 }

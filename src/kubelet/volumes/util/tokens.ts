@@ -61,8 +61,8 @@ export class ServiceAccountTokens {
       return issued;
     } catch (error) {
       const why = messageOf(error);
-      if (!known) throw new Error(`failed to fetch token: ${why}`);
-      if (now >= known.expires) throw new Error(`token ${key} expired and refresh failed: ${why}`);
+      if (!known) throw new Error(`failed to fetch token: ${why}`, { cause: error });
+      if (now >= known.expires) throw new Error(`token ${key} expired and refresh failed: ${why}`, { cause: error });
       return { ...known, refreshAt: now + RETRY };
     }
   }

@@ -1,0 +1,33 @@
+import { randomBytes } from 'node:crypto';
+import { linkSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { pod } from '../container/fixtures.ts';
+import { labels } from '../container/labels.ts';
+import { writablePodFiles } from '../runtime/pod-files.ts';
+import { measurePods } from './usage.ts';
+
+const MIB = 1 << 20;
+
+test("a pod's usage has each file that its containers can write, hard links once", async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-usage-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const inVolume = 'u1/volumes/kubernetes.io~empty-dir/v/file';
+  const ofSandbox = ['resolv.conf', 'hostname'].map((name) => `io.containerd.grpc.v1.cri/sandboxes/s0/${name}`);
+  for (const file of ['u1/etc-hosts', 'u1/containers/a/0123abcd', inVolume, ...ofSandbox]) {
+    mkdirSync(dirname(join(dir, file)), { recursive: true });
+    writeFileSync(join(dir, file), randomBytes(MIB), { flush: true });
+  }
+  linkSync(join(dir, inVolume), join(dir, `${inVolume}.link`));
+  const attributes = { id: 'c', metadata: { name: 'a', attempt: 0 }, labels: { [labels.podUid]: 'u1' } };
+  const options = {
+    cri: { listContainerStats: async () => [{ attributes, cpu: null, memory: null, writableLayer: null }] },
+    processes: async () => 0,
+    writableFiles: () => writablePodFiles({ podsDir: dir, containerdRoot: dir }, 'u1', [{ id: 's0' }]),
+    podsDir: dir,
+    logDir: dir,
+  };
+  const usage = await measurePods(options, [pod({ volumes: [{ name: 'v', emptyDir: {} }] })], true);
+  expect(Math.round((usage.get('u1')?.disk ?? 0) / MIB)).toBe(5);
+});
