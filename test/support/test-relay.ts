@@ -28,9 +28,11 @@ export class TestRelay {
   readonly #sockets = new Set<Socket>();
 
   readonly #lost = new Set<Socket>();
+  #refuses = false;
 
   private constructor(port: number, host: string) {
     this.#server = createServer({ noDelay: true }, (client) => {
+      if (this.#refuses) return void client.destroy();
       const upstream = connect({ port, host, noDelay: true });
       let head: string | undefined;
       const forward = (from: Socket, to: Socket) => {
@@ -69,6 +71,12 @@ export class TestRelay {
   /** Closes the black holes, so that their users need not time out. */
   resetLostConnections(): void {
     for (const socket of this.#lost) socket.destroy();
+  }
+
+  /** While set, connections are reset, so that their users notice the outage at once. */
+  refuse(refuses: boolean): void {
+    this.#refuses = refuses;
+    if (refuses) for (const socket of this.#sockets) socket.destroy();
   }
 
   close(): void {

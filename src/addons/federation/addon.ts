@@ -18,6 +18,8 @@ export const federation: Addon = {
         // A template can be of any kind.
         { apiGroups: ['*'], resources: ['*'], verbs: ['list', 'watch'] },
         { apiGroups: ['*'], resources: ['*/status'], verbs: ['update'] },
+        // For owner references with blockOwnerDeletion.
+        { apiGroups: ['*'], resources: ['*/finalizers'], verbs: ['update'] },
         // For the template label.
         {
           apiGroups: [''],
@@ -30,7 +32,6 @@ export const federation: Addon = {
         { apiGroups: ['autoscaling'], resources: ['horizontalpodautoscalers'], verbs: ['patch'] },
         // For revisions, and the pods of a workload that is handed over.
         { apiGroups: ['apps'], resources: ['replicasets', 'replicasets/status'], verbs: [...apply, 'delete'] },
-        { apiGroups: ['apps'], resources: ['deployments/finalizers'], verbs: ['update'] },
         { apiGroups: [''], resources: ['pods'], verbs: ['delete'] },
         { apiGroups: [''], resources: ['events'], verbs: apply },
         { apiGroups: [''], resources: ['namespaces'], resourceNames: ['kube-system'], verbs: ['get'] },
@@ -41,6 +42,7 @@ export const federation: Addon = {
           resourceNames: [
             ...policies,
             `placements.${GROUP}`,
+            `templatedeletions.${GROUP}`,
             ...['clusterprofiles', 'serviceexports', 'serviceimports'].map((name) => `${name}.multicluster.x-k8s.io`),
           ],
           verbs: ['get', ...apply],
@@ -55,11 +57,15 @@ export const federation: Addon = {
         ...roleInstallRules(userRoles),
       ],
       kubeSystem: [
+        { apiGroups: [GROUP], resources: ['templatedeletions'], verbs: ['get', ...apply, 'delete'] },
         { apiGroups: [''], resources: ['configmaps'], resourceNames: [KINDS_CONFIG_MAP], verbs: ['get', ...apply] },
         { apiGroups: [''], resources: ['secrets'], verbs: ['patch'] },
       ],
     },
     startOnLeader: async (context) => (await import('./hub/hub.ts')).startHub(context),
-    cleanUp: async ({ client }) => (await import('./templates/admission-policy.ts')).removeAdmissionPolicies(client),
+    async cleanUp({ client }) {
+      await (await import('./templates/admission-policy.ts')).removeAdmissionPolicies(client);
+      await (await import('./hub/placements.ts')).detachPlacements(client);
+    },
   },
 };

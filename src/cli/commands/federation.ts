@@ -1,14 +1,10 @@
 import { Command, Option } from 'commander';
-import type { Client } from '../../client/client.ts';
-import { clusterPaths, defaultDataDir } from '../../cluster/data-dir/paths.ts';
+import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import { realClock } from '../../utils/clock.ts';
 import { UsageError } from '../flags/usage-error.ts';
 import { table } from '../output/table.ts';
-
-interface HubFlags {
-  readonly dataDir: string;
-  readonly hubKubeconfig?: string;
-}
+import { addCopyCommands, copiesText } from './federation-copies.ts';
+import { type HubFlags, onHub, withHubFlags } from './federation-hub.ts';
 
 interface JoinFlags extends HubFlags {
   readonly kubeconfig?: string;
@@ -16,18 +12,6 @@ interface JoinFlags extends HubFlags {
   readonly server?: string;
   readonly label?: Readonly<Record<string, string>>;
   readonly clusterRole?: string;
-}
-
-const TIMEOUT_MS = 180_000;
-
-const withHubFlags = (command: Command): Command =>
-  command
-    .option('--data-dir <dir>', 'Data directory of the hub', defaultDataDir)
-    .option('--hub-kubeconfig <file>', "Kubeconfig of the hub, instead of the data directory's admin.kubeconfig");
-
-async function onHub<T>({ dataDir, hubKubeconfig }: HubFlags, work: (hub: Client) => Promise<T>): Promise<T> {
-  const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
-  return withAdminClient(hubKubeconfig ?? clusterPaths(dataDir).adminKubeconfig, work, TIMEOUT_MS);
 }
 
 function addLabel(text: string, labels: JoinFlags['label']): JoinFlags['label'] {
@@ -68,7 +52,9 @@ async function leave(
 
 async function status(flags: HubFlags & { readonly output: string }): Promise<void> {
   const { federationStatus } = await import('../../addons/federation/commands/status.ts');
-  const result = await onHub(flags, federationStatus);
+  const { unmanagedCopies } = await import('../../addons/federation/commands/copies.ts');
+  const [health, unmanaged] = await onHub(flags, (hub) => Promise.all([federationStatus(hub), unmanagedCopies(hub)]));
+  const result = { ...health, unmanaged };
   if (flags.output === 'json') return console.log(JSON.stringify(result, undefined, 2));
   const { members, problems } = result;
   if (members.length === 0)
@@ -82,6 +68,8 @@ async function status(flags: HubFlags & { readonly output: string }): Promise<vo
     ({ message }) => message,
   );
   if (notes.length > 0) console.log(`\n${notes.map(({ template, message }) => `${template}: ${message}`).join('\n')}`);
+  if (unmanaged.copies.length > 0) console.log(`\n${copiesText(unmanaged.copies)}`);
+  if (unmanaged.problems.length > 0) console.log(`\n${unmanaged.problems.join('\n')}`);
 }
 
 export function federationCommand(): Command {
@@ -104,7 +92,7 @@ export function federationCommand(): Command {
     .option('--force', 'Do not contact the member')
     .action(leave);
   withHubFlags(federation.command('status'))
-    .description('List the members, and templates with problems')
+    .description('List the members, templates with problems, and unmanaged copies')
     .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
     .action(status);
   withHubFlags(federation.command('taint'))
@@ -116,6 +104,7 @@ export function federationCommand(): Command {
       await onHub(flags, (hub) => taintMember(hub, name, changes, realClock.now()));
       console.log(`Updated the taints of ${name}.`);
     });
+  addCopyCommands(federation);
   return federation;
 }
 

@@ -1,6 +1,7 @@
 import { conditionsSchema, defineCrd, schema as s } from '../../../component-base/crd-schema.ts';
 import { clusterprofiles } from './cluster-profile.ts';
 import { placements } from './placement.ts';
+import { templatedeletions } from './template-deletion.ts';
 
 const condition = (type: string) => ({ name: type, jsonPath: `.status.conditions[?(@.type=="${type}")].status` });
 
@@ -43,8 +44,49 @@ export const clusterProfileCrd = defineCrd(clusterprofiles, {
   },
 });
 
+const template = s.object('The object on the hub.', {
+  group: s.string(),
+  kind: s.string(),
+  namespace: s.string(),
+  name: s.string(),
+});
+
+const assignment = s.object('', {
+  cluster: s.string(),
+  replicas: s.integer("The cluster's share; 1 for a kind without replicas."),
+  draining: s.integer('Further replicas that stay until their replacements are Ready.'),
+  starting: s.boolean('Replicas are moving here.'),
+  clusterId: s.string('Identifies the cluster of a workload that does not move.'),
+  created: s.boolean('The copy of a Job or Pod has existed, and is not created again.'),
+  scaledFrom: s.integer('The share before the template was scaled down.'),
+});
+
+export const templateDeletionCrd = defineCrd(templatedeletions, {
+  description: "Records the deletion of a template until every member has followed it. Its name is the template's UID.",
+  required: ['spec'],
+  columns: [
+    { name: 'Kind', jsonPath: '.spec.template.kind' },
+    { name: 'Template', jsonPath: '.spec.template.name' },
+    { name: 'Cascade', jsonPath: '.spec.propagationPolicy' },
+    { name: 'Pending', jsonPath: '.spec.pending' },
+  ],
+  properties: {
+    spec: s.object(
+      'What the user asked for.',
+      {
+        template,
+        propagationPolicy: s.string('Orphan, Foreground or Background.'),
+        preserve: s.boolean('The copies are released instead of deleted.'),
+        pending: s.list('Members that may still have a copy.', s.string()),
+        assignments: s.list('Where a workload with volumes ran.', assignment),
+      },
+      { required: ['template', 'propagationPolicy', 'pending'] },
+    ),
+  },
+});
+
 export const placementCrd = defineCrd(placements, {
-  description: 'Where a template runs, and why. Deleting it schedules the template afresh.',
+  description: 'Where a template runs, and why. Deleting it schedules a stateless template afresh.',
   required: ['spec'],
   columns: [
     { name: 'Policy', jsonPath: '.spec.claim.policy' },
@@ -56,21 +98,15 @@ export const placementCrd = defineCrd(placements, {
     spec: s.object(
       "The hub's decision.",
       {
-        template: s.object('The object on the hub.', {
-          group: s.string(),
-          kind: s.string(),
-          namespace: s.string(),
-          name: s.string(),
-        }),
+        template,
+        templateUid: s.string(),
+        replicas: s.integer("The template's replicas."),
+        hasVolumes: s.boolean('The workload has persistent volumes.'),
         claim: s.any('The policy that selected the template, and its rules at that time.'),
-        assignments: s.list(
-          'The clusters that have a copy.',
-          s.object('', {
-            cluster: s.string(),
-            replicas: s.integer("The cluster's share; 1 for a kind without replicas."),
-            draining: s.integer('Further replicas that stay until their replacements are Ready.'),
-            starting: s.boolean('Replicas are moving here.'),
-          }),
+        assignments: s.list('The clusters that have a copy.', assignment),
+        formerClusters: s.list(
+          'Members that have lost their assignment and may still have a copy.',
+          s.object('', { cluster: s.string(), action: s.string('Move, Withdraw or Keep.') }),
         ),
         home: s.map('The shares without failover.', s.integer()),
         failedOver: s.list('Home clusters whose share has moved elsewhere.', s.string()),

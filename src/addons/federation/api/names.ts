@@ -40,6 +40,8 @@ export const templateKey = (
   name: string,
 ): string => `${kindKey(type)}/${namespace ?? ''}/${name}`;
 
+export const keyOfRef = (ref: TemplateRef): string => templateKey(ref, ref.namespace, ref.name);
+
 export function parseTemplateKey(key: string): TemplateRef {
   const [group = '', kind = '', namespace = '', name = ''] = key.split('/');
   return { group, kind, namespace, name };
@@ -47,5 +49,9 @@ export function parseTemplateKey(key: string): TemplateRef {
 
 /** The MutatingAdmissionPolicies, and their bindings, for namespaced and for cluster-wide propagation policies. */
 export const ADMISSION_POLICIES = ['skiff-federation-templates', 'skiff-federation-cluster-templates'];
-/** On the copy of a Job or Pod, which cannot be updated: the UID of the template that it was made from. */
+/** On a copy: the UID of its template. */
 export const TEMPLATE_UID_ANNOTATION = `${GROUP}/template-uid`;
+/** On the copy of a StatefulSet: the generation of its template. */
+export const TEMPLATE_GENERATION_ANNOTATION = `${GROUP}/template-generation`;
+/** On a Placement: it stays until the deletion of its template has been recorded. */
+export const PLACEMENT_FINALIZER = `${GROUP}/record-deletion`;

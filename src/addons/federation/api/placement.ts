@@ -23,6 +23,19 @@ export interface Assignment {
   readonly draining?: number;
   /** Replicas are moving here and are not all Ready yet. */
   readonly starting?: boolean;
+  /** For a workload that does not move: the member's cluster ID, which outlasts leaving and joining. */
+  readonly clusterId?: string;
+  /** The copy of a Job or Pod has existed, so it is never created again. */
+  readonly created?: boolean;
+  /** The user has scaled the template down, and the copy still has up to this many replicas. */
+  readonly scaledFrom?: number;
+}
+
+/** A member that has lost its assignment and may still have a copy. */
+export interface FormerCluster {
+  readonly cluster: string;
+  /** Move: the scheduler put the object elsewhere. Withdraw: the user took it out of the federation. Keep: the copy stays. */
+  readonly action: 'Move' | 'Withdraw' | 'Keep';
 }
 
 export interface ClusterStatus {
@@ -38,10 +51,16 @@ export interface ClusterStatus {
 export interface Placement extends KubeObject {
   readonly spec: {
     readonly template: TemplateRef;
+    /** Absent in a Placement of an earlier release. */
+    readonly templateUid?: string;
+    /** The template's `spec.replicas`. */
+    readonly replicas?: number;
+    readonly hasVolumes?: boolean;
     /** Absent for an object that only follows the workloads that reference it. */
     readonly claim?: Claim;
     readonly assignments?: readonly Assignment[];
-    /** The shares without failover, to which the workload returns. */
+    readonly formerClusters?: readonly FormerCluster[];
+    /** The shares without failover, to which the workload returns. If it does not move: the highest share so far. */
     readonly home?: Shares;
     /** Home clusters whose share has moved elsewhere. */
     readonly failedOver?: readonly string[];

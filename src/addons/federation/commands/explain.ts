@@ -1,12 +1,10 @@
 import { unlessNotFound } from '../../../api/errors.ts';
 import type { Client } from '../../../client/client.ts';
+import type { TemplateRef } from '../api/names.ts';
 import { type Placement, placements } from '../api/placement.ts';
 
 /** The Placements of "NAME" or "KIND/NAME" in a namespace, or cluster-scoped. The kind may be plural or abbreviated. */
 export async function findPlacements(hub: Client, namespace: string, operand: string): Promise<readonly Placement[]> {
-  const slash = operand.indexOf('/');
-  const typed = operand.slice(0, Math.max(slash, 0)).toLowerCase().replace(/\..*/, '');
-  const kind = shortNames.get(typed) ?? typed;
   const api = hub.resource(placements);
   const list = await api.list(namespace).catch(unlessNotFound);
   if (!list) throw new Error('this cluster is not the hub of a federation; see "skiff federation join --help"');
@@ -15,15 +13,24 @@ export async function findPlacements(hub: Client, namespace: string, operand: st
     ({ items }) => items.filter(({ spec }) => !spec.template.namespace),
     () => [],
   );
-  const found = [...list.items.filter(({ spec }) => spec.template.namespace), ...global].filter(
-    ({ spec: { template } }) => {
-      const actual = template.kind.toLowerCase();
-      return template.name === operand.slice(slash + 1) && ['', actual, `${actual}s`, `${actual}es`].includes(kind);
-    },
+  const found = [...list.items.filter(({ spec }) => spec.template.namespace), ...global].filter(({ spec }) =>
+    matchesOperand(operand, spec.template, false),
   );
   if (found.length > 0) return found;
   throw new Error(
     `no policy selects ${operand} in the namespace ${namespace}, or it does not exist; see "kubectl get propagationpolicies,placements"`,
+  );
+}
+
+/** Whether "NAME", "KIND/NAME" or "KIND.GROUP/NAME" means an object. The kind may be plural or abbreviated. */
+export function matchesOperand(operand: string, { group, kind, name }: TemplateRef, checkGroup = true): boolean {
+  const slash = operand.indexOf('/');
+  const [typed = '', ...suffix] = operand.slice(0, Math.max(slash, 0)).toLowerCase().split('.');
+  const actual = kind.toLowerCase();
+  return (
+    name === operand.slice(slash + 1) &&
+    ['', actual, `${actual}s`, `${actual}es`].includes(shortNames.get(typed) ?? typed) &&
+    (!checkGroup || suffix.length === 0 || suffix.join('.') === group)
   );
 }
 
@@ -36,6 +43,7 @@ const shortNames: ReadonlyMap<string, string> = new Map(
     svc: 'service',
     cm: 'configmap',
     sa: 'serviceaccount',
+    pv: 'persistentvolume',
     pvc: 'persistentvolumeclaim',
   }),
 );

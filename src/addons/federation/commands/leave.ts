@@ -1,20 +1,18 @@
 import { namespaces, secrets, serviceaccounts } from '../../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../api/errors.ts';
 import type { Client } from '../../../client/client.ts';
-import { createHttpClient } from '../../../client/http/http-client.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { ResourceCatalog } from '../../../component-base/resource-catalog.ts';
 import { type Clock, realClock } from '../../../utils/clock.ts';
-import { within } from '../../../utils/hedge.ts';
 import { silent } from '../../../utils/log.ts';
-import { messageOf } from '../../../utils/message-of.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { clusterprofiles } from '../api/cluster-profile.ts';
 import { HUB_LABEL, HUB_NAMESPACE, parseTemplateKey } from '../api/names.ts';
 import { recordedKinds } from '../hub/templates.ts';
-import { containerKinds } from '../members/applier.ts';
 import { copyOf } from '../members/copies.ts';
-import { accessName, endpointOf, SERVICE_ACCOUNT, secretName, tokenOf } from '../members/credentials.ts';
+import { accessName, SERVICE_ACCOUNT, secretName } from '../members/credentials.ts';
+import { containerKinds } from '../templates/data-kinds.ts';
+import { connectionProblem, memberClient } from './member-client.ts';
 
 export interface LeaveOptions {
   readonly name: string;
@@ -36,23 +34,12 @@ export async function leaveFederation(hub: Client, options: LeaveOptions): Promi
     throw new Error(`there is no member "${name}"; see "skiff federation status"`);
   const hubId = await clusterId(hub);
   const access = accessName(hubId);
-  const member =
-    secret && !force
-      ? createHttpClient({ config: { ...endpointOf(secret), token: tokenOf(secret) }, userAgent: 'skiff', clock })
-      : undefined;
+  const member = secret && !force ? memberClient(secret, clock) : undefined;
   try {
     if (!force) {
-      const problem = member
-        ? await within(
-            clock,
-            10_000,
-            member.raw('/version').then(() => '', messageOf),
-          )
-        : 'its credentials are missing';
+      const problem = member ? await connectionProblem(member, clock) : 'its credentials are missing';
       if (problem !== '')
-        throw new Error(
-          `cannot reach ${name} (${problem ?? 'timeout'}), so nothing was changed; use --force to leave without it`,
-        );
+        throw new Error(`cannot reach ${name} (${problem}), so nothing was changed; use --force to leave without it`);
     }
     await profiles.delete(HUB_NAMESPACE, name).catch(unlessNotFound);
     if (member && deleteWorkloads) await deleteCopies(hub, member, hubId, clock);

@@ -10,6 +10,7 @@ import type { Running } from '../../../component-base/component.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import {
+  CLUSTER_ID_ANNOTATION,
   type ClusterProfile,
   capacityProperty,
   clusterprofiles,
@@ -146,6 +147,7 @@ export class Fleet implements Running {
     if (!probe.problem && before?.problem) log.info({ member: name }, 'member is reachable again');
     this.#probes.set(name, probe);
     const result = probe.problem ? UNREACHABLE : hasNoReadyNode(member) ? NOT_READY : undefined;
+    if (!result && before && this.#outages.get(name)) member.copies.distrustStatus();
     if (this.#outages.observe(name, result, probe.startedAt, clock.now())) this.#publish();
     const profile = this.#profiles.store.get(HUB_NAMESPACE, name);
     if (profile && !deepEqual(this.#statusOf(profile), profile.status)) this.#queue.add(name);
@@ -156,10 +158,11 @@ export class Fleet implements Running {
       .list()
       .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
       .map((profile): Cluster => {
-        const { name, labels = {} } = profile.metadata;
+        const { name, labels = {}, annotations } = profile.metadata;
         const outage = this.#outages.get(name);
         return {
           name,
+          id: annotations?.[CLUSTER_ID_ANNOTATION],
           labels,
           taints: readTaints(profile).taints,
           ...(outage && { outage: { key: outage.key, since: outage.since } }),

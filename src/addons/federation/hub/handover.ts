@@ -1,16 +1,18 @@
 import { replicasets } from '../../../api/apps/v1.gen.ts';
-import { type Pod, pods } from '../../../api/core/v1.gen.ts';
+import { type Pod, persistentvolumeclaims, pods } from '../../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../api/errors.ts';
 import { isFederationTemplate, TEMPLATE_LABEL } from '../../../api/federation-template.ts';
 import { controllerOf } from '../../../api/owner-references.ts';
 import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
-import { MOVE_VOLUMES_ANNOTATION } from '../api/names.ts';
-import { valueAt } from '../templates/json-path.ts';
-import { hasVolumes, runsOnce } from '../templates/workload.ts';
+import { MOVE_VOLUMES_ANNOTATION, templateKey } from '../api/names.ts';
+import { objectsAt, valueAt } from '../templates/json-path.ts';
+import { dependenciesOf, hasVolumes, runsOnce } from '../templates/workload.ts';
 
 // An object that is older than its policy has started to run on the hub. It is labelled, so that the hub's
 // controllers let go of it, and its pods are removed once the members' are Ready.
+
+const progressFields = ['active', 'terminating', 'succeeded', 'failed'];
 
 /** Why the object must stay on the hub; undefined if it can be handed over. */
 export async function handoverProblem(
@@ -21,12 +23,30 @@ export async function handoverProblem(
 ): Promise<string | undefined> {
   const remedy = 'create it again, now that the policy exists';
   if (runsOnce(kind))
-    return valueAt(object, 'spec', 'suspend') === true
+    return valueAt(object, 'spec', 'suspend') === true &&
+      !progressFields.some((field) => valueAt(object, 'status', field))
       ? undefined
       : `it has started on the hub and must not run twice; ${remedy}`;
   if (moveVolumes || !hasVolumes(kind, object)) return undefined;
-  if (!(await ownedBy(client, object)).pods.some(({ spec }) => spec.nodeName)) return undefined;
+  const isRunning = (await ownedBy(client, object)).pods.some(({ spec }) => spec.nodeName);
+  if (!isRunning && !(await hasBoundClaim(client, kind, object))) return undefined;
   return `it runs on the hub with volumes, whose data would stay behind; ${remedy}, or annotate the policy with ${MOVE_VOLUMES_ANNOTATION}=true`;
+}
+
+/** A workload that is scaled to zero, or a CronJob between runs, has data but no pods. */
+async function hasBoundClaim(client: Client, kind: string, object: KubeObject): Promise<boolean> {
+  const { namespace = '', name } = object.metadata;
+  const referenced = dependenciesOf(kind, object);
+  const prefixes = objectsAt(object, 'spec', 'volumeClaimTemplates').map(
+    (claim) => `${valueAt(claim, 'metadata', 'name')}-${name}`,
+  );
+  return (await client.resource(persistentvolumeclaims).list(namespace)).items.some(
+    (claim) =>
+      claim.spec.volumeName &&
+      !isFederationTemplate(claim) &&
+      (referenced.includes(templateKey(persistentvolumeclaims, namespace, claim.metadata.name)) ||
+        prefixes.includes(claim.metadata.name.replace(/-\d+$/, ''))),
+  );
 }
 
 export async function markAsTemplate(client: Client, type: ResourceType, { metadata }: KubeObject): Promise<void> {

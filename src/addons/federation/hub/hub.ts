@@ -11,6 +11,7 @@ import { clusterId } from '../api/cluster-id.ts';
 import { parseTemplateKey } from '../api/names.ts';
 import { ServicesController } from '../services/controller.ts';
 import { isLocalKind, selectedKind } from '../templates/select.ts';
+import { Deletions } from './deletions.ts';
 import { Fleet } from './fleet.ts';
 import { install } from './install.ts';
 import { Placements } from './placements.ts';
@@ -62,14 +63,14 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
     attach: (member) => services.attach(member),
     wanted(key, cluster) {
       const wanted = services.wanted(key, cluster) ?? planner.wanted(key, cluster);
-      return typeof wanted === 'string' && outdated.size > 0 ? 'unknown' : wanted;
+      return wanted !== 'unknown' && 'action' in wanted && outdated.size > 0 ? 'unknown' : wanted;
     },
     plannedKeys: (cluster) => [...planner.keys(), ...services.keys(cluster)],
     // The more a member has left to do, the more of its reports are combined into one status update.
     onProgress: (key, { applier }) =>
       services.onProgress(key) || queue.addAfter(key, Math.min(50 + 10 * applier.queue.length, 10_000)),
     onClustersChanged() {
-      replan([...placements.entries()].map(([key]) => key));
+      replan(storedKeys());
       services.resync();
     },
   });
@@ -85,6 +86,8 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
   await install(context, templates.catalog);
 
   const placements = new Placements(context);
+  const deletions = new Deletions(context, (key, delayMs = 0) => queue.addAfter(key, delayMs));
+  const storedKeys = () => [...[...placements.entries()].map(([key]) => key), ...deletions.keys()];
   const policies = new Policies(context);
   const status = new TemplateStatus(context);
   const recorder = manager.add('recorder', createEventRecorder({ client, component: 'skiff-federation', clock, log }));
@@ -97,13 +100,15 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
     templates,
     policies,
     placements,
+    deletions,
     status,
     recorder,
     requeue,
   });
   manager.defer('placements', await placements.start((key) => queue.add(key)));
+  await deletions.start();
   planner.restore();
-  replan([KINDS, ...[...placements.entries()].map(([key]) => key)]);
+  replan([KINDS, ...storedKeys()]);
 
   const stopWatching = await policies.watch((policy, deleted) => {
     replan([KINDS]);

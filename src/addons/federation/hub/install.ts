@@ -2,7 +2,7 @@ import { clusterroles } from '../../../api/rbac/v1.gen.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { installCrds } from '../../../component-base/install-crds.ts';
 import type { ResourceCatalog } from '../../../component-base/resource-catalog.ts';
-import { clusterProfileCrd, placementCrd } from '../api/crds.ts';
+import { clusterProfileCrd, placementCrd, templateDeletionCrd } from '../api/crds.ts';
 import { FIELD_MANAGER, parseTemplateKey } from '../api/names.ts';
 import { policyCrds } from '../api/policy-crds.ts';
 import { userRoles } from '../api/roles.ts';
@@ -14,7 +14,7 @@ import { runnableKinds } from '../templates/workload.ts';
 export async function install({ client, clock }: AddonContext, catalog: ResourceCatalog): Promise<void> {
   await installCrds(client, clock, {
     addon: 'federation',
-    crds: [...policyCrds, placementCrd],
+    crds: [...policyCrds, placementCrd, templateDeletionCrd],
     shared: [clusterProfileCrd, ...serviceCrds],
   });
   const runnable = [...runnableKinds]

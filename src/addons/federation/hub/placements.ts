@@ -1,41 +1,58 @@
 import { isAlreadyExists, isConflict, isNotFound, unlessNotFound } from '../../../api/errors.ts';
-import type { ResourceClient } from '../../../client/client.ts';
+import { apiVersionOf, type ResourceType } from '../../../api/resource.ts';
+import type { Client, ResourceClient } from '../../../client/client.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { cloneJson } from '../../../schema/json.ts';
-import { parseTemplateKey, templateKey } from '../api/names.ts';
+import { keyOfRef, PLACEMENT_FINALIZER, parseTemplateKey } from '../api/names.ts';
 import { type Placement, placements } from '../api/placement.ts';
 import { placementName } from '../api/placement-name.ts';
 
-const keyOf = ({ spec: { template } }: Placement) => templateKey(template, template.namespace, template.name);
+const isAttached = ({ metadata }: Placement) => metadata.finalizers?.includes(PLACEMENT_FINALIZER) ?? false;
+
+function detached(placement: Placement): Placement {
+  const finalizers = placement.metadata.finalizers?.filter((name) => name !== PLACEMENT_FINALIZER);
+  return { ...placement, metadata: { ...placement.metadata, finalizers, ownerReferences: undefined } };
+}
+
+/** For a disabled add-on: no deletion waits for it, and none is recorded. */
+export async function detachPlacements(client: Client): Promise<void> {
+  const api = client.resource(placements);
+  for (const placement of (await api.list('').catch(unlessNotFound))?.items ?? [])
+    if (isAttached(placement)) await api.update(detached(placement)).catch(unlessNotFound);
+}
 
 /** The stored Placements by template key, never older than the hub's own last write. */
 export class Placements {
   readonly #api: ResourceClient<Placement>;
   readonly #context: AddonContext;
   readonly #byKey = new Map<string, Placement>();
+  readonly #writing = new Set<string>();
 
   constructor(context: AddonContext) {
     this.#context = context;
     this.#api = context.client.resource(placements);
   }
 
-  /** Returns a function that stops calling `onDeleted`. */
-  async start(onDeleted: (key: string) => void): Promise<() => void> {
+  /** Calls `onChange` for changes by others, until the returned function is called. */
+  async start(onChange: (key: string) => void): Promise<() => void> {
     const informer = this.#context.informers.informer(placements);
     await informer.hasSynced;
-    for (const placement of informer.store.list()) {
+    const onStored = (placement: Placement) => {
+      const { namespace, name, deletionTimestamp } = placement.metadata;
       // Only the name ties a Placement to its template, and RBAC to its namespace.
-      const { namespace, name } = placement.metadata;
-      if (deepEqual(placementName(placement.spec.template), { namespace, name }))
-        this.#byKey.set(keyOf(placement), placement);
-    }
+      if (!deepEqual(placementName(placement.spec.template), { namespace, name })) return;
+      const key = keyOfRef(placement.spec.template);
+      if (this.#remember(key, placement) && (deletionTimestamp || !this.#writing.has(key))) onChange(key);
+    };
     return informer.addHandler({
+      onAdd: onStored,
+      onUpdate: (_, placement) => onStored(placement),
       onDelete: (placement) => {
-        const key = keyOf(placement);
+        const key = keyOfRef(placement.spec.template);
         if (this.#byKey.get(key)?.metadata.uid !== placement.metadata.uid) return;
         this.#byKey.delete(key);
-        onDeleted(key);
+        onChange(key);
       },
     });
   }
@@ -48,31 +65,62 @@ export class Placements {
     return this.#byKey;
   }
 
-  async write(key: string, content: Pick<Placement, 'spec' | 'status'>): Promise<void> {
-    const old = this.#byKey.get(key);
-    if (old && deepEqual(cloneJson(content), { spec: old.spec, status: old.status })) return;
-    const metadata = placementName(parseTemplateKey(key));
+  /** Reads a Placement from the API server. */
+  async refresh(key: string): Promise<Placement | undefined> {
+    const { namespace, name } = placementName(parseTemplateKey(key));
+    const stored = await this.#api.get(namespace, name).catch(unlessNotFound);
+    if (stored) this.#remember(key, stored);
+    else this.#byKey.delete(key);
+    return stored;
+  }
+
+  /** Fails with a conflict if `old`, on which the decision was based, is no longer current. */
+  async write(
+    key: string,
+    type: ResourceType,
+    old: Placement | undefined,
+    content: Pick<Placement, 'spec' | 'status'>,
+  ): Promise<void> {
+    if (old && isAttached(old) && deepEqual(cloneJson(content), { spec: old.spec, status: old.status })) return;
+    const { template, templateUid: uid = '' } = content.spec;
+    const location = placementName(template);
+    // A missing owner reference records an orphan deletion, so it is set only together with the finalizer.
+    const attachment = !(old && isAttached(old)) && {
+      finalizers: [...(old?.metadata.finalizers ?? []), PLACEMENT_FINALIZER],
+      ownerReferences: [
+        { apiVersion: apiVersionOf(type), kind: type.kind, name: template.name, uid, blockOwnerDeletion: true },
+      ],
+    };
+    this.#writing.add(key);
     try {
-      this.#byKey.set(
+      this.#remember(
         key,
         await (old
-          ? this.#api.update({ ...old, ...content })
-          : this.#api.create(metadata.namespace, { metadata, ...content })),
+          ? this.#api.update({ ...old, metadata: { ...old.metadata, ...attachment }, ...content })
+          : this.#api.create(location.namespace, { metadata: { ...location, ...attachment }, ...content })),
       );
     } catch (error) {
-      if (isConflict(error) || isAlreadyExists(error) || isNotFound(error)) {
-        const stored = await this.#api.get(metadata.namespace, metadata.name).catch(unlessNotFound);
-        if (stored) this.#byKey.set(key, stored);
-        else this.#byKey.delete(key);
-      }
+      if (isConflict(error) || isAlreadyExists(error) || isNotFound(error)) await this.refresh(key);
       throw error;
+    } finally {
+      this.#writing.delete(key);
     }
   }
 
   async delete(key: string): Promise<void> {
-    const metadata = this.#byKey.get(key)?.metadata;
-    if (!metadata) return;
-    await this.#api.delete(metadata.namespace ?? '', metadata.name).catch(unlessNotFound);
+    const placement = this.#byKey.get(key);
+    if (!placement) return;
+    const { namespace = '', name, uid, deletionTimestamp } = placement.metadata;
+    if (isAttached(placement)) await this.#api.update(detached(placement)).catch(unlessNotFound);
+    if (!deletionTimestamp) await this.#api.delete(namespace, name, { preconditions: { uid } }).catch(unlessNotFound);
     this.#byKey.delete(key);
+  }
+
+  /** Returns whether the Placement is newer than the one known. */
+  #remember(key: string, placement: Placement): boolean {
+    const known = Number(this.#byKey.get(key)?.metadata.resourceVersion ?? 0);
+    const isNewer = Number(placement.metadata.resourceVersion) > known;
+    if (isNewer) this.#byKey.set(key, placement);
+    return isNewer;
   }
 }

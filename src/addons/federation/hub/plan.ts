@@ -1,31 +1,35 @@
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import type { KubeObject } from '../../../api/resource.ts';
 import { parseTemplateKey } from '../api/names.ts';
 import type { Assignment, Claim, Placement } from '../api/placement.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { withDraining } from '../scheduling/drain.ts';
 import type { Cluster } from '../scheduling/eligibility.ts';
 import { type Decision, schedule } from '../scheduling/schedule.ts';
+import { configKinds, isBuiltIn, volumeKinds } from '../templates/data-kinds.ts';
 import { dependenciesOf, hasVolumes, isWorkload, podOf, replicasOf, runsOnce } from '../templates/workload.ts';
+import { formerClusters } from './former-clusters.ts';
+import { type History, heldAssignments, recordedAssignments } from './held-assignments.ts';
 
-export interface PlanInput {
+export interface PlanInput extends History {
   readonly key: string;
-  readonly kind: string;
-  readonly template: KubeObject;
-  readonly claim: Claim | undefined;
-  readonly previous: Placement['spec'] | undefined;
-  readonly clusters: readonly Cluster[];
+  /** Members that might have a copy which the hub has not seen yet. */
+  readonly unlisted: readonly string[];
+  /** Clusters from which the user has withdrawn the template, or the workload that needed it. */
+  readonly withdrawnFrom: readonly string[];
+  /** The member has carried out the action in `previous.formerClusters`. */
+  isRemoved(cluster: string): boolean;
   /** Clusters with a workload that references the template. */
   readonly neededIn: readonly string[];
   /** Clusters with a workload of the same policy and namespace. */
   readonly siblingsIn: readonly string[];
   free(cluster: string, pod: Pod | undefined): number;
   ready(cluster: string): number;
-  readonly now: number;
 }
 
 export interface Plan extends Pick<Decision, 'reasons' | 'problem' | 'recheckAt'> {
   readonly spec: Placement['spec'] & { readonly assignments: readonly Assignment[] };
+  /** Nothing is decided until more members have listed their copies. */
+  readonly waits?: boolean;
 }
 
 /** Stands for the workloads of one policy in one namespace. Template keys never start with "@". */
@@ -37,39 +41,53 @@ export function plan(input: PlanInput): Plan {
   const ref = parseTemplateKey(key);
   const workload = isWorkload(kind, template);
   const rules = claim?.rules ?? {};
+  // An override, or a template that a restore has undone, can give the copies volumes that this one lacks.
+  const withVolumes =
+    hasVolumes(kind, template) ||
+    clusters.some(({ name }) => input.copy(name)?.hasVolumes) ||
+    (previous?.hasVolumes === true && input.unlisted.length > 0);
+  const pinned = runsOnce(kind) || (withVolumes && !claim?.moveVolumes);
   // Where a policy picks some of its clusters, its other objects go where its workloads went.
   const follows =
-    !workload && input.siblingsIn.length > 0 && Boolean(rules.spreadConstraints?.length || rules.clusterAffinities);
+    !workload &&
+    !pinned &&
+    input.siblingsIn.length > 0 &&
+    Boolean(rules.spreadConstraints?.length || rules.clusterAffinities);
+  const before = pinned ? heldAssignments(input) : (previous?.assignments ?? []);
   const shares = Object.fromEntries(
-    (previous?.assignments ?? [])
-      .filter(({ replicas, draining }) => replicas > 0 || !draining)
-      .map((one) => [one.cluster, one.replicas]),
+    before.filter(({ replicas, draining }) => replicas > 0 || !draining).map((one) => [one.cluster, one.replicas]),
   );
+  const waits = claim && pinned && before.length === 0 && input.unlisted.length > 0;
   const isSingle = runsOnce(kind) || kind === 'batch/CronJob';
   const decision =
-    claim && !follows
+    claim && !follows && !waits
       ? schedule({
           rules,
           replicas: replicasOf(template) ?? (isSingle && strategyOf(rules) !== 'duplicated' ? 1 : undefined),
-          pinned: runsOnce(kind) || (hasVolumes(kind, template) && !claim.moveVolumes),
+          pinned,
+          runsOnce: runsOnce(kind),
           seeds: { selection: siblingGroup(claim, ref.namespace), remainder: key },
           clusters,
           free: (cluster) => input.free(cluster, podOf(kind, template)),
-          previous: previous?.claim && {
-            rules: previous.claim.rules,
-            shares,
-            home: previous.home ?? {},
-            failedOver: previous.failedOver ?? [],
-          },
+          previous:
+            previous?.claim || pinned
+              ? {
+                  rules: previous?.claim?.rules ?? rules,
+                  shares,
+                  home: { ...previous?.home, ...(pinned && before !== previous?.assignments && shares) },
+                  failedOver: previous?.failedOver ?? [],
+                }
+              : undefined,
           now: input.now,
         })
       : undefined;
 
   const isServing = (name: string) => clusters.some((cluster) => cluster.name === name && !cluster.outage);
-  const own = withDraining(decision?.shares ?? {}, workload && !runsOnce(kind) ? (previous?.assignments ?? []) : [], {
+  const drained = withDraining(decision?.shares ?? {}, workload && !runsOnce(kind) ? before : [], {
     ready: input.ready,
     isServing,
   });
+  const own = recordedAssignments(input, drained, before, pinned);
   const reasons = new Map(decision?.reasons);
   const followers: Assignment[] = [];
   for (const { name: cluster } of clusters) {
@@ -79,20 +97,52 @@ export function plan(input: PlanInput): Plan {
     if (isNeeded) followers.push({ cluster, replicas: 1 });
     if (isNeeded)
       reasons.set(cluster, isReferenced ? 'a workload here references it' : 'a workload of the same policy runs here');
-    else if (!decision) reasons.set(cluster, 'no workload here needs it');
+    else if (!decision && !waits) reasons.set(cluster, 'no workload here needs it');
   }
   const dependencies = claim?.propagateDeps === false ? [] : dependenciesOf(kind, template);
+  const assignments = [...own, ...followers].sort((a, b) => (a.cluster < b.cluster ? -1 : 1));
+  const holdsData = pinned || volumeKinds.has(kind) || configKinds.has(kind) || (!workload && !isBuiltIn(kind));
+  const former = formerClusters({
+    previous,
+    assigned: assignments.map(({ cluster }) => cluster),
+    members: clusters.map(({ name }) => name),
+    onUnassigned: holdsData ? 'Keep' : claim ? 'Move' : 'Withdraw',
+    isWithdrawn: (cluster) => !pinned && input.withdrawnFrom.includes(cluster),
+    isDone: input.isRemoved,
+    mayHaveCopy: (cluster) => input.unlisted.includes(cluster) || input.copy(cluster) !== undefined,
+  });
+  for (const { cluster, action } of former ?? [])
+    if (action === 'Keep') reasons.set(cluster, `${reasons.get(cluster)}; its copy is kept`);
+  const waiting = `it may already run in ${input.unlisted.join(', ')}, whose objects the hub has not listed yet`;
   return {
     spec: {
       template: ref,
+      templateUid: template.metadata.uid,
+      replicas: replicasOf(template),
+      hasVolumes: (withVolumes && !runsOnce(kind)) || undefined,
       claim,
-      assignments: [...own, ...followers].sort((a, b) => (a.cluster < b.cluster ? -1 : 1)),
+      assignments,
+      formerClusters: former,
       home: decision?.home,
       failedOver: decision?.failedOver.length ? decision.failedOver : undefined,
       dependencies: dependencies.length > 0 ? dependencies : undefined,
     },
     reasons,
-    problem: decision?.problem,
+    problem: waits ? waiting : (decision?.problem ?? strandedProblem(kind, own, clusters)),
     recheckAt: decision?.recheckAt,
+    waits,
   };
+}
+
+/** Whether the assignment's cluster is a member, and not another cluster under its name. */
+export const memberOf = ({ cluster, clusterId }: Assignment, clusters: readonly Cluster[]): Cluster | undefined =>
+  clusters.find(({ name, id }) => name === cluster && id === (clusterId ?? id));
+
+function strandedProblem(kind: string, assignments: readonly Assignment[], clusters: readonly Cluster[]) {
+  const names = assignments.filter((one) => !memberOf(one, clusters)).map(({ cluster }) => cluster);
+  if (names.length === 0) return undefined;
+  const remedy = runsOnce(kind)
+    ? 'delete and create it to run it again'
+    : 'delete its Placement to go on without that data';
+  return `it stays in ${names.join(', ')}, which has left the federation; join that cluster again, or ${remedy}`;
 }

@@ -12,18 +12,21 @@ import type { Claim, Placement } from '../api/placement.ts';
 import type { Wanted } from '../members/applier.ts';
 import { PROBE_TIMEOUT_MS } from '../members/member.ts';
 import { strategyOf } from '../scheduling/divide.ts';
-import { valueAt } from '../templates/json-path.ts';
+import { numberAt, valueAt } from '../templates/json-path.ts';
 import { type Rendered, renderer } from '../templates/render.ts';
 import { claimOf, isLocal, overridesOf } from '../templates/select.ts';
 import { aggregateStatus, readyReplicas } from '../templates/status.ts';
-import { isWorkload, replicasOf, runnableKinds } from '../templates/workload.ts';
+import { isWorkload, replicasOf, runnableKinds, runsOnce } from '../templates/workload.ts';
+import type { Deletions } from './deletions.ts';
 import { Demand } from './demand.ts';
 import type { Fleet } from './fleet.ts';
 import { handoverProblem, markAsTemplate, removeHubPods } from './handover.ts';
+import { finalizePlacement } from './placement-finalizer.ts';
 import type { Placements } from './placements.ts';
-import { type Plan, plan, siblingGroup } from './plan.ts';
+import { memberOf, type Plan, plan, siblingGroup } from './plan.ts';
 import type { Policies } from './policies.ts';
-import { placementStatus, reportOf } from './report.ts';
+import { Removals } from './removals.ts';
+import { placementStatus, reportOf, targetFor } from './report.ts';
 import type { TemplateStatus } from './template-status.ts';
 import type { Templates } from './templates.ts';
 
@@ -33,11 +36,15 @@ export interface PlannerOptions extends AddonContext {
   readonly templates: Templates;
   readonly policies: Policies;
   readonly placements: Placements;
+  readonly deletions: Deletions;
   readonly status: TemplateStatus;
   readonly recorder: EventRecorder;
   /** Plans a key again after `delayMs`. */
   requeue(key: string, delayMs?: number): void;
 }
+
+/** How often a workload that waits for the members' copies is planned again. */
+const UNLISTED_RECHECK_MS = 200;
 
 /** Turns one template at a time into a stored Placement, and then into targets for the members. */
 export class Planner {
@@ -47,10 +54,18 @@ export class Planner {
   /** The part of the demand that comes from workloads whose copies outlive them. */
   readonly #preserving = new Demand();
   readonly #targets = new Map<string, ReadonlyMap<string, Rendered>>();
+  readonly #removals: Removals;
+  /** Clusters to withdraw an object from when it is next planned. A crash loses them, and the copies are then kept. */
+  readonly #withdrawals = new Map<string, readonly string[]>();
+  /** What is left of Placements that users have deleted, until their successors are stored. */
+  readonly #resets = new Map<string, Placement['spec']>();
+  readonly #startedAt: number;
 
   constructor(options: PlannerOptions) {
     this.#options = options;
     this.#namespaces = options.informers.informer(namespaces);
+    this.#removals = new Removals(options.requeue);
+    this.#startedAt = options.clock.now();
   }
 
   /** Restores which objects the stored workloads need, so that none is removed before its workload has been planned. */
@@ -60,27 +75,78 @@ export class Planner {
   }
 
   keys(): Iterable<string> {
-    return this.#targets.keys();
+    return [...this.#targets.keys(), ...this.#options.deletions.keys()];
   }
 
   wanted(key: string, cluster: string): Wanted {
-    const { templates, placements } = this.#options;
-    const targets = this.#targets.get(key);
-    if (targets) return targets.get(cluster) ?? 'elsewhere';
-    const found = templates.get(key);
-    if (!found || placements.get(key)) return 'unknown';
-    return found.object && !found.object.metadata.deletionTimestamp ? 'unselected' : 'deleted';
+    const { deletions, fleet } = this.#options;
+    const wanted = deletions.pending(key, cluster) ?? this.#targets.get(key)?.get(cluster);
+    if (wanted) return wanted;
+    const removal = this.#removals.pending(key, cluster);
+    // A returning member answers before its nodes are Ready, and is about to get its share back.
+    const isRecovering = fleet.clusters.some(({ name, outage }) => name === cluster && outage);
+    return removal && !(removal.action === 'Move' && isRecovering) ? removal : 'unknown';
   }
 
   async reconcile(key: string): Promise<void> {
-    const { templates, policies, placements, client } = this.#options;
+    const { templates, placements, deletions, fleet } = this.#options;
     const found = templates.get(key);
-    if (!found) return;
-    const { type, object } = found;
-    const kind = kindKey(type);
-    if (!object || object.metadata.deletionTimestamp || isLocal(kind, object)) return this.#drop(key);
+    // Without its CRD, a kind has no objects left, and the Placements must still be finalized.
+    if (!found && templates.typeOf(key)) return templates.use([kindKey(parseTemplateKey(key))]);
+    const object = found?.object?.metadata.deletionTimestamp ? undefined : found?.object;
+    const stored = placements.get(key);
+    const uid = object?.metadata.uid;
+    const hasEnded = stored && (!uid || uid !== (stored.spec.templateUid ?? uid) || stored.metadata.deletionTimestamp);
+    if (hasEnded && !(await this.#finalize(key, found?.type))) return;
+    if (found && object) await this.#plan(key, found.type, object);
+    else this.#forget(key);
+    if (!placements.get(key)) templates.forgetCascade(key);
+    const members = fleet.clusters.map(({ name }) => name);
+    await deletions.sync(key, members, Boolean(placements.get(key)?.spec.assignments?.length));
+  }
 
-    const previous = placements.get(key)?.spec;
+  /** Returns whether the Placement is gone. */
+  async #finalize(key: string, type: ResourceType | undefined): Promise<boolean> {
+    const result = await finalizePlacement(this.#options, key, type, this.#preserving.clustersOf(key).length > 0);
+    if (result.outcome === 'waiting') {
+      this.#targets.delete(key);
+      return false;
+    }
+    if (result.outcome === 'reset') {
+      const { template, templateUid, claim, assignments = [], formerClusters, dependencies } = result.spec;
+      const { clusters } = this.#options.fleet;
+      const kept = runsOnce(kindKey(template))
+        ? { claim, assignments }
+        : { assignments: assignments.filter((one) => memberOf(one, clusters)) };
+      this.#resets.set(key, { template, templateUid, formerClusters, dependencies, ...kept });
+      return true;
+    }
+    if (result.outcome === 'cascaded') this.#withdraw(result.spec.dependencies, clustersOf(result.spec));
+    this.#forget(key);
+    return true;
+  }
+
+  #withdraw(keys: readonly string[] | undefined, clusters: readonly string[]): void {
+    for (const key of clusters.length > 0 ? (keys ?? []) : []) {
+      if (!this.#options.placements.get(key)) continue;
+      this.#withdrawals.set(key, [...(this.#withdrawals.get(key) ?? []), ...clusters]);
+      this.#options.requeue(key);
+    }
+  }
+
+  #previous(key: string, template: KubeObject): Placement['spec'] | undefined {
+    const reset = this.#resets.get(key);
+    return (
+      this.#options.placements.get(key)?.spec ?? (reset?.templateUid === template.metadata.uid ? reset : undefined)
+    );
+  }
+
+  async #plan(key: string, type: ResourceType, object: KubeObject): Promise<void> {
+    const { policies, placements, client } = this.#options;
+    const kind = kindKey(type);
+    if (isLocal(kind, object)) return;
+    const stored = placements.get(key);
+    const previous = this.#previous(key, object);
     // A bound claim has data on the hub, so the hub's controllers must go on looking after it.
     const runsOnHub =
       runnableKinds.has(kind) && !isFederationTemplate(object) && !valueAt(object, 'spec', 'volumeName');
@@ -92,35 +158,45 @@ export class Planner {
     );
     // Without a policy, a template keeps its last rules until it loses its label or its Placement.
     const claim = selected ?? (runsOnHub ? undefined : previous?.claim);
-    if (!claim && this.#demand.clustersOf(key).length === 0) return this.#drop(key);
-    if (!runsOnHub) return this.#place(key, type, object, claim);
+    const isWanted = claim !== undefined || this.#demand.clustersOf(key).length > 0;
+    if (!isWanted && !previous) return this.#forget(key);
+    if (!isWanted || !runsOnHub) return this.#place(key, type, object, claim);
 
     const problem = await handoverProblem(client, kind, object, claim?.moveVolumes ?? false);
     const spec = {
       template: parseTemplateKey(key),
       assignments: [],
       ...previous,
+      templateUid: object.metadata.uid,
       ...(!problem && { runningOnHub: true }),
     };
-    await this.#store(key, object, { spec, reasons: new Map(), problem }, new Map());
+    await this.#store(key, type, object, stored, { spec, reasons: new Map(), problem }, new Map());
     if (!problem) await markAsTemplate(client, type, object);
   }
 
-  async #drop(key: string): Promise<void> {
+  #forget(key: string): void {
     this.#options.status.forget(key);
     this.#preserving.set(key, [], []);
-    await this.#options.placements.delete(key);
+    this.#removals.set(key, undefined);
+    this.#resets.delete(key);
+    this.#withdrawals.delete(key);
     this.#publish(key, undefined, [], []);
   }
 
   async #place(key: string, type: ResourceType, template: KubeObject, claim: Claim | undefined): Promise<void> {
-    const { fleet, placements, policies, templates, hubId, clock, requeue } = this.#options;
+    const { fleet, placements, deletions, policies, templates, hubId, clock, requeue } = this.#options;
     const kind = kindKey(type);
     const namespace = template.metadata.namespace ?? '';
     const strategy = strategyOf(claim?.rules ?? {});
     if (strategy === 'capacity' || strategy === 'aggregated') await this.#trackUsage();
 
-    const previous = placements.get(key)?.spec;
+    const stored = placements.get(key);
+    const previous = this.#previous(key, template);
+    const isWithdrawn = !claim && !stored && previous !== undefined;
+    const withdrawnFrom = isWithdrawn ? clustersOf(previous) : (this.#withdrawals.get(key) ?? []);
+    this.#withdrawals.delete(key);
+    const copy = (cluster: string) =>
+      deletions.pending(key, cluster) ? undefined : fleet.members.get(cluster)?.copies.get(key);
     const group = claim && siblingGroup(claim, namespace);
     const decided = plan({
       key,
@@ -128,14 +204,23 @@ export class Planner {
       template,
       claim,
       previous,
+      predecessor: deletions.predecessor(key),
       clusters: fleet.clusters,
+      unlisted: this.#unlisted(kind, template),
+      withdrawnFrom,
+      copy,
+      isRemoved: (cluster) => this.#removals.isDone(key, cluster),
       neededIn: this.#demand.clustersOf(key),
       siblingsIn: group ? this.#demand.clustersOf(group) : [],
       free: (cluster, pod) => (pod ? (fleet.members.get(cluster)?.capacity.free(pod) ?? 0) : 1),
-      ready: (cluster) => readyReplicas(kind, fleet.members.get(cluster)?.copies.get(key)?.status),
+      ready: (cluster) => this.#ready(key, cluster),
       now: clock.now(),
     });
-    const { assignments, dependencies = [] } = decided.spec;
+    const { assignments, formerClusters = [], dependencies = [] } = decided.spec;
+    if (!claim && assignments.length + formerClusters.length + this.#demand.clustersOf(key).length === 0) {
+      await placements.delete(key);
+      return this.#forget(key);
+    }
     const render = renderer({
       hubId,
       key,
@@ -147,18 +232,37 @@ export class Planner {
     });
     const hasReplicas = replicasOf(template) !== undefined;
     const targets = new Map<string, Rendered>();
-    for (const { cluster: name, replicas, draining = 0 } of assignments) {
-      const cluster = fleet.clusters.find((one) => one.name === name);
-      if (cluster) targets.set(name, render(cluster, hasReplicas ? replicas + draining : undefined));
+    for (const assignment of assignments) {
+      const { cluster: name, replicas, draining = 0 } = assignment;
+      const cluster = memberOf(assignment, fleet.clusters);
+      if (!cluster) continue;
+      const isMissing = Boolean(fleet.members.get(name)?.copies.state(kind).type) && !copy(name);
+      targets.set(
+        name,
+        targetFor(render(cluster, hasReplicas ? replicas + draining : undefined), assignment, isMissing),
+      );
     }
 
     await templates.use(dependencies.map((dependency) => kindKey(parseTemplateKey(dependency))));
-    const runningOnHub = previous?.runningOnHub && !(await this.#finishHandover(key, template, decided, targets));
+    const runningOnHub =
+      claim && previous?.runningOnHub && !(await this.#finishHandover(key, template, decided, targets));
     const reports = await this.#store(
       key,
+      type,
       template,
+      stored,
       { ...decided, spec: { ...decided.spec, runningOnHub: runningOnHub || undefined } },
       targets,
+    );
+    if (!reports) return;
+    this.#resets.delete(key);
+    this.#removals.set(key, decided.spec);
+    const withdrawn = formerClusters.filter(
+      ({ action, cluster }) => action === 'Withdraw' && previous && clustersOf(previous).includes(cluster),
+    );
+    this.#withdraw(
+      previous?.dependencies,
+      withdrawn.map(({ cluster }) => cluster),
     );
     this.#publish(
       key,
@@ -167,11 +271,36 @@ export class Planner {
       clustersOf(decided.spec),
     );
     for (const changed of this.#preserving.set(key, claim?.preserve ? dependencies : [], [''])) requeue(changed);
+    if (decided.waits) requeue(key, UNLISTED_RECHECK_MS);
     if (decided.recheckAt) requeue(key, decided.recheckAt - clock.now());
 
     if (runnableKinds.has(kind) && !isFederationTemplate(template)) return;
     const status = aggregateStatus(kind, template, reports, strategy === 'duplicated');
     if (status && !(await this.#options.status.write(key, type, template, status, !runningOnHub))) requeue(key, 20);
+  }
+
+  /** Members that might have a copy which the hub has not seen. An unreachable one has none of a template that is new. */
+  #unlisted(kind: string, template: KubeObject): readonly string[] {
+    const isOld = Date.parse(template.metadata.creationTimestamp) <= this.#startedAt;
+    return [...this.#options.fleet.members.values()]
+      .filter(({ copies, reachable }) => {
+        const { type, problem } = copies.state(kind);
+        return !type && (reachable ? !problem : isOld);
+      })
+      .map(({ name }) => name);
+  }
+
+  /** The Ready replicas in a cluster, as far as its status can be trusted. */
+  #ready(key: string, cluster: string): number {
+    const { fleet, clock, requeue } = this.#options;
+    const copies = fleet.members.get(cluster)?.copies;
+    const copy = copies?.get(key);
+    if (!copies || !copy || copy.deleting) return 0;
+    const wait = copies.trustedFrom(copy) - clock.now();
+    if (wait > 0) requeue(key, wait);
+    const isStale =
+      wait > 0 || (numberAt(copy.status, 'observedGeneration') ?? Number.MAX_VALUE) < (copy.generation ?? 0);
+    return isStale ? 0 : readyReplicas(kindKey(parseTemplateKey(key)), copy.status);
   }
 
   /** A member that is slow to list its pods counts as empty, rather than delaying the others. */
@@ -208,9 +337,17 @@ export class Planner {
     });
   }
 
-  async #store(key: string, template: KubeObject, decided: Plan, targets: ReadonlyMap<string, Rendered>) {
+  /** Returns undefined if the Placement cannot be stored any more. */
+  async #store(
+    key: string,
+    type: ResourceType,
+    template: KubeObject,
+    stored: Placement | undefined,
+    decided: Plan,
+    targets: ReadonlyMap<string, Rendered>,
+  ) {
     const { placements, recorder, clock } = this.#options;
-    const old = placements.get(key)?.status;
+    const old = stored?.status;
     const reports = this.#reports(key, decided, targets);
     const status = placementStatus(
       kindKey(decided.spec.template),
@@ -220,10 +357,13 @@ export class Planner {
       old,
       clock.now(),
     );
-    await placements.write(key, { spec: decided.spec, status }).catch((error: unknown) => {
+    try {
+      await placements.write(key, type, stored, { spec: decided.spec, status });
+    } catch (error) {
       // The template is about to be deleted as well.
-      if (!isNamespaceTerminating(error)) throw error;
-    });
+      if (isNamespaceTerminating(error)) return undefined;
+      throw error;
+    }
     if (old?.summary && status?.summary !== old.summary)
       recorder.event(template, 'Normal', 'Rescheduled', `${old.summary} -> ${status?.summary}`);
     for (const { type, message } of status?.conditions ?? [])
@@ -244,9 +384,10 @@ export class Planner {
     if (targets) this.#targets.set(key, targets);
     else this.#targets.delete(key);
     const identity = (target: Rendered | undefined) => target && ('hash' in target ? target.hash : target.problem);
-    for (const { name, applier, copies } of fleet.members.values()) {
+    for (const { name, applier } of fleet.members.values()) {
       const target = targets?.get(name);
-      if (identity(target) !== identity(old?.get(name)) || (!target && copies.get(key))) applier.queue.add(key);
+      if (identity(target) !== identity(old?.get(name)) || (!target && this.wanted(key, name) !== 'unknown'))
+        applier.queue.add(key);
     }
     for (const changed of this.#demand.set(key, followers, clusters)) {
       if (!changed.startsWith('@')) requeue(changed);

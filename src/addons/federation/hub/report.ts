@@ -1,5 +1,5 @@
 import { setCondition } from '../../../api/conditions.ts';
-import type { ClusterStatus, Placement } from '../api/placement.ts';
+import type { Assignment, ClusterStatus, Placement } from '../api/placement.ts';
 import type { Member } from '../members/member.ts';
 import { numberAt } from '../templates/json-path.ts';
 import type { Rendered } from '../templates/render.ts';
@@ -10,6 +10,14 @@ import type { Plan } from './plan.ts';
 export interface CopyReport extends Report {
   readonly applied: boolean;
   readonly problem: string | undefined;
+}
+
+/** Adds what the Placement has recorded about a copy to its target. */
+export function targetFor(rendered: Rendered, { created, scaledFrom }: Assignment, isMissing: boolean): Rendered {
+  if ('problem' in rendered || (!created && !scaledFrom)) return rendered;
+  if (created && isMissing && !rendered.finished)
+    return { problem: 'its copy has started and is gone; to run it again, delete and create the template' };
+  return { ...rendered, scaledFrom, finished: rendered.finished || Boolean(created) };
 }
 
 /** The state of a template's copy in one member. Replicas that are only `draining` are not wanted. */

@@ -1,6 +1,6 @@
 import { type Deployment, type ReplicaSet, replicasets } from '../../../api/apps/v1.gen.ts';
 import { unlessNotFound } from '../../../api/errors.ts';
-import { TEMPLATE_LABEL } from '../../../api/federation-template.ts';
+import { isFederationTemplate, TEMPLATE_LABEL } from '../../../api/federation-template.ts';
 import { controllerOf, newControllerRef } from '../../../api/owner-references.ts';
 import { templateHash } from '../../../api/template-hash.ts';
 import type { ResourceClient } from '../../../client/client.ts';
@@ -42,9 +42,11 @@ export class Revisions {
     const annotations = { [REVISION]: revision, ...(cause && { [CHANGE_CAUSE]: cause }) };
     if (!current) {
       const labels = { ...spec.template.metadata?.labels, [HASH_LABEL]: hash };
-      current = await this.#api.create(namespace, {
+      const name = `${metadata.name.slice(0, 240)}-${hash}`;
+      current = await this.#adopt(deployment, name);
+      current ??= await this.#api.create(namespace, {
         metadata: {
-          name: `${metadata.name.slice(0, 240)}-${hash}`,
+          name,
           labels: { ...labels, [TEMPLATE_LABEL]: 'true' },
           annotations,
           ownerReferences: [newControllerRef(deployment)],
@@ -67,8 +69,20 @@ export class Revisions {
     );
     for (const [i, set] of older.entries()) {
       if (i < (spec.revisionHistoryLimit ?? 10)) await this.#set(set, {}, 0, 0, 0);
-      else await this.#api.delete(namespace, set.metadata.name).catch(unlessNotFound);
+      else
+        await this.#api
+          .delete(namespace, set.metadata.name, { preconditions: { uid: set.metadata.uid } })
+          .catch(unlessNotFound);
     }
+  }
+
+  /** Takes back a revision that a deletion with `--cascade=orphan` left behind. */
+  async #adopt(deployment: Deployment, name: string): Promise<ReplicaSet | undefined> {
+    const namespace = deployment.metadata.namespace ?? '';
+    const set = this.informer.store.get(namespace, name);
+    if (!set || controllerOf(set) || !isFederationTemplate(set)) return undefined;
+    const metadata = { resourceVersion: set.metadata.resourceVersion, ownerReferences: [newControllerRef(deployment)] };
+    return this.#api.patch(namespace, name, { type: 'merge', body: { metadata } });
   }
 
   async #set(

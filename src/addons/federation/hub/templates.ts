@@ -7,6 +7,8 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../../component-base/resource-catalog.ts';
 import { KeyedLock } from '../../../utils/keyed-lock.ts';
 import { HUB_NAMESPACE, KINDS_CONFIG_MAP, kindKey, parseTemplateKey, templateKey } from '../api/names.ts';
+import type { Cascade } from '../api/template-deletion.ts';
+import { cascadeOf } from './template-fate.ts';
 
 /** The kinds of which members may have copies. */
 export async function recordedKinds(hub: Client): Promise<readonly string[]> {
@@ -27,6 +29,7 @@ export class Templates {
   readonly #listener: TemplatesListener;
   readonly #kinds = new Set<string>();
   readonly #watches = new Map<string, { readonly informer: Informer<KubeObject>; remove(): void }>();
+  readonly #cascades = new Map<string, { readonly uid: string; readonly cascade: Cascade }>();
   readonly #lock = new KeyedLock();
 
   constructor(context: AddonContext, listener: TemplatesListener) {
@@ -73,6 +76,16 @@ export class Templates {
     return informer?.synced ? { type: informer.type, object: informer.store.get(ref.namespace, ref.name) } : undefined;
   }
 
+  /** The propagation policy that a watch event showed for the deletion of a template. */
+  observedCascade(key: string, uid: string | undefined): Cascade | undefined {
+    const seen = this.#cascades.get(key);
+    return seen?.uid === uid ? seen?.cascade : undefined;
+  }
+
+  forgetCascade(key: string): void {
+    this.#cascades.delete(key);
+  }
+
   keys(): readonly string[] {
     return [...this.#watches.values()].flatMap(({ informer }) => keysOf(informer));
   }
@@ -89,11 +102,16 @@ export class Templates {
       if (!type || old?.informer.type.version === type.version) continue;
       old?.remove();
       const informer = this.#context.informers.informer(type);
-      const notify = ({ metadata }: KubeObject) =>
-        this.#listener.onChange(templateKey(type, metadata.namespace, metadata.name));
+      const notify = (object: KubeObject) => {
+        const { namespace, name, uid } = object.metadata;
+        const key = templateKey(type, namespace, name);
+        const cascade = cascadeOf(object);
+        if (cascade) this.#cascades.set(key, { uid, cascade });
+        this.#listener.onChange(key);
+      };
       this.#watches.set(kind, {
         informer,
-        remove: informer.addHandler({ onAdd: notify, onUpdate: notify, onDelete: notify }),
+        remove: informer.addHandler({ onAdd: notify, onUpdate: (_, object) => notify(object), onDelete: notify }),
       });
       informer.hasSynced.then(
         () => this.#listener.onKindReady(type, keysOf(informer)),

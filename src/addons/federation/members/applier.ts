@@ -16,15 +16,17 @@ import {
   TEMPLATE_ANNOTATION,
   TEMPLATE_UID_ANNOTATION,
 } from '../api/names.ts';
+import type { Cascade } from '../api/template-deletion.ts';
 import { objectAt, valueAt } from '../templates/json-path.ts';
 import type { Rendered, Target } from '../templates/render.ts';
+import { runsOnce } from '../templates/workload.ts';
+import { mustRetainClaims, retainingClaims } from './claim-retention.ts';
 import { type Copies, type Copy, copyOf } from './copies.ts';
 import type { MemberNamespaces } from './namespaces.ts';
+import { type Removal, removalStep } from './removal.ts';
 
-/** Why a member should have no copy: the template goes to other clusters, to none any more, or is gone. */
-type Absence = 'elsewhere' | 'unselected' | 'deleted';
-/** "unknown": the hub has yet to decide. */
-export type Wanted = Rendered | Absence | 'unknown';
+/** "unknown": the hub has yet to decide, or knows nothing of the key. A copy is then left alone. */
+export type Wanted = Rendered | Removal | 'unknown';
 
 export interface ApplierOptions {
   readonly name: string;
@@ -49,19 +51,22 @@ const DRIFT_INTERVAL_MS = 1_000;
 
 const RETRY_MS = { first: 200, later: 5_000 };
 
-/** Deleting one of these would delete objects in it that are not the hub's. */
-export const containerKinds: ReadonlySet<string> = new Set([
-  '/Namespace',
-  'apiextensions.k8s.io/CustomResourceDefinition',
-]);
+interface Applied {
+  /** Of the target. */
+  readonly hash: string;
+  /** What came of it. */
+  readonly content: string;
+  readonly at: number;
+  readonly retainsClaims: boolean;
+}
 
 /** Makes one member's copies match their targets. Each member has its own queue, so a slow one delays no other. */
 export class Applier implements Running {
   readonly queue: WorkQueue;
   readonly #options: ApplierOptions;
   readonly #controller: Running;
-  /** The last apply of each key: the target's hash, and the content that came of it. */
-  readonly #applied = new Map<string, { readonly hash: string; readonly content: string; readonly at: number }>();
+  /** The last apply of each key. */
+  readonly #applied = new Map<string, Applied>();
   readonly #problems = new Map<string, string>();
 
   constructor(options: ApplierOptions) {
@@ -92,11 +97,12 @@ export class Applier implements Running {
     const { copies, isReachable, onProgress, log } = this.#options;
     const wanted = this.#options.wanted(key);
     if (wanted === 'unknown' || !isReachable()) return;
-    const { type, problem: unlisted } = copies.state(kindKey(parseTemplateKey(key)));
+    const { type, problem: unlisted, absent } = copies.state(kindKey(parseTemplateKey(key)));
     let problem = unlisted;
     try {
-      if (type && typeof wanted === 'string') await this.#remove(key, type, wanted);
-      else if (type && typeof wanted === 'object' && 'manifest' in wanted) await this.#apply(key, type, wanted);
+      if (type && 'action' in wanted) await this.#remove(key, type, wanted);
+      else if (absent && 'action' in wanted) wanted.done?.();
+      else if (type && 'manifest' in wanted) await this.#apply(key, type, wanted);
     } catch (error) {
       problem = messageOf(error);
       if (problem !== this.#problems.get(key)) log.warn({ key, error: problem }, 'failed to update a copy, retrying');
@@ -115,24 +121,23 @@ export class Applier implements Running {
     let copy = copies.get(key);
     const last = this.#applied.get(key);
     if (namespace && target.podSecurity) await namespaces.prepare(namespace, kindKey(type), target.podSecurity);
-    if (last?.hash === target.hash) {
+    if (last?.hash === target.hash && (!last.retainsClaims || mustRetainClaims(target, copy))) {
       if (last.content === copy?.content) return;
       const lag = last.at + CACHE_LAG_MS - clock.now();
       if (!copy && lag > 0) return this.queue.addAfter(key, lag);
       this.queue.pause(key, DRIFT_INTERVAL_MS);
     }
     if (copy?.deleting) throw new Error('the copy is being deleted');
-    if (copy && copy.templateUid !== valueAt(target.manifest, 'metadata', 'annotations', TEMPLATE_UID_ANNOTATION))
-      return this.#delete(key, type, copy);
+    const templateUid = valueAt(target.manifest, 'metadata', 'annotations', TEMPLATE_UID_ANNOTATION);
+    if (copy && target.recreate && copy.templateUid !== templateUid) return this.#delete(key, type, copy, 'Background');
     if (!copy && target.finished) return;
 
-    const write = () =>
-      api.patch(
-        namespace,
-        name,
-        { type: 'apply', body: bodyOf(target, copy) },
-        { fieldManager: FIELD_MANAGER, force: true },
-      );
+    const write = () => {
+      if (copy && runsOnce(kindKey(type)) && copy.templateUid !== templateUid)
+        throw new Error(`the member has another ${type.kind} of this name; see "skiff federation copies"`);
+      const body = bodyOf(target, copy);
+      return api.patch(namespace, name, { type: 'apply', body }, { fieldManager: FIELD_MANAGER, force: true });
+    };
     const result = await write().catch(async (error: unknown) => {
       if (copy || !isConflict(error)) throw error;
       copy = copyOf(type, await api.get(namespace, name), hubId);
@@ -142,7 +147,12 @@ export class Applier implements Running {
     if (target.status)
       await api.patch(namespace, name, { type: 'merge', body: { status: target.status } }, { subresource: 'status' });
     const { content } = copyOf(type, result, hubId);
-    this.#applied.set(key, { hash: target.hash, content, at: clock.now() });
+    this.#applied.set(key, {
+      hash: target.hash,
+      content,
+      at: clock.now(),
+      retainsClaims: mustRetainClaims(target, copy),
+    });
     this.#options.onProgress(key);
     if (!copies.get(key)) this.queue.addAfter(key, CACHE_LAG_MS);
   }
@@ -152,39 +162,51 @@ export class Applier implements Running {
     this.#applied.delete(key);
   }
 
-  async #remove(key: string, type: ResourceType, why: Absence): Promise<void> {
-    this.#applied.delete(key);
-    const copy = this.#options.copies.get(key);
-    const kind = kindKey(type);
-    if (!copy || copy.deleting || containerKinds.has(kind)) return;
-    // A volume outlasts a move, so that a workload that returns finds its data.
-    if (why !== 'deleted' && (kind === '/PersistentVolumeClaim' || kind === '/PersistentVolume')) return;
-    if (why === 'elsewhere' || !copy.preserve) return this.#delete(key, type, copy);
+  /** Takes one step. The watch event that follows leads to the next, or to the confirmation. */
+  async #remove(key: string, type: ResourceType, removal: Removal): Promise<void> {
+    const { client, copies, hubId } = this.#options;
     const { namespace, name } = parseTemplateKey(key);
-    const metadata = { uid: copy.uid, labels: { [HUB_LABEL]: null }, annotations: { [TEMPLATE_ANNOTATION]: null } };
-    await this.#options.client
-      .resource(type)
-      .patch(namespace, name, { type: 'merge', body: { metadata } })
-      .catch(unlessNotFound);
+    const api = client.resource(type);
+    this.#applied.delete(key);
+    let copy = copies.get(key);
+    if (!copy && removal.done) {
+      // The cache may not show the hub's last write yet.
+      const object = await api.get(namespace, name).catch(unlessNotFound);
+      copy = object && copyOf(type, object, hubId);
+    }
+    const step = copy?.owned ? removalStep(kindKey(type), copy, removal) : undefined;
+    if (copy?.deleting && step === 'Foreground') return;
+    if (!copy || !step || copy.deleting) {
+      removal.done?.();
+      // A new template of the same name may be waiting.
+      if (removal.done) this.queue.add(key);
+      return;
+    }
+    if (step !== 'release' && step !== 'stop') return this.#delete(key, type, copy, step);
+    const { uid, retention } = copy;
+    const body =
+      step === 'stop'
+        ? { metadata: { uid }, spec: { replicas: 0, ...(retention && retainingClaims()) } }
+        : { metadata: { uid, labels: { [HUB_LABEL]: null }, annotations: { [TEMPLATE_ANNOTATION]: null } } };
+    await api.patch(namespace, name, { type: 'merge', body }).catch(unlessNotFound);
   }
 
-  async #delete(key: string, type: ResourceType, { uid }: Copy): Promise<void> {
+  async #delete(key: string, type: ResourceType, { uid }: Copy, propagationPolicy: Cascade): Promise<void> {
     const { namespace, name } = parseTemplateKey(key);
-    const options = { preconditions: { uid }, propagationPolicy: 'Background' } as const;
+    const options = { preconditions: { uid }, propagationPolicy };
     await this.#options.client.resource(type).delete(namespace, name, options).catch(unlessNotFound);
   }
 }
 
 /** The preconditions make sure that an object which is not the hub's is never overwritten, whatever the cache says. */
-function bodyOf({ manifest }: Target, copy: Copy | undefined): object {
+function bodyOf(target: Target, copy: Copy | undefined): object {
+  const { manifest } = target;
   const metadata = {
     ...objectAt(manifest, 'metadata'),
     ...(copy ? { uid: copy.uid } : { resourceVersion: CREATE_ONLY }),
   };
   const retains = copy?.replicas !== undefined && valueAt(metadata, 'labels', RETAIN_REPLICAS_LABEL) === 'true';
-  return {
-    ...manifest,
-    metadata,
-    ...(retains && { spec: { ...objectAt(manifest, 'spec'), replicas: copy.replicas } }),
-  };
+  if (retains) return { ...manifest, metadata, spec: { ...objectAt(manifest, 'spec'), replicas: copy.replicas } };
+  if (!mustRetainClaims(target, copy)) return { ...manifest, metadata };
+  return { ...manifest, metadata, spec: { ...objectAt(manifest, 'spec'), ...retainingClaims(manifest) } };
 }

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { isNotFound } from '../../../api/errors.ts';
 import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import type { Informer, InformerDependencies } from '../../../client/informer.ts';
@@ -10,12 +11,13 @@ import {
   PRESERVE_ANNOTATION,
   parseTemplateKey,
   TEMPLATE_ANNOTATION,
+  TEMPLATE_GENERATION_ANNOTATION,
   TEMPLATE_UID_ANNOTATION,
   templateKey,
 } from '../api/names.ts';
 import { objectAt, valueAt } from '../templates/json-path.ts';
 import { portableAnnotations } from '../templates/portable.ts';
-import { replicasOf } from '../templates/workload.ts';
+import { hasVolumes, replicasOf } from '../templates/workload.ts';
 import { reducedInformer } from './reduced-informer.ts';
 
 /** What the hub remembers of an object in a member. */
@@ -30,8 +32,13 @@ export interface Copy {
   /** Of a Service. */
   readonly clusterIPs: readonly string[] | undefined;
   readonly status: JsonObject | undefined;
+  readonly hasVolumes: boolean;
+  /** A StatefulSet's `persistentVolumeClaimRetentionPolicy`. */
+  readonly retention: JsonObject | undefined;
   readonly preserve: boolean;
   readonly templateUid: string | undefined;
+  /** Of a StatefulSet; otherwise 0. */
+  readonly templateGeneration: number;
   readonly deleting: boolean;
 }
 
@@ -53,11 +60,17 @@ export function copyOf(type: ResourceType, object: KubeObject, hubId: string): C
     replicas: replicasOf(object),
     clusterIPs: Array.isArray(clusterIPs) ? clusterIPs.map(String) : undefined,
     status: objectAt(object, 'status'),
+    hasVolumes: hasVolumes(kindKey(type), object),
+    retention: type.group === 'apps' ? objectAt(object, 'spec', 'persistentVolumeClaimRetentionPolicy') : undefined,
     preserve: annotations[PRESERVE_ANNOTATION] === 'true',
     templateUid: annotations[TEMPLATE_UID_ANNOTATION],
+    templateGeneration: Number(annotations[TEMPLATE_GENERATION_ANNOTATION] ?? 0),
     deleting: metadata.deletionTimestamp !== undefined,
   };
 }
+
+/** How long a recovered member's nodes and controllers get to correct the status from before the outage. */
+const STALE_STATUS_MS = 15_000;
 
 interface Watch {
   readonly type: ResourceType;
@@ -65,6 +78,8 @@ interface Watch {
   /** Resolves after the first list, or its first failure. */
   readonly tried: Promise<void>;
   problem?: string;
+  /** The member does not serve the kind. */
+  absent?: boolean;
 }
 
 export interface CopiesOptions extends Pick<InformerDependencies, 'clock' | 'log'> {
@@ -81,6 +96,7 @@ export class Copies {
   readonly #options: CopiesOptions;
   readonly #watches = new Map<string, Watch>();
   readonly #informers = new Set<Watch['informer']>();
+  #stale = { until: 0, uids: new Set<string | undefined>() };
 
   constructor(options: CopiesOptions) {
     this.#options = options;
@@ -103,10 +119,21 @@ export class Copies {
     );
   }
 
+  /** The member has recovered from an outage, and its copies may report pods as Ready that are still restarting. */
+  distrustStatus(): void {
+    const uids = new Set(this.keys().map((key) => this.get(key)?.uid));
+    this.#stale = { until: this.#options.clock.now() + STALE_STATUS_MS, uids };
+  }
+
+  /** From when on the status of a copy can be trusted. */
+  trustedFrom({ uid }: Copy): number {
+    return this.#stale.uids.has(uid) ? this.#stale.until : 0;
+  }
+
   /** The resource of a kind once its copies are known; a problem if they cannot be listed. */
-  state(kind: string): { readonly type?: ResourceType; readonly problem?: string } {
+  state(kind: string): { readonly type?: ResourceType; readonly problem?: string; readonly absent?: boolean } {
     const watch = this.#watches.get(kind);
-    return watch?.informer.synced ? { type: watch.type } : { problem: watch?.problem };
+    return watch?.informer.synced ? { type: watch.type } : { problem: watch?.problem, absent: watch?.absent };
   }
 
   get(key: string): Copy | undefined {
@@ -146,6 +173,7 @@ export class Copies {
     const onSyncError = (error: unknown) => {
       const before = watch.problem;
       watch.problem = `cannot list ${type.resource}: ${messageOf(error)}`;
+      watch.absent = isNotFound(error);
       tried.resolve();
       if (watch.problem !== before) onKindChange(kindKey(type));
     };

@@ -10,6 +10,7 @@ const DEFAULT_TOLERATION: Toleration = { operator: 'Exists', tolerationSeconds: 
 
 export interface Cluster {
   readonly name: string;
+  readonly id?: string;
   readonly labels: Labels;
   readonly taints: readonly Taint[];
   /** `since` is when the toleration began, in milliseconds; Infinity while the hub reaches no member at all. */

@@ -106,6 +106,24 @@ describe('schedule', () => {
     });
   });
 
+  test('a pinned workload scales within its clusters, and returns to the volumes that it had', () => {
+    const scale = (replicas: number, previous: Decision) => run(equal, replicas, [a, b, c], previous, { pinned: true });
+    const placed = { ...run(equal, 4, [a, b]), shares: { a: 3, b: 1 }, home: { a: 3, b: 1 } };
+    expect(scale(6, placed).shares).toEqual({ a: 4, b: 2 });
+    expect(scale(4, scale(0, placed)).shares).toEqual({ a: 3, b: 1 });
+  });
+
+  test('a duplicated workload with volumes gains clusters but swaps none, and a Job gains none', () => {
+    const rules = { clusterAffinity: { exclude: ['a'] } };
+    const placed = run({}, 2, [a]);
+    expect(run({}, 2, [a, b], placed, { pinned: true }).shares).toEqual({ a: 2, b: 2 });
+    expect(run(rules, 2, [a, b], placed, { pinned: true }).shares).toEqual({ a: 2 });
+    expect(run({}, 2, [b], placed, { pinned: true }).shares).toEqual({ a: 2 });
+    expect(run({}, undefined, [a, b], run({}, undefined, [a]), { pinned: true, runsOnce: true }).shares).toEqual({
+      a: 1,
+    });
+  });
+
   const anyRules = fc.record({
     replicaScheduling: fc.constantFrom(
       undefined,

@@ -4,6 +4,7 @@ import type { Shares } from '../api/placement.ts';
 import type { PlacementRules } from '../api/policies.ts';
 import { divide, type Strategy, strategyOf, weightOf } from './divide.ts';
 import { affinityMismatch, type Cluster, type Standing, standingOf } from './eligibility.ts';
+import { scaleInPlace } from './pinned.ts';
 import { spread } from './spread.ts';
 
 export interface Request {
@@ -13,8 +14,10 @@ export interface Request {
    * Undefined for objects that go to every selected cluster.
    */
   readonly replicas: number | undefined;
-  /** It has volumes or runs once, so only a change of `rules` takes replicas from a cluster. */
+  /** It has volumes or runs once, so it stays in the clusters that it has, even in one that has left. */
   readonly pinned: boolean;
+  /** Once placed, it gets no further cluster. */
+  readonly runsOnce?: boolean;
   /** Break ties: `selection` among clusters, equal for a policy's objects; `remainder` among odd replicas. */
   readonly seeds: { readonly selection: string; readonly remainder: string };
   readonly clusters: readonly Cluster[];
@@ -63,17 +66,15 @@ export function schedule(request: Request): Decision {
   const wasHome = previous?.home ?? {};
   const sameRules = previous !== undefined && deepEqual(previous.rules, rules);
 
-  let candidates = clusters.filter(
+  const candidates = clusters.filter(
     (one) => state(one) === 'open' || (state(one) !== 'excluded' && holds(wasHome, one)),
   );
-  const incumbents = candidates.filter((cluster) => holds(wasHome, cluster));
-  const onlyAdds = strategyOf(rules) === 'duplicated' && !rules.clusterAffinities;
-  if (pinned && sameRules && !onlyAdds && incumbents.length > 0) candidates = incumbents;
   const home = assign(request, candidates, wasHome, sameRules, standings);
+  if (pinned && previous && Object.keys(previous.shares).length > 0) return stay(request, previous, home, standings);
 
-  const failedOver = pinned
-    ? []
-    : clusters.filter((one) => state(one) === 'evicted' && holds(home.shares, one)).map(({ name }) => name);
+  const failedOver = clusters
+    .filter((one) => state(one) === 'evicted' && holds(home.shares, one))
+    .map(({ name }) => name);
   let outcome = home;
   if (failedOver.length > 0) {
     const baseline = sameRules && deepEqual(previous.failedOver, failedOver) ? previous.shares : home.shares;
@@ -90,7 +91,7 @@ export function schedule(request: Request): Decision {
     Object.fromEntries(Object.entries(shares).filter(([name]) => clusters.some((one) => one.name === name)));
   const shares = isStuck ? members(previous?.shares) : outcome.shares;
   const deadlines = clusters.flatMap((cluster) =>
-    holds(shares, cluster) && !pinned ? (standings.get(cluster)?.until ?? []) : [],
+    holds(shares, cluster) ? (standings.get(cluster)?.until ?? []) : [],
   );
   const recheckAt = Math.min(...deadlines);
   return {
@@ -99,7 +100,7 @@ export function schedule(request: Request): Decision {
     failedOver: isStuck ? failedOver.filter((name) => shareOf(shares, name) === undefined) : failedOver,
     reasons: new Map(
       [...standings].map(([cluster, standing]) => {
-        const reason = explain(standing, holds(shares, cluster), pinned, outcome.reasons.get(cluster.name));
+        const reason = explain(standing, holds(shares, cluster), outcome.reasons.get(cluster.name));
         const moved =
           failedOver.length > 0 && (shareOf(shares, cluster.name) ?? 0) > (shareOf(home.shares, cluster.name) ?? 0);
         return [cluster.name, moved ? `${reason}; stands in for ${failedOver.join(', ')}` : reason];
@@ -110,15 +111,53 @@ export function schedule(request: Request): Decision {
   };
 }
 
-function explain(
-  { state, reason, until }: Standing,
-  hasShare: boolean,
-  pinned: boolean,
-  assigned: string | undefined,
-): string {
-  if (state === 'open') return assigned ?? 'the workload has volumes or runs once, so it does not move here';
+const STAYS = 'the workload has volumes or runs once, so it';
+
+/** The decision for a pinned workload that has been placed. `ideal` is what the rules alone would choose. */
+function stay(
+  request: Request,
+  previous: Pick<Decision, 'shares' | 'home'>,
+  ideal: Outcome,
+  standings: ReadonlyMap<Cluster, Standing>,
+): Decision {
+  const { rules, replicas, clusters } = request;
+  const held = Object.keys(previous.shares);
+  const strategy = replicas === undefined ? 'duplicated' : strategyOf(rules);
+  const peakOf = (name: string, share: number) => Math.max(share, shareOf(previous.home, name) ?? 0);
+  let { shares } = previous;
+  if (!request.runsOnce && strategy === 'duplicated') {
+    // A new cluster that replaces an old one would be a move.
+    const onlyAdds = !ideal.problem && held.every((name) => shareOf(ideal.shares, name) !== undefined);
+    shares = Object.fromEntries((onlyAdds ? Object.keys(ideal.shares) : held).map((name) => [name, replicas ?? 1]));
+  } else if (!request.runsOnce) {
+    const holders = Object.entries(shares).map(([name, current]) => {
+      const member = clusters.find((one) => one.name === name);
+      return {
+        cluster: name,
+        current,
+        peak: peakOf(name, current),
+        weight: member ? weightOf(rules, member) : 0,
+        open: member !== undefined && standings.get(member)?.state === 'open',
+        required: false,
+        free: () => request.free(name),
+      };
+    });
+    shares = scaleInPlace(replicas ?? 0, holders, strategy);
+  }
+  const reasons = new Map(held.map((name) => [name, `no longer a member; ${STAYS} stays`]));
+  for (const [{ name }, { state, reason }] of standings) {
+    const why = state === 'open' ? ideal.reasons.get(name) : reason;
+    const isChosen = state === 'open' && shareOf(ideal.shares, name) !== undefined;
+    if (shareOf(shares, name) !== undefined) reasons.set(name, isChosen ? `${why}` : `${why}; ${STAYS} stays`);
+    else reasons.set(name, state === 'open' ? `${STAYS} does not move here` : reason);
+  }
+  const home = Object.fromEntries(Object.entries(shares).map(([name, share]) => [name, peakOf(name, share)]));
+  return { shares, home, failedOver: [], reasons };
+}
+
+function explain({ state, reason, until }: Standing, hasShare: boolean, assigned = ''): string {
+  if (state === 'open') return assigned;
   if (!hasShare || state === 'excluded') return reason;
-  if (pinned) return `${reason}; the workload has volumes or runs once, so it stays`;
   if (state === 'evicted') return `${reason}; no other cluster can take its share`;
   return Number.isFinite(until)
     ? `${reason}; tolerated until ${new Date(until ?? 0).toISOString()}`
@@ -136,7 +175,7 @@ function assign(
   keepCounts: boolean,
   standings: ReadonlyMap<Cluster, Standing>,
 ): Outcome {
-  const { rules, replicas, seeds, pinned } = request;
+  const { rules, replicas, seeds } = request;
   const reasons = new Map<string, string>();
   const group = rules.clusterAffinities?.find((affinity) => candidates.some((one) => !affinityMismatch(affinity, one)));
   const preferred = candidates.filter((cluster) => !affinityMismatch(group, cluster));
@@ -162,7 +201,7 @@ function assign(
     free: () => request.free(cluster.name),
   }));
   const counts =
-    strategy === 'duplicated' ? slots.map(() => replicas ?? 1) : divide(replicas ?? 0, slots, strategy, pinned);
+    strategy === 'duplicated' ? slots.map(() => replicas ?? 1) : divide(replicas ?? 0, slots, strategy, false);
   const totalWeight = slots.reduce((sum, { weight }) => sum + weight, 0);
   const texts: Readonly<Record<Strategy, (weight: number) => string>> = {
     duplicated: () => 'selected; every selected cluster gets the whole object',
@@ -172,10 +211,10 @@ function assign(
     aggregated: () => 'replicas fill the fewest clusters that have room',
   };
   for (const [i, { name }] of order.entries()) reasons.set(name, texts[strategy](slots[i]?.weight ?? 0));
-  // A copy scaled to zero keeps a paused workload in place, and a StatefulSet with its volumes.
+  // A copy scaled to zero keeps a paused workload in place.
   const entries = order
     .map((cluster, i) => ({ cluster, count: counts[i] ?? 0 }))
-    .filter(({ cluster, count }) => count > 0 || replicas === 0 || (pinned && keepCounts && isIncumbent(cluster)))
+    .filter(({ count }) => count > 0 || replicas === 0)
     .map(({ cluster, count }) => [cluster.name, count] as const);
   return {
     shares: Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1))),

@@ -17,7 +17,7 @@ import type { Member } from '../members/member.ts';
 import type { Cluster } from '../scheduling/eligibility.ts';
 import type { Target } from '../templates/render.ts';
 import { MemberExports, type Verdict } from './exports.ts';
-import { DERIVED_NAME, derivedPrefix, importTargets } from './imports.ts';
+import { DERIVED_NAME, derivedPrefix, importTargets, isDerived } from './imports.ts';
 import { type Export, type Merged, mergeExports } from './merge.ts';
 import {
   type Network,
@@ -55,6 +55,8 @@ interface Plan {
 
 /** The queue key and plan of the route probes. */
 const PROBES = 'probes';
+/** Imports and probes are derived from the members' exports, and hold no data. */
+const OBSOLETE: Wanted = { action: 'Delete' };
 
 /** Multi-Cluster Services: turns the members' ServiceExports into imports in every member that has the namespace. */
 export class ServicesController implements Running {
@@ -107,12 +109,12 @@ export class ServicesController implements Running {
     const id = this.#planOf(key);
     if (!id) return undefined;
     const plan = this.#plans.get(id);
-    if (plan) return plan.targets.get(cluster)?.get(key) ?? 'deleted';
+    if (plan) return plan.targets.get(cluster)?.get(key) ?? OBSOLETE;
     // After a restart, the exporter may be a member that has not answered yet.
     const isExported = [...this.#participants.values()].some(
       ({ exports }) => !exports.synced || exports.valid().some(({ request }) => planId(keyOf(request)) === id),
     );
-    return isExported || id === PROBES ? 'unknown' : 'deleted';
+    return isExported || id === PROBES ? 'unknown' : OBSOLETE;
   }
 
   *keys(cluster: string): Iterable<string> {
@@ -139,13 +141,10 @@ export class ServicesController implements Running {
   }
 
   #planOf(key: string): string | undefined {
-    const ref = parseTemplateKey(key);
-    const kind = kindKey(ref);
-    if (kind === kindKey(serviceimports)) return planId(`${ref.namespace}/${ref.name}`);
-    if (kind === kindKey(pods)) return ref.namespace === accessName(this.#options.hubId) ? PROBES : undefined;
-    const prefix =
-      kind === kindKey(services) || kind === kindKey(endpointslices) ? DERIVED_NAME.exec(ref.name)?.[0] : undefined;
-    return prefix && `${ref.namespace}/${prefix}`;
+    if (!isDerived(key, this.#options.hubId)) return undefined;
+    const { kind, namespace, name } = parseTemplateKey(key);
+    if (kind === serviceimports.kind) return planId(`${namespace}/${name}`);
+    return kind === pods.kind ? PROBES : `${namespace}/${DERIVED_NAME.exec(name)?.[0]}`;
   }
 
   async #reconcile(key: string): Promise<void> {

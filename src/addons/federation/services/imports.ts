@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { services } from '../../../api/core/v1.gen.ts';
+import { pods, services } from '../../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../../api/discovery/v1.gen.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
 import { IMPORT_NAME_LABEL, SOURCE_CLUSTER_LABEL } from '../../../api/multicluster-services.ts';
@@ -7,8 +7,9 @@ import { apiVersionOf, type ResourceType } from '../../../api/resource.ts';
 import { SERVICE_NAME_LABEL } from '../../../api/service-slices.ts';
 import type { JsonObject } from '../../../schema/json.ts';
 import { familyOf } from '../../../utils/ip.ts';
-import { GROUP, HUB_LABEL, TEMPLATE_ANNOTATION, templateKey } from '../api/names.ts';
+import { GROUP, HUB_LABEL, kindKey, parseTemplateKey, TEMPLATE_ANNOTATION, templateKey } from '../api/names.ts';
 import { serviceimports } from '../api/services.ts';
+import { accessName } from '../members/credentials.ts';
 import type { Target } from '../templates/render.ts';
 import { type Export, isHeadless, type Merged, type Port, portsOf } from './merge.ts';
 
@@ -17,6 +18,15 @@ const digest = (text: string) => hash('sha256', text).slice(0, 10);
 /** Starts the names of the Service and the EndpointSlices behind an import. */
 export const derivedPrefix = (service: string): string => `derived-${digest(service)}`;
 export const DERIVED_NAME = /^derived-[0-9a-f]{10}/;
+
+/** Whether a key is that of an object which the hub makes for imports and route probes, without a template. */
+export function isDerived(key: string, hubId: string): boolean {
+  const ref = parseTemplateKey(key);
+  const kind = kindKey(ref);
+  if (kind === kindKey(pods)) return ref.namespace === accessName(hubId);
+  if (kind === kindKey(services) || kind === kindKey(endpointslices)) return DERIVED_NAME.test(ref.name);
+  return kind === kindKey(serviceimports);
+}
 
 interface Content extends JsonObject {
   readonly metadata?: { readonly labels?: object; readonly annotations?: object };
@@ -42,7 +52,13 @@ export function ownTarget(
   };
   return [
     key,
-    { manifest, status, finished: false, hash: hash('sha256', JSON.stringify([manifest, status]), 'base64') },
+    {
+      manifest,
+      status,
+      finished: false,
+      recreate: true,
+      hash: hash('sha256', JSON.stringify([manifest, status]), 'base64'),
+    },
   ];
 }
 

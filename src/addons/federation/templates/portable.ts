@@ -1,4 +1,5 @@
 import { TEMPLATE_LABEL } from '../../../api/federation-template.ts';
+import { volumeAnnotations } from '../../../api/persistent-volumes.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { cloneJson, isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { objectAt, objectsAt, valueAt } from './json-path.ts';
@@ -14,6 +15,23 @@ export const portableAnnotations = (annotations: Readonly<Record<string, string>
 const wasSpecified = ({ metadata }: KubeObject, ...path: readonly string[]): boolean =>
   metadata.managedFields?.some(({ fieldsV1 }) => valueAt(fieldsV1, 'f:spec', ...path) !== undefined) ?? false;
 
+const unspecified = (template: KubeObject, ...names: readonly string[]) =>
+  names.filter((name) => !wasSpecified(template, `f:${name}`));
+
+/** The hub's volume controller bound it. That controller is a client too, so managed fields cannot tell. */
+const isBoundByHub = ({ metadata }: KubeObject) =>
+  metadata.annotations?.[volumeAnnotations.boundByController] !== undefined;
+
+/** The node that a user, not the hub's scheduler, chose for a claim's volume. */
+function selectedNode({ metadata }: KubeObject): Record<string, string> {
+  const key = volumeAnnotations.selectedNode;
+  const node = metadata.annotations?.[key];
+  const owner = metadata.managedFields?.find(({ fieldsV1 }) =>
+    valueAt(fieldsV1, 'f:metadata', 'f:annotations', `f:${key}`),
+  );
+  return node && owner && owner.manager !== 'kube-scheduler' ? { [key]: node } : {};
+}
+
 const drop = (object: JsonObject | undefined, ...names: readonly string[]) => {
   for (const name of names) delete object?.[name];
 };
@@ -22,18 +40,20 @@ const drop = (object: JsonObject | undefined, ...names: readonly string[]) => {
 const localFields: Readonly<Record<string, (spec: JsonObject, template: KubeObject, manifest: JsonObject) => void>> = {
   '/Namespace': (spec) => drop(spec, 'finalizers'),
   '/Service'(spec, template) {
-    drop(spec, 'clusterIPs', ...(spec.clusterIP === 'None' ? [] : ['clusterIP']));
-    drop(
-      spec,
-      ...['ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'].filter((name) => !wasSpecified(template, `f:${name}`)),
-    );
+    drop(spec, ...unspecified(template, 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'));
+    if (spec.clusterIP !== 'None' && !spec.clusterIPs) drop(spec, ...unspecified(template, 'clusterIP'));
     for (const port of objectsAt(spec, 'ports')) {
       const key = `k:${JSON.stringify({ port: port.port, protocol: port.protocol })}`;
       if (!wasSpecified(template, 'f:ports', key, 'f:nodePort')) drop(port, 'nodePort');
     }
   },
   '/PersistentVolumeClaim'(spec, template) {
-    drop(spec, 'volumeName', ...(wasSpecified(template, 'f:storageClassName') ? [] : ['storageClassName']));
+    drop(spec, ...unspecified(template, 'storageClassName'), ...(isBoundByHub(template) ? ['volumeName'] : []));
+  },
+  '/PersistentVolume'(spec, template) {
+    // With the UID of the hub's claim, the member would take the volume for released, and reclaim it.
+    if (isBoundByHub(template)) drop(spec, 'claimRef');
+    else drop(objectAt(spec, 'claimRef'), 'uid', 'resourceVersion');
   },
   'networking.k8s.io/Ingress'(spec, template) {
     if (!wasSpecified(template, 'f:ingressClassName')) drop(spec, 'ingressClassName');
@@ -46,10 +66,13 @@ const localFields: Readonly<Record<string, (spec: JsonObject, template: KubeObje
     for (const owner of [manifest, objectAt(spec, 'template')])
       drop(objectAt(owner, 'metadata', 'labels'), 'controller-uid', 'batch.kubernetes.io/controller-uid');
   },
-  '/Pod'(spec) {
+  '/Pod'(spec, template) {
     // These were added by admission. The member adds its own, and a pod's lists cannot be changed afterwards.
-    drop(spec, 'priority', 'preemptionPolicy', 'overhead', 'ephemeralContainers');
-    const isOwn = ({ name }: JsonObject) => typeof name !== 'string' || !name.startsWith('kube-api-access-');
+    drop(spec, 'ephemeralContainers', ...unspecified(template, 'priority', 'preemptionPolicy', 'overhead'));
+    const isOwn = ({ name }: JsonObject) =>
+      typeof name !== 'string' ||
+      !name.startsWith('kube-api-access-') ||
+      wasSpecified(template, 'f:volumes', `k:${JSON.stringify({ name })}`);
     spec.volumes = objectsAt(spec, 'volumes').filter(isOwn);
     for (const container of [...objectsAt(spec, 'containers'), ...objectsAt(spec, 'initContainers')])
       container.volumeMounts = objectsAt(container, 'volumeMounts').filter(isOwn);
@@ -63,7 +86,7 @@ export function portable(kind: string, template: KubeObject): JsonObject {
     name,
     namespace,
     labels: Object.fromEntries(Object.entries(labels).filter(([key]) => key !== TEMPLATE_LABEL)),
-    annotations: portableAnnotations(annotations),
+    annotations: { ...portableAnnotations(annotations), ...selectedNode(template) },
   };
   const manifest = cloneJson({ ...template, metadata, status: undefined });
   if (!isJsonObject(manifest)) throw new Error('a template is not an object');

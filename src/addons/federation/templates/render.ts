@@ -6,7 +6,13 @@ import type { KubeObject } from '../../../api/resource.ts';
 import type { JsonObject } from '../../../schema/json.ts';
 import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { messageOf } from '../../../utils/message-of.ts';
-import { HUB_LABEL, PRESERVE_ANNOTATION, TEMPLATE_ANNOTATION, TEMPLATE_UID_ANNOTATION } from '../api/names.ts';
+import {
+  HUB_LABEL,
+  PRESERVE_ANNOTATION,
+  TEMPLATE_ANNOTATION,
+  TEMPLATE_GENERATION_ANNOTATION,
+  TEMPLATE_UID_ANNOTATION,
+} from '../api/names.ts';
 import type { OverridePolicy } from '../api/policies.ts';
 import { affinityMismatch, type Cluster } from '../scheduling/eligibility.ts';
 import { objectAt, valueAt } from './json-path.ts';
@@ -25,6 +31,10 @@ export interface Target {
   readonly hash: string;
   /** A Job or Pod that has run: a missing copy is not created again. */
   readonly finished: boolean;
+  /** The hub's own object, which is deleted and created again when its UID annotation changes. */
+  readonly recreate?: boolean;
+  /** See `Assignment`. */
+  readonly scaledFrom?: number;
 }
 
 export type Rendered = Target | { readonly problem: string };
@@ -83,7 +93,8 @@ export function renderer(options: RenderOptions): (cluster: Cluster, replicas: n
     const annotations = {
       ...objectAt(manifest, 'metadata', 'annotations'),
       [TEMPLATE_ANNOTATION]: key,
-      ...(runsOnce(kind) && { [TEMPLATE_UID_ANNOTATION]: template.metadata.uid }),
+      [TEMPLATE_UID_ANNOTATION]: template.metadata.uid,
+      ...(kind === 'apps/StatefulSet' && { [TEMPLATE_GENERATION_ANNOTATION]: String(template.metadata.generation) }),
       ...(preserve && { [PRESERVE_ANNOTATION]: 'true' }),
     };
     const result = { ...manifest, metadata: { name, namespace, labels, annotations } };

@@ -32,6 +32,9 @@ const localSecretTypes = new Set<unknown>([
 export function isLocal(kind: string, object: KubeObject): boolean {
   const { namespace, name } = object.metadata;
   if (kind === '/Secret') return localSecretTypes.has(valueAt(object, 'type'));
+  // A Deployment's revision, also after its owner was deleted with --cascade=orphan.
+  if (kind === 'apps/ReplicaSet')
+    return object.metadata.annotations?.['deployment.kubernetes.io/revision'] !== undefined;
   if (kind === '/Service') return namespace === 'default' && name === 'kubernetes';
   return (kind === '/ConfigMap' && name === 'kube-root-ca.crt') || (kind === '/ServiceAccount' && name === 'default');
 }

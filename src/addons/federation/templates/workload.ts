@@ -2,6 +2,7 @@ import type { Pod, PodTemplateSpec } from '../../../api/core/v1.gen.ts';
 import { visitReferences } from '../../../api/pod-references.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { templateKey } from '../api/names.ts';
+import { containerKinds, isBuiltIn } from './data-kinds.ts';
 import { numberAt, objectAt, objectsAt, valueAt } from './json-path.ts';
 
 /** Built-in kinds that run pods, and the path to their pod template. */
@@ -56,9 +57,21 @@ export function podOf(kind: string, object: KubeObject): Pod | undefined {
   return template && { apiVersion: 'v1', kind: 'Pod', metadata: object.metadata, spec: template.spec, status: {} };
 }
 
-export const hasVolumes = (kind: string, object: KubeObject): boolean =>
-  objectsAt(object, 'spec', 'volumeClaimTemplates').length > 0 ||
-  (podTemplateOf(kind, object)?.spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim);
+const storageField = /^(volumeClaimTemplates?|persistentVolumeClaim|persistence|storage|storageClass(Name)?)$/;
+
+const mentionsStorage = (value: unknown): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  Object.entries(value).some(([name, child]) => storageField.test(name) || mentionsStorage(child));
+
+/** For a custom resource, the field names in its spec are the only hint. */
+export function hasVolumes(kind: string, object: KubeObject): boolean {
+  if (!isBuiltIn(kind) && !containerKinds.has(kind)) return mentionsStorage(valueAt(object, 'spec'));
+  return (
+    objectsAt(object, 'spec', 'volumeClaimTemplates').length > 0 ||
+    (podTemplateOf(kind, object)?.spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim)
+  );
+}
 
 const dependencyKinds: ReadonlyMap<string, string> = new Map([
   ['configmaps', 'ConfigMap'],

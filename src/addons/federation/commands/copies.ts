@@ -1,0 +1,169 @@
+import { secrets } from '../../../api/core/v1.gen.ts';
+import { isNotFound, isReason, unlessNotFound } from '../../../api/errors.ts';
+import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import { type Clock, realClock } from '../../../utils/clock.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import { clusterId } from '../api/cluster-id.ts';
+import { clusterprofiles, MEMBER_SELECTOR } from '../api/cluster-profile.ts';
+import { HUB_LABEL, HUB_NAMESPACE, keyOfRef, kindKey, templateKey } from '../api/names.ts';
+import { type Placement, placements } from '../api/placement.ts';
+import { templatedeletions } from '../api/template-deletion.ts';
+import { type Copy, copyOf } from '../members/copies.ts';
+import { secretName } from '../members/credentials.ts';
+import { isDerived } from '../services/imports.ts';
+import { containerKinds } from '../templates/data-kinds.ts';
+import { isLocalKind } from '../templates/select.ts';
+import { matchesOperand } from './explain.ts';
+import { connectionProblem, memberClient } from './member-client.ts';
+import { memberKinds } from './member-kinds.ts';
+
+const CONNECT_TIMEOUT_MS = 3_000;
+const PAGE_SIZE = 500;
+
+/** A copy that the hub neither updates nor deletes. */
+export interface UnmanagedCopy {
+  readonly member: string;
+  readonly group: string;
+  readonly kind: string;
+  /** Empty for a cluster-scoped object. */
+  readonly namespace: string;
+  readonly name: string;
+  /**
+   * Unknown: the hub has no record of it. Kept: its template is no longer placed in this member.
+   * Conflict: it was made from another template of the same name, and cannot be updated.
+   */
+  readonly state: 'Unknown' | 'Kept' | 'Conflict';
+}
+
+export interface FoundCopy extends UnmanagedCopy {
+  readonly client: Client;
+  readonly type: ResourceType;
+  readonly uid: string;
+}
+
+export interface CopySelection {
+  /** "NAME" or "KIND/NAME". Each must match a copy. Default: all copies. */
+  readonly objects?: readonly string[];
+  /** Default: "default" with `objects`, otherwise all. */
+  readonly namespace?: string;
+  readonly member?: string;
+  readonly clock?: Clock;
+}
+
+export interface Inventory<T> {
+  readonly copies: readonly T[];
+  /** Members, or kinds in them, that could not be listed. */
+  readonly problems: readonly string[];
+}
+
+export const describeCopy = ({ kind, namespace, name, member }: UnmanagedCopy): string =>
+  `${kind} ${namespace ? `${namespace}/` : ''}${name} in ${member}`;
+
+function stateOf(member: string, copy: Copy, placement: Placement | undefined): UnmanagedCopy['state'] | undefined {
+  const { assignments = [], formerClusters = [], templateUid } = placement?.spec ?? {};
+  const isHere = ({ cluster }: { readonly cluster: string }) => cluster === member;
+  if (assignments.some(isHere)) {
+    const isForeign = templateUid !== undefined && copy.templateUid !== templateUid;
+    return isForeign && placement?.status?.clusters?.find(isHere)?.problem ? 'Conflict' : undefined;
+  }
+  const former = formerClusters.find(isHere);
+  if (!former) return 'Unknown';
+  return former.action === 'Keep' ? 'Kept' : undefined;
+}
+
+async function listCopies(name: string, client: Client, hubId: string, problems: string[]) {
+  const found: { readonly type: ResourceType; readonly object: KubeObject }[] = [];
+  const kinds = await memberKinds(client, (problem) => problems.push(`${name}: ${problem}`));
+  const lists = kinds
+    .filter((type) => !isLocalKind(kindKey(type)) && !containerKinds.has(kindKey(type)))
+    .map(async (type) => {
+      const options = { labelSelector: `${HUB_LABEL}=${hubId}`, metadataOnly: true, limit: PAGE_SIZE };
+      try {
+        let next: string | undefined;
+        do {
+          const { items, metadata } = await client.resource(type).list('', { ...options, continue: next });
+          for (const object of items) found.push({ type, object });
+          next = metadata.continue;
+        } while (next);
+      } catch (error) {
+        // The hub has no copies of a kind that its role in the member does not cover.
+        if (!isNotFound(error) && !isReason(error, 'Forbidden'))
+          problems.push(`${name}: cannot list ${type.resource}: ${messageOf(error)}`);
+      }
+    });
+  await Promise.all(lists);
+  return found;
+}
+
+/** Calls `work` with the selected unmanaged copies, while the connections to their members are open. */
+export async function withUnmanagedCopies<T>(
+  hub: Client,
+  selection: CopySelection,
+  work: (inventory: Inventory<FoundCopy>) => Promise<T> | T,
+): Promise<T> {
+  const { objects = [], member: only, clock = realClock } = selection;
+  const hubId = await clusterId(hub);
+  const profiles = await hub
+    .resource(clusterprofiles)
+    .list(HUB_NAMESPACE, { labelSelector: MEMBER_SELECTOR })
+    .catch(unlessNotFound);
+  const names = (profiles?.items ?? []).map(({ metadata }) => metadata.name).filter((name) => name === (only ?? name));
+  if (only !== undefined && names.length === 0)
+    throw new Error(`there is no member "${only}"; see "skiff federation status"`);
+  const clients: Client[] = [];
+  const problems: string[] = [];
+  const listMember = async (member: string) => {
+    const secret = await hub.resource(secrets).get(HUB_NAMESPACE, secretName(member));
+    const client = memberClient(secret, clock);
+    clients.push(client);
+    const problem = await connectionProblem(client, clock, CONNECT_TIMEOUT_MS);
+    if (problem) throw new Error(problem);
+    return (await listCopies(member, client, hubId, problems)).map((one) => ({ ...one, member, client }));
+  };
+  try {
+    const lists = names.map((member) =>
+      listMember(member).catch((error: unknown) => {
+        problems.push(`${member}: its copies were not listed: ${messageOf(error)}`);
+        return [];
+      }),
+    );
+    const all = (await Promise.all(lists)).flat();
+    // A Placement is stored before its copies, so reading them last cannot miss that of a new copy.
+    const stored = (await hub.resource(placements).list('').catch(unlessNotFound))?.items ?? [];
+    const byKey = new Map(stored.map((placement) => [keyOfRef(placement.spec.template), placement]));
+    const deletions = (await hub.resource(templatedeletions).list(HUB_NAMESPACE).catch(unlessNotFound))?.items ?? [];
+    const deleting = new Set(
+      deletions.flatMap(({ spec }) => spec.pending.map((member) => `${member}/${keyOfRef(spec.template)}`)),
+    );
+    const copies = all.flatMap(({ type, object, member, client }): FoundCopy[] => {
+      const { namespace = '', name, uid } = object.metadata;
+      const key = templateKey(type, namespace, name);
+      const copy = copyOf(type, object, hubId);
+      if (!copy.owned || copy.deleting || isDerived(key, hubId) || deleting.has(`${member}/${key}`)) return [];
+      const state = stateOf(member, copy, byKey.get(key));
+      return state ? [{ member, group: type.group, kind: type.kind, namespace, name, state, client, type, uid }] : [];
+    });
+    const namespace = selection.namespace ?? (objects.length > 0 ? 'default' : undefined);
+    const inScope = copies
+      .filter((copy) => copy.namespace === (namespace ?? copy.namespace) || (objects.length > 0 && !copy.namespace))
+      .sort((a, b) => describeCopy(a).localeCompare(describeCopy(b)));
+    for (const operand of objects) {
+      const kinds = new Set(inScope.filter((copy) => matchesOperand(operand, copy)).map(kindKey));
+      if (kinds.size > 1) throw new Error(`${operand} matches ${[...kinds].join(' and ')}; name it as KIND.GROUP/NAME`);
+      const missing = `there is no unmanaged copy ${operand} in the namespace ${namespace}; see "skiff federation copies"`;
+      if (kinds.size === 0) throw new Error([missing, ...problems].join('\n'));
+    }
+    const isNamed = (copy: FoundCopy) => objects.length === 0 || objects.some((one) => matchesOperand(one, copy));
+    return await work({ copies: inScope.filter(isNamed), problems });
+  } finally {
+    await Promise.all(clients.map((client) => client.close()));
+  }
+}
+
+/** Asks every member for the copies that no Placement accounts for. */
+export const unmanagedCopies = (hub: Client, selection: CopySelection = {}): Promise<Inventory<UnmanagedCopy>> =>
+  withUnmanagedCopies(hub, selection, ({ copies, problems }) => ({
+    copies: copies.map(({ client: _, type: __, uid: ___, ...copy }) => copy),
+    problems,
+  }));

@@ -1,0 +1,38 @@
+import { unlessNotFound } from '../../../api/errors.ts';
+import type { Client } from '../../../client/client.ts';
+import { kindKey } from '../api/names.ts';
+import type { Cascade } from '../api/template-deletion.ts';
+import { isBuiltIn, volumeKinds } from '../templates/data-kinds.ts';
+import { type CopySelection, describeCopy, withUnmanagedCopies } from './copies.ts';
+
+export interface PruneOptions extends CopySelection {
+  /** Without `objects`: include the copies whose deletion can delete a volume. */
+  readonly deleteVolumes?: boolean;
+  /** Default: Background. */
+  readonly propagationPolicy?: Cascade;
+  /** Gets a line for each copy. */
+  report(line: string): void;
+}
+
+const mayDeleteVolumes = (kind: string) => volumeKinds.has(kind) || kind === 'apps/StatefulSet' || !isBuiltIn(kind);
+
+/** Deletes unmanaged copies. Returns what could not be listed. */
+export function pruneCopies(hub: Client, options: PruneOptions): Promise<readonly string[]> {
+  const { objects = [], deleteVolumes, propagationPolicy = 'Background', report } = options;
+  return withUnmanagedCopies(hub, options, async ({ copies, problems }) => {
+    for (const copy of copies) {
+      const { client, type, namespace, name, uid } = copy;
+      if (objects.length === 0 && !deleteVolumes && mayDeleteVolumes(kindKey(type))) {
+        report(`Kept ${describeCopy(copy)}, which may hold data; name it, or add --delete-volumes.`);
+        continue;
+      }
+      await client
+        .resource(type)
+        .delete(namespace, name, { preconditions: { uid }, propagationPolicy })
+        .catch(unlessNotFound);
+      report(`Deleted ${describeCopy(copy)}.`);
+    }
+    if (copies.length === 0) report('There is nothing to prune.');
+    return problems;
+  });
+}

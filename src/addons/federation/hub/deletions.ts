@@ -1,0 +1,100 @@
+import { isAlreadyExists, unlessNotFound } from '../../../api/errors.ts';
+import type { ResourceClient } from '../../../client/client.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import type { Clock } from '../../../utils/clock.ts';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
+import { HUB_NAMESPACE, keyOfRef } from '../api/names.ts';
+import { type TemplateDeletion, templatedeletions } from '../api/template-deletion.ts';
+import type { Removal } from '../members/removal.ts';
+
+/** How long the hub remembers where a deleted workload left its volumes. */
+const REMEMBER_MS = 30 * 24 * 3600 * 1000;
+
+interface Entry {
+  stored: TemplateDeletion;
+  /** Members that have confirmed; `sync` stores that. */
+  readonly confirmed: Set<string>;
+}
+
+/** The TemplateDeletions by template key. */
+export class Deletions {
+  readonly #api: ResourceClient<TemplateDeletion>;
+  readonly #clock: Clock;
+  readonly #requeue: (key: string, delayMs?: number) => void;
+  readonly #byKey = new Map<string, Map<string, Entry>>();
+
+  constructor({ client, clock }: AddonContext, requeue: (key: string, delayMs?: number) => void) {
+    this.#api = client.resource(templatedeletions);
+    this.#clock = clock;
+    this.#requeue = requeue;
+  }
+
+  async start(): Promise<void> {
+    const { items } = await this.#api.list(HUB_NAMESPACE);
+    const age = ({ metadata }: TemplateDeletion) => Date.parse(metadata.creationTimestamp);
+    for (const deletion of items.toSorted((a, b) => age(a) - age(b))) this.#add(deletion);
+  }
+
+  keys(): Iterable<string> {
+    return this.#byKey.keys();
+  }
+
+  /** The first record of a deletion stands: a later look at the hub may no longer show its propagation policy. */
+  async record(templateUid: string, spec: TemplateDeletion['spec']): Promise<TemplateDeletion> {
+    const known = this.#byKey.get(keyOfRef(spec.template))?.get(templateUid)?.stored;
+    if (known) return known;
+    const stored = await this.#api
+      .create(HUB_NAMESPACE, { metadata: { name: templateUid }, spec })
+      .catch((error: unknown) =>
+        isAlreadyExists(error) ? this.#api.get(HUB_NAMESPACE, templateUid) : Promise.reject(error),
+      );
+    this.#add(stored);
+    return stored;
+  }
+
+  pending(key: string, cluster: string): Removal | undefined {
+    for (const [templateUid, { stored, confirmed }] of this.#byKey.get(key) ?? []) {
+      const { pending, propagationPolicy, preserve } = stored.spec;
+      if (!pending.includes(cluster) || confirmed.has(cluster)) continue;
+      const done = () => {
+        confirmed.add(cluster);
+        this.#requeue(key);
+      };
+      return { action: 'Delete', templateUid, propagationPolicy, preserve, done };
+    }
+    return undefined;
+  }
+
+  /** The last deleted workload of this name that had volumes. */
+  predecessor(key: string): TemplateDeletion['spec'] | undefined {
+    return [...(this.#byKey.get(key)?.values() ?? [])].findLast(({ stored }) => stored.spec.assignments)?.stored.spec;
+  }
+
+  /** Stores the confirmations, and deletes finished records. A member that has left keeps its copies. */
+  async sync(key: string, members: readonly string[], hasSuccessor: boolean): Promise<void> {
+    const entries = this.#byKey.get(key);
+    if (!entries) return;
+    for (const [name, entry] of entries) {
+      const { metadata, spec } = entry.stored;
+      const pending = spec.pending.filter((cluster) => members.includes(cluster) && !entry.confirmed.has(cluster));
+      const expiresIn = Date.parse(metadata.creationTimestamp) + REMEMBER_MS - this.#clock.now();
+      const remembers = spec.assignments && !hasSuccessor && expiresIn > 0;
+      if (remembers) this.#requeue(key, Math.min(expiresIn, REMEMBER_MS / 30));
+      if (pending.length === 0 && !remembers) {
+        await this.#api.delete(HUB_NAMESPACE, name).catch(unlessNotFound);
+        entries.delete(name);
+      } else if (pending.length < spec.pending.length) {
+        await this.#api
+          .patch(HUB_NAMESPACE, name, { type: 'merge', body: { spec: { pending } } })
+          .catch(unlessNotFound);
+        entry.stored = { ...entry.stored, spec: { ...spec, pending } };
+      }
+    }
+    if (entries.size === 0) this.#byKey.delete(key);
+  }
+
+  #add(stored: TemplateDeletion): void {
+    const entries = getOrCreate(this.#byKey, keyOfRef(stored.spec.template), () => new Map<string, Entry>());
+    entries.set(stored.metadata.name, { stored, confirmed: new Set() });
+  }
+}

@@ -1,0 +1,78 @@
+import type { KubeObject } from '../../../api/resource.ts';
+import { deepEqual } from '../../../schema/equal.ts';
+import type { Assignment, Claim, Placement } from '../api/placement.ts';
+import type { TemplateDeletion } from '../api/template-deletion.ts';
+import type { Copy } from '../members/copies.ts';
+import { type Cluster, standingOf } from '../scheduling/eligibility.ts';
+import { replicasOf, runsOnce } from '../templates/workload.ts';
+
+/** What is known of where a template has run. */
+export interface History {
+  readonly kind: string;
+  readonly template: KubeObject;
+  readonly claim: Claim | undefined;
+  readonly previous: Placement['spec'] | undefined;
+  /** The last deleted template of this name, if it had volumes. */
+  readonly predecessor: TemplateDeletion['spec'] | undefined;
+  readonly clusters: readonly Cluster[];
+  /** The copy in a member, unless it belongs to a deleted template. */
+  copy(cluster: string): Copy | undefined;
+  readonly now: number;
+}
+
+/** Where a workload that does not move already is: by its Placement, else by its copies, else by its predecessor. */
+export function heldAssignments(history: History): readonly Assignment[] {
+  const { previous, predecessor, clusters, claim, now } = history;
+  if (previous?.assignments?.length) return renamed(previous.assignments, clusters);
+  const observed = clusters.flatMap(({ name: cluster }) => {
+    const copy = history.copy(cluster);
+    return copy && !copy.deleting ? [{ cluster, replicas: copy.replicas ?? 1 }] : [];
+  });
+  if (observed.length > 0 || !predecessor?.assignments) return observed;
+  const inherited = renamed(predecessor.assignments, clusters);
+  const isSelected = ({ cluster }: Assignment) =>
+    clusters.some(
+      (one) => one.name === cluster && standingOf(one, claim?.rules ?? {}, now, false).state !== 'excluded',
+    );
+  // Orphaned pods are still running. Otherwise, deleting and creating a workload is a way to put it elsewhere.
+  return predecessor.propagationPolicy === 'Orphan' || inherited.every(isSelected) ? inherited : [];
+}
+
+/** Follows a cluster that has joined again under another name. */
+function renamed(assignments: readonly Assignment[], clusters: readonly Cluster[]): readonly Assignment[] {
+  const nameOf = ({ cluster, clusterId }: Assignment) =>
+    (clusterId && clusters.find(({ id }) => id === clusterId)?.name) || cluster;
+  const names = assignments.map(nameOf);
+  const isUnchanged = assignments.every(({ cluster }, i) => cluster === names[i]);
+  if (isUnchanged || new Set(names).size < names.length) return assignments;
+  return assignments.map((one) => ({ ...one, cluster: nameOf(one) }));
+}
+
+/** Adds to new assignments what later decisions must know of them. */
+export function recordedAssignments(
+  history: History,
+  assignments: readonly Assignment[],
+  before: readonly Assignment[],
+  pinned: boolean,
+): readonly Assignment[] {
+  const { kind, template, previous, claim, clusters } = history;
+  const oldOf = (cluster: string) => before.find((one) => one.cluster === cluster);
+  const isScaleDown =
+    (replicasOf(template) ?? 0) < (previous?.replicas ?? 0) &&
+    deepEqual(previous?.claim?.rules, claim?.rules) &&
+    assignments.every(({ cluster, replicas }) => replicas <= (oldOf(cluster)?.replicas ?? 0));
+  return assignments.map((assignment) => {
+    const { cluster, replicas } = assignment;
+    const [old, copy] = [oldOf(cluster), history.copy(cluster)];
+    const isPending = old?.replicas === replicas && (copy?.replicas ?? Number.POSITIVE_INFINITY) > replicas;
+    const isLowered = isScaleDown && old !== undefined && replicas < old.replicas;
+    const scaledFrom = isLowered ? (old.scaledFrom ?? old.replicas) : isPending ? old.scaledFrom : undefined;
+    const created = old?.created || copy?.templateUid === template.metadata.uid;
+    return {
+      ...assignment,
+      ...(pinned && { clusterId: old?.clusterId ?? clusters.find(({ name }) => name === cluster)?.id }),
+      ...(runsOnce(kind) && created && { created }),
+      ...(kind === 'apps/StatefulSet' && scaledFrom && { scaledFrom }),
+    };
+  });
+}

@@ -1,0 +1,85 @@
+import { type Command, Option } from 'commander';
+import type { UnmanagedCopy } from '../../addons/federation/commands/copies.ts';
+import { UsageError } from '../flags/usage-error.ts';
+import { table } from '../output/table.ts';
+import { type HubFlags, onHub, withHubFlags } from './federation-hub.ts';
+
+interface SelectionFlags extends HubFlags {
+  readonly namespace?: string;
+  readonly member?: string;
+  readonly all?: boolean;
+}
+
+const cascades = { background: 'Background', foreground: 'Foreground', orphan: 'Orphan' } as const;
+
+export function copiesText(copies: readonly UnmanagedCopy[]): string {
+  const rows = copies.map(({ member, namespace, kind, name, state }) => [
+    member,
+    namespace,
+    `${kind.toLowerCase()}/${name}`,
+    state,
+  ]);
+  return [
+    table([['MEMBER', 'NAMESPACE', 'UNMANAGED COPY', 'STATE'], ...rows]),
+    'The hub neither updates nor deletes these. See "skiff federation adopt" and "skiff federation prune".',
+  ].join('\n');
+}
+
+function selectionOf(objects: readonly string[], { all = false, namespace, member }: SelectionFlags) {
+  if (all === objects.length > 0)
+    throw new UsageError('Give either objects, such as pvc/data, or --all. "skiff federation copies" lists them.');
+  if (namespace === '') throw new UsageError('--namespace is empty; leave it out to select every namespace.');
+  return { objects, namespace, member, report: (line: string) => console.log(line) };
+}
+
+function failOn(problems: readonly string[]): void {
+  if (problems.length > 0) throw new Error(problems.join('\n'));
+}
+
+const withScopeFlags = (command: Command): Command =>
+  withHubFlags(command)
+    .option('-n, --namespace <name>', 'Only in this namespace (default: all, or "default" for named objects)')
+    .option('--member <name>', 'Only in this member');
+
+const withSelection = (command: Command): Command =>
+  withScopeFlags(command)
+    .argument('[objects...]', 'Copies as [KIND/]NAME')
+    .option('--all', 'Every copy that "skiff federation copies" lists');
+
+/** Adds the commands for copies that the hub does not manage. */
+export function addCopyCommands(federation: Command): void {
+  withScopeFlags(federation.command('copies'))
+    .description('List the copies that the hub no longer manages, such as those newer than a restored backup')
+    .addOption(new Option('-o, --output <format>', 'Output format').choices(['text', 'json']).default('text'))
+    .action(async (flags: SelectionFlags & { readonly output: string }) => {
+      const { unmanagedCopies } = await import('../../addons/federation/commands/copies.ts');
+      const result = await onHub(flags, (hub) => unmanagedCopies(hub, flags));
+      if (flags.output === 'json') console.log(JSON.stringify(result, undefined, 2));
+      else console.log(result.copies.length > 0 ? copiesText(result.copies) : 'Found no unmanaged copies.');
+      failOn(result.problems);
+    });
+  withSelection(federation.command('adopt'))
+    .description('Manage copies again, and create their templates on the hub if they are missing')
+    .action(async (objects: string[], flags: SelectionFlags) => {
+      const options = selectionOf(objects, flags);
+      const { adoptCopies } = await import('../../addons/federation/commands/adopt.ts');
+      failOn(await onHub(flags, (hub) => adoptCopies(hub, options)));
+    });
+  withSelection(federation.command('prune'))
+    .description('Delete copies that the hub no longer manages')
+    .option('--delete-volumes', 'With --all, also delete claims, volumes, StatefulSets and custom resources')
+    .addOption(
+      new Option('--cascade <policy>', 'As for "kubectl delete"').choices(Object.keys(cascades)).default('background'),
+    )
+    .action(
+      async (
+        objects: string[],
+        flags: SelectionFlags & { readonly deleteVolumes?: boolean; readonly cascade: keyof typeof cascades },
+      ) => {
+        const { deleteVolumes, cascade } = flags;
+        const options = { ...selectionOf(objects, flags), deleteVolumes, propagationPolicy: cascades[cascade] };
+        const { pruneCopies } = await import('../../addons/federation/commands/prune.ts');
+        failOn(await onHub(flags, (hub) => pruneCopies(hub, options)));
+      },
+    );
+}

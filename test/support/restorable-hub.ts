@@ -1,0 +1,119 @@
+import { generateKeyPairSync } from 'node:crypto';
+import { federation } from '../../src/addons/federation/addon.ts';
+import { startHub } from '../../src/addons/federation/hub/hub.ts';
+import type { Client } from '../../src/client/client.ts';
+import { InformerFactory } from '../../src/client/informer.ts';
+import { startComponents } from '../../src/cluster/server/components.ts';
+import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
+import { ComponentManager } from '../../src/component-base/component.ts';
+import { defaultFeatures } from '../../src/component-base/features.ts';
+import { controllers } from '../../src/controllers/index.ts';
+import { MemoryStore } from '../../src/store/memory.ts';
+import type { SnapshotRecord } from '../../src/store/snapshot.ts';
+import { prefixEnd } from '../../src/store/store.ts';
+import { type Clock, realClock } from '../../src/utils/clock.ts';
+import { silent as log } from '../../src/utils/log.ts';
+import { FlakyClient } from './flaky-client.ts';
+
+/** Probes and reconnects come 20 times as often. Timeouts keep their length, so a slow machine causes no outage. */
+export const eagerClock: Clock = {
+  now: () => realClock.now(),
+  after: (ms, run) => realClock.after(ms, run),
+  sleep: (ms, signal) => realClock.sleep(ms / 20, signal),
+};
+
+export interface Backup {
+  readonly records: readonly SnapshotRecord[];
+}
+
+const serviceAccountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  .privateKey.export({ type: 'pkcs8', format: 'pem' })
+  .toString();
+
+function startServer({ records }: Backup) {
+  return ComponentManager.run(async (manager) => {
+    const clock = realClock;
+    const store = new MemoryStore({ clock, log });
+    manager.defer('store', () => store.close());
+    for (const { key, value } of records) await store.txn([{ type: 'put', key, value }]);
+    const plane = await createControlPlane({
+      store,
+      clock,
+      log,
+      serviceAccountKey,
+      serviceClusterIpRange: '10.96.0.0/16',
+      serviceNodePorts: [30000, 32767],
+    });
+    manager.defer('apiserver', () => plane.close());
+    const only = controllers.filter(({ name }) => /^(garbage-collector|namespace|persistentvolumeclaim)-/.test(name));
+    const config = { plane, features: defaultFeatures, clock, log, controllers: { only } };
+    await (await startComponents(manager, config)).synced;
+    return { store, client: plane.client('test'), stop: () => manager.stop() };
+  });
+}
+
+/** A hub that can be backed up and restored, and whose add-on can crash while its API server goes on. */
+export class RestorableHub {
+  #server: Awaited<ReturnType<typeof startServer>>;
+  #kill: (() => Promise<void>) | undefined;
+
+  private constructor(server: Awaited<ReturnType<typeof startServer>>) {
+    this.#server = server;
+  }
+
+  static async start(): Promise<RestorableHub> {
+    const hub = new RestorableHub(await startServer({ records: [] }));
+    await hub.resume();
+    return hub;
+  }
+
+  get client(): Client {
+    return this.#server.client;
+  }
+
+  /** Starts the add-on, unless it is running. */
+  async resume(): Promise<void> {
+    if (this.#kill) return;
+    let failures = 0;
+    const client = new FlakyClient(this.client, realClock, () => ({ failures, lag: {} }));
+    const informers = new InformerFactory(client, { clock: eagerClock, log });
+    informers.start();
+    const running = await startHub({ client, informers, clock: eagerClock, log });
+    this.#kill = async () => {
+      // From here on the hub's writes fail, some after they have taken effect, as when its process dies.
+      failures = 1;
+      await running.stop();
+      informers.stop();
+    };
+  }
+
+  async crash(): Promise<void> {
+    await this.#kill?.();
+    this.#kill = undefined;
+  }
+
+  async disable(): Promise<void> {
+    await this.crash();
+    const informers = new InformerFactory(this.client, { clock: realClock, log });
+    const cleanUp = async () =>
+      federation.controlPlane?.cleanUp?.({ client: this.client, informers, clock: realClock, log });
+    // Like the add-on controller, retry after a conflict with the garbage collector.
+    await cleanUp().catch(cleanUp);
+  }
+
+  async backUp(): Promise<Backup> {
+    const { items } = await this.#server.store.range('/', prefixEnd('/'));
+    return { records: items.map(({ key, value }) => ({ key, value: Buffer.from(value) })) };
+  }
+
+  async restore(backup: Backup): Promise<void> {
+    await this.stop();
+    this.#server = await startServer(backup);
+    await this.resume();
+  }
+
+  async stop(): Promise<void> {
+    await this.crash();
+    await this.#server.stop();
+  }
+}
