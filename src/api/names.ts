@@ -104,3 +104,9 @@ export function labelValueProblems(text: string): readonly string[] {
   }
   return found;
 }
+
+/** Why a name cannot be one segment of a URL path. With `prefix` it is a generateName. */
+export function pathSegmentProblems(name: string, prefix = false): string[] {
+  if (!prefix && (name === '.' || name === '..')) return [`may not be '${name}'`];
+  return ['/', '%'].filter((illegal) => name.includes(illegal)).map((illegal) => `may not contain '${illegal}'`);
+}

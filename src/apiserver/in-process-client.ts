@@ -13,6 +13,7 @@ import type {
   WatchSession,
   WriteOptions,
 } from '../client/client.ts';
+import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject } from '../client/request-target.ts';
 import type { UserInfo } from '../component-base/authentication/user.ts';
 import { deepFreeze } from '../schema/freeze.ts';
 import type { ApiCore, DeleteParameters, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
@@ -78,11 +79,16 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     this.type = type;
   }
 
-  #target(namespace: string, name: string, subresource = ''): Target {
+  #target(namespace: string, name: string, subresource = '', check = checkObject): Target {
     const { group, version, resource: plural } = this.type;
     const resource = this.#core.resources.find(group, version, plural);
     if (!resource) throw errors.notFoundPath();
+    check(resource.data, namespace, name, subresource);
     return { resource, namespace: resource.data.namespaced ? namespace : '', name, subresource };
+  }
+
+  #collection(namespace: string, check: typeof checkNamespace): Target {
+    return this.#target(namespace, '', '', check);
   }
 
   async get(namespace: string, name: string, options: GetOptions = {}): Promise<T> {
@@ -90,7 +96,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async list(namespace: string, options: ListOptions = {}): Promise<KubeList<T>> {
-    const list = await this.#core.list(this.#context, this.#target(namespace, ''), options);
+    const list = await this.#core.list(this.#context, this.#collection(namespace, checkListNamespace), options);
     const { metadataOnly = false } = options;
     return deepFreeze({
       kind: `${this.type.kind}List`,
@@ -121,7 +127,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     };
     const open = async (): Promise<void> => {
       const context = { ...this.#context, signal: stopped.signal };
-      const target = this.#target(namespace, '');
+      const target = this.#collection(namespace, checkListNamespace);
       await this.#core.watch(context, target, { ...parameters, allowWatchBookmarks: allowBookmarks }, sink);
     };
     open().catch((error: unknown) => end(error instanceof Error ? error : new Error(String(error))));
@@ -134,7 +140,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async create(namespace: string, draft: Draft<T>, options: WriteOptions = {}): Promise<T> {
-    const target = this.#target(namespace, '');
+    const target = this.#collection(namespace, checkNamespace);
     const object = this.#withKind(draft);
     return this.#typed(await this.#core.create(this.#context, target, { object }, this.#write(options)));
   }
@@ -175,7 +181,8 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   async deleteCollection(namespace: string, options: DeleteOptions & ListOptions = {}): Promise<void> {
     const { labelSelector, fieldSelector, resourceVersion, resourceVersionMatch, limit } = options;
     const list = { labelSelector, fieldSelector, resourceVersion, resourceVersionMatch, limit };
-    await this.#core.deleteCollection(this.#context, this.#target(namespace, ''), deletion(options), list);
+    const target = this.#collection(namespace, checkDeleteCollection);
+    await this.#core.deleteCollection(this.#context, target, deletion(options), list);
   }
 
   async createSubresource<S extends object, R = S>(

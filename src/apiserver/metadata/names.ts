@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
-import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
+import { dns1123LabelProblems, dns1123SubdomainProblems, pathSegmentProblems } from '../../api/names.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 
 /**
@@ -10,10 +10,7 @@ import type { ServedResource } from '../interfaces/core.ts';
 export type NameRule = (name: string, prefix: boolean) => readonly string[];
 
 /** Whatever can be one step of a path. */
-export const pathSegment: NameRule = (name, prefix) => {
-  if (!prefix && (name === '.' || name === '..')) return [`may not be '${name}'`];
-  return ['/', '%'].filter((illegal) => name.includes(illegal)).map((illegal) => `may not contain '${illegal}'`);
-};
+export const pathSegment: NameRule = pathSegmentProblems;
 
 const masked = (name: string, prefix: boolean): string =>
   prefix && name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name;

@@ -14,6 +14,7 @@ import type {
   WatchSession,
   WriteOptions,
 } from '../client.ts';
+import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject } from '../request-target.ts';
 import type { ClientConfig } from './config.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { listQuery, query, resourcePath, watchQuery, writeQuery } from './paths.ts';
@@ -79,12 +80,22 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     return answer as R;
   }
 
-  get(namespace: string, name: string, options: GetOptions = {}): Promise<T> {
-    return this.#send('GET', resourcePath(this.type, namespace, name) + query({ ...options }));
+  #objectPath(namespace: string, name: string, subresource?: string): string {
+    checkObject(this.type, namespace, name, subresource);
+    return resourcePath(this.type, namespace, name, subresource);
+  }
+
+  #listPath(namespace: string): string {
+    checkListNamespace(this.type, namespace);
+    return resourcePath(this.type, namespace);
+  }
+
+  async get(namespace: string, name: string, options: GetOptions = {}): Promise<T> {
+    return this.#send('GET', this.#objectPath(namespace, name) + query({ ...options }));
   }
 
   async list(namespace: string, options: ListOptions = {}): Promise<KubeList<T>> {
-    const path = resourcePath(this.type, namespace) + query(listQuery(options));
+    const path = this.#listPath(namespace) + query(listQuery(options));
     const accept = options.metadataOnly ? `application/json${METADATA_LIST_ONLY}` : undefined;
     const list = await this.#send<{ metadata: ListMeta; items?: T[] | null }>(
       'GET',
@@ -101,13 +112,14 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
   }
 
   watch(namespace: string, options: WatchOptions, handler: WatchHandler<T>): WatchSession {
-    const path = resourcePath(this.type, namespace) + query(watchQuery(options));
+    const path = () => this.#listPath(namespace) + query(watchQuery(options));
     const accept = options.metadataOnly ? `application/json${METADATA_ONLY}` : 'application/json';
     const rename = options.metadataOnly ? { apiVersion: apiVersionOf(this.type), kind: this.type.kind } : undefined;
     return runWatch<T>(this.#transport, { path, accept, userAgent: this.#userAgent, rename }, handler);
   }
 
-  create(namespace: string, object: Draft<T>, options: WriteOptions = {}): Promise<T> {
+  async create(namespace: string, object: Draft<T>, options: WriteOptions = {}): Promise<T> {
+    checkNamespace(this.type, namespace);
     const path = resourcePath(this.type, namespace) + query(writeQuery(options));
     return this.#send('POST', path, this.#typed(object));
   }
@@ -120,37 +132,38 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     return this.#put(object, 'status', options);
   }
 
-  patch(namespace: string, name: string, patch: Patch, options: PatchOptions = {}): Promise<T> {
-    const path = resourcePath(this.type, namespace, name, options.subresource) + query(writeQuery(options));
+  async patch(namespace: string, name: string, patch: Patch, options: PatchOptions = {}): Promise<T> {
+    const path = this.#objectPath(namespace, name, options.subresource) + query(writeQuery(options));
     const body =
       patch.type === 'json' ? patch.operations : patch.type === 'apply' ? this.#typed(patch.body) : patch.body;
     return this.#send('PATCH', path, body, PATCH_TYPES[patch.type]);
   }
 
   async delete(namespace: string, name: string, options: DeleteOptions = {}): Promise<void> {
-    await this.#send('DELETE', resourcePath(this.type, namespace, name), deleteBody(options));
+    await this.#send('DELETE', this.#objectPath(namespace, name), deleteBody(options));
   }
 
   async deleteCollection(namespace: string, options: DeleteOptions & ListOptions = {}): Promise<void> {
+    checkDeleteCollection(this.type, namespace);
     const path = resourcePath(this.type, namespace) + query(listQuery(options));
     await this.#send('DELETE', path, deleteBody(options));
   }
 
-  createSubresource<S extends object, R = S>(namespace: string, name: string, sub: string, body: S): Promise<R> {
-    return this.#send('POST', resourcePath(this.type, namespace, name, sub), body);
+  async createSubresource<S extends object, R = S>(namespace: string, name: string, sub: string, body: S): Promise<R> {
+    return this.#send('POST', this.#objectPath(namespace, name, sub), body);
   }
 
-  updateSubresource<S extends object, R = S>(namespace: string, name: string, sub: string, body: S): Promise<R> {
-    return this.#send('PUT', resourcePath(this.type, namespace, name, sub), body);
+  async updateSubresource<S extends object, R = S>(namespace: string, name: string, sub: string, body: S): Promise<R> {
+    return this.#send('PUT', this.#objectPath(namespace, name, sub), body);
   }
 
-  getSubresource<R>(namespace: string, name: string, subresource: string): Promise<R> {
-    return this.#send('GET', resourcePath(this.type, namespace, name, subresource));
+  async getSubresource<R>(namespace: string, name: string, subresource: string): Promise<R> {
+    return this.#send('GET', this.#objectPath(namespace, name, subresource));
   }
 
-  #put(object: T, subresource: string, options: WriteOptions): Promise<T> {
+  async #put(object: T, subresource: string, options: WriteOptions): Promise<T> {
     const { namespace = '', name } = object.metadata;
-    const path = resourcePath(this.type, namespace, name, subresource) + query(writeQuery(options));
+    const path = this.#objectPath(namespace, name, subresource) + query(writeQuery(options));
     return this.#send('PUT', path, this.#typed(object));
   }
 

@@ -10,7 +10,8 @@ import { isStatus, type Transport } from './transport.ts';
 const MAX_EVENT_BYTES = 16 << 20;
 
 export interface WatchRequest {
-  readonly path: string;
+  /** May throw, which ends the watch. */
+  readonly path: () => string;
   readonly accept: string;
   readonly userAgent: string;
   /** What objects are to be called, where the server calls them PartialObjectMetadata. */
@@ -49,7 +50,8 @@ export function runWatch<T extends KubeObject>(
   };
 
   const run = async () => {
-    const { path, accept, userAgent } = request;
+    const { accept, userAgent } = request;
+    const path = request.path();
     const stream = await transport.open({ method: 'GET', path, accept, userAgent, signal: abort.signal });
     const splitter = new LineSplitter(MAX_EVENT_BYTES);
     stream.on('data', (chunk: Buffer) => {
