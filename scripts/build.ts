@@ -4,6 +4,7 @@ import { createRequire, isBuiltin } from 'node:module';
 import { basename } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { buildDashboard } from './build-dashboard.ts';
+import { commitOf } from './commit.ts';
 import { thirdPartyNotices } from './licenses.ts';
 import { nodeVersionGuard } from './node-version-guard.ts';
 
@@ -40,6 +41,7 @@ const common = {
   external: ['lmdb', 'koffi'],
   sourcemap: 'linked',
   minifySyntax: true,
+  define: { SKIFF_COMMIT: JSON.stringify(commitOf('.')) },
   // Licences are collected in THIRD-PARTY-NOTICES.txt.
   legalComments: 'none',
   metafile: true,
@@ -55,7 +57,7 @@ const script = {
   minifyWhitespace: true,
   lineLimit: 200,
   supported: { 'dynamic-import': false },
-  define: { 'import.meta.url': '__url' },
+  define: { ...common.define, 'import.meta.url': '__url' },
   banner: { js: '(function (require, __url) { "use strict"; const module = {};' },
   footer: { js: 'return module.exports; })' },
 } satisfies BuildOptions;

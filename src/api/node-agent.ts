@@ -1,6 +1,6 @@
 import type { Node } from './core/v1.gen.ts';
 
-/** Skiff's agent sets it on its Node, to Skiff's version. */
+/** Skiff's agent sets it on its Node, to Skiff's version and commit: "0.2.0+1a2b3c4d". */
 export const AGENT_VERSION_ANNOTATION = 'skiff.dev/agent-version';
 
 /** The node runs another kubelet, and so none of the DNS server, ingress proxy and local volumes of Skiff's agent. */

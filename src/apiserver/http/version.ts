@@ -1,4 +1,4 @@
-import { kubernetesVersion } from '../../utils/version.ts';
+import { kubernetesVersion, skiffCommit } from '../../utils/version.ts';
 
 /** What GET /version answers (k8s.io/apimachinery version.Info): the Kubernetes version that the API is of. */
 export const version = {
@@ -9,7 +9,7 @@ export const version = {
   minCompatibilityMajor: '1',
   minCompatibilityMinor: '35',
   gitVersion: kubernetesVersion,
-  gitCommit: '',
+  gitCommit: skiffCommit,
   gitTreeState: '',
   buildDate: '1970-01-01T00:00:00Z',
   goVersion: '',

@@ -11,7 +11,7 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { within } from '../../utils/hedge.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { packTar } from '../../utils/tar.ts';
-import { skiffVersion } from '../../utils/version.ts';
+import { skiffBuild } from '../../utils/version.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { externalRuntimeSocket } from '../host/external-runtime.ts';
 import { formatStatus, status } from '../host/status.ts';
@@ -140,7 +140,7 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
   if (known.overflowed) gaps.add('there are too many Secret and environment values to search the logs for all of them');
   const redact = (text: string) => redactPatterns(known.redact(text));
   const findings = [checks, problems, warnings, errors].map((section) => section.render(redact)).join('');
-  const heading = `Skiff ${skiffVersion} diagnostics of ${paths.dataDir}, ${new Date().toISOString()}\nNodes: ${[...nodes.keys()].join(', ')}\n\n`;
+  const heading = `Skiff ${skiffBuild} diagnostics of ${paths.dataDir}, ${new Date().toISOString()}\nNodes: ${[...nodes.keys()].join(', ')}\n\n`;
   const summary = `${heading}${healthy ? 'No problems found.\n\n' : ''}${findings}${gaps.render(redact)}`;
   return {
     'summary.txt': summary,

@@ -6,7 +6,7 @@ import { CriClient } from '../../kubelet/cri/client.ts';
 import { realClock } from '../../utils/clock.ts';
 import { within } from '../../utils/hedge.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { skiffVersion } from '../../utils/version.ts';
+import { skiffCommit, skiffVersion } from '../../utils/version.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import { componentLogs, logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
@@ -82,6 +82,7 @@ export interface NodeSource {
 export async function collectNode({ paths, run, runtimeSocket, settings }: NodeSource): Promise<Files> {
   const host = {
     skiff: skiffVersion,
+    commit: skiffCommit,
     node: process.version,
     kernel: release(),
     machine: machine(),

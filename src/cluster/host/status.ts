@@ -10,6 +10,7 @@ import { CriClient } from '../../kubelet/cri/client.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { mountOf } from '../../utils/mount-table.ts';
+import { skiffCommit, skiffVersion } from '../../utils/version.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
@@ -19,9 +20,16 @@ import { workersOf } from '../nodes/topology.ts';
 import { withClient } from '../pki/connect.ts';
 import { checkState } from '../storage/state-health.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
-import { findInstallation, type Installation, nodeIdentity, startCommand } from '../supervisor/installation.ts';
+import {
+  findInstallation,
+  type Installation,
+  localKubeconfig,
+  nodeIdentity,
+  startCommand,
+} from '../supervisor/installation.ts';
 import { isSuspended } from '../supervisor/process.ts';
 import { type ComponentState, componentState } from '../supervisor/supervision.ts';
+import { checkBuild } from './build-check.ts';
 import { checkDisk, checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from './checks.ts';
 import { externalRuntimeSocket } from './external-runtime.ts';
 import { failureMessage, recentLines } from './log-reader.ts';
@@ -35,6 +43,9 @@ const LIST_TIMEOUT_MS = 30_000;
 export interface StatusReport {
   readonly healthy: boolean;
   readonly state: 'absent' | 'stopped' | 'running';
+  /** Of this command; the `version` check covers the running processes. */
+  readonly version: string;
+  readonly commit: string;
   readonly dataDir: string;
   readonly components: readonly Component[];
   readonly checks: readonly CheckResult[];
@@ -48,6 +59,8 @@ export async function status(dataDir: string): Promise<StatusReport> {
   const report = (state: StatusReport['state'], checks: readonly CheckResult[]): StatusReport => ({
     healthy: checks.every(({ healthy }) => healthy),
     state,
+    version: skiffVersion,
+    commit: skiffCommit,
     dataDir: paths.dataDir,
     components,
     checks,
@@ -76,14 +89,13 @@ export async function status(dataDir: string): Promise<StatusReport> {
   return report('running', checks.flat());
 }
 
-export function formatStatus({ checks }: StatusReport): string {
+export function formatStatus({ checks }: Pick<StatusReport, 'checks'>): string {
   const line = (mark: string, name: string, text: string) => `${mark} ${name.padEnd(14)} ${text}`;
   return checks
-    .flatMap((check) =>
-      check.healthy
-        ? line('✓', check.name, check.message)
-        : [line('✗', check.name, check.message), line(' ', '', check.remedy)],
-    )
+    .flatMap((check) => {
+      const [mark, remedy] = check.healthy ? [check.warning ? '!' : '✓', check.warning] : ['✗', check.remedy];
+      return [line(mark, check.name, check.message), ...(remedy ? [line(' ', '', remedy)] : [])];
+    })
     .join('\n');
 }
 
@@ -102,7 +114,7 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
   const name = 'control plane';
   const isServer = components.includes('server');
   const node = components.includes('agent') ? nodeIdentity(installation) : undefined;
-  const kubeconfig = isServer ? paths.adminKubeconfig : node?.kubeconfig;
+  const kubeconfig = localKubeconfig(installation);
   // A node with a bearer token stores no credentials. The Service check still reaches the API server.
   if (!kubeconfig) return [];
   const objects = async (client: Client) => {
@@ -114,6 +126,7 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
       .map((other) => checkNodeStatus(other));
     const ingress = isServer ? checkIngress(await getStatus(client)) : [];
     return [
+      await checkBuild(client, installation),
       ...summarizeNodes([...own, ...checks]),
       await countPods(client, isServer ? undefined : node?.name),
       ...ingress,

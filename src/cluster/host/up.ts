@@ -11,9 +11,10 @@ import { claimRunDir } from '../data-dir/run-dir.ts';
 import { componentArgs, firstNodeIp, flagName, storeSettings } from '../data-dir/settings.ts';
 import { workersOf } from '../nodes/topology.ts';
 import { withClient } from '../pki/connect.ts';
-import { launchOf, nodeIdentity } from '../supervisor/installation.ts';
+import { launchOf, localKubeconfig, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, writeUnit } from '../supervisor/systemd.ts';
+import { checkBuild } from './build-check.ts';
 import { stopInstallation } from './down.ts';
 import { fileSize } from './log-reader.ts';
 import { checkNetwork } from './network-checks.ts';
@@ -42,6 +43,7 @@ export async function startInstallation(installation: Prepared, progress: Progre
   progress.say(
     `The ${subject} ${started ? 'is ready' : 'runs already, nothing was changed'}${access ? `: ${access}` : ''}.`,
   );
+  await warnOfOtherBuild(installation, progress);
   if (await hasExternalPodNetwork(paths.cniStateDir)) {
     const { cniConfDir, cniBinDir } = standardCniDirs;
     progress.say(`The pod network is disabled: nodes need a CNI plugin in ${cniBinDir} and ${cniConfDir} to be Ready.`);
@@ -101,6 +103,15 @@ export async function startComponents(
   }
   await waitForWorkers(paths, workers, progress);
   return startedAny || workers.some(({ start }) => start);
+}
+
+async function warnOfOtherBuild(installation: Prepared, progress: Progress): Promise<void> {
+  const kubeconfig = localKubeconfig(installation);
+  if (!kubeconfig) return;
+  const check = await withClient(kubeconfig, (client) => checkBuild(client, installation)).catch((error: unknown) => {
+    progress.say(`Warning: cannot tell which build is running: ${messageOf(error)}`);
+  });
+  if (check?.healthy && check.warning) progress.say(`Warning: ${check.message}. ${check.warning}`);
 }
 
 /** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */

@@ -78,6 +78,12 @@ export function nodeIdentity({ paths, launches }: Installation): { name: string;
   return { name: name ?? '', kubeconfig };
 }
 
+/** The credentials with which commands on this machine reach the API. */
+export function localKubeconfig(installation: Installation): string | undefined {
+  if (installation.components.includes('server')) return installation.paths.adminKubeconfig;
+  return nodeIdentity(installation).kubeconfig;
+}
+
 function requireReadable(dataDir: string): void {
   try {
     readdirSync(dataDir);

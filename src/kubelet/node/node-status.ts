@@ -4,7 +4,7 @@ import type { Draft } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
 import { formatTime } from '../../schema/time.ts';
-import { skiffVersion } from '../../utils/version.ts';
+import { skiffBuild } from '../../utils/version.ts';
 import { memoryQuantity } from '../allocation/amounts.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import type { RuntimeFeatures } from '../cri/features.ts';
@@ -46,7 +46,7 @@ export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
       labels: nodeLabels(input),
       annotations: {
         'volumes.kubernetes.io/controller-managed-attach-detach': 'true',
-        [AGENT_VERSION_ANNOTATION]: skiffVersion,
+        [AGENT_VERSION_ANNOTATION]: skiffBuild,
       },
     },
     spec: { ...(taints.length > 0 && { taints }), ...(providerID && { providerID }) },
