@@ -9,7 +9,7 @@ import { DashboardProcess, launchChromium, loadedScriptBytes } from '../test/e2e
 import { kubectlProgram } from '../test/e2e/requirements.ts';
 import { Client } from './load.ts';
 import { PROGRAM, Server, stopProcess } from './server.ts';
-import { megabytes, printTable, rate } from './table.ts';
+import { median, megabytes, printTable, rate } from './table.ts';
 
 const PODS = Number(process.argv[2] ?? 20_000);
 const CHANGES_PER_SECOND = 200;
@@ -38,7 +38,6 @@ const PROBES = `
 /** Milliseconds until the first rows, and until all. */
 type Times = Record<'first' | 'all', number>;
 
-const median = (values: readonly number[]) => values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 const ms = (value: number) => `${Math.round(value).toLocaleString('en')} ms`;
 const skiff = (...args: string[]) => spawn(process.execPath, [...nodeFlags, PROGRAM, ...args]);
 

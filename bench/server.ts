@@ -35,8 +35,8 @@ export class Server implements ControlPlane {
   }
 
   /** `users`: further lines of the token file. `flags`: further arguments of `skiff server`. */
-  static async start(users = '', flags: readonly string[] = []): Promise<Server> {
-    if (!existsSync(PROGRAM)) throw new Error('dist/skiff.mjs is not built; run: npm run build');
+  static async start(users = '', flags: readonly string[] = [], program = PROGRAM): Promise<Server> {
+    if (!existsSync(program)) throw new Error(`${program} is not built; run: npm run build`);
     const directory = mkdtempSync(join(process.env.BENCH_DIR ?? tmpdir(), 'skiff-bench-'));
     const tokens = writeTokenFile(directory, users);
     const port = await freePort();
@@ -48,7 +48,7 @@ export class Server implements ControlPlane {
       process.execPath,
       [
         ...nodeFlags,
-        PROGRAM,
+        program,
         'server',
         ...['--data-dir', join(directory, 'data')],
         ...['--bind-address', '127.0.0.1'],

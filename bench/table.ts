@@ -8,3 +8,6 @@ export function printTable(lines: readonly (readonly string[])[]): void {
 
 export const megabytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024).toLocaleString('en')} MB`;
 export const rate = (n: number): string => `${n < 100 ? n.toFixed(1) : Math.round(n).toLocaleString('en')}/s`;
+
+export const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { Kubernetes, peerVersions } from '../kubernetes.ts';
 import { type ControlPlane, Server } from '../server.ts';
-import { megabytes, printTable, rate } from '../table.ts';
+import { median, megabytes, printTable, rate } from '../table.ts';
 import { customResources } from './custom-resources.ts';
 import { pods } from './pods.ts';
 import type { Subject } from './subject.ts';
@@ -13,13 +13,22 @@ const subjects: Readonly<Record<string, Subject>> = { pods, custom: customResour
 const { values: flags } = parseArgs({
   options: {
     peer: { type: 'string' },
+    baseline: { type: 'string' },
+    pairs: { type: 'string', default: '5' },
     kind: { type: 'string', multiple: true, default: Object.keys(subjects) },
     objects: { type: 'string', default: '5000' },
   },
 });
 const objects = Number(flags.objects);
-if (!Number.isInteger(objects) || objects < 1 || !flags.kind.every((kind) => Object.hasOwn(subjects, kind))) {
-  console.error('usage: npm run bench -- [--peer DIR] [--kind pods|custom] [--objects COUNT]');
+const pairs = Number(flags.pairs);
+if (
+  ![objects, pairs].every((count) => Number.isInteger(count) && count > 0) ||
+  !flags.kind.every((kind) => Object.hasOwn(subjects, kind)) ||
+  (flags.peer !== undefined && flags.baseline !== undefined)
+) {
+  console.error(
+    'usage: npm run bench -- [--peer DIR | --baseline FILE [--pairs COUNT]] [--kind pods|custom] [--objects COUNT]',
+  );
   process.exit(2);
 }
 
@@ -53,9 +62,35 @@ function printBeside(title: string, own: Result, peer: Result): void {
   printTable([[title, 'Skiff', 'Kubernetes', 'Ratio', 'Rate ratio'], ...rows, ['Peak memory', ...memory, '']]);
 }
 
+/** The two builds take turns at going first, so that drift of the machine cancels out. */
+async function printAgainstBaseline(subject: Subject, baseline: string): Promise<void> {
+  const runs: (readonly [own: Result, old: Result])[] = [];
+  for (let pair = 0; pair < pairs; pair++) {
+    const own = async () => measure('Skiff', await Server.start(USERS), subject);
+    const old = async () => measure('Baseline', await Server.start(USERS, [], baseline), subject);
+    const first = await (pair % 2 ? old : own)();
+    runs.push(pair % 2 ? [await own(), first] : [first, await old()]);
+  }
+  const row = (title: string, figure: (result: Result) => number) => {
+    const ratios = runs.map(([own, old]) => figure(own) / figure(old));
+    return [title, ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(3))];
+  };
+  const rows = [...(runs[0]?.[0].costs.keys() ?? [])];
+  printTable([
+    [`${subject.title}, ratio to the baseline`, 'Median', 'Lowest', 'Highest'],
+    ...rows.map((name) => row(name, ({ costs }) => costs.get(name)?.cpuMs ?? Number.NaN)),
+    row('CPU of all rows', ({ costs }) => costs.values().reduce((sum, cost) => sum + cost.cpuMs * cost.requests, 0)),
+    row('Peak memory', ({ peakBytes }) => peakBytes),
+  ]);
+}
+
 if (flags.peer !== undefined) console.log(`Beside ${peerVersions(flags.peer)}`);
 for (const [kind, subject] of Object.entries(subjects)) {
   if (!flags.kind.includes(kind)) continue;
+  if (flags.baseline !== undefined) {
+    await printAgainstBaseline(subject, flags.baseline);
+    continue;
+  }
   const own = await measure('Skiff', await Server.start(USERS), subject);
   if (flags.peer === undefined) printAlone(subject.title, own);
   else {

@@ -20,6 +20,7 @@ export interface Cost {
   /** Of all processes of the control plane, per request. */
   readonly cpuMs: number;
   readonly perSecond: number;
+  readonly requests: number;
 }
 
 export interface Result {
@@ -178,7 +179,7 @@ class Run {
     if (requests[0]?.method !== 'GET' && this.#watchers.some(({ bytes }, i) => bytes === watched[i])) {
       throw new Error(`${row}: a watcher received no events`);
     }
-    const cost = { cpuMs: ((this.#cpuSeconds() - cpu) * 1000) / requests.length, perSecond };
+    const cost = { cpuMs: ((this.#cpuSeconds() - cpu) * 1000) / requests.length, perSecond, requests: requests.length };
     this.costs.set(row, cost);
     this.#report(row, cost, this.peakBytes());
   }
