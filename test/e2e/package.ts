@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { releaseCommit } from './requirements.ts';
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, '..', '..');
@@ -35,10 +34,10 @@ export async function installTarball(tarball: string, project: string): Promise<
   return join(project, 'node_modules', '.bin', 'skiff');
 }
 
-/** Checks the last release out into `dir` and returns the path of its command, which builds on first use. */
-export async function checkOutRelease(dir: string): Promise<string> {
+/** Checks a release out into `dir` and returns the path of its command, which builds on first use. */
+export async function checkOutRelease(commit: string, dir: string): Promise<string> {
   mkdirSync(dir, { recursive: true });
-  await run('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', releaseCommit, dir], { cwd: root });
+  await run('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, dir], { cwd: root });
   symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'));
   return join(dir, 'skiff');
 }

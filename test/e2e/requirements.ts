@@ -33,12 +33,17 @@ export function whyNoHelm(): string | undefined {
   return stdout?.startsWith('v4.') ? undefined : 'no Helm 4 (variable HELM or PATH)';
 }
 
-/** The release whose data directory every later version must open. */
-export const releaseCommit = 'dfa2ba8';
+/** The releases whose data directories every later version must open. */
+export const releases = [
+  { commit: 'dfa2ba8', storeFormat: 1 },
+  { commit: '3200725a', storeFormat: 2 },
+] as const;
 
 export function whyNoRelease(): string | undefined {
-  const { status } = spawnSync('git', ['cat-file', '-e', releaseCommit], { cwd: import.meta.dirname });
-  return status === 0 ? undefined : `commit ${releaseCommit} is not in this clone (git fetch --unshallow)`;
+  const missing = releases.find(
+    ({ commit }) => spawnSync('git', ['cat-file', '-e', commit], { cwd: import.meta.dirname }).status !== 0,
+  );
+  return missing && `commit ${missing.commit} is not in this clone (git fetch --unshallow)`;
 }
 
 /** The oldest Node that package.json allows, installed by `make test`. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { busyboxImageName } from './busybox-image.ts';
 import { checkOutRelease } from './package.ts';
-import { whyNoContainers, whyNoKubectl, whyNoRelease } from './requirements.ts';
+import { releases, whyNoContainers, whyNoKubectl, whyNoRelease } from './requirements.ts';
 import { checkoutCommand, eventually, SkiffCluster } from './skiff-cluster.ts';
 import { runOnePod, startWeb } from './web.ts';
 
@@ -43,10 +43,11 @@ spec:
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Mi}}}
 `;
 
-describe.skipIf(reason !== undefined)('a data directory written by the last release', () => {
+describe.skipIf(reason !== undefined).each(releases)('a data directory of store format $storeFormat', (release) => {
   let cluster: SkiffCluster;
   let before: unknown[];
   let oldKubeconfig: string;
+  const output = { statusOverOld: '', upOverOld: '', up: '' };
 
   const inDatabase = (script: string) => cluster.kubectl(['exec', 'db-0', '--', 'sh', '-c', script]);
   /** Everything but status and bookkeeping, which a restart changes. */
@@ -60,7 +61,7 @@ describe.skipIf(reason !== undefined)('a data directory written by the last rele
 
   beforeAll(async () => {
     cluster = await SkiffCluster.create('upgrade');
-    cluster.command = await checkOutRelease(join(cluster.home, 'release'));
+    cluster.command = await checkOutRelease(release.commit, join(cluster.home, 'release'));
     const encryption = join(cluster.home, 'encryption.yaml');
     writeFileSync(
       encryption,
@@ -81,19 +82,31 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
 
     // The package is replaced while the cluster runs, so the new version has to stop the old one.
     cluster.command = checkoutCommand;
+    output.statusOverOld = (await cluster.skiff('status')).stdout;
+    output.upOverOld = (await cluster.skiff('up')).stdout;
     expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
     expect(await cluster.leftovers()).toEqual([]);
-    expect(await cluster.skiff('up')).toMatchObject({ code: 0 });
+    const started = await cluster.skiff('up');
+    expect(started).toMatchObject({ code: 0 });
+    output.up = started.stdout;
   }, 300_000);
   afterAll(() => cluster?.remove());
 
   it('runs its pods, with their volume, Secret, Service and loaded image', async () => {
-    expect(JSON.stringify(before)).toContain('openshift-service-ca.crt');
+    expect(JSON.stringify(before).includes('openshift-service-ca.crt')).toBe(release.storeFormat === 1);
     expect(await eventually(() => inDatabase('cat /data/rows; echo $PASSWORD'))).toBe(`precious\n${password}\n`);
     expect(await eventually(() => inDatabase('timeout 5 wget -qO- http://web/'))).toMatch(/^web-/);
     await eventually(() => cluster.kubectl(['exec', 'ds/daemon', '--', 'true']));
     await cluster.kubectl(['wait', '--for=condition=Ready', 'pods', '--all', '--timeout=90s']);
     await runOnePod(cluster, 'new');
+  });
+
+  it('warns of the old build only while it runs', async () => {
+    const warning = 'another build is running: 0.1.0 (server, node node-a)';
+    expect(output.statusOverOld).toContain(warning);
+    expect(output.upOverOld).toContain(warning);
+    expect(output.up).not.toContain('another build');
+    expect((await cluster.skiff('status')).stdout).toMatch(/^✓ version +\d+\.\d+\.\d+\+[0-9a-f]{8}/m);
   });
 
   it('keeps every object and rolls no workload', async () => {
@@ -111,7 +124,7 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
     expect(bytes.includes(btoa(password))).toBe(false);
   });
 
-  it('is reset without an ownership record from its creator', async () => {
+  it('is reset, also without an ownership record from its creator', async () => {
     expect(await cluster.skiff('reset', '--yes')).toMatchObject({ code: 0 });
     expect(await cluster.leftovers()).toEqual([]);
     expect(existsSync(cluster.dataDir) ? readdirSync(cluster.dataDir) : []).toEqual([]);
