@@ -45,7 +45,7 @@ spec:
 
 describe.skipIf(reason !== undefined).each(releases)('a data directory of store format $storeFormat', (release) => {
   let cluster: SkiffCluster;
-  let before: unknown[];
+  let before: Awaited<ReturnType<typeof storedObjects>>;
   let oldKubeconfig: string;
   const output = { statusOverOld: '', upOverOld: '', up: '' };
 
@@ -77,6 +77,9 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
     for (const name of ['ds/daemon', 'sts/db']) await cluster.kubectl(['rollout', 'status', name, '--timeout=90s']);
     await inDatabase('echo precious > /data/rows');
     before = await storedObjects();
+    // The only migration of these objects: a local volume records its node.
+    for (const { kind, metadata } of before)
+      if (kind === 'PersistentVolume') metadata.annotations['skiff.dev/local-path-node'] = 'node-a';
     oldKubeconfig = join(cluster.home, 'old.kubeconfig');
     writeFileSync(oldKubeconfig, readFileSync(join(cluster.dataDir, 'admin.kubeconfig')));
 
