@@ -216,12 +216,23 @@ export class CriClient {
 
   /** What the files of all of an image's layers together are known by ("sha256:..."). Rejects where there is no such image. */
   async imageChain(image: string): Promise<string> {
-    const request = { image: { image }, verbose: true };
-    const { info } = await this.#call<{ info: Record<string, string> }>(this.#image, 'ImageStatus', request);
-    const { chainID } = jsonParse(info.info ?? '{}') as { readonly chainID?: unknown }; // checked below
+    const { chainID } = await this.#imageInfo(image);
     if (typeof chainID !== 'string')
       throw new RpcError('NotFound', `the runtime reported no layers for image "${image}"`);
     return chainID;
+  }
+
+  /** The image's OCI configuration. Rejects where there is no such image. */
+  async imageConfiguration(image: string): Promise<unknown> {
+    const { imageSpec } = await this.#imageInfo(image);
+    if (!imageSpec) throw new RpcError('NotFound', `the runtime reported no configuration for image "${image}"`);
+    return imageSpec;
+  }
+
+  async #imageInfo(image: string): Promise<{ readonly chainID?: unknown; readonly imageSpec?: unknown }> {
+    const request = { image: { image }, verbose: true };
+    const { info } = await this.#call<{ info: Record<string, string> }>(this.#image, 'ImageStatus', request);
+    return jsonParse(info.info ?? '{}');
   }
 
   /** Shows what is known by `parent` under a key of its own, until that is removed; answers how to mount it. */

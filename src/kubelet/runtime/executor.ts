@@ -26,6 +26,7 @@ import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
 import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
 import { hostsFile, removeTerminationLog, terminationLogsDir } from './pod-files.ts';
+import { checkRequiredMounts } from './required-mounts.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
 import { ignoreNotFound, type Terminator } from './terminator.ts';
@@ -144,6 +145,7 @@ export class Executor {
   async #containerConfig(request: ContainerStart, image: Image, isolation: PodIsolation): Promise<ContainerConfig> {
     const { pod, container, runtime, podIPs, volumes, signal } = request;
     const { deviceEdits, hostIPs, memory, podsDir, resolveEnv, settings } = this.#options;
+    await checkRequiredMounts(pod, container, () => this.#options.cri.imageConfiguration(image.id));
     const earlier = findContainer(runtime, container.name);
     const logs = join(podLogDir(settings.logDir, pod), container.name);
     const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile });
