@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { runSecondsAnnotation } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { makePod } from '../../scheduler/testing.ts';
 import { nextStep } from './pod-lifecycle.ts';
 import { running as runningStatus } from './pod-status.ts';
-import { runSecondsAnnotation, Stages } from './stages.ts';
+import { Stages } from './stages.ts';
 
 const place = { hostIP: '172.16.0.1', podIP: '10.128.0.1' };
 const stages = new Stages({ podStages: [{ startup: '1s', run: '5s' }] });

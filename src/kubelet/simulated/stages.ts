@@ -1,13 +1,11 @@
 import { hash } from 'node:crypto';
+import { runSecondsAnnotation } from '../../api/annotations.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type Labels, parseLabelSelector } from '../../api/labels.ts';
 import { keyOf } from '../../client/store.ts';
 import { parseDelay } from './delay.ts';
 import type { PodLifecycle } from './pod-lifecycle.ts';
 import type { Simulation } from './simulation.ts';
-
-/** A pod may say itself how many seconds it runs before it succeeds, whatever its restartPolicy. */
-export const runSecondsAnnotation = 'simulated.skiff.dev/run-seconds';
 
 export interface Outage {
   readonly lostAfterMs: number;
@@ -39,10 +37,9 @@ export class Stages {
         namespace === metadata.namespace && selector.matches(metadata.labels) && nodeSelector.matches(nodeLabels),
     );
     const seconds = Number(metadata.annotations?.[runSecondsAnnotation]);
-    const ownMs = seconds >= 0 ? seconds * 1000 : undefined;
-    const defaultMs = metadata.ownerReferences?.some(({ controller, kind }) => controller && kind === 'Job')
-      ? 0
-      : undefined;
+    const ownMs = seconds >= 0 && seconds < Infinity ? seconds * 1000 : undefined;
+    const isOfJob = metadata.ownerReferences?.some(({ controller, kind }) => controller && kind === 'Job');
+    const defaultMs = isOfJob && seconds !== Infinity ? 0 : undefined;
     if (!stages) return { startupMs: 0, runMs: ownMs ?? defaultMs, exitCode: 0, terminationMs: 0 };
 
     const run = `${keyOf(pod)} ${status.containerStatuses?.[0]?.restartCount ?? 0}`;
