@@ -5,7 +5,7 @@ import { listReplicas } from '../../src/compose/run/ps.ts';
 import { up } from '../../src/compose/run/up.ts';
 import {
   configmaps,
-  deployments,
+  jobs,
   type KubeObject,
   namespaces,
   persistentvolumeclaims,
@@ -86,7 +86,7 @@ test('a second up replaces only what changed, and removes services only when ask
   expect(await names(services)).toEqual(['db', 'web']);
   await bringUp({ ...file, services: { db } });
   expect(await names(configmaps)).toContain('c');
-  expect(await names(deployments)).toEqual(['db', 'web']);
+  expect(await names(jobs)).toEqual(['db', 'web']);
   await bringUp({ ...file, services: { db } }, { removeOrphans: true });
   expect([await podNames(), await names(configmaps)]).toEqual([[dbPod], ['kube-root-ca.crt']]);
 }, 30_000);
@@ -107,7 +107,7 @@ test('depends_on with restart replaces a service along with its dependency', asy
 
 test("a service starts without Docker's socket if there is none", async () => {
   await bringUp({ services: { a: { image: 'a', volumes: ['/var/run/docker.sock:/d', './b:/b'] } } });
-  const { spec } = await cluster.client.resource(deployments).get('app', 'a');
+  const { spec } = await cluster.client.resource(jobs).get('app', 'a');
   expect(spec.template.spec?.volumes?.map(({ hostPath }) => hostPath?.path)).toEqual(['/app/b']);
 }, 30_000);
 

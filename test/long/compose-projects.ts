@@ -32,8 +32,13 @@ export function composeHelpers(current: () => SkiffCluster) {
     return ['compose', '-f', join(current().home, name, 'compose.yaml')];
   }
 
-  const exec = (namespace: string, service: string, script: string) =>
-    current().kubectl(['exec', '-n', namespace, `deployment/${service}`, '--', 'sh', '-c', script]);
+  async function exec(namespace: string, service: string, script: string): Promise<string> {
+    const selector = `compose.skiff.dev/service=${service}`;
+    const [pod = ''] = (await current().kubectl(['get', 'pods', '-n', namespace, '-l', selector, '-o', 'name'])).split(
+      '\n',
+    );
+    return current().kubectl(['exec', '-n', namespace, pod, '--', 'sh', '-c', script]);
+  }
   const podNames = (namespace: string) => current().kubectl(['get', 'pods', '-n', namespace, '-o', 'name']);
 
   return { skiff, project, exec, podNames };

@@ -1,8 +1,10 @@
 import { execFile } from 'node:child_process';
-import { copyFileSync, existsSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { startRegistry } from '../e2e/registry.ts';
 import { whyNoProgram } from '../e2e/requirements.ts';
 import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 import { busybox, composeHelpers, server } from './compose-projects.ts';
@@ -19,6 +21,18 @@ async function debianRoot(tar: string): Promise<void> {
     ...['--mount', 'mmdebstrap', '--variant=apt', '--include=busybox,redis-server', '--dpkgopt=force-unsafe-io'],
     ...['--customize-hook=rm "$1/etc/apt/sources.list"', 'bookworm', tar, debianMirror()],
   ]);
+}
+
+/** Adds a VOLUME to the image in an OCI archive. */
+async function withVolume(archive: string, path: string): Promise<string> {
+  const dir = dirname(archive);
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const storage = ['--storage-driver=vfs', `--root=${dir}/root`, `--runroot=${dir}/run`];
+  const buildah = (...args: string[]) => promisify(execFile)('unshare', ['--mount', 'buildah', ...storage, ...args]);
+  await buildah('from', '--name=base', `oci-archive:${archive}`);
+  await buildah('config', `--volume=${path}`, 'base');
+  await buildah('commit', 'base', `oci-archive:${dir}/volume.tar`);
+  return `${dir}/volume.tar`;
 }
 
 describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
@@ -182,7 +196,7 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
         full: { build: '.', init: true, command: 'sleep 999', volumes: ['data:/data'] },
         bare: {
           build: {
-            dockerfile_inline: `FROM scratch\nCOPY --from=${busybox} /bin/busybox /sleep\nCMD ["/sleep", "999"]`,
+            dockerfile_inline: `FROM scratch\nCOPY --from=${busybox} /bin/busybox /sleep\nCOPY --from=${busybox} /etc /etc\nVOLUME /etc\nCMD ["/sleep", "999"]`,
           },
           init: true,
           volumes: ['other:/data'],
@@ -196,7 +210,9 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
             Dockerfile: `FROM ${busybox}\nRUN mkdir -m 750 /data && echo ${text} | tee /version >/data/file && chown -R 12:34 /data\n`,
           },
         );
-      expect(await skiff(...version('one'), 'up')).toContain('bare: the image has no shell');
+      expect(await skiff(...version('one'), 'up')).toMatch(/^bare: the image has no shell.*: \/data$/m);
+      const claim = await cluster.kubectl(['get', 'pvc', '-n', 'seeded', '-o', 'jsonpath={.items[0].spec.volumeName}']);
+      expect(readdirSync(join(cluster.dataDir, 'volumes', claim))).toContain('passwd');
       expect(await exec('seeded', 'full', 'cat /data/file; stat -c %u:%g:%a /data')).toBe('one\n12:34:750\n');
       const before = await podNames('seeded');
       await skiff(...version('one'), 'up', '--build');
@@ -205,6 +221,43 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
       expect(await exec('seeded', 'full', 'cat /version /data/file')).toBe('two\none\n');
       await skiff('compose', 'down', '-p', 'seeded', '-v');
     });
+
+    test.skipIf(whyNoProgram('docker-registry') || whyNoProgram('skopeo'))(
+      "a pulled image's VOLUME is seeded and outlives crashes and restarts; a one-off service runs once (needs docker-registry and skopeo)",
+      async () => {
+        const registry = await startRegistry(cluster.namespace, { port: 5000, plainHttp: true, address: '127.0.0.1' });
+        onTestFinished(() => registry.stop());
+        const image = await registry.push(await withVolume(await busyboxImage(undefined, 'volume'), '/etc'), 'db:1');
+        const version = (restart?: string) =>
+          project('pulled', {
+            services: {
+              db: { image, restart, init: true, command: 'sh -c "echo start >>/etc/rows; exec sleep 999"' },
+              once: { image: busybox, volumes_from: ['db'], command: 'sh -c "echo once >>/etc/once"' },
+            },
+          });
+        const state = (expected: string) =>
+          eventually(
+            async () =>
+              expect(await exec('pulled', 'db', 'head -c4 /etc/passwd; wc -l </etc/rows; wc -l </etc/once')).toBe(
+                expected,
+              ),
+            { withinMs: 90_000 },
+          );
+        await skiff(...version(), 'up');
+        await state('root1\n1\n');
+        await exec('pulled', 'db', 'kill -9 $(pidof sleep)').catch(() => {});
+        await state('root2\n1\n');
+        await skiff('down');
+        await cluster.up();
+        await state('root3\n1\n');
+        await skiff(...version(), 'up');
+        await state('root3\n2\n');
+        await skiff(...version('always'), 'up', 'db');
+        await state('root4\n2\n');
+        await skiff(...version('always'), 'down', '-v');
+        expect(await cluster.kubectl(['get', 'pvc', '-n', 'pulled', '-o', 'name'])).toBe('');
+      },
+    );
 
     test('skiff image build loads its result, and reports a failed step', async () => {
       project('single', {}, { Dockerfile: `ARG BASE=${busybox}\nFROM $BASE\nARG CODE\nRUN exit $CODE\n` });

@@ -8,11 +8,8 @@ import { decodeText } from '../../src/utils/text-file.ts';
 
 export type Files = Record<string, string | Buffer>;
 
-/** Loads and converts a project whose files are in memory, below /app. A string is its compose.yaml. */
-export function composeProject(
-  given: string | Files,
-  options: LoadOptions & { env?: Host['env']; blocked?: Warn } = {},
-) {
+/** A machine whose files are in memory, below /app. A string is its compose.yaml. */
+export function memoryHost(given: string | Files, env: Host['env'] = {}): Host {
   const entries = Object.entries(typeof given === 'string' ? { 'compose.yaml': given } : given);
   const files = new Map(entries.map(([path, data]) => [resolve('/app', path), Buffer.from(data)]));
   const readBytes = (path: string) => {
@@ -20,14 +17,22 @@ export function composeProject(
     if (!data) throw Object.assign(new Error('missing'), { code: 'ENOENT' });
     return data;
   };
-  const host: Host = {
+  return {
     cwd: '/app',
     home: '/home/user',
-    env: options.env ?? {},
+    env,
     kindOf: (path) => (files.has(path) ? 'file' : undefined),
     readText: (path) => decodeText(readBytes(path)),
     readBytes,
   };
+}
+
+/** Loads and converts a project on a `memoryHost`. */
+export function composeProject(
+  given: string | Files,
+  options: LoadOptions & { env?: Host['env']; blocked?: Warn } = {},
+) {
+  const host = memoryHost(given, options.env);
   const warnings: string[] = [];
   const warn: Warn = (at, message) => warnings.push(located(at, message));
   const project = loadProject(options, host, warn, options.blocked);

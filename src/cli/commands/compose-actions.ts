@@ -1,18 +1,21 @@
 // What the subcommands of "skiff compose" do. Loaded on demand.
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { clusterPaths } from '../../cluster/data-dir/paths.ts';
+import { TransientVolumes } from '../../cluster/host/transient-volumes.ts';
 import { type Application, convertProject, toYaml } from '../../compose/convert/convert.ts';
 import { realHost } from '../../compose/file/host.ts';
 import { checkProjectName, locateProject } from '../../compose/file/locate.ts';
 import { located, type Place, refuse, type Warn } from '../../compose/file/tree.ts';
+import { locateForDown } from '../../compose/model/down-project.ts';
 import { type LoadOptions, loadProject } from '../../compose/model/project.ts';
 import type { Service } from '../../compose/model/types.ts';
 import { down as takeDown } from '../../compose/run/down.ts';
 import { portsInUse } from '../../compose/run/host-ports.ts';
 import type { Session } from '../../compose/run/inventory.ts';
 import { printLogs } from '../../compose/run/logs.ts';
+import type { LocalImage } from '../../compose/run/plan.ts';
 import { listReplicas, type Replica } from '../../compose/run/ps.ts';
-import { up as bringUp, type LocalImage } from '../../compose/run/up.ts';
+import { up as bringUp, servicesToRecreate } from '../../compose/run/up.ts';
 import { parseImageName } from '../../kubelet/oci/image-name.ts';
 import { realClock } from '../../utils/clock.ts';
 import { messageOf } from '../../utils/message-of.ts';
@@ -30,6 +33,7 @@ export interface ComposeFlags {
   readonly strict?: boolean;
   readonly build?: boolean;
   readonly forceRecreate?: boolean;
+  readonly alwaysRecreateDeps?: boolean;
   readonly wait?: boolean;
   readonly waitTimeout: number;
   readonly removeOrphans?: boolean;
@@ -63,6 +67,12 @@ function load(flags: ComposeFlags, services: readonly string[], purpose: 'conver
       for (const { at } of project.services.flatMap(({ networking }) => networking.gatewayHosts))
         warn(at, 'only "skiff compose up" knows the address of host-gateway, so it is left out');
     application = convertProject(project, warn, blocked);
+    for (const { service, replica } of purpose === 'convert' ? application.workloads : [])
+      if (replica === undefined)
+        warn(
+          service.at,
+          'only "skiff compose up" gives each node a claim, so its anonymous volumes are lost with the pod',
+        );
   } finally {
     // Also before an error, which an unset variable may have caused.
     const sorted = [...warnings].sort(([, a], [, b]) => a.file.localeCompare(b.file) || a.line - b.line);
@@ -98,7 +108,14 @@ async function connected<T>(
   const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
   return withAdminClient(
     await kubeconfigOf(flags),
-    (client) => work({ client, project, clock: realClock, report: console.error }),
+    (client) =>
+      work({
+        client,
+        project,
+        clock: realClock,
+        report: console.error,
+        nodeFiles: new TransientVolumes(flags.dataDir),
+      }),
     NO_TIMEOUT_MS,
   );
 }
@@ -111,6 +128,9 @@ export function convert(flags: ComposeFlags, services: readonly string[]): void 
       console.error(`Note: the nodes need the image ${image}; "skiff compose up" or "skiff image build" builds it.`);
   for (const { name, security } of application.project.services)
     if (security.userName) console.error(`Note: ${name} has a user name, which only Skiff's nodes look up.`);
+  console.error(
+    'Note: only "skiff compose up" keeps the VOLUME paths of images; with "kubectl apply", list them in "volumes".',
+  );
   if (application.project.services.some(({ dependsOn }) => dependsOn.length > 0))
     console.error('Note: only "skiff compose up" waits for depends_on; "kubectl apply" starts all services at once.');
 }
@@ -129,7 +149,7 @@ export async function up(flags: ComposeFlags, services: readonly string[]): Prom
     await bringUp(session, application, {
       prepareImages: (all) => prepareImages(flags, all),
       wait: flags.wait ?? false,
-      recreate: flags.forceRecreate,
+      recreate: servicesToRecreate(application.project, services, flags),
       removeOrphans: flags.removeOrphans ?? false,
       timeoutMs: flags.waitTimeout * 1000,
     });
@@ -157,12 +177,16 @@ async function prepareImages(
       console.error(`${name}: building ${image}`);
       await buildImage(clusterPaths(dataDir), images, image, build);
     }
-    // A pulled image has no ID yet on the first run, so its ID would replace the pods on the second.
-    const loaded = (await images.list()).filter((image) => image.loaded);
+    const present = await images.list();
+    const loaded = present.filter((image) => image.loaded);
     for (const { image } of services) {
-      const found = findImage(loaded, image);
-      if (found && !local.has(image))
-        local.set(image, { id: found.id, configuration: await imageConfiguration(clusterPaths(dataDir), found) });
+      const found = findImage(loaded, image) ?? findImage(present, image);
+      if (!found || local.has(image)) continue;
+      const configuration = await imageConfiguration(clusterPaths(dataDir), found).catch((error: unknown) => {
+        // Only another node may have pulled it. That node reports its volumes.
+        if (found.loaded) throw error;
+      });
+      local.set(image, { id: found.id, configuration, pulled: !found.loaded });
     }
   }).catch((error: unknown) => {
     // Without builds, a server that has no node on this machine is fine.
@@ -171,11 +195,11 @@ async function prepareImages(
   return local;
 }
 
-export function down(flags: ComposeFlags): Promise<void> {
+export async function down(flags: ComposeFlags): Promise<void> {
   const deadline = realClock.now() + flags.waitTimeout * 1000;
-  return connected(flags, projectNameOf(flags), (session) =>
-    takeDown({ ...session, deadline }, { volumes: flags.volumes ?? false }),
-  );
+  const { volumes = false, removeOrphans } = flags;
+  const { name, ...file } = locateForDown(loadOptions(flags), realHost(), volumes);
+  return connected(flags, name, (session) => takeDown({ ...session, deadline }, { volumes, removeOrphans, ...file }));
 }
 
 export async function ps(flags: ComposeFlags, services: readonly string[]): Promise<void> {

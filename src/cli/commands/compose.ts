@@ -61,7 +61,11 @@ export function composeCommand(): Command {
       .description('Build missing images, and start or update the services in dependency order')
       .argument('[service...]', 'Only these services and their dependencies')
       .option('--build', 'Build images even if the nodes have them')
-      .option('--force-recreate', 'Replace the containers even if nothing has changed')
+      .option(
+        '--force-recreate',
+        'Replace the containers of the named services, or of all, even if nothing has changed',
+      )
+      .option('--always-recreate-deps', "Replace the containers of the named services' dependencies")
       .option('-d, --detach', 'Run in the background, which is always the case')
       .option('--wait', 'Wait until the services are healthy')
       .addOption(timeoutOption())
@@ -72,8 +76,11 @@ export function composeCommand(): Command {
   run(
     subcommand('down')
       .description('Stop and remove the services; volumes are kept')
-      .option('-v, --volumes', 'Also delete the named volumes and their data')
-      .option('--remove-orphans', 'Remove services that the files no longer have, which is always the case')
+      .option('-v, --volumes', "Also delete the enabled services' named and anonymous volumes")
+      .option(
+        '--remove-orphans',
+        'With --volumes, also delete named volumes that services no longer in the files still use',
+      )
       .addOption(timeoutOption()),
     'down',
   );

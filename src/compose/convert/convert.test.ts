@@ -6,7 +6,7 @@ import { expand } from '../../kubelet/util/expand.ts';
 const convert = (services: object, rest = {}, files = {}) =>
   composeProject({ 'compose.yaml': JSON.stringify({ services, ...rest }), ...files });
 const web = (fields: object, rest = {}, files = {}) => convert({ web: { image: 'web', ...fields } }, rest, files);
-const podOf = (...args: Parameters<typeof web>) => web(...args).object('Deployment', 'web').spec.template.spec;
+const podOf = (...args: Parameters<typeof web>) => web(...args).object('Job', 'web').spec.template.spec;
 
 test('a portless service has a name, and nothing empty is printed', () => {
   const { objects, object, yaml } = web({});
@@ -14,12 +14,12 @@ test('a portless service has a name, and nothing empty is printed', () => {
     'Namespace app',
     'NetworkPolicy network-default',
     'Service web',
-    'Deployment web',
+    'Job web',
   ]);
-  expect(object('Service', 'web').spec).toMatchObject({
-    clusterIP: 'None',
-    selector: object('Deployment', 'web').spec.selector.matchLabels,
-  });
+  const selector = { 'compose.skiff.dev/project': 'app', 'compose.skiff.dev/service': 'web' };
+  expect(object('Service', 'web').spec).toMatchObject({ clusterIP: 'None', selector });
+  expect(object('Job', 'web').spec.template.metadata.labels).toMatchObject(selector);
+  expect(web({ restart: 'always' }).object('Deployment', 'web').spec.selector.matchLabels).toEqual(selector);
   expect(yaml).not.toMatch(/null|\{\}|\[\]/);
 });
 
@@ -32,7 +32,7 @@ test('aliases become Services, or annotations where they are no DNS labels', () 
   const selected = (alias: string) =>
     ['my-db', 'web'].filter((name) =>
       Object.entries(object('Service', alias).spec.selector).every(
-        ([key, value]) => object('Deployment', name).spec.template.metadata.labels[key] === value,
+        ([key, value]) => object('Job', name).spec.template.metadata.labels[key] === value,
       ),
     );
   expect(['pg', 'store', 'both'].map(selected)).toEqual([['my-db'], ['my-db'], ['my-db', 'web']]);
@@ -50,7 +50,7 @@ test('each kind of published port', () => {
     ports: [{ port: 81, protocol: 'UDP' }],
   });
   expect(object('Service', 'web-ephemeral').spec).toMatchObject({ type: 'NodePort', ports: [{ port: 82 }] });
-  expect(object('Deployment', 'web').spec.template.spec.containers[0].ports).toContainEqual({
+  expect(object('Job', 'web').spec.template.spec.containers[0].ports).toContainEqual({
     containerPort: 83,
     protocol: 'TCP',
     hostIP: '192.0.2.1',
@@ -90,7 +90,7 @@ test('volumes, bind mounts and tmpfs', () => {
   expect(pod.volumes).toEqual([
     { name: 'tmpfs-0', emptyDir: { medium: 'Memory', sizeLimit: '64Mi' } },
     { name: 'volume-1', persistentVolumeClaim: { claimName: 'data' } },
-    { name: 'volume-2', emptyDir: {} },
+    { name: 'volume-2', persistentVolumeClaim: { claimName: 'web-anonymous-1-4bb72e38da' } },
     { name: 'bind-3', hostPath: { path: '/app/dir', type: 'DirectoryOrCreate' } },
     { name: 'bind-4', hostPath: { path: '/app/file' } },
     { name: 'volume-5', persistentVolumeClaim: { claimName: 'a.b' } },
@@ -109,7 +109,7 @@ test('secrets and configs keep their bytes', () => {
     { db_key: btoa('a\r\n') },
     { c: '/w==' },
   ]);
-  expect(object('Deployment', 'web').spec.template.spec).toMatchObject({
+  expect(object('Job', 'web').spec.template.spec).toMatchObject({
     containers: [{ volumeMounts: [{ mountPath: '/run/secrets/db_key', subPath: 'db_key' }, { mountPath: '/etc/c' }] }],
     volumes: [{ secret: { secretName: 'db-key' } }, { configMap: { name: 'c', defaultMode: 0o440 } }],
   });
@@ -158,6 +158,7 @@ test('a health check gates readiness and never restarts the container', () => {
 
 test.each([
   [{ restart: 'unless-stopped' }, 'Deployment', { replicas: 1, strategy: { type: 'Recreate' } }],
+  [{ ports: [80] }, 'Job', { backoffLimit: 2 ** 31 - 1, template: { spec: { restartPolicy: 'OnFailure' } } }],
   [{ restart: 'no' }, 'Job', { backoffLimit: 0, template: { spec: { restartPolicy: 'Never' } } }],
   [{ restart: 'on-failure:4' }, 'Job', { backoffLimit: 4, template: { spec: { restartPolicy: 'OnFailure' } } }],
   [{ restart: 'on-failure', ports: [80] }, 'Deployment', {}],
@@ -171,6 +172,20 @@ test.each([
     { replicas: 4, minReadySeconds: 10, strategy: { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } } },
   ],
 ])('%j is a %s', (fields, kind, spec) => expect(web(fields).object(kind, 'web').spec).toMatchObject(spec));
+
+test('in a pod that always restarts, a service without restart does not run again', () => {
+  const { object } = convert({
+    vpn: { image: 'a' },
+    app: { image: 'a', restart: 'always', network_mode: 'service:vpn' },
+  });
+  const [vpn, app] = object('Deployment', 'vpn').spec.template.spec.containers;
+  expect([vpn.restartPolicy, app.restartPolicy]).toEqual(['OnFailure', undefined]);
+});
+
+test('the number of replicas with their own claims is limited', () => {
+  expect(web({ scale: 101 }).object('Job', 'web').spec.completions).toBe(101);
+  expect(() => web({ scale: 101, volumes: ['/a'] })).toThrow('has at most 100 replicas');
+});
 
 test('limits reserve nothing, and constraints select nodes', () => {
   const resources = { limits: { cpus: 0.5, memory: '1.5G' }, reservations: { memory: '20M' } };
@@ -211,13 +226,13 @@ test.each([
   [':', undefined, undefined],
   ['www-data:33', undefined, { 'image-user.skiff.dev/web': 'www-data:33' }],
 ])('user: %s', (user, securityContext, annotations) => {
-  const { metadata, spec } = web({ user }).object('Deployment', 'web').spec.template;
+  const { metadata, spec } = web({ user }).object('Job', 'web').spec.template;
   expect([spec.containers[0].securityContext, metadata.annotations]).toEqual([securityContext, annotations]);
 });
 
 test('a command ends at an unquoted shell operator, with a warning', () => {
   const { object, warnings } = web({ command: `a "b;c" 'd|e' f\\& 2>&1 && g` });
-  expect(object('Deployment', 'web').spec.template.spec.containers[0].args).toEqual(['a', 'b;c', 'd|e', 'f&']);
+  expect(object('Job', 'web').spec.template.spec.containers[0].args).toEqual(['a', 'b;c', 'd|e', 'f&']);
   expect(warnings).toEqual([expect.stringContaining('it ends before "2>"')]);
 });
 
@@ -229,7 +244,7 @@ test('services that share a network namespace share a pod', () => {
     late: { image: 'l', depends_on: ['vpn'] },
     stray: { image: 's', network_mode: 'container:elsewhere' },
   });
-  expect(object('Deployment', 'vpn').spec.template.spec.containers).toMatchObject([{ name: 'vpn' }, { name: 'app' }]);
+  expect(object('Job', 'vpn').spec.template.spec.containers).toMatchObject([{ name: 'vpn' }, { name: 'app' }]);
   expect(objects.filter(({ metadata }) => metadata.name === 'app').map(({ kind }) => kind)).toEqual(['Namespace']);
   expect(application.workloads[0]?.dependsOn.map(({ service }) => service)).toEqual(['db']);
   expect(object('NetworkPolicy', 'stray-isolated').spec.policyTypes).toEqual(['Ingress', 'Egress']);
@@ -275,7 +290,7 @@ test('volumes_from, devices, sockets, NFS and bound volumes', () => {
       },
     },
   );
-  const { volumes, containers } = object('Deployment', 'web').spec.template.spec;
+  const { volumes, containers } = object('Job', 'web').spec.template.spec;
   expect(volumes).toEqual([
     { name: 'volume-0', nfs: { server: '10.0.0.1', path: '/export' } },
     { name: 'volume-1', hostPath: { path: '/app/data', type: 'Directory' } },
@@ -319,5 +334,5 @@ test('a bad mount, a missing secret or a port conflict need not stop a conversio
     expect.stringContaining('gone does not exist'),
     expect.stringContaining('already published'),
   ]);
-  expect([object('Secret', 's'), object('Deployment', 'b').kind]).toEqual([undefined, 'Deployment']);
+  expect([object('Secret', 's'), object('Job', 'b').kind]).toEqual([undefined, 'Job']);
 });

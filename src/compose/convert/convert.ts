@@ -2,12 +2,14 @@ import { stringify } from 'yaml';
 import { configmaps, namespaces, persistentvolumeclaims, secrets } from '../../api/core/v1.gen.ts';
 import { ComposeError, refuse, type Warn } from '../file/tree.ts';
 import type { Content, Project, Service } from '../model/types.ts';
-import { groupServices } from './groups.ts';
+import { anonymousClaim, claimedVolumes, namedClaim } from './claims.ts';
+import { type Group, groupServices } from './groups.ts';
 import { type Manifest, manifest, objectName, resourceName } from './manifest.ts';
 import { networkManifest, servicePolicies } from './networks.ts';
 import { podTemplate } from './pod.ts';
-import { aliasesOf, aliasLabels, aliasManifests, checkPorts, serviceManifests } from './services.ts';
-import { claimedVolumes, claimManifest, contentManifest, dataKey } from './storage.ts';
+import { type NodeReplicas, replicaSlots } from './replicas.ts';
+import { type Aliases, aliasesOf, aliasLabels, aliasManifests, checkPorts, serviceManifests } from './services.ts';
+import { contentManifest, dataKey } from './storage.ts';
 import { type Workload, workloadKind, workloadManifest } from './workload.ts';
 
 export interface Reference extends Omit<Manifest, 'object'> {
@@ -32,7 +34,13 @@ export const contentReference = (content: Content): Reference => ({
   key: dataKey(content),
 });
 
-export function convertProject(project: Project, warn: Warn, blocked: Warn = refuse): Application {
+/** `nodes` has the nodes of each global service, if a cluster is at hand. */
+export function convertProject(
+  project: Project,
+  warn: Warn,
+  blocked: Warn = refuse,
+  nodes?: ReadonlyMap<string, NodeReplicas>,
+): Application {
   const { name, services } = project;
   checkPorts(project, warn, blocked);
   const groups = groupServices(project, warn);
@@ -48,18 +56,14 @@ export function convertProject(project: Project, warn: Warn, blocked: Warn = ref
       {},
     ),
     supporting: [
-      ...volumes.filter(({ external }) => !external).map((volume) => claimManifest(name, volume)),
+      ...volumes.filter(({ external }) => !external).map((volume) => namedClaim(name, volume)),
       ...contents.flatMap((content) => (content.data ? contentManifest(name, content, content.data) : [])),
       ...all(({ networking }) => networking.networks).map((network) => networkManifest(name, network)),
       ...groups.flatMap(({ service }) => servicePolicies(name, service)),
       ...groups.flatMap((group) => serviceManifests(name, group, aliases)),
       ...aliasManifests(name, aliases),
     ],
-    workloads: groups.map((group) => ({
-      ...group,
-      kind: workloadKind(group.service, warn),
-      template: podTemplate(name, group, aliasLabels(group.service, aliases)),
-    })),
+    workloads: groups.flatMap((group) => workloadsOf(name, group, aliases, nodes?.get(group.service.name), warn)),
     external: [
       ...volumes
         .filter(({ external }) => external)
@@ -67,9 +71,38 @@ export function convertProject(project: Project, warn: Warn, blocked: Warn = ref
       ...contents.filter(({ external }) => external).map(contentReference),
     ],
   };
-  checkNames(application.supporting);
+  checkNames(manifestsOf(application));
   return application;
 }
+
+function workloadsOf(
+  project: string,
+  group: Group,
+  aliases: Aliases,
+  nodes: NodeReplicas | undefined,
+  warn: Warn,
+): Workload[] {
+  const kind = workloadKind(group, warn);
+  return replicaSlots(group, kind, nodes).map((slot) => {
+    const claims: Manifest[] = [];
+    const claimName = (owner: string, target: string) => {
+      // As in Docker Compose, `volumes_from` shares the volumes of the other service's first replica.
+      const replica = group.members.some(({ name }) => name === owner) ? slot.replica : 1;
+      if (replica === undefined) return undefined;
+      const claim = anonymousClaim(project, { owner, target, replica }, group.service.at);
+      claims.push(claim);
+      return claim.name;
+    };
+    const template = podTemplate(project, group, aliasLabels(group.service, aliases), { claimName, node: slot.node });
+    return { ...group, ...slot, kind, template, claims };
+  });
+}
+
+const EXTERNAL_TYPES = { volume: persistentvolumeclaims, secret: secrets, config: configmaps } as const;
+
+/** Every object that the files call external, also if no enabled service uses it. */
+export const declaredExternal = ({ external }: Project): Reference[] =>
+  external.map((resource) => ({ type: EXTERNAL_TYPES[resource.kind], name: resourceName(resource), at: resource.at }));
 
 export const keyOf = ({ type, name }: Pick<Reference, 'type' | 'name'>): string => `${type.kind} ${name}`;
 
@@ -83,6 +116,7 @@ function checkNames(manifests: readonly Manifest[]): void {
 /** All objects but the namespace, in the order of their creation. */
 export const manifestsOf = ({ project, supporting, workloads }: Application): Manifest[] => [
   ...supporting,
+  ...new Map(workloads.flatMap(({ claims }) => claims).map((claim) => [claim.name, claim])).values(),
   ...workloads.map((workload) => workloadManifest(project.name, workload)),
 ];
 

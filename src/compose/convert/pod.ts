@@ -13,7 +13,7 @@ import type { Group } from './groups.ts';
 import { objectName, quantity, selectorOf, splitLabels, unlessEmpty } from './manifest.ts';
 import { networkLabels } from './networks.ts';
 import { exposureOf, PROTOCOLS } from './services.ts';
-import { containerStorage } from './storage.ts';
+import { type AnonymousClaimName, containerStorage } from './storage.ts';
 
 const PULL_POLICIES = { always: 'Always', missing: 'IfNotPresent', never: 'Never' } as const;
 /** A failed startup probe restarts the container, which Compose never does. */
@@ -27,13 +27,15 @@ export function podTemplate(
   project: string,
   { service, members }: Group,
   extraLabels: Record<string, string>,
+  { claimName, node }: { readonly claimName: AnonymousClaimName; readonly node?: string },
 ): Draft<PodTemplateSpec> {
   const { process, security, networking, deploy } = service;
   const { labels, annotations } = splitLabels(new Map(members.flatMap((member) => [...member.labels])));
   const selector = { matchLabels: selectorOf(project, service) };
   const volumes = new Map<string, Draft<Volume>>();
+  const restartsAlways = members.some(({ deploy }) => deploy.restart?.when === 'always');
   const parts = members.map((member) => {
-    const { mounts, populate } = containerStorage(member, volumes);
+    const { mounts, populate } = containerStorage(member, volumes, claimName);
     const mounted = (one: Service) => ({ ...container(one), volumeMounts: unlessEmpty(mounts) });
     const copy = populate && {
       name: populate.name,
@@ -41,7 +43,12 @@ export function podTemplate(
       ...populate,
       command: literals(populate.command),
     };
-    return { main: mounted(member), init: [...(copy ? [copy] : []), ...preStartSteps(member).map(mounted)] };
+    // A container that has completed stays down while the others of its pod run.
+    const restartPolicy = restartsAlways && !member.deploy.restart ? ('OnFailure' as const) : undefined;
+    return {
+      main: { ...mounted(member), restartPolicy },
+      init: [...(copy ? [copy] : []), ...preStartSteps(member).map(mounted)],
+    };
   });
   const hosts = Map.groupBy(
     members.flatMap((member) => member.networking.extraHosts),
@@ -72,7 +79,7 @@ export function podTemplate(
       sysctls: unlessEmpty([...sysctls].map(([name, value]) => ({ name, value }))),
     },
     runtimeClassName: service.runtime,
-    affinity: affinity(deploy, selector),
+    affinity: affinity(deploy, selector, node),
     topologySpreadConstraints: unlessEmpty(
       deploy.spread.map((topologyKey) => ({
         topologyKey,
@@ -214,17 +221,19 @@ function resources({ limits, reservations }: Deploy): Draft<ResourceRequirements
 function affinity(
   { constraints, onePerNode }: Deploy,
   labelSelector: { matchLabels: Record<string, string> },
+  node: string | undefined,
 ): Draft<Affinity> | undefined {
   const matchExpressions = constraints.map(({ label, equals, value }) => ({
     key: label,
     operator: equals ? ('In' as const) : ('NotIn' as const),
     values: [value],
   }));
+  const term = unlessEmpty({
+    matchExpressions: unlessEmpty(matchExpressions),
+    matchFields: node ? [{ key: 'metadata.name', operator: 'In' as const, values: [node] }] : undefined,
+  });
   return unlessEmpty({
-    nodeAffinity:
-      constraints.length > 0
-        ? { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } }
-        : undefined,
+    nodeAffinity: term && { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [term] } },
     podAntiAffinity: onePerNode
       ? { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'kubernetes.io/hostname', labelSelector }] }
       : undefined,

@@ -1,19 +1,15 @@
-// Volumes, bind mounts, secrets and configs: their objects, and their part of a pod.
+// The part of a pod for volumes, bind mounts, secrets and configs, and the objects of the last two.
 import { isUtf8 } from 'node:buffer';
 import {
   type Container,
   configmaps,
   type Volume as PodVolume,
-  persistentvolumeclaims,
   secrets,
   type VolumeMount,
 } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
-import type { Content, FileMount, Mount, Resource, Service, Volume } from '../model/types.ts';
+import type { Content, FileMount, Mount, Service } from '../model/types.ts';
 import { type Manifest, manifest, objectName, quantity, resourceName } from './manifest.ts';
-
-/** A claim needs a size, which local volumes do not enforce. */
-const CLAIM_SIZE = '1Gi';
 
 export const POPULATE_CONTAINER = 'populate-volumes';
 /** Takes pairs of an image's directory and a volume as arguments. */
@@ -24,33 +20,14 @@ const POPULATE_SCRIPT = `while [ $# -gt 0 ]; do
 done
 `;
 
-const identity = (project: string, resource: Resource) => ({
-  project,
-  name: resourceName(resource),
-  at: resource.at,
-  labels: resource.labels,
-});
-
-/** The named volumes of a service that are PersistentVolumeClaims. */
-export const claimedVolumes = ({ mounts }: Service): Volume[] =>
-  mounts.flatMap((mount) => (mount.type === 'volume' && mount.volume && !mount.volume.device ? [mount.volume] : []));
-
-export const claimManifest = (project: string, volume: Volume): Manifest =>
-  manifest(persistentvolumeclaims, identity(project, volume), {
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: CLAIM_SIZE } } },
-  });
-
 /** The one key of a Secret or ConfigMap. */
 export const dataKey = ({ key, name = key }: Content) => name.replace(/[^\w.-]/g, '-');
 
 export function contentManifest(project: string, content: Content, data: Buffer): Manifest {
   const entry = (encoding: 'base64' | 'utf8') => ({ [dataKey(content)]: data.toString(encoding) });
-  if (content.kind === 'secret') return manifest(secrets, identity(project, content), { data: entry('base64') });
-  return manifest(
-    configmaps,
-    identity(project, content),
-    isUtf8(data) ? { data: entry('utf8') } : { binaryData: entry('base64') },
-  );
+  const identity = { project, name: resourceName(content), at: content.at, labels: content.labels };
+  if (content.kind === 'secret') return manifest(secrets, identity, { data: entry('base64') });
+  return manifest(configmaps, identity, isUtf8(data) ? { data: entry('utf8') } : { binaryData: entry('base64') });
 }
 
 export interface ContainerStorage {
@@ -59,8 +36,18 @@ export interface ContainerStorage {
   readonly populate?: Draft<Container>;
 }
 
+/** The claim of a service's anonymous volume. Without one, the volume is an `emptyDir`. */
+export type AnonymousClaimName = (owner: string, target: string) => string | undefined;
+
+export const populateContainerName = ({ name, networking }: Service): string =>
+  networking.joins ? objectName(`${POPULATE_CONTAINER}-${name}`) : POPULATE_CONTAINER;
+
 /** Adds the service's volumes to `volumes`, which are those of its pod. */
-export function containerStorage(service: Service, volumes: Map<string, Draft<PodVolume>>): ContainerStorage {
+export function containerStorage(
+  service: Service,
+  volumes: Map<string, Draft<PodVolume>>,
+  claimName: AnonymousClaimName,
+): ContainerStorage {
   const { mounts: given, files } = service;
   const add = (prefix: string, source: Draft<PodVolume>): string => {
     // A claim may appear only once in a pod.
@@ -72,7 +59,7 @@ export function containerStorage(service: Service, volumes: Map<string, Draft<Po
   const mounts: Draft<VolumeMount>[] = [];
   const copies: { from: string; mount: Draft<VolumeMount> }[] = [];
   for (const mount of given) {
-    const name = add(mount.type, volumeSource(mount));
+    const name = add(mount.type, volumeSource(mount, service, claimName));
     const subPath = 'subPath' in mount ? mount.subPath : undefined;
     mounts.push({
       name,
@@ -92,7 +79,7 @@ export function containerStorage(service: Service, volumes: Map<string, Draft<Po
       readOnly: true,
     });
   const populate = {
-    name: service.networking.joins ? objectName(`${POPULATE_CONTAINER}-${service.name}`) : POPULATE_CONTAINER,
+    name: populateContainerName(service),
     command: [
       '/bin/sh',
       '-c',
@@ -115,7 +102,7 @@ const HOST_PATH_TYPES = {
   'created directory': 'DirectoryOrCreate',
 } as const;
 
-function volumeSource(mount: Mount): Draft<PodVolume> {
+function volumeSource(mount: Mount, service: Service, anonymous: AnonymousClaimName): Draft<PodVolume> {
   switch (mount.type) {
     case 'bind':
       return { hostPath: { path: mount.source, type: HOST_PATH_TYPES[mount.sourceIs] } };
@@ -124,7 +111,10 @@ function volumeSource(mount: Mount): Draft<PodVolume> {
     case 'image':
       return { image: { reference: mount.source, pullPolicy: 'IfNotPresent' } };
     case 'volume': {
-      if (!mount.volume) return { emptyDir: {} };
+      if (!mount.volume) {
+        const claimName = anonymous(mount.owner ?? service.name, mount.target);
+        return claimName ? { persistentVolumeClaim: { claimName } } : { emptyDir: {} };
+      }
       const { device } = mount.volume;
       if (device?.type === 'bind') return { hostPath: { path: device.path, type: 'Directory' } };
       if (device) return { nfs: { server: device.server, path: device.path } };

@@ -5,17 +5,20 @@ import type { Draft } from '../../api/resource.ts';
 import type { Warn } from '../file/tree.ts';
 import type { Deploy, Service } from '../model/types.ts';
 import type { Group } from './groups.ts';
-import { DEPENDS_ON_ANNOTATION, type Manifest, manifest, objectName, selectorOf } from './manifest.ts';
+import { DEPENDS_ON_ANNOTATION, type Manifest, manifest, selectorOf } from './manifest.ts';
+import { mayBeServer, type ReplicaSlot, type WorkloadKind } from './replicas.ts';
 
 const UNLIMITED_ATTEMPTS = 2 ** 31 - 1;
 
-export interface Workload extends Group {
-  readonly kind: 'Deployment' | 'DaemonSet' | 'Job';
+export interface Workload extends Group, ReplicaSlot {
+  readonly kind: WorkloadKind;
   readonly template: Draft<PodTemplateSpec>;
+  /** Of its anonymous volumes. */
+  readonly claims: readonly Manifest[];
 }
 
 /** A Deployment restarts its containers whenever they end, so a service that may end is a Job. */
-export function workloadKind(service: Service, warn: Warn): Workload['kind'] {
+export function workloadKind({ service, members }: Group, warn: Warn): WorkloadKind {
   const { mode, restart, update } = service.deploy;
   if (service.awaited || mode === 'replicated-job') {
     if (restart?.when === 'always') warn(restart.at, 'the service runs to completion, so it restarts only on failure');
@@ -23,8 +26,9 @@ export function workloadKind(service: Service, warn: Warn): Workload['kind'] {
     return 'Job';
   }
   const kind = mode === 'global' ? 'DaemonSet' : 'Deployment';
-  if (!restart || restart.when === 'always') return kind;
   const isLongRunning = mode === 'global' || update !== undefined;
+  if (!restart) return isLongRunning || members.some(({ deploy }) => deploy.restart?.when === 'always') ? kind : 'Job';
+  if (restart.when === 'always') return kind;
   if (restart.when === 'never') {
     if (!isLongRunning) return 'Job';
     warn(restart.at, `ignored: a service with ${update ? '"update_config"' : '"mode: global"'} always restarts`);
@@ -37,14 +41,15 @@ export function workloadKind(service: Service, warn: Warn): Workload['kind'] {
 const isServer = ({ ports, networking, healthcheck, deploy }: Service): boolean =>
   ports.length + networking.expose.length > 0 || healthcheck !== undefined || deploy.replicas > 1;
 
-export function workloadManifest(project: string, { kind, service, dependsOn, template }: Workload): Manifest {
-  const { replicas, restart, update, labels } = service.deploy;
+export function workloadManifest(project: string, workload: Workload): Manifest {
+  const { kind, name, replicas, service, dependsOn, template } = workload;
+  const { restart, update, labels } = service.deploy;
   const annotations = {
     [DEPENDS_ON_ANNOTATION]: dependsOn.map((dependency) => dependency.service).join(',') || undefined,
   };
   const identity = {
     project,
-    name: objectName(service.name),
+    name,
     at: service.at,
     service: service.name,
     labels,
@@ -54,19 +59,20 @@ export function workloadManifest(project: string, { kind, service, dependsOn, te
   switch (kind) {
     case 'Deployment':
       return manifest(deployments, identity, {
-        spec: { replicas, ...common, strategy: strategy(service.deploy), template },
+        spec: { replicas, ...common, strategy: strategy({ ...service.deploy, replicas }), template },
       });
     case 'DaemonSet':
       return manifest(daemonsets, identity, {
         spec: { ...common, updateStrategy: update && rolling(update), template },
       });
     case 'Job': {
-      const retries = restart !== undefined && restart.when !== 'never';
+      // Without `restart`, a container that fails is restarted too, or it would stay down after a cluster restart.
+      const retries = restart ? restart.when !== 'never' : mayBeServer(service);
       return manifest(jobs, identity, {
         spec: {
           parallelism: replicas,
           completions: replicas,
-          backoffLimit: retries ? (restart.attempts ?? UNLIMITED_ATTEMPTS) : 0,
+          backoffLimit: retries ? (restart?.attempts ?? UNLIMITED_ATTEMPTS) : 0,
           template: { ...template, spec: { ...template.spec, restartPolicy: retries ? 'OnFailure' : 'Never' } },
         },
       });

@@ -2,8 +2,9 @@ import { posix } from 'node:path';
 import type { Host } from '../file/host.ts';
 import { ComposeError, entriesOf, type Tree } from '../file/tree.ts';
 import { bytes, Fields, flag, oneOf, parseBytes, parsed, text, UNSUPPORTED } from './fields.ts';
+import { sharedMount } from './image-volumes.ts';
 import type { Resources, Surroundings } from './resources.ts';
-import type { Content, FileMount, Mount } from './types.ts';
+import type { Content, FileMount, Mount, Service } from './types.ts';
 
 const ABSOLUTE_PATH = 'an absolute path in the container';
 const containerPath = parsed(ABSOLUTE_PATH, (path) => (path.startsWith('/') ? posix.resolve(path) : undefined));
@@ -101,15 +102,11 @@ function readDevice(tree: Tree, { warn }: Fields, privileged: boolean): Mount | 
   return { type: 'bind', source, sourceIs: 'device', target: target?.startsWith('/') ? target : source };
 }
 
-/** The mounts that `volumes_from` takes over. Each pod has its own anonymous volumes. */
-export function sharedMounts(mounts: readonly Mount[], readOnly: boolean, warn: (message: string) => void): Mount[] {
-  return mounts.flatMap((mount) => {
-    if (mount.type === 'tmpfs' || (mount.type === 'bind' && mount.sourceIs === 'device')) return [];
-    if (mount.type === 'volume' && !mount.volume)
-      warn(`the anonymous volume ${mount.target} is not shared: give it a name`);
-    return { ...mount, readOnly: readOnly || mount.readOnly };
-  });
-}
+/** The mounts of `donor` that `volumes_from` takes over. */
+export const sharedMounts = ({ name, mounts }: Service, readOnly: boolean): Mount[] =>
+  mounts
+    .filter((mount) => mount.type !== 'tmpfs' && !(mount.type === 'bind' && mount.sourceIs === 'device'))
+    .map((mount) => sharedMount(mount, name, readOnly));
 
 /** PATH[:OPTIONS] */
 function readTmpfs(tree: Tree, { warn }: Fields): Mount {

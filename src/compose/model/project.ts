@@ -79,7 +79,7 @@ export function loadProject(options: LoadOptions, host: Host, warn: Warn, blocke
       const service = enabled.get(other);
       if (service) visit(other, service, []);
     }
-  return { name, services: [...ordered.values()], declared: [...trees.keys()] };
+  return { name, services: [...ordered.values()], declared: [...trees.keys()], external: resources.external };
 }
 
 /** Reads each service once, although `volumes_from` may ask for it again. */

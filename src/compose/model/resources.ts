@@ -4,7 +4,7 @@ import { displayPath, type Host, reading } from '../file/host.ts';
 import type { Lookup } from '../file/interpolate.ts';
 import { ComposeError, entriesOf, type Place, type Tree, type Warn } from '../file/tree.ts';
 import { Fields, flag, text, UNSUPPORTED } from './fields.ts';
-import type { Content, Network, Resource, Strings, Volume } from './types.ts';
+import type { Content, ExternalResource, Network, Resource, Strings, Volume } from './types.ts';
 
 export interface Surroundings {
   readonly host: Host;
@@ -21,12 +21,15 @@ export interface Resources {
   readonly volume: Find<Volume>;
   readonly secret: Find<Content>;
   readonly config: Find<Content>;
+  readonly external: readonly ExternalResource[];
 }
 
 /** Resources are read when a service refers to them, so an unused secret needs no file. */
 export function readResources(project: Fields, surroundings: Surroundings): Resources {
+  const sections = new Map<string, ReadonlyMap<string, Tree>>();
   const section = <T>(name: string, unsupported: string, read: (fields: Fields, resource: Resource) => T): Find<T> => {
     const trees = project.map(name, (tree) => tree);
+    sections.set(name, trees);
     const found = new Map<string, T>();
     return (key, from) => {
       const implicit = name === 'networks' && key === 'default' ? { at: from, value: null } : undefined;
@@ -48,7 +51,20 @@ export function readResources(project: Fields, surroundings: Surroundings): Reso
     volume: section('volumes', '', readVolume),
     secret: content('secret'),
     config: content('config'),
+    external: (['volume', 'secret', 'config'] as const).flatMap((kind) =>
+      [...(sections.get(`${kind}s`) ?? [])].flatMap(([key, tree]) => externalResource(kind, key, tree) ?? []),
+    ),
   };
+}
+
+/** Does not validate, since an entry that no service uses is never an error. */
+function externalResource(kind: ExternalResource['kind'], key: string, tree: Tree): ExternalResource | undefined {
+  const field = (of: Tree, name: string) => (of.value instanceof Map ? of.value.get(name) : undefined);
+  const external = field(tree, 'external');
+  if (!external?.value || (typeof external.value === 'string' && /^(false|no?|off)$/i.test(external.value)))
+    return undefined;
+  const given = (field(tree, 'name') ?? field(external, 'name'))?.value;
+  return { kind, key, at: tree.at, name: typeof given === 'string' ? given : key, external: true, labels: new Map() };
 }
 
 function readResource(fields: Fields, key: string): Resource {

@@ -47,9 +47,7 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
       })
       .flat();
     const mounts = [
-      ...donors.flatMap(({ service, at, readOnly }) =>
-        sharedMounts(context.other(service, at).mounts, readOnly, (message) => warn(at, message)),
-      ),
+      ...donors.flatMap(({ service, at, readOnly }) => sharedMounts(context.other(service, at), readOnly)),
       ...readMounts(fields, resources, context, security.privileged ?? false),
     ];
     const implied = [...networking.links, ...donors, ...(networking.joins ? [networking.joins] : [])].map(
@@ -71,6 +69,7 @@ export function readService(tree: Tree, name: string, context: ServiceContext): 
       networking,
       ports: readPorts(fields, networking),
       mounts: [...new Map(mounts.map((mount) => [mount.target, mount])).values()],
+      volumesFrom: donors,
       files: readFileMounts(fields, resources),
       healthSettings: fields.section('healthcheck', '', readHealthcheck) ?? {},
       dependsOn: [...new Map(dependencies.map((dependency) => [dependency.service, dependency])).values()],

@@ -9,6 +9,8 @@ export interface Project {
   readonly services: readonly Service[];
   /** All services of the files, including those that profiles or the command line leave out. */
   readonly declared: readonly string[];
+  /** All volumes, secrets and configs that the files call external, whether or not an enabled service uses them. */
+  readonly external: readonly ExternalResource[];
 }
 
 export interface Service {
@@ -27,6 +29,7 @@ export interface Service {
   readonly networking: Networking;
   readonly ports: readonly Port[];
   readonly mounts: readonly Mount[];
+  readonly volumesFrom: readonly { readonly service: string; readonly readOnly: boolean }[];
   readonly files: readonly FileMount[];
   readonly healthcheck?: Healthcheck;
   /** What the file says; the image may add the rest. */
@@ -119,6 +122,10 @@ export interface Resource {
   readonly labels: Strings;
 }
 
+export interface ExternalResource extends Resource {
+  readonly kind: 'volume' | Content['kind'];
+}
+
 export interface Network extends Resource {
   readonly internal: boolean;
 }
@@ -149,7 +156,17 @@ export interface Port {
 }
 
 export type Mount = { readonly target: string; readonly readOnly?: boolean } & (
-  | { readonly type: 'volume'; readonly volume?: Volume; readonly noCopy?: boolean; readonly subPath?: string }
+  | {
+      readonly type: 'volume';
+      /** Absent for an anonymous volume. */
+      readonly volume?: Volume;
+      /** The service whose anonymous volume `volumes_from` shares. */
+      readonly owner?: string;
+      /** A VOLUME of the service's image. */
+      readonly fromImage?: boolean;
+      readonly noCopy?: boolean;
+      readonly subPath?: string;
+    }
   | {
       readonly type: 'bind';
       readonly source: string;

@@ -1,7 +1,7 @@
 // A project's objects in the cluster. They are found by label, so no file is needed.
 import { daemonsets, deployments } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
-import { configmaps, type Pod, pods, secrets, services } from '../../api/core/v1.gen.ts';
+import { configmaps, type Pod, type PodTemplateSpec, pods, secrets, services } from '../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../api/errors.ts';
 import { networkpolicies } from '../../api/networking/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../api/resource.ts';
@@ -9,8 +9,10 @@ import type { Client } from '../../client/client.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { keyOf } from '../convert/convert.ts';
 import { objectName, PROJECT_LABEL, SERVICE_LABEL } from '../convert/manifest.ts';
+import type { NodeFiles } from './node-files.ts';
 
 export const POLL_MS = 200;
+export const FIELD_MANAGER = 'skiff-compose';
 
 export const WORKLOAD_TYPES: readonly ResourceType<KubeObject>[] = [deployments, daemonsets, jobs];
 export const SUPPORTING_TYPES: readonly ResourceType<KubeObject>[] = [services, networkpolicies, secrets, configmaps];
@@ -22,6 +24,7 @@ export interface Session {
   /** The time after which waiting fails. */
   readonly deadline: number;
   readonly report: (line: string) => void;
+  readonly nodeFiles?: NodeFiles;
 }
 
 export interface Found {
@@ -29,6 +32,22 @@ export interface Found {
   readonly name: string;
   readonly metadata: KubeObject['metadata'];
 }
+
+export interface FoundWorkload extends Found {
+  readonly template: PodTemplateSpec;
+  readonly isScaledToZero: boolean;
+}
+
+/** False for a user's copy of an object, which has its labels too: `up` did not write it, and its name is not a service's. */
+export const isOriginal = (found: Found): boolean =>
+  found.name === objectName(serviceOf(found) ?? '') ||
+  (found.metadata.managedFields ?? []).some(({ manager }) => manager === FIELD_MANAGER);
+
+export const isWorkloadOf = (found: Found, service: string): boolean =>
+  serviceOf(found) === service && isOriginal(found);
+
+/** A controller may copy the project's label to objects of its own. */
+const isTopLevel = ({ metadata }: Pick<KubeObject, 'metadata'>) => !metadata.ownerReferences?.length;
 
 export const serviceOf = ({ metadata }: Pick<KubeObject, 'metadata'>): string | undefined =>
   metadata.labels?.[SERVICE_LABEL];
@@ -43,12 +62,26 @@ export async function listOwn<T extends KubeObject>(
 
 export async function findOwn(session: Session, types: readonly ResourceType<KubeObject>[]): Promise<Found[]> {
   const lists = types.map(async (type) =>
-    (await listOwn(session, type))
-      // A controller may copy the label to objects of its own.
-      .filter(({ metadata }) => !metadata.ownerReferences?.length)
-      .map(({ metadata }) => ({ type, name: metadata.name, metadata })),
+    (await listOwn(session, type)).filter(isTopLevel).map(({ metadata }) => ({ type, name: metadata.name, metadata })),
   );
   return (await Promise.all(lists)).flat();
+}
+
+export async function listWorkloads(session: Session): Promise<FoundWorkload[]> {
+  const list = async <T extends KubeObject & { readonly spec: { readonly template: PodTemplateSpec } }>(
+    type: ResourceType<T>,
+    replicas: (workload: T) => number | undefined,
+  ): Promise<FoundWorkload[]> =>
+    (await listOwn(session, type)).filter(isTopLevel).map((workload) => {
+      const { metadata, spec } = workload;
+      return { type, name: metadata.name, metadata, template: spec.template, isScaledToZero: replicas(workload) === 0 };
+    });
+  const lists = await Promise.all([
+    list(deployments, ({ spec }) => spec.replicas),
+    list(daemonsets, () => undefined),
+    list(jobs, ({ spec }) => spec.parallelism),
+  ]);
+  return lists.flat();
 }
 
 export async function podsOf(session: Session, service: string): Promise<Pod[]> {

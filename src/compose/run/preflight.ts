@@ -3,13 +3,12 @@ import { namespaces, persistentvolumeclaims, type Service, services } from '../.
 import { ApiError, unlessNotFound } from '../../api/errors.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import { isJsonObject } from '../../schema/json.ts';
+import { claimAnnotations } from '../convert/claims.ts';
 import { type Application, keyOf, manifestsOf, type Reference } from '../convert/convert.ts';
 import { type Manifest, objectName, PROJECT_LABEL } from '../convert/manifest.ts';
 import { exposureOf, PROTOCOLS } from '../convert/services.ts';
 import { ComposeError } from '../file/tree.ts';
-import { type Session, serviceOf } from './inventory.ts';
-
-const fieldManager = 'skiff-compose';
+import { FIELD_MANAGER, type Session, serviceOf } from './inventory.ts';
 
 export function apply(
   { client, project }: Session,
@@ -22,7 +21,7 @@ export function apply(
       objectName(project),
       name,
       { type: 'apply', body: object },
-      { fieldManager, force: true, fieldValidation: 'Strict', dryRun },
+      { fieldManager: FIELD_MANAGER, force: true, fieldValidation: 'Strict', dryRun },
     );
 }
 
@@ -31,6 +30,23 @@ export const existing = ({ client, project }: Session, { type, name }: Reference
     .resource(type)
     .get(type.namespaced ? objectName(project) : '', name)
     .catch(unlessNotFound);
+
+/** Rejects if the object exists and is another's, or is being deleted. */
+export async function existingOwn(session: Session, manifest: Manifest): Promise<KubeObject | undefined> {
+  const current = await existing(session, manifest);
+  if (!current) return undefined;
+  const { labels, annotations, deletionTimestamp } = current.metadata;
+  if ((labels?.[PROJECT_LABEL] ?? annotations?.[claimAnnotations.releasedBy]) !== session.project) {
+    const alternative = manifest.type === persistentvolumeclaims ? ', or use it with "external: true"' : '';
+    throw new ComposeError(
+      manifest.at,
+      `the ${keyOf(manifest)} exists and is not part of this project: choose another project name with -p${alternative}`,
+    );
+  }
+  if (deletionTimestamp)
+    throw new ComposeError(manifest.at, `the ${keyOf(manifest)} is being deleted: try again when it is gone`);
+  return current;
+}
 
 /** Finds what would make `up` fail halfway, and changes nothing. */
 export async function preflight(session: Session, application: Application): Promise<void> {
@@ -42,14 +58,7 @@ export async function preflight(session: Session, application: Application): Pro
     checkExternal(reference, await existing(session, reference), objectName(project));
   checkPortsAreFree(application, (await client.resource(services).list('')).items);
   for (const manifest of manifestsOf(application)) {
-    const current = await existing(session, manifest);
-    if (current && current.metadata.labels?.[PROJECT_LABEL] !== project)
-      throw new ComposeError(
-        manifest.at,
-        `the ${keyOf(manifest)} exists and is not part of this project: choose another project name with -p`,
-      );
-    if (current?.metadata.deletionTimestamp)
-      throw new ComposeError(manifest.at, `the ${keyOf(manifest)} is being deleted: try again when it is gone`);
+    const current = await existingOwn(session, manifest);
     if (current && manifest.type === persistentvolumeclaims) continue;
     await dryRun(session, manifest, namespace !== undefined).catch((error: unknown) => {
       throw error instanceof ApiError

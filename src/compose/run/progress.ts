@@ -1,10 +1,18 @@
 // Decides from a service's pods whether it meets a `depends_on` condition.
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import { unmountedVolumesIn } from '../../api/declared-volumes.ts';
+import { allContainers } from '../../api/pod-containers.ts';
 import { objectName } from '../convert/manifest.ts';
 import { POPULATE_CONTAINER } from '../convert/storage.ts';
 import type { Dependency, Service } from '../model/types.ts';
 
 export type Condition = Dependency['condition'];
+
+export const GOALS = {
+  service_started: 'started',
+  service_healthy: 'healthy',
+  service_completed_successfully: 'completed',
+} as const;
 
 export type Progress = { readonly state: 'met' | 'waiting' } | { readonly state: 'failed'; readonly reason: string };
 
@@ -39,9 +47,14 @@ export const isStuck = (pod: Pod): boolean =>
 export const containerStatusOf = ({ status }: Pod, service: string): ContainerStatus | undefined =>
   status.containerStatuses?.find(({ name }) => name === objectName(service));
 
-export function hasExitedCleanly(pod: Pod, service: string): boolean {
-  const status = containerStatusOf(pod, service);
-  return status !== undefined && lastExit(status)?.exitCode === 0;
+/** The VOLUME paths for which the node refuses to start one of the pod's containers. */
+export function unmountedVolumes(pod: Pod): { readonly image: string; readonly paths: readonly string[] } | undefined {
+  for (const { name, state } of statusesOf(pod)) {
+    const paths = unmountedVolumesIn(state?.waiting?.message ?? '');
+    const image = allContainers(pod).find((container) => container.name === name)?.image;
+    if (image && paths.length > 0) return { image, paths };
+  }
+  return undefined;
 }
 
 /** The init container whose image lacks the shell or the `cp` with which volumes are populated. */

@@ -1,37 +1,47 @@
+import { runSecondsAnnotation } from '../../api/annotations.ts';
 import { daemonsets } from '../../api/apps/v1.gen.ts';
 import { jobs } from '../../api/batch/v1.gen.ts';
 import { events, type Pod, pods } from '../../api/core/v1.gen.ts';
+import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/declared-volumes.ts';
 import { unlessNotFound } from '../../api/errors.ts';
 import { isPodActive, isPodTerminating } from '../../api/pod-status.ts';
 import { digest, objectName, unlessEmpty } from '../convert/manifest.ts';
+import { mayBeServer } from '../convert/replicas.ts';
+import { POPULATE_CONTAINER } from '../convert/storage.ts';
 import { type Workload, workloadManifest } from '../convert/workload.ts';
 import type { Service } from '../model/types.ts';
+import { imageVolumesAnnotation, NO_SHELL_ANNOTATION, REVISION_ANNOTATION } from './annotations.ts';
 import { POLL_MS, podsOf, remove, type Session } from './inventory.ts';
 import { apply, existing } from './preflight.ts';
 import {
   type Condition,
   cannotPopulate,
-  hasExitedCleanly,
+  GOALS,
   isStuck,
   type Progress,
   podProgress,
   serviceProgress,
+  unmountedVolumes,
 } from './progress.ts';
+import { seedFromNode } from './seed.ts';
 
-/** On pods: a digest of the template and of what it refers to, so that a new image or secret replaces them. */
-const REVISION_ANNOTATION = 'compose.skiff.dev/revision';
-/** On pods: the init containers that were left out, because their images have no shell. */
-const NO_SHELL_ANNOTATION = 'compose.skiff.dev/no-shell';
 /** Warning events are shown once a wait has lasted this long. */
 const EXPLAIN_AFTER_MS = 5000;
 
-const GOALS = {
-  service_started: 'started',
-  service_healthy: 'healthy',
-  service_completed_successfully: 'completed',
-} as const;
+/** The node refuses a container until the VOLUME paths of its image have mounts. */
+export class UnmountedVolumesError extends Error {
+  override name = 'UnmountedVolumesError';
+  readonly image: string;
+  readonly paths: readonly string[];
 
-/** Brings one service up, and waits for its conditions. */
+  constructor(image: string, paths: readonly string[]) {
+    super(`the image ${image} declares volumes that cannot be mounted: ${paths.join(', ')}; correct its VOLUME lines`);
+    this.image = image;
+    this.paths = paths;
+  }
+}
+
+/** Brings one workload up, and waits for its conditions. */
 export class Rollout {
   readonly #session: Session;
   readonly #inputs: readonly unknown[];
@@ -40,6 +50,7 @@ export class Rollout {
   readonly #explained = new Set<string>();
   readonly #workload: Workload;
   #noShell: readonly string[] = [];
+  #hasReplaced = false;
 
   /** `inputs` are the image ID and the resourceVersions of its Secrets and ConfigMaps. */
   constructor(session: Session, workload: Workload, inputs: readonly unknown[]) {
@@ -51,15 +62,18 @@ export class Rollout {
 
   async start(recreate: boolean): Promise<void> {
     const session = this.#session;
-    const { kind, service, members } = this.#workload;
-    const earlier = (await podsOf(session, this.#name)).find((pod) => revisionOf(pod) === this.revision);
+    const before = await podsOf(session, this.#name);
+    const earlier = before.find((pod) => revisionOf(pod) === this.revision);
     this.#noShell = earlier ? noShellOf(earlier) : [];
+    this.#hasReplaced = before.length > 0 && (recreate || !earlier);
     if (recreate) await this.#remove();
     await this.#apply();
-    for (const { name } of members) await this.until('service_started', name);
-    const mayEnd = kind !== 'Job' && !service.deploy.restart;
-    if (mayEnd && (await this.#currentPods()).some((pod) => hasExitedCleanly(pod, this.#name)))
-      session.report(`${this.#name}: has exited and will be restarted; to run it once, set restart: "no"`);
+    for (const { name } of this.#workload.members) await this.until('service_started', name);
+  }
+
+  /** Whether `start` changed a service that was running. */
+  get hasReplaced(): boolean {
+    return this.#hasReplaced;
   }
 
   /** `name` is that of one of the workload's services. */
@@ -73,13 +87,14 @@ export class Rollout {
 
   /** Changes whenever the pods must be replaced. */
   get revision(): string {
-    const { template, kind, service } = this.#workload;
+    const { template, kind, service, name, replicas } = this.#workload;
     const job = kind === 'Job' && [
-      service.deploy.replicas,
+      replicas,
       service.deploy.restart?.when,
       service.deploy.restart?.attempts,
+      service.awaited,
     ];
-    return digest(JSON.stringify([template, job, this.#inputs]));
+    return digest(JSON.stringify([template, kind, name, job, this.#inputs]));
   }
 
   async #currentPods(): Promise<Pod[]> {
@@ -97,11 +112,14 @@ export class Rollout {
 
   async #apply(): Promise<void> {
     const session = this.#session;
-    const { template } = this.#workload;
+    const { template, kind, service } = this.#workload;
     const metadata = {
       ...template.metadata,
       annotations: {
+        // Simulated nodes complete a Job's pods at once.
+        ...(kind === 'Job' && mayBeServer(service) && { [runSecondsAnnotation]: 'Infinity' }),
         ...template.metadata?.annotations,
+        ...imageVolumeAnnotations(this.#workload),
         [REVISION_ANNOTATION]: this.revision,
         ...(this.#noShell.length > 0 && { [NO_SHELL_ANNOTATION]: this.#noShell.join() }),
       },
@@ -115,7 +133,10 @@ export class Rollout {
       if (!current.some((pod) => isPodActive(pod) && !isStuck(pod))) await this.#remove();
     } else {
       for (const { metadata } of current.filter(isStuck))
-        await session.client.resource(pods).delete(objectName(session.project), metadata.name).catch(unlessNotFound);
+        await session.client
+          .resource(pods)
+          .delete(objectName(session.project), metadata.name, { preconditions: { uid: metadata.uid } })
+          .catch(unlessNotFound);
     }
     await apply(session, manifest);
   }
@@ -125,15 +146,22 @@ export class Rollout {
     const { clock, deadline, report, project } = this.#session;
     for (let explainAt = clock.now() + EXPLAIN_AFTER_MS; ; await clock.sleep(POLL_MS)) {
       const current = await this.#currentPods();
-      const [noShell] = current.flatMap((pod) => cannotPopulate(pod) ?? []);
+      const [unmounted] = current.flatMap((pod) => unmountedVolumes(pod) ?? []);
+      if (unmounted) throw new UnmountedVolumesError(unmounted.image, unmounted.paths);
+      const pod = current.find(cannotPopulate);
+      const noShell = pod && cannotPopulate(pod);
       if (noShell) {
-        report(`${this.#name}: the image has no shell, so its files are not copied into empty volumes`);
+        const left = await seedFromNode(this.#session, this.#workload, pod, noShell);
+        if (left.length > 0)
+          report(
+            `${this.#name}: the image has no shell, so its files are not copied into empty volumes: ${left.join(', ')}`,
+          );
         this.#noShell = [...this.#noShell, noShell];
         await this.#apply();
         continue;
       }
       const progress = await this.#progress(current, condition, member);
-      if (progress.state === 'met') return report(`${name}: ${GOALS[condition]}`);
+      if (progress.state === 'met') return;
       const hint = `see "skiff compose logs -p ${project} ${name}" and "kubectl describe pods -n ${objectName(project)}"`;
       if (progress.state === 'failed') throw new Error(`${name}: ${progress.reason}; ${hint}`);
       if (clock.now() > deadline) throw new Error(`${name}: not ${GOALS[condition]} within --wait-timeout; ${hint}`);
@@ -146,14 +174,15 @@ export class Rollout {
 
   async #progress(current: readonly Pod[], condition: Condition, member: Service): Promise<Progress> {
     const { client, clock, project } = this.#session;
-    const { kind, service } = this.#workload;
-    const [namespace, name] = [objectName(project), objectName(service.name)];
-    let wanted = service.deploy.replicas;
+    const { kind, name, node } = this.#workload;
+    const namespace = objectName(project);
+    let wanted = this.#workload.replicas;
     if (kind === 'DaemonSet') {
       const { metadata, status } = await client.resource(daemonsets).get(namespace, name);
       if (status.observedGeneration !== metadata.generation) return { state: 'waiting' };
       wanted = status.desiredNumberScheduled;
-      if (wanted === 0) return { state: 'failed', reason: 'no node meets its placement constraints' };
+      // A node that was chosen by its labels may have a taint.
+      if (wanted === 0 && !node) return { state: 'failed', reason: 'no node meets its placement constraints' };
     }
     const toward = (goal: Condition) =>
       serviceProgress(
@@ -177,7 +206,7 @@ export class Rollout {
   async #explain(current: readonly Pod[]): Promise<void> {
     const { client, project, report } = this.#session;
     const { items } = await client.resource(events).list(objectName(project), { fieldSelector: 'type=Warning' });
-    const owners = new RegExp(`^${objectName(this.#name)}(-[a-z0-9]+)?$`);
+    const owners = new RegExp(`^${this.#workload.name}(-[a-z0-9]+)?$`);
     for (const {
       involvedObject: { uid, name = '' },
       reason,
@@ -192,6 +221,22 @@ export class Rollout {
       report(`${this.#name}: waiting: ${message.trim()}`);
     }
   }
+}
+
+/** Has the node refuse the services' containers while a VOLUME has no claim, and records the paths that have one. */
+function imageVolumeAnnotations({ members, template }: Workload): Record<string, string> {
+  const { initContainers = [], containers = [] } = template.spec ?? {};
+  const steps = initContainers.filter(
+    ({ name = '', image }) => !name.startsWith(POPULATE_CONTAINER) && members.some((member) => member.image === image),
+  );
+  const recorded = members.flatMap(({ name, mounts }): [string, string][] => {
+    const paths = mounts.flatMap((mount) => (mount.type === 'volume' && mount.fromImage ? mount.target : []));
+    return paths.length > 0 ? [[imageVolumesAnnotation(objectName(name)), JSON.stringify(paths)]] : [];
+  });
+  return {
+    [REQUIRE_MOUNTS_ANNOTATION]: [...steps, ...containers].map(({ name }) => name).join(),
+    ...Object.fromEntries(recorded),
+  };
 }
 
 const revisionOf = ({ metadata }: Pod) => metadata.annotations?.[REVISION_ANNOTATION];

@@ -1,0 +1,146 @@
+// Finds and moves the volumes that a node deletes with a pod or a container, for `skiff compose`.
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { chmod, chown, readdir, rename, stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { CommandError, run, systemEnv } from '../../dataplane/run.ts';
+import { podUid } from '../../kubelet/container/pod.ts';
+import { volumeDir } from '../../kubelet/volumes/pod-mounts.ts';
+import { isJsonObject } from '../../schema/json.ts';
+import { isErrno } from '../../utils/errno.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
+import { removeTree } from '../../utils/remove-tree.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { workersOf } from '../nodes/topology.ts';
+import { findInstallation } from '../supervisor/installation.ts';
+
+interface Volume {
+  readonly container: string;
+  readonly target: string;
+  readonly path: string;
+}
+
+const podsDir = ({ agentDir }: ClusterPaths) => join(agentDir, 'kubelet', 'pods');
+const ctr = ({ containerd }: ClusterPaths, ...args: string[]) =>
+  run('ctr', ['--address', containerd.socket, '--namespace', 'k8s.io', ...args]);
+
+function statusOf({ status }: Pod, container: string) {
+  const found = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].find(
+    ({ name }) => name === container,
+  );
+  const id = (found?.containerID || found?.lastState?.terminated?.containerID)?.replace('containerd://', '');
+  return { id, isRunning: found?.state?.running !== undefined };
+}
+
+/** The disks of the nodes of one data directory. */
+export class TransientVolumes {
+  readonly #dataDir: string;
+
+  constructor(dataDir: string) {
+    this.#dataDir = dataDir;
+  }
+
+  /** Undefined if none of the nodes has the pod, or the user may not read them. */
+  async transientVolumes(pod: Pod): Promise<Volume[] | undefined> {
+    const node = this.#nodeOf(pod);
+    if (!node) return undefined;
+    const emptyDirs = new Set(
+      pod.spec.volumes?.flatMap(({ name, emptyDir }) => (emptyDir && !emptyDir.medium ? name : [])),
+    );
+    const volumes: Volume[] = [];
+    for (const { name: container, volumeMounts = [] } of pod.spec.containers)
+      for (const { name, mountPath: target } of volumeMounts)
+        if (emptyDirs.has(name))
+          volumes.push({ container, target, path: volumeDir(podsDir(node), pod, 'empty-dir', name) });
+    for (const { name } of pod.spec.containers) volumes.push(...(await imageVolumes(node, pod, name)));
+    return volumes.filter(({ path }) => existsSync(path));
+  }
+
+  async move(pod: Pod, { container, path }: Volume, destination: string): Promise<boolean> {
+    if ((await readdir(destination)).length > 0) return false;
+    try {
+      // The container's mount follows the directory, so it can shut down cleanly afterwards.
+      await rename(path, destination);
+      return true;
+    } catch (error) {
+      if (!isErrno(error, 'EXDEV')) throw error;
+    }
+    // A container stays frozen after the copy, which would miss later writes. The deletion of its pod kills it.
+    const [node, { id, isRunning }] = [this.#nodeOf(pod), statusOf(pod, container)];
+    const task = async (action: string) => node && id && isRunning && ctr(node, 'tasks', action, id);
+    await task('pause').catch((error: unknown) => {
+      if (!(error instanceof CommandError && /paused|stopped|not found/.test(error.message))) throw error;
+    });
+    try {
+      await withCopy(path, destination, (copy) => rename(copy, destination));
+    } catch (error) {
+      await task('resume').catch(() => {});
+      throw error;
+    }
+    return true;
+  }
+
+  /** Copies what the runtime took from the image for a container's VOLUME paths into those `destinations` that are empty. */
+  async seed(pod: Pod, container: string, destinations: ReadonlyMap<string, string>): Promise<string[]> {
+    const node = this.#nodeOf(pod);
+    const seeded: string[] = [];
+    for (const { target, path } of node ? await imageVolumes(node, pod, container) : []) {
+      const destination = destinations.get(target);
+      if (destination === undefined) continue;
+      seeded.push(target);
+      if ((await readdir(destination)).length > 0) continue;
+      // The directory itself stays, since another container may have it mounted.
+      await withCopy(path, destination, async (copy) => {
+        if ((await readdir(destination)).length > 0) return;
+        const { uid, gid, mode } = await stat(copy);
+        await chown(destination, uid, gid);
+        await chmod(destination, mode);
+        for (const entry of await readdir(copy)) await rename(join(copy, entry), join(destination, entry));
+      });
+    }
+    return seeded;
+  }
+
+  #nodeOf(pod: Pod): ClusterPaths | undefined {
+    const paths = clusterPaths(this.#dataDir);
+    if (!existsSync(podsDir(paths))) return undefined;
+    const nodes = [paths, ...workersOf(paths, findInstallation(paths)?.settings).map((worker) => worker.paths)];
+    const ids = pod.spec.containers.flatMap(({ name }) => statusOf(pod, name).id ?? []);
+    // A finished pod has no directory, but its containers keep theirs.
+    return nodes.find(
+      (node) => existsSync(join(podsDir(node), podUid(pod))) || ids.some((id) => existsSync(containerDir(node, id))),
+    );
+  }
+}
+
+const containerDir = ({ containerd }: ClusterPaths, id: string) =>
+  join(containerd.dir, 'root', 'io.containerd.grpc.v1.cri', 'containers', id);
+
+/** containerd mounts a directory below the container's own at each VOLUME path that has no other mount. */
+async function imageVolumes(node: ClusterPaths, pod: Pod, container: string): Promise<Volume[]> {
+  const { id } = statusOf(pod, container);
+  if (!id || !existsSync(join(containerDir(node, id), 'volumes'))) return [];
+  const spec: unknown = jsonParse(await ctr(node, 'containers', 'info', '--spec', id));
+  const mounts = isJsonObject(spec) && Array.isArray(spec.mounts) ? spec.mounts.filter(isJsonObject) : [];
+  return mounts.flatMap(({ source: path, destination }) =>
+    typeof path === 'string' && typeof destination === 'string' && path.includes(`/containers/${id}/volumes/`)
+      ? { container, target: resolve('/', destination), path }
+      : [],
+  );
+}
+
+/** Copies next to `destination`: on its file system, and out of the containers' reach. */
+async function withCopy(source: string, destination: string, use: (copy: string) => Promise<void>): Promise<void> {
+  const copy = `${destination}.copy`;
+  await removeTree(copy);
+  try {
+    // Not `run`, whose time limit a large volume exceeds.
+    await promisify(execFile)('cp', ['-a', '--', source, copy], { env: systemEnv() });
+    await promisify(execFile)('sync', ['-f', copy], { env: systemEnv() });
+    await use(copy);
+  } finally {
+    await removeTree(copy);
+  }
+}

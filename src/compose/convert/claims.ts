@@ -1,0 +1,63 @@
+// The PersistentVolumeClaims of named and anonymous volumes.
+import { persistentvolumeclaims } from '../../api/core/v1.gen.ts';
+import type { Place } from '../file/tree.ts';
+import type { Resource, Service, Volume } from '../model/types.ts';
+import { digest, type Identity, type Manifest, manifest, objectName, resourceName } from './manifest.ts';
+
+/** A claim needs a size, which local volumes do not enforce. */
+const CLAIM_SIZE = '1Gi';
+
+export const claimAnnotations = {
+  /** Docker's name for a named volume. Several names, such as "a_b" and "a-b", have the same claim name. */
+  volume: 'compose.skiff.dev/volume',
+  /** Of an anonymous volume: its container, its path there, and the replica's number. */
+  container: 'compose.skiff.dev/container',
+  target: 'compose.skiff.dev/target',
+  replica: 'compose.skiff.dev/replica',
+  /** The project that created the claim, while its file calls the volume external. */
+  releasedBy: 'compose.skiff.dev/released-by',
+} as const;
+
+export interface AnonymousVolume {
+  /** The service, or its container's name. */
+  readonly owner: string;
+  readonly target: string;
+  /** From 1. */
+  readonly replica: number;
+}
+
+/** The named volumes of a service that are PersistentVolumeClaims. */
+export const claimedVolumes = ({ mounts }: Service): Volume[] =>
+  mounts.flatMap((mount) => (mount.type === 'volume' && mount.volume && !mount.volume.device ? [mount.volume] : []));
+
+export const dockerVolumeName = (project: string, { key, name }: Resource): string => name ?? `${project}_${key}`;
+
+const claim = (identity: Identity): Manifest =>
+  manifest(persistentvolumeclaims, identity, {
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: CLAIM_SIZE } } },
+  });
+
+export const namedClaim = (project: string, volume: Volume): Manifest =>
+  claim({
+    project,
+    name: resourceName(volume),
+    at: volume.at,
+    labels: volume.labels,
+    annotations: { [claimAnnotations.volume]: dockerVolumeName(project, volume) },
+  });
+
+/** The name depends on nothing else in the file, so the volume outlives any other change, also of the workload's kind. */
+export function anonymousClaim(project: string, { owner, target, replica }: AnonymousVolume, at: Place): Manifest {
+  const container = objectName(owner);
+  const readable = objectName(`${container}${target}`.slice(0, 40));
+  return claim({
+    project,
+    name: `${readable}-${replica}-${digest(JSON.stringify([project, container, target]))}`,
+    at,
+    annotations: {
+      [claimAnnotations.container]: container,
+      [claimAnnotations.target]: target,
+      [claimAnnotations.replica]: String(replica),
+    },
+  });
+}

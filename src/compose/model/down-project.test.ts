@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { memoryHost } from '../../../test/support/compose.ts';
+import { locateForDown } from './down-project.ts';
+
+const valid = 'services: {a: {image: a, secrets: [s]}}\nsecrets: {s: {file: gone}}';
+const broken = 'services: {a: {image: a, volumes: ["undefined:/a"]}}';
+
+test('down reads the file, although a secret is missing', () => {
+  expect(locateForDown({}, memoryHost(valid), true)).toMatchObject({
+    name: 'app',
+    file: { declared: ['a'] },
+    fileMayBeUnrelated: false,
+  });
+  expect(locateForDown({ projectName: 'p' }, memoryHost(valid), true)).toMatchObject({ fileMayBeUnrelated: true });
+});
+
+test('a file that cannot be read stops only down --volumes, and only if the command relies on it', () => {
+  expect(locateForDown({}, memoryHost(broken), false)).toEqual({ name: 'app' });
+  expect(locateForDown({ projectName: 'p' }, memoryHost({}), true)).toEqual({ name: 'p' });
+  expect(() => locateForDown({}, memoryHost(broken), true)).toThrow('Nothing was removed');
+  expect(() => locateForDown({ projectName: 'p', files: ['typo.yaml'] }, memoryHost(valid), true)).toThrow(
+    'Nothing was removed',
+  );
+});

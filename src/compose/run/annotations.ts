@@ -1,0 +1,8 @@
+// What `up` records on pods.
+
+/** A digest of the template and of what it refers to, so that a new image or secret replaces the pods. */
+export const REVISION_ANNOTATION = 'compose.skiff.dev/revision';
+/** The init containers that were left out, because their images have no shell. */
+export const NO_SHELL_ANNOTATION = 'compose.skiff.dev/no-shell';
+/** The VOLUME paths of a container's image that are anonymous volumes, as a JSON list. */
+export const imageVolumesAnnotation = (container: string): string => `image-volumes.compose.skiff.dev/${container}`;

@@ -1,0 +1,79 @@
+import { nodes, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
+import { declaredVolumes, pathsIn } from '../../api/declared-volumes.ts';
+import { type Application, convertProject } from '../convert/convert.ts';
+import { groupServices } from '../convert/groups.ts';
+import type { NodeReplicas } from '../convert/replicas.ts';
+import { withImageHealthcheck } from '../model/healthcheck.ts';
+import { withImageVolumes } from '../model/image-volumes.ts';
+import type { Project } from '../model/types.ts';
+import { imageVolumesAnnotation } from './annotations.ts';
+import { listOwn, listWorkloads, type Session } from './inventory.ts';
+import { nodeReplicas } from './node-replicas.ts';
+
+export interface LocalImage {
+  readonly id: string;
+  /** Its parsed configuration. */
+  readonly configuration: unknown;
+  /** It came from a registry, so other nodes may have another version under its name. */
+  readonly pulled?: boolean;
+}
+
+const MAX_IMAGE_VOLUMES = 64;
+/** The warnings have been shown. */
+const quiet = () => {};
+
+/** The project's objects, given what is known of its images. A pulled image's VOLUME paths may be learned only from its pod. */
+export class Plan {
+  readonly #project: Project;
+  readonly #nodes: ReadonlyMap<string, NodeReplicas>;
+  readonly #imageVolumes = new Map<string, readonly string[]>();
+  #application: Application | undefined;
+
+  private constructor(project: Project, nodeReplicas: ReadonlyMap<string, NodeReplicas>) {
+    this.#project = project;
+    this.#nodes = nodeReplicas;
+  }
+
+  static async create(session: Session, given: Project, images: ReadonlyMap<string, LocalImage>): Promise<Plan> {
+    // A pulled image is absent on the first run, so whatever else came from it would replace the pods on the second.
+    const loaded = new Map([...images].filter(([, { pulled }]) => !pulled));
+    const services = given.services.map((service) => ({
+      ...withImageHealthcheck(service, loaded.get(service.image)?.configuration),
+      mounts: service.mounts.filter((mount) => !(mount.type === 'bind' && mount.dispensable)),
+    }));
+    const project = { ...given, services };
+    const plan = new Plan(project, await globalReplicas(session, project));
+    for (const [name, { configuration }] of images) plan.learn(name, declaredVolumes(configuration));
+    for (const { template } of await listWorkloads(session))
+      for (const { name, image = '' } of template.spec?.containers ?? [])
+        if (!loaded.has(image))
+          plan.learn(image, pathsIn(template.metadata?.annotations?.[imageVolumesAnnotation(name)] ?? ''));
+    return plan;
+  }
+
+  get application(): Application {
+    this.#application ??= convertProject(
+      { ...this.#project, services: withImageVolumes(this.#project.services, this.#imageVolumes) },
+      quiet,
+      undefined,
+      this.#nodes,
+    );
+    return this.#application;
+  }
+
+  learn(image: string, paths: readonly string[]): void {
+    const all = [...new Set([...(this.#imageVolumes.get(image) ?? []), ...paths])];
+    if (all.length > MAX_IMAGE_VOLUMES)
+      throw new Error(`the image ${image} declares more than ${MAX_IMAGE_VOLUMES} VOLUME paths: rebuild it with fewer`);
+    this.#imageVolumes.set(image, all);
+    this.#application = undefined;
+  }
+}
+
+async function globalReplicas(session: Session, project: Project): Promise<Map<string, NodeReplicas>> {
+  const groups = groupServices(project, quiet).filter(({ service }) => service.deploy.mode === 'global');
+  if (groups.length === 0) return new Map();
+  const { items } = await session.client.resource(nodes).list('');
+  const claims = await listOwn(session, persistentvolumeclaims);
+  return new Map(groups.map(({ service, members }) => [service.name, nodeReplicas(members, items, claims)]));
+}

@@ -1,0 +1,28 @@
+import { type Application, keyOf, manifestsOf } from '../convert/convert.ts';
+import { findOwn, isOriginal, remove, type Session, SUPPORTING_TYPES, serviceOf, WORKLOAD_TYPES } from './inventory.ts';
+
+/** Removes objects that the files no longer describe. Volumes, and services that are merely not selected, stay. */
+export async function prune(session: Session, application: Application, removeOrphans: boolean): Promise<void> {
+  const { services, declared } = application.project;
+  const wanted = new Set(manifestsOf(application).map(keyOf));
+  const found = (await findOwn(session, [...WORKLOAD_TYPES, ...SUPPORTING_TYPES])).filter(isOriginal);
+  const others = new Set(
+    found.flatMap((one) => serviceOf(one) ?? []).filter((owner) => !services.some(({ name }) => name === owner)),
+  );
+  const orphans = [...others].filter((owner) => !declared.includes(owner));
+  for (const orphan of orphans) {
+    session.report(
+      `${orphan}: no longer in the Compose file, ${removeOrphans ? 'removing' : 'but kept (--remove-orphans removes it)'}`,
+    );
+    if (removeOrphans) others.delete(orphan);
+  }
+  for (const one of found) {
+    const owner = serviceOf(one);
+    // A service's own rollout replaces its workloads, once its dependencies are ready.
+    if (WORKLOAD_TYPES.includes(one.type) && application.workloads.some(({ service }) => service.name === owner))
+      continue;
+    // A shared object may be in use by any service that stays.
+    const stays = owner === undefined ? others.size > 0 : others.has(owner);
+    if (!stays && !wanted.has(keyOf(one))) await remove(session, one);
+  }
+}

@@ -1,0 +1,99 @@
+import { keyOf } from '../convert/convert.ts';
+import { type Workload, workloadManifest } from '../convert/workload.ts';
+import { ensureClaim } from './claims.ts';
+import { withHostGateway } from './host-gateway.ts';
+import { isWorkloadOf, listWorkloads, remove, type Session } from './inventory.ts';
+import type { Plan } from './plan.ts';
+import { existingOwn } from './preflight.ts';
+import { type Condition, GOALS } from './progress.ts';
+import { Rollout, UnmountedVolumesError } from './rollout.ts';
+
+/** Brings up all workloads of one service, and waits for its conditions. */
+export class ServiceRollout {
+  readonly #session: Session;
+  readonly #plan: Plan;
+  readonly #name: string;
+  readonly #inputs: readonly unknown[];
+  readonly #waits = new Map<string, Promise<void>>();
+  #rollouts: readonly Rollout[] = [];
+
+  /** `inputs` are the image ID and the resourceVersions of its Secrets and ConfigMaps. */
+  constructor(session: Session, plan: Plan, name: string, inputs: readonly unknown[]) {
+    this.#session = session;
+    this.#plan = plan;
+    this.#name = name;
+    this.#inputs = inputs;
+  }
+
+  /** Changes whenever the pods must be replaced. */
+  get revision(): string | undefined {
+    return this.#rollouts[0]?.revision;
+  }
+
+  async start(recreate: boolean): Promise<void> {
+    for (;;) {
+      const workloads = this.#workloads();
+      try {
+        await this.#start(workloads, recreate);
+        break;
+      } catch (error) {
+        if (!(error instanceof UnmountedVolumesError)) throw error;
+        this.#plan.learn(error.image, error.paths);
+        if (templatesOf(this.#workloads()) === templatesOf(workloads)) throw error;
+      }
+    }
+    const [first] = this.#workloads();
+    for (const { name } of first?.members ?? []) await this.until('service_started', name);
+    if (first?.node)
+      this.#session.report(`${this.#name}: has a volume on each node, so a new node runs it only after the next "up"`);
+  }
+
+  /** `name` is that of one of the services in the pod. */
+  until(condition: Condition, name: string): Promise<void> {
+    const key = `${name} ${condition}`;
+    const wait =
+      this.#waits.get(key) ??
+      all(this.#rollouts.map((rollout) => rollout.until(condition, name))).then(() =>
+        this.#session.report(`${name}: ${GOALS[condition]}`),
+      );
+    this.#waits.set(key, wait);
+    return wait;
+  }
+
+  #workloads(): Workload[] {
+    return this.#plan.application.workloads.filter(({ service }) => service.name === this.#name);
+  }
+
+  async #start(workloads: readonly Workload[], recreate: boolean): Promise<void> {
+    const session = this.#session;
+    const manifests = workloads.map((workload) => workloadManifest(session.project, workload));
+    for (const manifest of manifests) await existingOwn(session, manifest);
+    for (const claim of workloads.flatMap(({ claims }) => claims)) await ensureClaim(session, claim);
+    // Those of another kind, or of replicas that were scaled away. Their claims stay.
+    const wanted = new Set(manifests.map(keyOf));
+    const stale = (await listWorkloads(session)).filter(
+      (one) => isWorkloadOf(one, this.#name) && !wanted.has(keyOf(one)),
+    );
+    await all(stale.map((one) => remove(session, one)));
+    this.#rollouts = await Promise.all(
+      workloads.map(async (workload) => new Rollout(session, await withHostGateway(session, workload), this.#inputs)),
+    );
+    const { parallelism, delay = 0 } = workloads[0]?.service.deploy.update ?? {};
+    const step = parallelism || workloads.length;
+    for (let i = 0; i < workloads.length; i += step) {
+      const batch = this.#rollouts.slice(i, i + step);
+      await all(batch.map((rollout) => rollout.start(recreate)));
+      if (i + step >= workloads.length || !batch.some(({ hasReplaced }) => hasReplaced)) continue;
+      await all(batch.map((rollout) => rollout.until('service_healthy', this.#name)));
+      await session.clock.sleep(delay * 1000);
+    }
+  }
+}
+
+const templatesOf = (workloads: readonly Workload[]) => JSON.stringify(workloads.map(({ template }) => template));
+
+/** Unlike Promise.all, leaves nothing running when it rejects. */
+async function all(promises: readonly Promise<void>[]): Promise<void> {
+  const failure = (await Promise.allSettled(promises)).find((result) => result.status === 'rejected');
+  if (failure) throw failure.reason;
+}

@@ -1,0 +1,211 @@
+// The lifetime of a Compose project's volumes and containers, on simulated nodes.
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesMessage } from '../../src/api/declared-volumes.ts';
+import { claimNamesOf } from '../../src/api/persistent-volumes.ts';
+import type { ResourceClient } from '../../src/client/client.ts';
+import type { Session } from '../../src/compose/run/inventory.ts';
+import type { NodeFiles } from '../../src/compose/run/node-files.ts';
+import { listReplicas } from '../../src/compose/run/ps.ts';
+import {
+  type Client,
+  deployments,
+  jobs,
+  type KubeObject,
+  namespaces,
+  type Pod,
+  persistentvolumeclaims,
+  pods,
+  type ResourceType,
+  secrets,
+  startCluster,
+  type TestCluster,
+} from '../../src/testing/index.ts';
+import { composeCommands, IMAGE_VOLUME } from '../support/compose-cluster.ts';
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await startCluster({ nodes: 2 });
+});
+afterAll(() => cluster.stop());
+
+function project(name: string, overrides: Partial<Session> = {}) {
+  const commands = composeCommands(cluster.client, { project: name, ...overrides });
+  const list = async () => (await cluster.client.resource(pods).list(name)).items;
+  return {
+    ...commands,
+    pods: list,
+    podNames: async () => (await listReplicas(commands.session, [])).map(({ pod }) => pod),
+    claims: async () =>
+      (await cluster.client.resource(persistentvolumeclaims).list(name)).items.map(({ metadata }) => metadata.name),
+  };
+}
+
+test('down --volumes deletes only the volumes of enabled services, and says why it keeps the others', async () => {
+  const { up, down, claims, lines } = project('spare');
+  const tool = { image: 'a', volumes: ['archive:/a', 'both:/b'], profiles: ['tools'] };
+  const web = (...volumes: string[]) => ({
+    image: 'a',
+    volumes: volumes.map((key) => `${key}:/${key}`),
+    secrets: ['key'],
+  });
+  const volumes = { scratch: {}, precious: {}, old: {}, archive: {}, both: {}, a_b: {}, 'a-b': {}, busy: {} };
+  const before = { services: { web: web('scratch', 'precious', 'old', 'both', 'a_b', 'busy'), tool }, volumes };
+  await cluster.client.resource(namespaces).create('', { metadata: { name: 'spare' } });
+  const labels = { 'compose.skiff.dev/project': 'spare' };
+  await cluster.client.resource(secrets).create('spare', { metadata: { name: 'key', labels }, data: { key: '' } });
+  await up({ ...before, secrets: { key: { environment: 'COMPOSE_PROJECT_NAME' } } }, { profiles: ['tools'] });
+  await cluster.client.resource(pods).create('spare', {
+    metadata: { name: 'debug' },
+    spec: {
+      containers: [{ name: 'a', image: 'a' }],
+      volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'busy' } }],
+    },
+  });
+  const after = {
+    services: { web: web('scratch', 'precious', 'both', 'a-b', 'busy'), tool },
+    volumes: { ...volumes, precious: { external: true } },
+    secrets: { key: { external: true } },
+  };
+  await down(after, { volumes: true });
+  expect(lines.filter((line) => /^(Kept|Deleted)/.test(line))).toEqual([
+    'Deleted volumes: scratch',
+    'Kept the volume a-b: it was created for the volume spare_a_b',
+    'Kept the volume archive: the service tool uses it',
+    'Kept the volume both: the service tool uses it',
+    'Kept the volume busy: the pod debug uses it',
+    'Kept the volume old: no enabled service in the Compose file uses it',
+    'Kept the volume precious: it is external',
+  ]);
+  expect(await claims()).toEqual(['a-b', 'archive', 'both', 'busy', 'old', 'precious']);
+  expect((await cluster.client.resource(secrets).list('spare')).items).toHaveLength(1);
+});
+
+test("down --volumes keeps a volume whose name another running project has, and ignores an unrelated directory's file", async () => {
+  const [one, two] = [project('one'), project('two')];
+  const file = { services: { a: { image: 'a', volumes: ['v:/v'] } }, volumes: { v: { name: 'common' } } };
+  await Promise.all([one.up(file), two.up(file)]);
+  await one.down(file, { volumes: true });
+  await two.down({ services: { other: { image: 'a' } } }, { volumes: true, fileMayBeUnrelated: true });
+  expect([await one.claims(), await two.claims()]).toEqual([['common'], []]);
+});
+
+test("up prunes no copy that a user made of the project's objects", async () => {
+  const { up } = project('copy');
+  const file = { services: { a: { image: 'a' } } };
+  await up(file);
+  const labels = { 'compose.skiff.dev/project': 'copy' };
+  await cluster.client.resource(secrets).create('copy', { metadata: { name: 'saved', labels } });
+  await up(file, { removeOrphans: true });
+  expect((await cluster.client.resource(secrets).list('copy')).items).toHaveLength(1);
+});
+
+test.each([
+  [{ only: ['web'], forceRecreate: true }, [true, false]],
+  [{ only: ['web'], alwaysRecreateDeps: true }, [false, true]],
+  [{ only: ['web'], forceRecreate: true, alwaysRecreateDeps: true }, [false, false]],
+  [{ forceRecreate: true }, [false, false]],
+])('up with %j keeps the pods of [db, web]: %j', async (flags, kept) => {
+  const { up, podNames } = project('recreate');
+  const file = { services: { db: { image: 'a', restart: 'always' }, web: { image: 'a', depends_on: ['db'] } } };
+  await up(file);
+  const before = await podNames();
+  await up(file, flags);
+  expect((await podNames()).map((pod) => before.includes(pod))).toEqual(kept);
+});
+
+test('a service without restart completes, and runs again only on up', async () => {
+  const { up, podNames } = project('once');
+  const file = {
+    services: { seed: { image: 'a', ports: [80], annotations: { 'simulated.skiff.dev/run-seconds': '0' } } },
+  };
+  await up(file);
+  await cluster.waitFor(async () => (await cluster.client.resource(jobs).get('once', 'seed')).status.completionTime);
+  const first = await podNames();
+  await up(file);
+  expect([first.length, (await podNames()).filter((pod) => !first.includes(pod)).length]).toEqual([1, 1]);
+});
+
+test('scaling leaves the other replicas running, and each node of a global service keeps its own volume', async () => {
+  const { up, pods: list, podNames } = project('scale');
+  const file = (fields: object) => ({ services: { db: { image: 'db', ...fields } } });
+  const placement = async () => new Map((await list()).map((pod) => [claimNamesOf(pod).join(), pod.spec.nodeName]));
+  await up(file({}));
+  const [before, first] = [await podNames(), await placement()];
+  await up(file({ scale: 2 }));
+  expect([await podNames(), (await placement()).size]).toEqual([expect.arrayContaining(before), 2]);
+  await up(file({ deploy: { mode: 'global' } }));
+  const global = await placement();
+  expect([...global]).toEqual(expect.arrayContaining([...first]));
+  expect(new Set(global.values()).size).toBe(2);
+});
+
+test('a VOLUME that only the node knows gets a claim, and the next up replaces nothing', async () => {
+  const gate = interceptPods((pod) => {
+    const { name, volumeMounts = [] } = pod.spec.containers[0] ?? { name: '' };
+    const message = unmountedVolumesMessage(
+      name === 'db' ? ['/pulled'] : [],
+      volumeMounts.map(({ mountPath }) => mountPath),
+    );
+    if (!message || pod.metadata.annotations?.[REQUIRE_MOUNTS_ANNOTATION] !== name) return pod;
+    const state = { waiting: { reason: 'CreateContainerConfigError', message } };
+    const status = { name, state, image: '', imageID: '', ready: false, restartCount: 0, lastState: {} };
+    return { ...pod, status: { ...pod.status, containerStatuses: [status] } };
+  });
+  const { up, pods: list, podNames, claims } = project('pulled', { client: gate });
+  const file = { services: { db: { image: 'remote' }, peer: { image: 'a', volumes_from: ['db'] } } };
+  await up(file);
+  const [before, [claim]] = [await podNames(), await claims()];
+  expect((await list()).map(claimNamesOf)).toEqual([[claim], [claim]]);
+  await up(file);
+  expect(await podNames()).toEqual(before);
+});
+
+/** A client whose lists of pods pass through `change`, for states that simulated nodes do not report. */
+function interceptPods(change: (pod: Pod) => Pod): Client {
+  const { client } = cluster;
+  const list: ResourceClient<Pod>['list'] = async (...args) => {
+    const result = await client.resource(pods).list(...args);
+    return { ...result, items: result.items.map(change) };
+  };
+  return Object.assign(Object.create(client), {
+    resource: (type: ResourceType<KubeObject>) => (type === pods ? { list } : client.resource(type)),
+  });
+}
+
+/** Starts the service "db" as Skiff 0.1.0 did. */
+async function startAsBefore(name: string) {
+  await cluster.client.resource(namespaces).create('', { metadata: { name } });
+  const labels = { 'compose.skiff.dev/project': name, 'compose.skiff.dev/service': 'db' };
+  const metadata = { labels, annotations: { 'compose.skiff.dev/revision': '1' } };
+  const template = { metadata, spec: { containers: [{ name: 'db', image: 'db' }] } };
+  await cluster.client
+    .resource(deployments)
+    .create(name, { metadata: { name: 'db', labels }, spec: { selector: { matchLabels: labels }, template } });
+  await cluster.waitFor(async () => (await cluster.client.resource(deployments).get(name, 'db')).status.readyReplicas);
+}
+
+test.each([
+  ['up', { services: { db: { image: 'db' } } }],
+  ['up', { services: { other: { image: 'a' } } }],
+  ['down', { services: { db: { image: 'db' } } }],
+] as const)('%s of %j moves the volumes of a 0.1.0 pod while it exists, or changes nothing', async (command, file) => {
+  const name = `old-${command}-${Object.keys(file.services)}`;
+  await startAsBefore(name);
+  const unable = project(name);
+  const [pod] = await unable.podNames();
+  await expect(unable[command](file, { removeOrphans: true })).rejects.toThrow('cannot read the disk of the node');
+  const moves: string[][] = [];
+  const nodeFiles: NodeFiles = {
+    transientVolumes: async ({ metadata }) =>
+      metadata.name === pod ? [{ container: 'db', target: IMAGE_VOLUME, path: '/old' }] : [],
+    move: async (_, __, destination) => moves.push([...(await unable.podNames()), destination]) > 0,
+    seed: async () => [],
+  };
+  const able = project(name, { nodeFiles });
+  await able[command](file, { removeOrphans: true });
+  expect(await able.podNames()).not.toContain(pod);
+  await able.up({ services: { db: { image: 'db' } } }, { removeOrphans: true });
+  const [claim = ''] = (await able.pods()).flatMap(claimNamesOf);
+  const { spec } = await cluster.client.resource(persistentvolumeclaims).get(name, claim);
+  expect(moves).toEqual([[pod, expect.stringContaining(spec.volumeName ?? 'unbound')]]);
+});
