@@ -22,7 +22,8 @@ interface Volume {
   readonly path: string;
 }
 
-const podsDir = ({ agentDir }: ClusterPaths) => join(agentDir, 'kubelet', 'pods');
+const kubeletDir = ({ agentDir }: ClusterPaths) => join(agentDir, 'kubelet');
+const podsDir = (node: ClusterPaths) => join(kubeletDir(node), 'pods');
 const ctr = ({ containerd }: ClusterPaths, ...args: string[]) =>
   run('ctr', ['--address', containerd.socket, '--namespace', 'k8s.io', ...args]);
 
@@ -67,8 +68,9 @@ export class TransientVolumes {
     } catch (error) {
       if (!isErrno(error, 'EXDEV')) throw error;
     }
-    // A container stays frozen after the copy, which would miss later writes. The deletion of its pod kills it.
     const [node, { id, isRunning }] = [this.#nodeOf(pod), statusOf(pod, container)];
+    if (node && (await renameAcrossBindMount(kubeletDir(node), path, destination))) return true;
+    // A container stays frozen after the copy, which would miss later writes. The deletion of its pod kills it.
     const task = async (action: string) => node && id && isRunning && ctr(node, 'tasks', action, id);
     await task('pause').catch((error: unknown) => {
       if (!(error instanceof CommandError && /paused|stopped|not found/.test(error.message))) throw error;
@@ -128,6 +130,20 @@ async function imageVolumes(node: ClusterPaths, pod: Pod, container: string): Pr
     typeof path === 'string' && typeof destination === 'string' && path.includes(`/containers/${id}/volumes/`)
       ? { container, target: resolve('/', destination), path }
       : [],
+  );
+}
+
+/**
+ * The kubelet's directory is a bind mount of itself, and rename(2) crosses no mount. It works in a private mount
+ * namespace without that mount, if both paths are on one file system.
+ */
+function renameAcrossBindMount(mountPoint: string, source: string, destination: string): Promise<boolean> {
+  // mv(1) would fall back to a copy.
+  const script = 'umount --lazy "$1" && exec "$2" -e "fs.renameSync(...process.argv.slice(1))" "$3" "$4"';
+  const args = [mountPoint, process.execPath, source, destination];
+  return run('unshare', ['--mount', '--propagation=private', 'sh', '-c', script, 'sh', ...args]).then(
+    () => true,
+    () => false,
   );
 }
 
