@@ -6,15 +6,16 @@ import { expect, test } from 'vitest';
 
 /** Crashes with a secret in its memory, after it has shown what dumps of it and of a child are to hold. */
 const program = `
-const { keepMemoryOutOfCoreDumps, allowCoreDumps } = await import(${JSON.stringify(join(import.meta.dirname, 'core-dumps.ts'))});
+const { preventCoreDumps, allowCoreDumps } = await import(${JSON.stringify(join(import.meta.dirname, 'core-dumps.ts'))});
 const { readFileSync } = await import('node:fs');
 const { spawn } = await import('node:child_process');
 const filter = (pid) => parseInt(readFileSync('/proc/' + pid + '/coredump_filter', 'utf8'), 16);
+const limit = (pid) => /^Max core file size +(\\w+)/m.exec(readFileSync('/proc/' + pid + '/limits', 'utf8'))[1];
 const before = filter('self');
-keepMemoryOutOfCoreDumps();
+preventCoreDumps();
 const child = spawn('sleep', ['60']);
 allowCoreDumps(child.pid);
-console.log(JSON.stringify({ before, own: filter('self'), childs: filter(child.pid) }));
+console.log(JSON.stringify({ before, own: filter('self'), childs: filter(child.pid), limits: ['self', child.pid].map(limit) }));
 child.kill('SIGKILL');
 globalThis.secret = Buffer.from(['very', 'secret', process.pid].join('-').repeat(1000));
 process.abort();
@@ -25,10 +26,13 @@ test.runIf(existsSync('/proc/self/coredump_filter'))('a crash leaves nothing of 
   try {
     const script = 'ulimit -c unlimited; exec "$0" --input-type=module -e "$1"';
     const { stdout, signal } = spawnSync('sh', ['-c', script, process.execPath, program], { cwd, encoding: 'utf8' });
-    const { before, own, childs } = JSON.parse(stdout);
+    const { before, own, childs, limits } = JSON.parse(stdout);
     expect([signal, own, childs]).toEqual(['SIGABRT', 0, before]);
     // Where the system writes dumps beside the program, there is one to look into.
     for (const file of readdirSync(cwd)) expect(readFileSync(join(cwd, file)).includes('very-secret-')).toBe(false);
+    // Registers can hold the secret too. Only a limit of 1 also stops a dump to a piped core_pattern.
+    expect(readdirSync(cwd)).toEqual([]);
+    expect(limits).toEqual(['1', 'unlimited']);
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }

@@ -1,7 +1,7 @@
 import type { Running } from '../../component-base/component.ts';
 import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
-import { keepMemoryOutOfCoreDumps } from '../../utils/core-dumps.ts';
+import { preventCoreDumps } from '../../utils/core-dumps.ts';
 import { startHeapTuner } from '../../utils/heap-tuner.ts';
 import { createLogger, type Logger, logPlain } from '../../utils/log.ts';
 import { startMemoryReclaimer } from '../../utils/memory-reclaimer.ts';
@@ -21,9 +21,9 @@ export async function runComponent(
   start: (log: Logger) => Promise<Running>,
   stopMs = STOP_MS,
 ): Promise<void> {
-  // Secrets and tokens belong on no disk.
-  keepMemoryOutOfCoreDumps();
   const log = createLogger({ name, level });
+  if (!preventCoreDumps())
+    log.warn('cannot turn off core dumps, which may hold secrets: install prlimit, and set a hard core limit above 0');
   // Libraries write there, too; a full disk under it is no reason to end.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   process.on('uncaughtException', (error) => {
