@@ -11,7 +11,7 @@ export interface Nft {
   hasRules(table: string, chain: string): Promise<boolean>;
 }
 
-/** nftables through the `nft` program (1.0.1 or newer). */
+/** nftables through the `nft` program (0.9.8 or newer). */
 export function createNft(execute: Run = run): Nft {
   return {
     apply: async (script) => {
@@ -68,7 +68,7 @@ export async function bisectRejected<T>(
   return rejected;
 }
 
-/** Whether nft handles maps whose key includes `numgen`. 1.0.6 is the oldest version that Skiff is tested with. */
+/** Whether nft handles maps whose key includes `numgen`. 1.0.6 is the oldest version known to. */
 export async function supportsNumgenKeys(execute: Run): Promise<boolean> {
   const version = /v(\d[\d.]*)/.exec(await execute('nft', ['--version']))?.[1] ?? '0';
   const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);

@@ -1,5 +1,8 @@
-import { spawn } from 'node:child_process';
+import { collectOutput } from '../utils/collect-output.ts';
+import { isErrno } from '../utils/errno.ts';
 import { searchPath } from '../utils/find-program.ts';
+import { messageOf } from '../utils/message-of.ts';
+import { spawnDirect, spawnPiped } from '../utils/spawn-piped.ts';
 
 /** A system program failed or is missing. `message` has its name and the start of its standard error. */
 export class CommandError extends Error {
@@ -18,42 +21,22 @@ export class CommandError extends Error {
 /** Runs a system program; resolves with its standard output (up to 64 MiB), rejects with CommandError. */
 export type Run = (command: string, args: readonly string[], input?: string) => Promise<string>;
 
-const OUTPUT_LIMIT = 64 << 20;
-const STDERR_LIMIT = 4096;
-const TIME_LIMIT_MS = 60_000;
+const LIMITS = { timeoutMs: 60_000, maxOutputBytes: 64 << 20 };
 
 /** The environment for system programs: a PATH with the sbin directories, and untranslated messages. */
 export const systemEnv = (): NodeJS.ProcessEnv => ({ PATH: searchPath(), LC_ALL: 'C' });
 
-export const run: Run = (command, args, input) =>
-  new Promise((resolve, reject) => {
-    const child = spawn(command, args, {
-      stdio: ['pipe', 'pipe', 'pipe'],
-      timeout: TIME_LIMIT_MS,
-      env: systemEnv(),
-    });
-    const output: Buffer[] = [];
-    let size = 0;
-    let stderr = '';
-    child.stdout.on('data', (chunk: Buffer) => {
-      size += chunk.length;
-      if (size > OUTPUT_LIMIT) child.kill('SIGKILL');
-      else output.push(chunk);
-    });
-    child.stderr.on('data', (chunk: Buffer) => {
-      if (stderr.length < STDERR_LIMIT) stderr += chunk.toString().slice(0, STDERR_LIMIT);
-    });
-    child.on('error', (error: NodeJS.ErrnoException) => {
-      const missing = error.code === 'ENOENT';
-      reject(
-        new CommandError(missing ? `${command} is not installed` : `${command}: ${error.message}`, undefined, missing),
-      );
-    });
-    child.on('close', (code, signal) => {
-      if (code === 0) resolve(Buffer.concat(output).toString());
-      else reject(new CommandError(`${command}: ${stderr.trim() || signal || `exit code ${code}`}`, code ?? undefined));
-    });
-    // A program that exits without reading its input reports the cause itself.
-    child.stdin.on('error', () => {});
-    child.stdin.end(input ?? '');
-  });
+export const run: Run = async (command, args, input) => {
+  const env = systemEnv();
+  const started =
+    input === undefined ? spawnDirect(command, args, env) : spawnPiped(command, args, { streams: 'stdin', env });
+  const { stdout, stderr, code, signal, stopped } = await collectOutput(started, input ?? '', LIMITS).catch(
+    (error: unknown) => {
+      const missing = isErrno(error, 'ENOENT');
+      const message = missing ? `${command} is not installed` : `${command}: ${messageOf(error)}`;
+      throw new CommandError(message, undefined, missing);
+    },
+  );
+  if (code === 0) return stdout;
+  throw new CommandError(`${command}: ${stderr || stopped || signal || `exit code ${code}`}`, code);
+};

@@ -1,5 +1,5 @@
 import { accessSync, constants } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, isAbsolute, join } from 'node:path';
 
 /** Where Debian, Fedora and others put system programs that a user's PATH may lack. */
 export const SYSTEM_PATHS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin'];
@@ -7,9 +7,9 @@ export const SYSTEM_PATHS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '
 /** PATH and the system's own places, as a PATH. */
 export const searchPath = (): string => [process.env.PATH, ...SYSTEM_PATHS].filter(Boolean).join(delimiter);
 
-/** The path of an installed program; undefined where there is none of that name. */
+/** The path of an installed program, given by name or by absolute path; undefined if there is none. */
 export function findProgram(name: string): string | undefined {
-  for (const dir of searchPath().split(delimiter)) {
+  for (const dir of isAbsolute(name) ? ['/'] : searchPath().split(delimiter)) {
     if (!dir) continue;
     const path = join(dir, name);
     try {

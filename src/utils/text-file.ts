@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { ConfigurationError } from './configuration-error.ts';
 import { messageOf } from './message-of.ts';
 
@@ -40,7 +40,9 @@ export function readTextFile(path: string, flag: string, maxBytes = MAX_FILE_BYT
 
 /** Like `readTextFile`, but throws the underlying error. Reads pipes too, so the size is not known in advance. */
 export function readBounded(path: string, maxBytes = MAX_FILE_BYTES): string {
-  const file = openSync(path, 'r');
+  // A parent that is Node gives a socket as standard input, which cannot be opened by name.
+  const isStdinSocket = path === '/dev/stdin' && fstatSync(0).isSocket();
+  const file = isStdinSocket ? 0 : openSync(path, 'r');
   try {
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
     const chunks: Buffer[] = [];
@@ -52,7 +54,7 @@ export function readBounded(path: string, maxBytes = MAX_FILE_BYTES): string {
     }
     throw new Error(`has more than ${maxBytes} bytes`);
   } finally {
-    closeSync(file);
+    if (!isStdinSocket) closeSync(file);
   }
 }
 

@@ -14,10 +14,10 @@ export function debianMirror(): string {
 }
 
 /**
- * Unpacks a package of a Debian suite into `dir` and returns the directory of its programs. apt runs with
+ * Unpacks packages of a Debian suite into `dir` and returns their /usr/bin. apt runs with
  * its own sources and state, so nothing is installed.
  */
-export function unpackDebianPackage(packageName: string, suite: string, dir: string): string {
+export function unpackDebianPackage(packages: string | readonly string[], suite: string, dir: string): string {
   for (const name of ['lists/partial', 'cache', 'parts']) mkdirSync(join(dir, name), { recursive: true });
   writeFileSync(join(dir, 'sources.list'), `deb [signed-by=${KEYRING}] ${debianMirror()} ${suite} main\n`);
   writeFileSync(join(dir, 'status'), '');
@@ -31,7 +31,7 @@ export function unpackDebianPackage(packageName: string, suite: string, dir: str
   }).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
   const run = (program: string, ...args: string[]) => execFileSync(program, args, { cwd: dir, stdio: 'pipe' });
   run('apt-get', ...options, 'update');
-  run('apt-get', ...options, 'download', packageName);
+  run('apt-get', ...options, 'download', ...[packages].flat());
   for (const name of readdirSync(dir)) if (name.endsWith('.deb')) run('dpkg', '-x', name, 'root');
   return join(dir, 'root/usr/bin');
 }

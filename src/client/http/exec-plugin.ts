@@ -1,5 +1,4 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { spawn } from 'node:child_process';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { isErrno } from '../../utils/errno.ts';
@@ -54,22 +53,38 @@ function readPlugin({ document, title, fields: { exec } }: KubeconfigSection): (
     for (const variable of variables) env[String(variable.name)] = document.string(variable, 'value') ?? '';
     env.KUBERNETES_EXEC_INFO = JSON.stringify({ apiVersion, kind: 'ExecCredential', spec: { interactive: false } });
     try {
-      const running = promisify(execFile)(document.command(command), args, {
-        env,
-        timeout: TIMEOUT_MS,
-        maxBuffer: MAX_OUTPUT_BYTES,
-      });
-      running.child.stdin?.end();
-      running.child.stderr?.on('data', (chunk) => process.stderr.write(chunk));
-      return (await running).stdout;
+      return await outputOf(document.command(command), args, env);
     } catch (error) {
-      // The error of execFile quotes the arguments, which may hold secrets.
+      // The error of spawn lists the arguments, which may hold secrets.
       const hint = document.string(exec, 'installHint') ?? 'Install it, or correct the kubeconfig.';
       throw invalid(
         `plugin ${command} ${isErrno(error, 'ENOENT') ? `was not found. ${hint}` : 'failed: see its output'}`,
       );
     }
   };
+}
+
+/** Input and error output are not Node's sockets, which a script cannot open as /dev/stdin or /dev/stderr. */
+function outputOf(program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
+    const stop = () => {
+      child.kill();
+      child.stdout.destroy();
+      reject(new Error('over its time or output limit'));
+    };
+    const timer = setTimeout(stop, TIMEOUT_MS);
+    let output = '';
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      output += text;
+      if (Buffer.byteLength(output) > MAX_OUTPUT_BYTES) stop();
+    });
+    child.on('error', reject).on('close', (code) => {
+      clearTimeout(timer);
+      if (code === 0) resolve(output);
+      else reject(new Error(`exit code ${code}`));
+    });
+  });
 }
 
 function readCredential({ document, title }: KubeconfigSection, output: string, now: number): Credential {

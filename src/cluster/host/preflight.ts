@@ -15,7 +15,7 @@ import { cniPackage, installHint, isOlderThan, programPackages } from '../superv
 const cniBinDirs = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'];
 const cniPlugins = ['ptp', 'host-local', 'loopback'];
 
-const minimumVersions = { containerd: '1.6.0', runc: '1.0.0', nft: '0.9.2' };
+const minimumVersions = { containerd: '1.6.0', runc: '1.0.0', nft: '0.9.8' };
 
 export function findCniBinDir(exists: (file: string) => boolean = existsSync): string | undefined {
   return cniBinDirs.find((dir) => cniPlugins.every((plugin) => exists(join(dir, plugin))));

@@ -1,6 +1,7 @@
-import { execFile } from 'node:child_process';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
+import { collectOutput } from '../../utils/collect-output.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
+import { spawnPiped } from '../../utils/spawn-piped.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { Provider } from './config.ts';
 
@@ -30,28 +31,18 @@ export async function runPlugin(
   signal: AbortSignal,
 ): Promise<PluginResponse> {
   const { program, args = [], env = [], apiVersion } = provider;
-  const output = await new Promise<string>((resolve, reject) => {
-    const options = {
-      env: { ...process.env, ...Object.fromEntries(env.map(({ name, value }) => [name, value])) },
-      timeout: TIMEOUT_MS,
-      killSignal: 'SIGKILL',
-      maxBuffer: MAX_OUTPUT_BYTES,
-      signal,
-    } as const;
-    const child = execFile(program, args, options, (error, stdout, stderr) => {
-      if (!error) return resolve(stdout);
-      const why =
-        error.code == null && error.killed
-          ? `no answer within ${TIMEOUT_MS / 1000} s`
-          : `ended with ${error.code ?? error.signal}`;
-      reject(new Error(`${why}: ${stderr.trim().slice(0, MAX_STDERR_CHARACTERS)}`));
-    });
-    // A plugin that does not read its input is judged by its output.
-    child.stdin
-      ?.on('error', () => {})
-      .end(JSON.stringify({ apiVersion, kind: 'CredentialProviderRequest', ...request }));
-  });
-  return parseResponse(output, provider);
+  const variables = { ...process.env, ...Object.fromEntries(env.map(({ name, value }) => [name, value])) };
+  const { stdout, stderr, ...end } = await collectOutput(
+    spawnPiped(program, args, { streams: 'all', env: variables }),
+    JSON.stringify({ apiVersion, kind: 'CredentialProviderRequest', ...request }),
+    { timeoutMs: TIMEOUT_MS, maxOutputBytes: MAX_OUTPUT_BYTES, signal },
+  );
+  if (end.code === 0) return parseResponse(stdout, provider);
+  const why =
+    end.stopped === 'timeout'
+      ? `no answer within ${TIMEOUT_MS / 1000} s`
+      : `ended with ${end.stopped ?? end.code ?? end.signal}`;
+  throw new Error(`${why}: ${stderr.slice(0, MAX_STDERR_CHARACTERS)}`);
 }
 
 function parseResponse(output: string, { apiVersion, defaultCacheDuration }: Provider): PluginResponse {
