@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { podProcesses, removeCgroups } from '../../src/cluster/data-dir/run-dir.ts';
+import { podProcesses, removeCgroups } from '../../src/cluster/data-dir/cgroups.ts';
 import { runtimeProcesses } from '../../src/kubelet/containerd/processes.ts';
 import { killAll } from '../../src/utils/kill-all.ts';
 import { unmountBelow } from '../../src/utils/mount.ts';

@@ -22,6 +22,7 @@ import { startCsi } from '../../kubelet/volumes/csi/csi.ts';
 import { localPathStorage, startLocalPathAgent } from '../../kubelet/volumes/local-path.ts';
 import { systemMounter } from '../../kubelet/volumes/util/mounter.ts';
 import { createVolumeManager } from '../../kubelet/volumes/volume-manager.ts';
+import { cgroupName } from '../data-dir/cgroups.ts';
 import { recordExternalRuntime } from '../host/external-runtime.ts';
 import { cniDirs } from '../host/preflight.ts';
 import type { AgentContext } from './context.ts';
@@ -99,7 +100,7 @@ export async function startNodeKubelet(
     logDir,
     nodeReader: proxyClient,
     resolvConf: context.resolvConf,
-    cgroupRoot: `/${paths.instance}`,
+    cgroupRoot: `/${cgroupName(paths)}`,
     volumes: createVolumeManager({
       client,
       podsDir: join(rootDir, 'pods'),

@@ -1,4 +1,4 @@
-import { lstatSync, readFileSync, readlinkSync, realpathSync, rmdirSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
@@ -30,6 +30,12 @@ export function resolveSymlinks(path: string): string {
 /** Undefined for a file that is missing or unreadable. */
 export const readIfPresent = (file: string): string | undefined =>
   unlessErrno([...unreachable, 'EISDIR'], () => readFileSync(file, 'utf8'));
+
+/** Paths of the directories in `dir`, which may be missing. */
+export const subdirectories = (dir: string): string[] =>
+  (unlessErrno(['ENOENT'], () => readdirSync(dir, { withFileTypes: true })) ?? [])
+    .filter((entry) => entry.isDirectory())
+    .map((entry) => join(dir, entry.name));
 
 /** Returns whether the directory was removed. Mount points and symlinks stay. */
 export function removeIfEmpty(dir: string): boolean {

@@ -10,9 +10,10 @@ import { unmountPodVolumes } from '../host/pod-mounts.ts';
 import { removeDataDir } from '../host/remove-data-dir.ts';
 import { ensureCertificates } from '../pki/certificates.ts';
 import { rotateCertificates } from '../pki/certs.ts';
+import { removeCgroups } from './cgroups.ts';
 import { claimDataDir, findOwnership } from './ownership.ts';
 import { clusterPaths, userDataDir } from './paths.ts';
-import { claimRunDir, removeCgroups } from './run-dir.ts';
+import { claimRunDir } from './run-dir.ts';
 import { listTree, scratchDir, writeFiles } from './test-files.ts';
 
 const volume = 'volumes/pvc-00000000-0000-4000-8000-000000000001';

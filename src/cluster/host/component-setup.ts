@@ -2,6 +2,7 @@ import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { copyLogTo, type Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { claimCgroup } from '../data-dir/cgroups.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
@@ -39,6 +40,7 @@ export async function startInDataDir<T>(
   }
   if (component === 'agent') {
     claimRunDir(paths);
+    claimCgroup(paths);
     rotate(logFile(paths, 'containerd'));
   }
   const running = await start();

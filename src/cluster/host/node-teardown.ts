@@ -6,7 +6,7 @@ import { kernelNames } from '../../dataplane/names.ts';
 import { run } from '../../dataplane/run.ts';
 import { podSlice } from '../../kubelet/cgroups/open.ts';
 import { startContainerd } from '../../kubelet/containerd/containerd.ts';
-import { runtimeProcesses } from '../../kubelet/containerd/processes.ts';
+import { recordedContainerd, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
 import { criReady } from '../../kubelet/runtime/connect.ts';
@@ -21,12 +21,11 @@ import { messageOf } from '../../utils/message-of.ts';
 import { unmountBelow } from '../../utils/mount.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
 import { untilAborted } from '../../utils/until-aborted.ts';
+import { cgroupName, podProcesses, removeCgroups, stopSlices } from '../data-dir/cgroups.ts';
 import { removeCniCacheEntries } from '../data-dir/cni-cache.ts';
-import { readIfPresent, resolveSymlinks } from '../data-dir/files.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { podProcesses, removeCgroups, removeRuntimeDirs, stopSlices } from '../data-dir/run-dir.ts';
-import { flagValue } from '../supervisor/component-processes.ts';
+import { removeRuntimeDirs } from '../data-dir/run-dir.ts';
 import { drainExternalRuntime } from './external-runtime.ts';
 import { unmountPodVolumes } from './pod-mounts.ts';
 import { cniDirs } from './preflight.ts';
@@ -75,7 +74,7 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
   if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
   try {
     const cni = cniDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
-    const slice = podSlice(`/${paths.instance}`);
+    const slice = podSlice(`/${cgroupName(paths)}`);
     const containerd = await startContainerd({ dataDir: dir, runDir, slice, ...cni, clock: realClock, log });
     const cri = new CriClient(socket);
     try {
@@ -88,16 +87,9 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
     }
   } catch (error) {
     log.error(`containerd did not stop the containers, killing them: ${messageOf(error)}`);
-    const daemon = recordedContainerd(paths);
+    const daemon = recordedContainerd(join(runDir, 'containerd.pid'), join(dir, 'config.toml'));
     if (daemon !== undefined) killAll([daemon]);
   }
-}
-
-/** The pid in containerd's pid file, unless another process has it by now. */
-function recordedContainerd({ containerd }: ClusterPaths): number | undefined {
-  const pid = Number(readIfPresent(join(containerd.runDir, 'containerd.pid')));
-  const config = flagValue((readIfPresent(`/proc/${pid}/cmdline`) ?? '').split('\0'), '--config');
-  return config && resolveSymlinks(config) === join(containerd.dir, 'config.toml') ? pid : undefined;
 }
 
 /** Returns the cgroups that could not be removed. */

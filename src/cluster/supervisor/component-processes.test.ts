@@ -31,6 +31,19 @@ it('does not signal a process that reused a recorded pid', async () => {
   expect(recordOf(pid)).toBeDefined();
 });
 
+it('trusts a pid file of an earlier release, but not one from another boot', async () => {
+  const dir = scratchDir();
+  const pid = await startFakeAgent(dir);
+  const stopWith = (suffix: string) => {
+    writeFileSync(join(dir, 'agent.pid'), `${pid} ${recordOf(pid)?.startTime}${suffix}\n`);
+    return stopSupervised(join(dir, 'agent.pid'), 0);
+  };
+  await stopWith(' 00000000-0000-4000-8000-000000000000');
+  expect(recordOf(pid)).toBeDefined();
+  await stopWith('');
+  expect(recordOf(pid)).toBeUndefined();
+});
+
 it.each(['k3s server', 'node app.js server', 'sudo skiff agent', 'node skiff logs agent'])('ignores "%s"', (line) => {
   expect(parseComponentCommand(line.split(' '))).toBeUndefined();
 });

@@ -1,5 +1,6 @@
-import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
-import { basename, isAbsolute } from 'node:path';
+import { readdirSync, readlinkSync, statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { allProcesses, commandLineOf, namesSameFile } from '../../utils/process-view.ts';
 import { DEFAULT_CLUSTER, isClusterName, namedDataDir } from '../data-dir/cluster-name.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import { type Component, components } from '../data-dir/layout.ts';
@@ -33,23 +34,20 @@ export function parseComponentCommand(argv: readonly string[]): { component: Com
  * Read from /proc, so there is no pid file to go stale. Empty on systems without /proc.
  */
 export function componentProcesses(dataDir: string): ComponentProcess[] {
-  const pids = (unlessErrno(inaccessible, () => readdirSync('/proc')) ?? []).map(Number);
-  return pids
-    .filter((pid) => pid > 0 && pid !== process.pid)
+  return allProcesses()
+    .filter((pid) => pid !== process.pid)
     .flatMap((pid) => unlessErrno(inaccessible, () => inspect(pid, dataDir)) ?? []);
 }
 
 function inspect(pid: number, dataDir: string): ComponentProcess | undefined {
-  const command = parseComponentCommand(readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0'));
+  const command = parseComponentCommand(commandLineOf(pid));
   const record = command && recordOf(pid);
   if (!record) return undefined;
   const given =
     flagValue(command.args, '--data-dir') ?? defaultDataDirOf(pid, dataDir, flagValue(command.args, '--name'));
   if (given === undefined) return undefined;
   // In a container the same path names another directory.
-  const theirs = statSync(`/proc/${pid}/${isAbsolute(given) ? 'root' : 'cwd'}/${given}`, { bigint: true });
-  const ours = statSync(dataDir, { bigint: true });
-  return theirs.dev === ours.dev && theirs.ino === ours.ino ? { ...record, component: command.component } : undefined;
+  return namesSameFile(pid, given, dataDir) ? { ...record, component: command.component } : undefined;
 }
 
 /** A non-root default depends on the process's environment, so its open files decide whether it is `candidate`. */

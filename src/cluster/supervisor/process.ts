@@ -4,6 +4,9 @@ import { dirname } from 'node:path';
 import { isErrno } from '../../utils/errno.ts';
 import { makeDirectorySync } from '../../utils/make-directory.ts';
 import { replaceFile } from '../../utils/replace-file.ts';
+import { readIfPresent } from '../data-dir/files.ts';
+
+const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id';
 
 /**
  * Restarts a command a second after it dies, until SIGTERM or until it exits with 0, 2 (usage) or 78 (EX_CONFIG). A shell,
@@ -13,7 +16,8 @@ import { replaceFile } from '../../utils/replace-file.ts';
 const supervisor = `
 record=$1; shift
 child=
-note() { read -r stat <"/proc/$1/stat" && set -- "$1" \${stat##*)} && echo "$1 \${21}" >"$record"; }
+read -r boot 2>/dev/null <${BOOT_ID_FILE}
+note() { read -r stat <"/proc/$1/stat" && set -- "$1" \${stat##*)} && echo "$1 \${21} $boot" >"$record"; }
 stop() { trap '' TERM INT; [ -n "$child" ] && kill -TERM "$child" 2>/dev/null; wait "$child"; exit 0; }
 trap stop TERM INT
 read -r _
@@ -21,7 +25,7 @@ while :; do
   "$@" &
   child=$!
   note "$child" 2>/dev/null
-  wait "$child"; code=$?
+  wait "$child"; code=$?; child=
   case $code in 0|2|78) exit "$code"; esac
   echo "exited with status $code, restarting"
   sleep 1 & child=$!
@@ -68,10 +72,14 @@ export function isRunning(record: ProcessRecord): boolean {
   return startTimeOf(record.pid) === record.startTime;
 }
 
+const bootId = () => readIfPresent(BOOT_ID_FILE)?.trim() ?? '';
+
 /** The process in a pid file, if it still runs. */
 export function readRecord(file: string): ProcessRecord | undefined {
   try {
-    const [pid, startTime] = readFileSync(file, 'utf8').trim().split(' ');
+    const [pid, startTime, boot] = readFileSync(file, 'utf8').trim().split(' ');
+    // Start times count from the boot, and /run does not always end with it. Earlier releases recorded no boot ID.
+    if (boot && boot !== bootId()) return undefined;
     const record = { pid: Number(pid), startTime: startTime ?? '' };
     return isRunning(record) ? record : undefined;
   } catch {
@@ -106,7 +114,7 @@ export async function startSupervised(options: {
     child.unref();
     const record = child.pid === undefined ? undefined : recordOf(child.pid);
     if (!record) throw new Error(`could not start ${options.command[0]}`);
-    replaceFile(options.pidFile, `${record.pid} ${record.startTime}\n`);
+    replaceFile(options.pidFile, `${record.pid} ${record.startTime} ${bootId()}\n`);
     try {
       await options.prepare?.(record.pid);
     } finally {

@@ -6,7 +6,6 @@ import {
   openSync,
   readFileSync,
   readlinkSync,
-  realpathSync,
   watch,
   writeFileSync,
 } from 'node:fs';
@@ -25,7 +24,7 @@ import type { Logger } from '../../utils/log.ts';
 import { makeDirectory } from '../../utils/make-directory.ts';
 import { containerdConfig } from './config.ts';
 import { installedHandlers, type RuntimeHandler } from './handlers.ts';
-import { leakedShims } from './processes.ts';
+import { leakedShims, recordedContainerd } from './processes.ts';
 import { requireProgram, versionOf } from './programs.ts';
 import { setUpRegistries } from './registries.ts';
 import type { RegistryFlags } from './registry-flags.ts';
@@ -202,13 +201,8 @@ class Supervisor implements Containerd {
   /** The process that the pid file names, when that is a containerd with our configuration. */
   #running(): number | undefined {
     try {
-      const pid = Number(readFileSync(this.#pidFile, 'utf8'));
-      if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
-      const args = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-      // Earlier releases did not resolve symlinks in the data directory's path.
-      const config = args[args.indexOf('--config') + 1] ?? '';
-      const ours = config === this.#config || realpathSync(config) === realpathSync(this.#config);
-      return ours && basename(readlinkSync(`/proc/${pid}/exe`)).startsWith('containerd') ? pid : undefined;
+      const pid = recordedContainerd(this.#pidFile, this.#config);
+      return pid && basename(readlinkSync(`/proc/${pid}/exe`)).startsWith('containerd') ? pid : undefined;
     } catch {
       return undefined;
     }

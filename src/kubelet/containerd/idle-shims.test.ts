@@ -1,13 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { idleShims } from './idle-shims.ts';
 
 test.skipIf(process.platform !== 'linux')('a shim is idle without a child and without a ready sandbox', async () => {
-  const socket = `/nonexistent/${process.pid}.sock`;
-  const shim = async (digit: string, script: string) => {
+  const socket = join(tmpdir(), `${process.pid}.sock`);
+  const shim = async (digit: string, script: string, cwd = tmpdir()) => {
     const args = ['-c', script, '-namespace', 'k8s.io', '-id', digit.repeat(64), '-address', socket];
-    const child = spawn('sh', args, { argv0: 'containerd-shim' });
+    const child = spawn('sh', args, { argv0: 'containerd-shim', cwd });
     onTestFinished(() => void child.stdin.end());
     await once(child.stdout, 'data');
     return child;
@@ -16,6 +18,8 @@ test.skipIf(process.platform !== 'linux')('a shim is idle without a child and wi
   const [idle] = await Promise.all([
     shim('1', childless),
     shim('2', childless),
+    // The same command line, but not in this containerd's directory.
+    shim('4', childless, '/'),
     shim('3', `sh -c '${childless}'; true`),
   ]);
   const metadata = { name: '', uid: '', namespace: '', attempt: 0 };

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
-import { readdir, readFile, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { killAll } from '../../utils/kill-all.ts';
+import { allProcesses, commandLineOf, parentOf } from '../../utils/process-view.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Leak } from './leak-collector.ts';
-import { runtimeProcesses } from './processes.ts';
+import { isShimOf, runtimeProcesses } from './processes.ts';
 
 /**
  * Shims without a child process or a ready sandbox. A containerd that is killed between starting a shim and giving it a
@@ -14,10 +15,11 @@ export async function idleShims(socket: string, cri: Pick<CriClient, 'listPodSan
   const ready = new Set(sandboxes.filter(({ state }) => state === 'SANDBOX_READY').map(({ id }) => id));
   const leaks: Leak[] = [];
   for (const pid of runtimeProcesses(socket)) {
-    const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
-    const id = / -namespace k8s\.io -id ([0-9a-f]{64}) /.exec(command.replaceAll('\0', ' '))?.[1];
-    if (!id || ready.has(id) || (await hasChildren(pid))) continue;
+    const id = sandboxOf(pid);
+    if (!id || ready.has(id) || hasChildren(pid)) continue;
     const remove = async () => {
+      // The search took time, in which the shim may have got a task, or its pid may have been reused.
+      if (!isShimOf(socket, pid) || sandboxOf(pid) !== id || hasChildren(pid)) return;
       killAll([pid]);
       // containerd's fixed place for shim sockets, and its way of naming them.
       const name = createHash('sha256').update(`${socket}/k8s.io/${id}`).digest('hex');
@@ -28,11 +30,7 @@ export async function idleShims(socket: string, cri: Pick<CriClient, 'listPodSan
   return leaks;
 }
 
+const sandboxOf = (pid: number) => / -namespace k8s\.io -id ([0-9a-f]{64}) /.exec(commandLineOf(pid).join(' '))?.[1];
+
 /** /proc/PID/task/TID/children is an optional feature of the kernel. */
-async function hasChildren(parent: number): Promise<boolean> {
-  for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
-    const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
-    if (Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]) === parent) return true;
-  }
-  return false;
-}
+const hasChildren = (parent: number): boolean => allProcesses().some((pid) => parentOf(pid) === parent);

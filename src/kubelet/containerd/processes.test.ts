@@ -1,9 +1,11 @@
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { leakedShims, runtimeProcesses } from './processes.ts';
+import { startInContainer, whyNoNamespaces } from '../../../test/support/container-process.ts';
+import { commandLineOf } from '../../utils/process-view.ts';
+import { leakedShims, recordedContainerd, runtimeProcesses } from './processes.ts';
 
 test.skipIf(process.platform !== 'linux')('a shim is leaked once its bundle was removed', async () => {
   const root = mkdtempSync(join(tmpdir(), 'skiff-shims-'));
@@ -22,3 +24,19 @@ test.skipIf(process.platform !== 'linux')('a shim is leaked once its bundle was 
   expect(leakedShims(socket)).toEqual([shim.pid]);
   expect(leakedShims(join(root, 'another'))).toEqual([]);
 });
+
+test.skipIf(whyNoNamespaces()).each([true, false])(
+  "a container's runtime with the same paths is foreign, even if the pid file names it (own PID namespace: %s)",
+  async (ownPids) => {
+    const root = mkdtempSync(join(tmpdir(), 'skiff-shims-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const [socket, config, pidFile] = [join(root, 'socket'), join(root, 'config.toml'), join(root, 'pid')];
+    const command = '-a containerd-shim sh -c "read _" -address "$0/socket" --config "$0/config.toml"';
+    const pid = await startInContainer(root, 'touch config.toml', command, { ownPids });
+    await expect.poll(() => commandLineOf(pid)).toContain(socket);
+    writeFileSync(config, '');
+    writeFileSync(pidFile, String(pid));
+    expect(runtimeProcesses(socket)).toEqual([]);
+    expect(recordedContainerd(pidFile, config)).toBeUndefined();
+  },
+);
