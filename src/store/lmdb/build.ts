@@ -5,6 +5,7 @@ import { fsyncPath } from '../../utils/fsync.ts';
 import { Slab } from '../../utils/slab.ts';
 import type { RestoredRecord } from '../snapshot.ts';
 import { dataFile, type Environment, lockFile, openEnvironment } from './environment.ts';
+import { Headroom } from './headroom.ts';
 import type { OwnedFile } from './ownership.ts';
 import {
   bytesInFile,
@@ -17,7 +18,7 @@ import {
   positionOf,
   type State,
 } from './records.ts';
-import { requireSpace } from './space.ts';
+import { commitSize, requireSpace } from './space.ts';
 import type { Table } from './table.ts';
 
 /* A store file is built aside and moved into place when it is complete, so a crash never leaves a partial one. */
@@ -29,7 +30,7 @@ export function createFile(directory: string): Promise<void> {
   return build(directory, linkSync, async () => INITIAL_STATE);
 }
 
-/** Replaces a file of an older format with a copy in the current one. Revisions, history and expiry times stay. */
+/** Replaces a file with a copy in the current format. Revisions, history and expiry times stay. */
 export function migrateFile({ directory, env: old, read }: OwnedFile): Promise<void> {
   const replace = (from: string, to: string) => {
     renameSync(from, to);
@@ -83,7 +84,7 @@ async function build(
   install: (from: string, to: string) => void,
   fill: (env: Environment) => Promise<State>,
 ): Promise<void> {
-  requireSpace(directory, 0, 0);
+  requireSpace(directory);
   const temporary = mkdtempSync(join(directory, '.build-'));
   try {
     const env = openEnvironment(temporary, 'build');
@@ -109,8 +110,16 @@ async function writeAll<T extends { readonly value: Buffer }>(
   rows: Iterable<T> | AsyncIterable<T>,
   write: (row: T) => void,
 ): Promise<void> {
-  for await (const batch of batches(rows, { ...TRANSACTION, sizeOf: ({ value }) => value.length })) {
-    requireSpace(dirname(env.file), batch.length, TRANSACTION.bytes);
-    env.root.transactionSync(() => batch.forEach(write));
+  const headroom = new Headroom(env);
+  try {
+    for await (const batch of batches(rows, { ...TRANSACTION, sizeOf: ({ value }) => value.length })) {
+      const bytes = batch.reduce((sum, { value }) => sum + value.length, 0);
+      const size = commitSize(batch.length, 0, bytes);
+      requireSpace(dirname(env.file), size);
+      headroom.reserve(size);
+      env.root.transactionSync(() => batch.forEach(write));
+    }
+  } finally {
+    headroom.close();
   }
 }

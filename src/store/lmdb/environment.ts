@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Database, type Key, open } from 'lmdb';
 import { StoreDamagedError } from './checksum.ts';
 import { type ExpiryKey, expiryKey, FORMAT, type KeyEncoder, numberKey, type TABLE_NAMES, textKey } from './records.ts';
+import { requireSpace } from './space.ts';
 import { type ReadTransaction, Table } from './table.ts';
 
 export const dataFile = (directory: string): string => join(directory, 'data.mdb');
@@ -57,6 +58,8 @@ function requireAccess(directory: string, mode: Mode): void {
   for (const file of [dataFile(directory), lockFile(directory)]) {
     const stats = statSync(file, { throwIfNoEntry: false });
     if (stats && !stats.isFile()) throw new StoreDamagedError(file, 'it is not a regular file');
+    // A new lock file is sparse and mapped, so on a full disk its first use raises SIGBUS.
+    if (!stats?.size) requireSpace(directory);
     const onlyRead = mode === 'read' && file === dataFile(directory);
     accessSync(stats ? file : directory, constants.R_OK | (onlyRead ? 0 : constants.W_OK));
   }
@@ -64,6 +67,7 @@ function requireAccess(directory: string, mode: Mode): void {
 
 /** The environment itself, with the methods that lmdb's types leave out. */
 interface Root {
+  readonly env: { stat(): { readonly pageSize: number }; info(): { readonly lastPageNumber: number } };
   openDB<V, K extends Key>(options: { name: string; encoding: 'binary' }): Database<V, K> | undefined;
   batch(write: () => void): Promise<boolean>;
   resetReadTxn(): void;

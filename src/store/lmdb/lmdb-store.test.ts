@@ -1,5 +1,5 @@
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -9,6 +9,7 @@ import { silent } from '../../utils/log.ts';
 import { random, storeConformance } from '../conformance.ts';
 import { CompactedError, type Operation, type Store, type TxnResult } from '../store.ts';
 import { LmdbStore } from './lmdb-store.ts';
+import { commitSize } from './space.ts';
 import { Tables } from './tables.ts';
 
 function directory(): string {
@@ -69,12 +70,11 @@ describe('LmdbStore', () => {
     const path = directory();
     const store = await LmdbStore.open({ path, clock: new FakeClock(), log: silent });
     onTestFinished(() => store.close());
-    const size = () => statSync(join(path, 'data.mdb')).size;
-    const before = size();
-    const writes = Array.from({ length: 64 }, (_, i) => store.txn([put(`/${i}`, Buffer.alloc(10_000))]));
+    const isInFile = () => readFileSync(join(path, 'data.mdb')).includes('x'.repeat(1000));
+    const writes = Array.from({ length: 64 }, (_, i) => store.txn([put(`/${i}`, Buffer.alloc(10_000, 'x'))]));
     const resetLimiter = performance.now() + 20_000;
-    while (size() === before && performance.now() < resetLimiter);
-    expect(size()).toBeGreaterThan(before);
+    while (!isInFile() && performance.now() < resetLimiter);
+    expect(isInFile()).toBe(true);
     expect((await Promise.all(writes)).every(({ ok }) => ok)).toBe(true);
   });
 
@@ -177,11 +177,15 @@ describe('LmdbStore', () => {
     }
     const live = [...sizes.values()].reduce((a, b) => a + b, 0);
     const written = 300 * 100 * 1200;
-    const file = statSync(join(path, 'data.mdb')).size;
+    const whileOpen = statSync(join(path, 'data.mdb')).size;
     expect(written).toBeGreaterThan(8 * historyBytes);
-    expect(file).toBeLessThan(3 * (live + historyBytes));
     expect(store.compactedRevision).toBeGreaterThan(20_000);
     expect((await store.range('/', '0')).items.map((i) => i.value.length).reduce((a, b) => a + b, 0)).toBe(live);
+    await store.close();
+    const file = statSync(join(path, 'data.mdb')).size;
+    expect(file).toBeLessThan(3 * (live + historyBytes));
+    // The headroom: one commit of 100 writes and a whole slice of compaction.
+    expect(whileOpen - file).toBeLessThan(commitSize(100, 512, 100 * 2200));
   });
 
   test('the file is for its owner only', async () => {

@@ -1,8 +1,11 @@
 import { chmodSync, existsSync, realpathSync } from 'node:fs';
+import { isErrno } from '../../utils/errno.ts';
 import { makeDirectorySync } from '../../utils/make-directory.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { StoreUnavailableError } from '../store.ts';
 import { createFile, migrateFile } from './build.ts';
 import { StoreDamagedError } from './checksum.ts';
+import { turnOffCopyOnWrite } from './copy-on-write.ts';
 import { dataFile, lockFile } from './environment.ts';
 import { acquire, type OwnedFile } from './ownership.ts';
 import { FORMAT } from './records.ts';
@@ -18,15 +21,20 @@ export async function openFile(path: string, beforeMigration?: BeforeMigration):
   chmodSync(path, 0o700);
   const directory = realpathSync(path);
   const file = dataFile(directory);
+  const needsCopy = await turnOffCopyOnWrite(directory, existsSync(file) ? file : undefined);
   // A file that changes during the check has a writer, which `acquire` names.
   if (existsSync(file)) verifyFileIfIdle(file, 'full');
   else if (existsSync(lockFile(directory))) throw new StoreDamagedError(file, 'it is missing');
   else await createFile(directory);
   const owned = await acquire(directory, 'write');
-  if (owned.env.format === FORMAT) return owned;
+  const isCurrent = owned.env.format === FORMAT;
+  if (isCurrent && !needsCopy) return owned;
   try {
-    await beforeMigration?.(snapshotOf(owned.env, owned.read, async () => {}));
+    if (!isCurrent) await beforeMigration?.(snapshotOf(owned.env, owned.read, async () => {}));
     await migrateFile(owned);
+  } catch (error) {
+    // Without room for the copy, the file serves as it is until the next start.
+    if (!isCurrent || !(error instanceof StoreUnavailableError || isErrno(error, 'ENOSPC', 'EDQUOT'))) throw error;
   } finally {
     owned.read.transaction.done();
     await owned.close();

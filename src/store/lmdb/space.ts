@@ -1,25 +1,35 @@
-import { statfsSync } from 'node:fs';
+import { type StatsFs, statfsSync } from 'node:fs';
 import { messageOf } from '../../utils/message-of.ts';
 import { StoreUnavailableError } from '../store.ts';
 
-const NO_SPACE = 'no space left on device';
+export const NO_SPACE = 'no space left on device';
 
 export const cannotWrite = (path: string, why: string): StoreUnavailableError =>
   new StoreUnavailableError(`the store cannot write to ${path}: ${why}`);
 
 /** What others may take while a commit goes to disk. */
 const SPARE_BYTES = 2 ** 20;
-const MAX_SPACE = 2 ** 26;
-/** A change copies a page in each of a few trees, and a page above. */
-const BYTES_A_CHANGE = 6 * 4096;
+/** For the free list and the trees' upper levels. */
+const BYTES_A_COMMIT = 2 ** 18;
+/** A change copies a leaf of the index and of the expiry table, which may split. A removal copies one and its neighbour. */
+const BYTES_A_CHANGE = 4 * 4096;
+const BYTES_A_REMOVAL = 2 * 4096;
+
+/** statfs(2); also ext2 and ext3. */
+const EXT4_MAGIC = 0xef53;
+/** The most that ext4 keeps for its own metadata. It counts as free, but not even root may use it. */
+const EXT4_INTERNAL_BLOCKS = 4096;
+
+/** A generous estimate of what a commit adds to the file. It counts on no free page being reused. */
+export const commitSize = (changes: number, removals: number, bytes: number): number =>
+  BYTES_A_COMMIT + BYTES_A_CHANGE * changes + BYTES_A_REMOVAL * removals + bytes;
 
 /**
- * Throws unless a generous estimate of what a commit adds to the file is free. lmdb 3.5.6 formats the message of a
- * failed write into a buffer that is too short (mdb_page_flush), which can crash the process.
+ * Throws unless the space for a commit is free. lmdb 3.5.6 formats the message of a failed write into a buffer that is
+ * too short (mdb_page_flush), which can crash the process.
  */
-export function requireSpace(path: string, changes: number, bytes: number): void {
-  const needed = Math.min(SPARE_BYTES + BYTES_A_CHANGE * changes + bytes, MAX_SPACE);
-  if (freeBytes(path) < needed) throw cannotWrite(path, NO_SPACE);
+export function requireSpace(path: string, bytes = 0): void {
+  if (freeBytes(path) < SPARE_BYTES + bytes) throw cannotWrite(path, NO_SPACE);
 }
 
 /**
@@ -38,7 +48,12 @@ export async function commitFailureReason(error: unknown, path: string): Promise
   }
 }
 
-function freeBytes(path: string): number {
-  const { bavail, bfree, bsize } = statfsSync(path);
-  return bsize * (process.getuid?.() === 0 ? bfree : bavail);
+const freeBytes = (path: string): number => usableBytes(statfsSync(path), process.getuid?.() === 0);
+
+/** Only ext4 reserves blocks for root. Elsewhere the difference between `bfree` and `bavail` is of no use to anyone. */
+export function usableBytes(
+  { type, bavail, bfree, bsize }: Pick<StatsFs, 'type' | 'bavail' | 'bfree' | 'bsize'>,
+  isRoot: boolean,
+): number {
+  return bsize * (isRoot && type === EXT4_MAGIC ? Math.max(bavail, bfree - EXT4_INTERNAL_BLOCKS) : bavail);
 }

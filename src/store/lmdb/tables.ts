@@ -1,6 +1,7 @@
 import { tooLong } from '../operations.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { Environment } from './environment.ts';
+import { Headroom } from './headroom.ts';
 import { MappedPages } from './mapped-pages.ts';
 import type { OwnedFile } from './ownership.ts';
 import {
@@ -18,7 +19,7 @@ import {
   type State,
 } from './records.ts';
 import { snapshotOf } from './snapshot.ts';
-import { cannotWrite, commitFailureReason, requireSpace } from './space.ts';
+import { cannotWrite, commitFailureReason, commitSize, requireSpace } from './space.ts';
 import type { ReadOptions, Scan } from './table.ts';
 
 /** A killed backup leaves its snapshot in LMDB's reader table, where it keeps freed pages from being reused. */
@@ -39,6 +40,7 @@ export class Tables {
   readonly #owned: OwnedFile;
   readonly #env: Environment;
   readonly #pages: MappedPages;
+  readonly #headroom: Headroom;
   #read: ReadOptions;
   #commits = 0;
   #closed = false;
@@ -47,6 +49,7 @@ export class Tables {
     this.#owned = owned;
     this.#env = owned.env;
     this.#pages = new MappedPages(owned.env.file);
+    this.#headroom = new Headroom(owned.env);
     this.#read = owned.read;
   }
 
@@ -67,7 +70,9 @@ export class Tables {
     const { directory } = this.#owned;
     const bytes = writes.log.reduce((sum, [, record]) => sum + record.length, 0);
     const changes = writes.log.length + writes.logRemovals.length;
-    requireSpace(directory, changes, bytes);
+    const size = commitSize(writes.log.length, writes.logRemovals.length, bytes);
+    requireSpace(directory, size);
+    this.#headroom.reserve(size);
     if (++this.#commits % COMMITS_PER_READER_CHECK === 0) this.#env.root.readerCheck();
     try {
       const committed = this.#env.root.batch(() => {
@@ -169,6 +174,8 @@ export class Tables {
 
   async close(): Promise<void> {
     this.#closed = true;
+    // While the read transaction still keeps other writers out.
+    this.#headroom.close();
     this.#read.transaction.done();
     await this.#owned.close();
   }
