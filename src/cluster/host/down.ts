@@ -16,7 +16,7 @@ import { refuseWorkerDataDir } from '../nodes/topology.ts';
 import { findInstallation, type Installation, nodeIdentity, startCommand } from '../supervisor/installation.ts';
 import { stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, removeUnits } from '../supervisor/systemd.ts';
-import { tearDownNode } from './node-teardown.ts';
+import { mayOwnNetwork, tearDownNode } from './node-teardown.ts';
 import { removeDataDir } from './remove-data-dir.ts';
 import { removeUserContexts } from './user-kubeconfig.ts';
 import { allWorkers, stopWorker } from './workers.ts';
@@ -35,10 +35,12 @@ export async function down(options: StopOptions): Promise<void> {
     const { paths, components } = installation;
     await stopInstallation(installation, progress);
     progress.say(`Stopped; the data is kept. To start again: ${startCommand(installation)}`);
-    if (components.some((component) => hasUnit(paths, component)))
-      progress.say(`It still starts at boot. To turn that off: ${commandFor(paths, 'service uninstall')}`);
+    if (components.some((component) => hasUnit(paths, component))) sayStartsAtBoot(paths, progress);
   });
 }
+
+const sayStartsAtBoot = (paths: ClusterPaths, progress: Progress) =>
+  progress.say(`It still starts at boot. To turn that off: ${commandFor(paths, 'service uninstall')}`);
 
 /** Stops the cluster and deletes everything that Skiff created for it, except backups. */
 export async function reset(options: StopOptions & { readonly confirmed: boolean }): Promise<void> {
@@ -85,7 +87,7 @@ const hadAgent = ({ components, paths, ownership }: Installation) =>
 
 async function withInstallation(
   options: StopOptions,
-  verb: string,
+  verb: 'stop' | 'delete',
   work: (installation: Installation) => Promise<void>,
 ): Promise<void> {
   const paths = clusterPaths(options.dataDir);
@@ -106,13 +108,14 @@ async function withInstallation(
     throw new ConfigurationError(
       `This command needs Linux. Stop "skiff server" with Ctrl-C; its data is in ${paths.dataDir}.`,
     );
-  if (!exists && existsSync(paths.runDir) && process.getuid?.() === 0) return stopWithoutData(paths, options.progress);
+  if (!exists && existsSync(paths.runDir) && process.getuid?.() === 0)
+    return stopWithoutData(paths, verb, options.progress);
   const done = exists && (await withLock(paths.dataDir, options.progress, lockedWork))?.result;
   if (!done) options.progress.say(`There is no cluster in ${paths.dataDir}: nothing to ${verb}.`);
 }
 
 /** The data directory was deleted under a running cluster. The run directory still identifies what to stop. */
-async function stopWithoutData(paths: ClusterPaths, progress: Progress): Promise<void> {
+async function stopWithoutData(paths: ClusterPaths, verb: 'stop' | 'delete', progress: Progress): Promise<void> {
   requireOwnInstance(paths);
   const ownership = claimDataDir(paths, 'agent');
   await withLock(paths.dataDir, progress, async () => {
@@ -120,10 +123,12 @@ async function stopWithoutData(paths: ClusterPaths, progress: Progress): Promise
       { paths, ownership, settings: undefined, components: ['server', 'agent'], launches: {} },
       progress,
     );
-    await removeUnits(paths);
+    // The data may only be on a disk that was unmounted.
+    if (verb === 'delete') await removeUnits(paths);
     await removeDataDir(ownership);
   });
   progress.say(`Stopped a cluster whose data in ${paths.dataDir} had been deleted.`);
+  if (hasUnit(paths, 'server') || hasUnit(paths, 'agent')) sayStartsAtBoot(paths, progress);
 }
 
 export async function stopInstallation(installation: Installation, progress: Progress): Promise<void> {
@@ -134,9 +139,10 @@ export async function stopInstallation(installation: Installation, progress: Pro
       const agents = [installation, ...workers].map((node) => () => stopComponent(node.paths, 'agent'));
       await progress.step(workers.length > 0 ? 'Node agents' : 'Node agent', () => runAll(agents));
       await progress.step('Containers and network', async () => {
+        const ownsNetwork = mayOwnNetwork(paths);
         // At once, so that the containers' grace periods overlap.
         await runAll([() => tearDownNode(paths, ownership), ...workers.map((node) => () => stopWorker(node))]).finally(
-          () => removeNodeNetwork(paths),
+          () => ownsNetwork && removeNodeNetwork(paths),
         );
         removeRuntimeDirs(paths);
       });

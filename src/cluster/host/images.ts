@@ -14,6 +14,7 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { clearImageRemovals, pendingImageRemovals, requestImageRemovals } from '../nodes/image-removals.ts';
 import { copyImages, planImageSync } from '../nodes/image-sync.ts';
 import { isAttached } from '../nodes/network.ts';
 import { workersOf } from '../nodes/topology.ts';
@@ -74,8 +75,13 @@ export async function withClusterImages(dataDir: string, use: (images: ClusterIm
         return result;
       },
       list: () => (workers.length === 0 ? listImages(first) : listEverywhere(runtimes)),
-      remove: (reference, force) =>
-        others.length === 0 ? removeImage(first, reference, force) : removeEverywhere(runtimes, reference, force),
+      async remove(reference, force) {
+        const removed = await (others.length === 0
+          ? removeImage(first, reference, force)
+          : removeEverywhere(runtimes, reference, force));
+        for (const node of workers) if (!isAttached(node)) requestImageRemovals(node.paths.dataDir, removed);
+        return removed;
+      },
     });
   });
 }
@@ -114,11 +120,12 @@ export function syncImages(first: ClusterPaths, worker: ClusterPaths): Promise<v
   return withRuntimes(nodes, async ([source, target]) => {
     if (!source || !target) return;
     const [wanted, present] = await Promise.all([listImages(source), listImages(target)]);
-    const { copy, remove } = planImageSync(wanted, present);
+    const { copy, remove } = planImageSync(wanted, present, pendingImageRemovals(worker.dataDir));
     await copyImages(source.socket, target, copy);
     // Without the label it was imported by the user, with ctr.
     for (const { name, labels } of remove.length > 0 ? await target.store.list() : [])
       if (remove.includes(name) && labels[LOADED_LABEL]) await removeImage(target, name, true);
+    clearImageRemovals(worker.dataDir);
   });
 }
 

@@ -7,11 +7,11 @@ import { isNotFound } from '../../api/errors.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { findProgram } from '../../utils/find-program.ts';
 import type { Progress } from '../../utils/progress.ts';
-import { removeTree } from '../../utils/remove-tree.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, firstNodeIp, storeSettings } from '../data-dir/settings.ts';
+import { removeWorkerDir } from '../data-dir/worker-dirs.ts';
 import { withWorker } from '../data-dir/worker-settings.ts';
 import { nsenterArgs } from '../nodes/namespaces.ts';
 import { isAttached, isPartitioned, syncNodeLinks } from '../nodes/network.ts';
@@ -147,7 +147,7 @@ export function removeNodes(options: NodeCommandOptions, names: readonly string[
     await requireRunning(cluster);
     let { settings } = cluster;
     for (const node of workers) {
-      await options.progress.step(`Remove node ${node.name}`, async () => {
+      const kept = await options.progress.step(`Remove node ${node.name}`, async () => {
         await stopWorker(node);
         await removeUnits(node.paths);
         await withClient(paths.adminKubeconfig, (client) => client.resource(nodes).delete('', node.name)).catch(
@@ -155,12 +155,14 @@ export function removeNodes(options: NodeCommandOptions, names: readonly string[
             if (!isNotFound(error)) throw error;
           },
         );
-        await removeTree(node.paths.dataDir);
+        const left = await removeWorkerDir(node.paths.dataDir);
         // Last, so that an interrupted removal can be repeated.
         const rest = settings.workers?.filter(({ name }) => name !== node.name) ?? [];
         settings = { ...settings, workers: rest.length > 0 ? rest : undefined };
         storeSettings(paths.dataDir, settings);
+        return left;
       });
+      if (kept) options.progress.say(`Kept ${kept}, which holds volumes or files that Skiff did not create.`);
     }
   });
 }

@@ -52,7 +52,7 @@ export async function tearDownNode(
   await unmountBelow(paths.runDir, { keepSelf: true });
   // A worker node's links and rules go with its namespace. The host's belong to the first node.
   if (ownNamespace) for (const dir of [paths.cniConfDir, paths.cniStateDir]) await removeTree(dir);
-  else {
+  else if (mayOwnNetwork(paths)) {
     await removePolicyTable(kernelNames(paths.clusterId), run);
     await tearDownNetwork(paths);
   }
@@ -62,6 +62,13 @@ export async function tearDownNode(
   if (busyCgroups.length > 0)
     throw new Error(`Processes in ${busyCgroups[0]} survived SIGKILL, probably blocked on I/O. Try again, or reboot.`);
 }
+
+/**
+ * False after a completed teardown. Links and tables with the cluster's names then belong to another Skiff in this network
+ * namespace, such as one in a container with the host's network.
+ */
+export const mayOwnNetwork = (paths: ClusterPaths): boolean =>
+  [paths.runDir, paths.cniStateDir, paths.cniConfDir].some((dir) => existsSync(dir));
 
 /** A broken runtime must not block the teardown: what it leaves running is killed by cgroup. */
 async function stopContainers(paths: ClusterPaths): Promise<void> {

@@ -18,15 +18,19 @@ const loadedTags = (images: readonly ImageSummary[]): Map<string, string> =>
       .filter(([tag]) => tag !== pauseImage && !tag.startsWith(`${STAGING_REPOSITORY}:`)),
   );
 
-/** The tags to copy and to remove so that a node has the same loaded images as `source`. Pulled images are its own. */
+/**
+ * The tags to copy so that a node has the loaded images of `source`, and those of `removed` to remove. A tag that `source`
+ * merely lacks stays: this may be its last copy. Pulled images are the node's own.
+ */
 export function planImageSync(
   source: readonly ImageSummary[],
   target: readonly ImageSummary[],
+  removed: readonly string[],
 ): { readonly copy: string[]; readonly remove: string[] } {
   const [wanted, present] = [loadedTags(source), loadedTags(target)];
   return {
     copy: [...wanted].filter(([tag, id]) => present.get(tag) !== id).map(([tag]) => tag),
-    remove: [...present.keys()].filter((tag) => !wanted.has(tag)),
+    remove: [...present.keys()].filter((tag) => removed.includes(tag) && !wanted.has(tag)),
   };
 }
 

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
-import { markWorkerDir } from '../data-dir/worker-dirs.ts';
+import { markWorkerDir, requireWorkerDirFree } from '../data-dir/worker-dirs.ts';
 import { serverUrl } from '../pki/server-url.ts';
 import { issueCredentials } from './credentials.ts';
 import { ensureNamespaces } from './namespaces.ts';
-import { applyNodeTable, syncNodeLinks } from './network.ts';
+import { applyNodeTable, isAttached, syncNodeLinks } from './network.ts';
 import type { NodeNetwork, WorkerNode } from './topology.ts';
 
 /** Creates what the agents of these worker nodes need in order to start: directories, credentials, namespaces, links. */
@@ -19,6 +19,8 @@ export async function provisionWorkers(
 ): Promise<void> {
   const server = serverUrl({ address: network.firstNodeIps[0] ?? '', port: securePort });
   for (const node of nodes) {
+    // "rm -rf" under a running node takes the marker, but not the pods' mount points.
+    if (!isAttached(node)) requireWorkerDirFree(node.paths.dataDir);
     claimDataDir(node.paths);
     markWorkerDir(node.paths.dataDir);
     // Volume names are unique in the cluster. In one directory, backups find them and they outlive `node remove`.

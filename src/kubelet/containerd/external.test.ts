@@ -33,3 +33,18 @@ test('the CNI configuration is shared only with a runtime that has none', async 
   onTestFinished(shareCniConfig(own, theirs, silent));
   expect(contents()).toEqual(['flannel']);
 });
+
+test("another cluster's CNI configuration is neither replaced nor removed", () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-cni-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const share = (name: string) => {
+    mkdirSync(join(dir, name));
+    writeFileSync(join(dir, name, '10-skiff.conflist'), JSON.stringify({ name }));
+    return shareCniConfig(join(dir, name), dir, silent);
+  };
+  const stopFirst = share('skiff');
+  share('skiff-1a2b3c')();
+  expect(readFileSync(join(dir, '99-skiff-agent.conflist'), 'utf8')).toBe('{"name":"skiff"}');
+  stopFirst();
+  expect(readdirSync(dir)).toEqual(['skiff', 'skiff-1a2b3c']);
+});

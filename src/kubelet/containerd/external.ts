@@ -1,4 +1,4 @@
-import { copyFileSync, existsSync, readdirSync, renameSync, rmSync, watch } from 'node:fs';
+import { copyFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { isJsonObject } from '../../schema/json.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
@@ -108,10 +108,15 @@ export function shareCniConfig(ownDir: string, runtimeDir: string | undefined, l
     return () => {};
   }
   const copy = join(runtimeDir, SHARED_CONFIG);
+  // Every agent uses this file name. The network in the file is named after its cluster.
+  let ownNetwork: string | undefined;
+  const isForeign = () => existsSync(copy) && networkNameIn(copy) !== ownNetwork;
   const sync = () => {
     try {
       const [name] = networksIn(ownDir);
       if (name === undefined) return;
+      ownNetwork = networkNameIn(join(ownDir, name));
+      if (isForeign()) throw new Error('another cluster uses this runtime: stop it, or delete the file if it is gone');
       copyFileSync(join(ownDir, name), `${copy}.new`);
       renameSync(`${copy}.new`, copy);
     } catch (error) {
@@ -123,9 +128,11 @@ export function shareCniConfig(ownDir: string, runtimeDir: string | undefined, l
   sync();
   return () => {
     watcher.close();
-    rmSync(copy, { force: true });
+    if (!isForeign()) rmSync(copy, { force: true });
   };
 }
+
+const networkNameIn = (file: string) => /"name":\s*"([^"]*)"/.exec(readFileSync(file, 'utf8'))?.[1];
 
 const networksIn = (dir: string): string[] =>
   readdirSync(dir).filter((name) => name !== SHARED_CONFIG && /\.(conf|conflist|json)$/.test(name));
