@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { decodeText } from './text-file.ts';
 
@@ -15,4 +16,12 @@ test.each([
 
 test('refuses UTF-16 without a BOM', () => {
   expect(() => decodeText(Buffer.from(text, 'utf16le'))).toThrow('save it as UTF-8');
+});
+
+test('/dev/stdin is read also when it is a socket', () => {
+  const script = `const { readBounded } = await import('${import.meta.resolve('./text-file.ts')}');
+    process.stdout.write(readBounded('/dev/stdin'));`;
+  expect(execFileSync(process.execPath, ['--input-type=module', '-e', script], { input: text, encoding: 'utf8' })).toBe(
+    text,
+  );
 });

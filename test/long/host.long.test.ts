@@ -4,6 +4,7 @@ import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ownershipFileName } from '../../src/cluster/data-dir/ownership-record.ts';
 import type { StatusReport } from '../../src/cluster/host/status.ts';
 import { busyboxImage, busyboxImageName } from '../e2e/busybox-image.ts';
 import { NetworkNamespace } from '../e2e/network-namespace.ts';
@@ -117,6 +118,19 @@ describe.skipIf(reason !== undefined)('clusters on one host', () => {
     await sh('KUBECONFIG=$T/scratch skiff up --data-dir second --secure-port 7443; rm -rf second || true');
     await sh('skiff reset --yes --data-dir second; test ! -e second');
     expect(await sh('ip -4 route; nft list tables; ls /run')).toBe(before);
+  });
+
+  it('keeps the units of a cluster whose data is absent, and the rules of a namesake after a second down', async () => {
+    const second = '--data-dir second';
+    await sh(`KUBECONFIG=$T/scratch skiff service install ${second} --secure-port 7443`);
+    const instance = `skiff-${JSON.parse(await sh(`cat second/${ownershipFileName}`)).clusterId}`;
+    await sh(
+      `skiff down ${second}; nft add table ip ${instance}; skiff down ${second}; nft delete table ip ${instance}`,
+    );
+    expect(await sh(`mv second saved; mkdir /run/${instance}; skiff down ${second}`)).toContain(
+      'It still starts at boot',
+    );
+    await sh(`test -e /etc/systemd/system/${instance}-server.service; mv saved second; skiff reset --yes ${second}`);
   });
 
   it('resets a copy of a data directory without touching the original', async () => {
