@@ -1,4 +1,5 @@
-import { aggregate, type FieldError } from '../schema/field-error.ts';
+import { aggregate, type FieldError, reported } from '../schema/field-error.ts';
+import { MAX_MESSAGE, MAX_SHOWN_VALUE, truncate } from '../schema/message-limits.ts';
 import { quote } from '../schema/quote.ts';
 import type { Status, StatusCause, StatusDetails } from './meta/v1.gen.ts';
 import { type GroupResource, groupResourceName } from './resource.ts';
@@ -30,7 +31,8 @@ export type StatusReason = keyof typeof codes;
 export class ApiError extends Error {
   readonly status: Status;
 
-  constructor(status: Status) {
+  constructor(given: Status) {
+    const status = withShortTexts(given);
     super(status.message ?? status.reason ?? 'unknown error');
     this.name = 'ApiError';
     this.status = status;
@@ -43,6 +45,27 @@ export class ApiError extends Error {
   get reason(): string {
     return this.status.reason ?? '';
   }
+}
+
+/** Messages and details repeat what a client sent, which may be megabytes. */
+function withShortTexts(status: Status): Status {
+  const { message = '', details } = status;
+  const { name = '', kind = '', group = '' } = details ?? {};
+  if (message.length <= MAX_MESSAGE && Math.max(name.length, kind.length, group.length) <= MAX_SHOWN_VALUE)
+    return status;
+  const short = (text: string | undefined) => text && truncate(text, MAX_SHOWN_VALUE);
+  const causes = details?.causes?.map((cause) => ({ ...cause, message: short(cause.message) }));
+  return {
+    ...status,
+    message: truncate(message, MAX_MESSAGE),
+    details: details && {
+      ...details,
+      name: short(details.name),
+      kind: short(details.kind),
+      group: short(details.group),
+      causes,
+    },
+  };
 }
 
 function fail(reason: StatusReason, message: string, details?: StatusDetails): ApiError {
@@ -104,7 +127,7 @@ export const errors = {
       ...(name && { name }),
       ...(kind.group && { group: kind.group }),
       ...(kind.kind && { kind: kind.kind }),
-      causes: list.map((e) => ({ reason: e.type, message: e.body, field: e.field })),
+      causes: reported(list).map((e) => ({ reason: e.type, message: e.body, field: e.field })),
     });
   },
   badRequest: (message: string) => fail('BadRequest', message),

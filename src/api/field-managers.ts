@@ -106,6 +106,6 @@ export function capUpdateManagers(managers: Managers): void {
     const merged: ManagerEntry = { ...newest, manager: 'ancient-changes', subresource: '' };
     const earlier = managers.get(managerKey(merged))?.set ?? FieldSet.none;
     for (const entry of group) managers.delete(managerKey(entry));
-    managers.set(managerKey(merged), { ...merged, set: group.reduce((all, { set }) => all.union(set), earlier) });
+    managers.set(managerKey(merged), { ...merged, set: FieldSet.unionOf([earlier, ...group.map(({ set }) => set)]) });
   }
 }

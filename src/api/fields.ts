@@ -2,7 +2,7 @@
  * Field selectors: "metadata.name=a,spec.nodeName!=b", with \\, \, and \= escaped in values.
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/field-selectors/
  */
-import { SelectorError } from './labels.ts';
+import { checkSelectorLength, SelectorError } from './labels.ts';
 
 export interface FieldRequirement {
   readonly field: string;
@@ -47,6 +47,7 @@ const escapeValue = (value: string) => value.replace(/[\\,=]/g, '\\$&');
 
 /** Reads the text form; whether the fields exist is for the resource to say. Throws SelectorError. */
 export function parseFieldSelector(text: string): FieldSelector {
+  checkSelectorLength(text);
   const terms = (text.match(/(?:\\.|[^\\,]|\\$)+/gs) ?? []).sort();
   const read = terms.map((term): FieldRequirement => {
     const match = /^(.*?)(!=|==|=)(.*)$/s.exec(term);

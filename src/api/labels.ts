@@ -2,8 +2,10 @@
  * Label selectors: the text form ("a=b,c in (d,e),!f") and metav1.LabelSelector, compiled for matching.
  * https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/
  */
-import { aggregate, type FieldError, fieldErrors, Path } from '../schema/field-error.ts';
+
+import { aggregate, type FieldError, fieldErrors, isFull, Path } from '../schema/field-error.ts';
 import { quote } from '../schema/quote.ts';
+import { contains } from '../utils/lookup.ts';
 import { type LabelOperator, readRequirements, SelectorError } from './label-syntax.ts';
 import type { LabelSelector } from './meta/v1.gen.ts';
 import { labelValueProblems, qualifiedNameProblems } from './names.ts';
@@ -65,10 +67,10 @@ function fulfils({ key, operator, values }: Requirement, labels: Labels | undefi
     case '=':
     case '==':
     case 'in':
-      return value !== undefined && values.includes(value);
+      return value !== undefined && contains(values, value);
     case '!=':
     case 'notin':
-      return value === undefined || !values.includes(value);
+      return value === undefined || !contains(values, value);
     case 'exists':
       return value !== undefined;
     case '!':
@@ -128,18 +130,19 @@ function requirement(key: string, operator: LabelOperator, values: readonly stri
     case 'gt':
     case 'lt':
       for (const [i, value] of values.entries()) {
-        if (integer(value) !== undefined) continue;
+        if (isFull(found) || integer(value) !== undefined) continue;
         found.push(fieldErrors.invalid(at.index(i), value, "for 'Gt', 'Lt' operators, the value must be an integer"));
       }
       break;
     default:
   }
   for (const [i, value] of values.entries()) {
+    if (isFull(found)) break;
     const problems = labelValueProblems(value);
     if (problems.length) found.push(fieldErrors.invalid(at.index(i).key(key), value, problems.join('; ')));
   }
   if (found.length) throw new SelectorError(aggregate(found));
-  return { key, operator, values };
+  return { key, operator, values: [...values] };
 }
 
 const operators: ReadonlyMap<string, LabelOperator> = new Map([
@@ -196,7 +199,11 @@ export function labelSet(labels: Labels | undefined): Selector {
 }
 
 /** Longer selectors are refused; URLs cannot be that long. */
-const MAX_TEXT = 1 << 20;
+const MAX_TEXT = 64 * 1024;
+
+export function checkSelectorLength(text: string): void {
+  if (text.length > MAX_TEXT) throw new SelectorError('the selector is too long');
+}
 
 function checkKey(key: string): void {
   const problems = qualifiedNameProblems(key);
@@ -206,7 +213,7 @@ function checkKey(key: string): void {
 /** Reads the text form. Throws SelectorError in the words that kube-apiserver uses. */
 export function parseLabelSelector(text: string): Selector {
   if (text === '') return selectEverything;
-  if (text.length > MAX_TEXT) throw new SelectorError('the selector is too long');
+  checkSelectorLength(text);
   const requirements = readRequirements(text, { key: checkKey, requirement }).sort(byKey);
   return requirements.length ? new Selector(requirements) : selectEverything;
 }

@@ -10,11 +10,13 @@ import { deepEqual } from '../schema/equal.ts';
 import { FieldSet, nameStep } from '../schema/field-set.ts';
 import { deepFreeze } from '../schema/freeze.ts';
 import { isJsonObject, type JsonObject } from '../schema/json.ts';
+import { MAX_REPORTED, MAX_SHOWN_VALUE, truncate } from '../schema/message-limits.ts';
 import type { ObjectSchema } from '../schema/model.ts';
 import { quote } from '../schema/quote.ts';
 import { KeylessElement, type Shape, shapeOf } from '../schema/shape.ts';
 import { formatTime } from '../schema/time.ts';
 import { fieldSetOf, mergeValues, reconcileWithSchema, removeFields, withNamedFields } from '../schema/typed-value.ts';
+import { atOnce, type Steps } from '../utils/turns.ts';
 import {
   capUpdateManagers,
   type ManagerEntry,
@@ -52,6 +54,11 @@ export interface VersionedObject {
   readonly object: JsonObject;
 }
 
+export interface Conflict {
+  readonly manager: string;
+  readonly paths: readonly string[];
+}
+
 /** Others own fields that an apply would change. `status.details.causes` has an entry for each. */
 export class ApplyConflict extends Error {
   readonly causes: readonly {
@@ -59,22 +66,24 @@ export class ApplyConflict extends Error {
     readonly message: string;
     readonly field: string;
   }[];
+  readonly conflicts: readonly Conflict[];
 
-  constructor(conflicts: readonly { readonly manager: string; readonly paths: readonly string[] }[]) {
+  constructor(conflicts: readonly Conflict[]) {
     const all = conflicts.flatMap(({ manager, paths }) => paths.map((path) => ({ manager, path })));
     const [only] = all;
     super(
       all.length === 1 && only
         ? `Apply failed with 1 conflict: conflict with ${only.manager}: ${only.path}`
-        : `Apply failed with ${all.length} conflicts: ${conflicts
+        : `Apply failed with ${all.length > MAX_REPORTED ? 'at least ' : ''}${all.length} conflicts: ${conflicts
             .map(({ manager, paths }) => [`conflicts with ${manager}:`, ...paths.map((path) => `- ${path}`)].join('\n'))
             .join('\n')}`,
     );
     this.name = 'ApplyConflict';
+    this.conflicts = conflicts;
     this.causes = all.map(({ manager, path }) => ({
       reason: 'FieldManagerConflict',
       message: `conflict with ${manager}`,
-      field: path,
+      field: truncate(path, MAX_SHOWN_VALUE),
     }));
   }
 }
@@ -136,7 +145,7 @@ const entriesOf = (object: JsonObject): readonly ManagedFieldsEntry[] | undefine
 };
 
 /** `[]` or one empty entry: the client asks to forget all owners. */
-const isReset = (entries: readonly ManagedFieldsEntry[] | undefined): boolean =>
+export const isReset = (entries: readonly ManagedFieldsEntry[] | undefined): boolean =>
   entries !== undefined && (entries.length === 0 || (entries.length === 1 && deepEqual(entries[0], {})));
 
 /**
@@ -149,7 +158,12 @@ export function keepReset(object: { readonly metadata: { managedFields?: unknown
 }
 
 /** What of other owners' fields a change touches; their sets without it. */
-function release(managers: Managers, self: string, by: FieldManager, comparisonIn: (apiVersion: string) => Comparison) {
+function* release(
+  managers: Managers,
+  self: string,
+  by: FieldManager,
+  comparisonIn: (apiVersion: string) => Comparison,
+): Steps<{ conflicts: { entry: ManagerEntry; set: FieldSet }[]; left: Managers }> {
   const conflicts: { entry: ManagerEntry; set: FieldSet }[] = [];
   const left: Managers = new Map();
   for (const [id, entry] of managers) {
@@ -161,6 +175,7 @@ function release(managers: Managers, self: string, by: FieldManager, comparisonI
     const comparison = comparisonIn(entry.apiVersion);
     const touched = entry.set.intersection(comparison.changed);
     if (!touched.empty) conflicts.push({ entry, set: touched });
+    yield;
     const set = entry.set.difference(touched).difference(comparison.removed);
     if (!set.empty) left.set(id, set === entry.set ? entry : { ...entry, set });
   }
@@ -209,12 +224,12 @@ const asJson = (object: object): JsonObject => object as JsonObject; // API obje
  * The managedFields of an object after a create, update or patch: who wrote owns what changed, others lose it.
  * `live` is undefined on create; both objects are in canonical form, `next` as it will be stored.
  */
-export function trackUpdate(
+export function* trackingUpdate(
   schema: ObjectSchema,
   live: object | undefined,
   next: object,
   by: FieldManager,
-): readonly ManagedFieldsEntry[] | undefined {
+): Steps<readonly ManagedFieldsEntry[] | undefined> {
   const before = asJson(live ?? emptyObject(schema));
   const after = asJson(next);
   const given = entriesOf(after);
@@ -226,15 +241,18 @@ export function trackUpdate(
   managers ??= readManagers(entriesOf(before)) ?? new Map();
   // Objects that were never tracked stay untracked until somebody applies.
   if (managers.size === 0 && live) return undefined;
+  yield;
   try {
     const compared = given === entriesOf(before) ? asJson : withoutManagedFields;
-    return writeManagers(update(shapeOf(schema), compared(before), compared(after), managers, by));
+    return writeManagers(yield* update(shapeOf(schema), compared(before), compared(after), managers, by));
   } catch (error) {
     // The write is as good as any; who owns what cannot be said any more.
     if (error instanceof KeylessElement) return undefined;
     throw error;
   }
 }
+
+export const trackUpdate = (...args: Parameters<typeof trackingUpdate>) => atOnce(trackingUpdate(...args));
 
 /** Brings owners in line with a schema that was changed since they wrote. */
 function reconcileManagers(shape: Shape, managers: Managers, apiVersion: string): void {
@@ -244,10 +262,18 @@ function reconcileManagers(shape: Shape, managers: Managers, apiVersion: string)
   }
 }
 
-function update(shape: Shape, before: JsonObject, after: JsonObject, managers: Managers, by: FieldManager): Managers {
+function* update(
+  shape: Shape,
+  before: JsonObject,
+  after: JsonObject,
+  managers: Managers,
+  by: FieldManager,
+): Steps<Managers> {
   reconcileManagers(shape, managers, by.apiVersion);
+  yield;
   const comparison = ignoring(compareValues(shape, before, after), by.ignore);
-  const { left } = release(managers, '', by, comparisons(comparison, before, after, by));
+  yield;
+  const { left } = yield* release(managers, '', by, comparisons(comparison, before, after, by));
   const set = stripped(comparison.changed);
   if (!set.empty) {
     const entry: ManagerEntry = {
@@ -263,6 +289,7 @@ function update(shape: Shape, before: JsonObject, after: JsonObject, managers: M
     left.set(id, { ...entry, set: set.union(left.get(id)?.set ?? FieldSet.none) });
   }
   capUpdateManagers(left);
+  yield;
   return left;
 }
 
@@ -276,25 +303,27 @@ export interface Applied {
  * Merges an applied configuration into the live object (undefined: it is created). Fields that the manager applied
  * before and does not apply now go, unless somebody else owns them, be it by update. Throws ApplyConflict unless `force`, ApplyError.
  */
-export function applyConfiguration(
+export function* applyingConfiguration(
   schema: ObjectSchema,
   live: object | undefined,
   config: object,
   by: FieldManager & { readonly force: boolean },
-): Applied {
+): Steps<Applied> {
   const shape = shapeOf(schema);
   const problems = configurationProblems(schema, config);
   if (problems.length > 0) {
     const list = problems.length === 1 ? problems[0] : `errors:\n${problems.map((p) => `  ${p}`).join('\n')}`;
     throw new ApplyError(`failed to create typed patch object (${nameOf(asJson(config))}): ${list}`);
   }
+  yield;
   const stored = asJson(live ?? emptyObject(schema));
   const before = withoutManagedFields(stored);
   let managers = readManagers(entriesOf(stored)) ?? new Map<string, ManagerEntry>();
   if (managers.size === 0 && live) {
     const first: FieldManager = { ...by, manager: 'before-first-apply' };
-    managers = update(shape, emptyObject(schema), before, managers, first);
+    managers = yield* update(shape, emptyObject(schema), before, managers, first);
   } else reconcileManagers(shape, managers, by.apiVersion);
+  yield;
 
   const migrates = by.manager === MIGRATING_MANAGER;
   const applied = fieldSetOf(shape, config);
@@ -312,20 +341,26 @@ export function applyConfiguration(
   const last = managers.get(id);
   managers.set(id, self);
 
-  const merged = prune(shape, mergeValues(shape, before, config), managers, last?.set);
+  yield;
+  const unpruned = mergeValues(shape, before, config);
+  yield;
+  const merged = yield* prune(shape, unpruned, managers, last?.set);
+  yield;
   const whole = compareValues(shape, before, merged);
+  yield;
   const comparison = ignoring(whole, by.ignore);
-  const { conflicts, left } = release(managers, id, by, comparisons(comparison, before, merged, by));
+  const { conflicts, left } = yield* release(managers, id, by, comparisons(comparison, before, merged, by));
   if (conflicts.length > 0 && !by.force) {
     const allowed = migrates ? lastAppliedFields(schema, by.apiVersion, before) : FieldSet.none;
-    const named = conflicts
-      .map(({ entry, set }) => ({
-        id: managerKey(entry),
-        manager: describe(entry),
-        paths: [...set.difference(allowed).paths()],
-      }))
-      .filter(({ paths }) => paths.length > 0);
-    if (named.length > 0) throw new ApplyConflict(named.sort((a, b) => order(a.id, b.id)));
+    const sets = conflicts.map(({ entry, set }) => ({ id: managerKey(entry), entry, set: set.difference(allowed) }));
+    const named: Conflict[] = [];
+    let room = MAX_REPORTED + 1;
+    for (const { entry, set } of sets.sort((a, b) => order(a.id, b.id))) {
+      const paths = [...set.paths().take(room)];
+      room -= paths.length;
+      if (paths.length > 0) named.push({ manager: describe(entry), paths });
+    }
+    if (named.length > 0) throw new ApplyConflict(named);
   }
   const set = stripped(self.set);
   const changed = !(whole.changed.empty && whole.removed.empty);
@@ -334,20 +369,29 @@ export function applyConfiguration(
   // An apply that changes nothing leaves the time as it was; who joins with one has none.
   else left.set(id, { ...self, set, time: unchanged ? last?.time : self.time });
   const object = isJsonObject(merged) ? merged : {};
+  yield;
   return { object: migrates ? withLastApplied(object, asJson(config)) : object, managedFields: writeManagers(left) };
 }
 
+export const applyConfiguration = (...args: Parameters<typeof applyingConfiguration>) =>
+  atOnce(applyingConfiguration(...args));
+
 /** Removes the fields that the manager applied last time and that no manager owns now. */
-function prune(shape: Shape, merged: unknown, managers: Managers, last: FieldSet | undefined): unknown {
+function* prune(shape: Shape, merged: unknown, managers: Managers, last: FieldSet | undefined): Steps<unknown> {
   if (!last || last.empty) return merged;
-  let owned = FieldSet.none;
-  for (const entry of managers.values()) owned = owned.union(entry.set);
+  const owned = FieldSet.unionOf([...managers.values()].map(({ set }) => set));
+  yield;
   // What was applied before is owned still: nothing goes.
   if (last.difference(owned).empty) return merged;
-  const full = (set: FieldSet) => withNamedFields(shape, set);
-  const abandoned = full(last)
-    .difference(full(owned))
-    .intersection(full(fieldSetOf(shape, merged)));
+  yield;
+  const before = withNamedFields(shape, last);
+  yield;
+  const dropped = before.difference(withNamedFields(shape, owned));
+  yield;
+  const present = fieldSetOf(shape, merged);
+  yield;
+  const abandoned = dropped.intersection(withNamedFields(shape, present));
+  yield;
   return abandoned.empty ? merged : removeFields(shape, merged, abandoned);
 }
 

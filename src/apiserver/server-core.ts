@@ -5,7 +5,7 @@ import { model as builtinModel } from '../api/model.ts';
 import { groupResourceName, type KubeObject, type Mutable } from '../api/resource.ts';
 import type { Model } from '../schema/resolve.ts';
 import type { Clock } from '../utils/clock.ts';
-import { Pacer, turns } from '../utils/turns.ts';
+import { Pacer, paced, type Steps } from '../utils/turns.ts';
 import { AdmissionChain } from './admission/chain.ts';
 import { authorizationError, denialReason } from './authorization/forbidden.ts';
 import { WatchCaches } from './cache/caches.ts';
@@ -46,9 +46,10 @@ import type {
 } from './interfaces/core.ts';
 import { managerOf } from './metadata/manager-names.ts';
 import { AdmissionMetrics } from './metrics/admission.ts';
-import { decodeObject, type ExpectedKind, kindOf, parseBody } from './registry/body.ts';
+import { decodingObject, type ExpectedKind, kindOf, parseBody } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
 import { evictPod } from './registry/eviction.ts';
+import { exceedsLimits } from './registry/object-size.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
 import { patcher } from './registry/patcher.ts';
 import { bindPod } from './registry/pods.ts';
@@ -219,7 +220,7 @@ export class Core implements ApiCore {
       if (!virtual.create) throw errors.methodNotAllowed();
       const { setDefaults } = virtual;
       const expected = { ...expectedKind(this.#model, target), ...(setDefaults && { setDefaults }) };
-      const object = this.#decode(context, expected, body, options);
+      const object = await paced(this.#decode(context, expected, body, options));
       const write = this.#write(context, target, options);
       prepareVirtual(object, target, expected, write.tracking, this.#clock.now());
       const { admission } = this.#registry;
@@ -240,9 +241,8 @@ export class Core implements ApiCore {
     const versions = this.#versions(target.resource);
     const expected = kindOf(target.resource);
     const write = this.#write(context, target, options);
-    const began = performance.now();
-    const object = this.#decode(context, expected, body, options);
-    if (turns.over(began)) await turns.take();
+    const decoded = paced(this.#decode(context, expected, body, options));
+    const object = decoded instanceof Promise ? await decoded : decoded;
     const written = await this.#forWriting(write, versions, object);
     return toServedVersion(versions, await this.#registry.create(write, written));
   }
@@ -254,7 +254,8 @@ export class Core implements ApiCore {
     body: Body,
     options: WriteParameters,
   ): Promise<Stored> {
-    const object = this.#decode(context, expectedKind(this.#model, target), body, options);
+    const decoded = paced(this.#decode(context, expectedKind(this.#model, target), body, options));
+    const object = decoded instanceof Promise ? await decoded : decoded;
     setNamespace(object.metadata, target);
     const { name } = object.metadata;
     if (target.name !== '' && name !== target.name) {
@@ -296,22 +297,24 @@ export class Core implements ApiCore {
     requireVerb(target, 'update');
     if (this.#virtualOf(target)) throw errors.methodNotAllowed();
     const expected = expectedKind(this.#model, target);
-    const began = performance.now();
-    const parsed = parseBody(body, expected);
-    const warn = (message: string) => context.warn(message);
-    const decoded = decodeObject(expected, parsed, options.fieldValidation, warn);
-    context.observer?.decoded(decoded);
+    const decoding = paced(this.#decode(context, expected, body, options));
+    const decoded = decoding instanceof Promise ? await decoding : decoding;
     checkIdentity(decoded, target);
-    if (turns.over(began)) await turns.take();
     const write = this.#write(context, target, options);
     const versions = this.#versions(target.resource);
     if (target.subresource === 'scale') return updateScale(this.#registry, versions, write, () => decoded);
     let fresh: Mutable<KubeObject> | undefined = decoded;
+    const decodeAgain = async () =>
+      this.#forWriting(
+        write,
+        versions,
+        await paced(decodingObject(expected, parseBody(body, expected), 'Ignore', () => {})),
+      );
     const { stored, created } = await this.#registry.update(write, () => {
       // Preparation changes the object, so a second attempt needs another copy.
-      const object = fresh ?? decodeObject(expected, parsed, 'Ignore', () => undefined);
+      const object = fresh;
       fresh = undefined;
-      return this.#forWriting(write, versions, object);
+      return object ? this.#forWriting(write, versions, object) : decodeAgain();
     });
     return { stored: await toServedVersion(versions, stored), created };
   }
@@ -335,6 +338,12 @@ export class Core implements ApiCore {
       this.#forWriting(write, versions, await change(old && (await toServedVersion(versions, old)).object));
     const { stored, created } = await this.#registry.update(write, make, patch.type === 'apply');
     return { stored: await toServedVersion(versions, stored), created };
+  }
+
+  async exceedsLimits(target: Target): Promise<boolean> {
+    if (this.#virtualOf(target)) return false;
+    const entry = await this.#reader.get(this.#versions(target.resource).storage, target.namespace, target.name);
+    return entry !== undefined && exceedsLimits(entry.object);
   }
 
   /** Custom resources are written in the version of the request. */
@@ -437,10 +446,17 @@ export class Core implements ApiCore {
     return this.#virtual[subresource === '' ? name : `${name}/${subresource}`];
   }
 
-  #decode(context: RequestContext, expected: ExpectedKind, body: Body, options: WriteParameters): Mutable<KubeObject> {
-    const warn = (message: string) => context.warn(message);
-    const object = decodeObject(expected, parseBody(body, expected), options.fieldValidation, warn);
+  *#decode(
+    context: RequestContext,
+    expected: ExpectedKind,
+    body: Body,
+    options: WriteParameters,
+  ): Steps<Mutable<KubeObject>> {
+    const parsed = parseBody(body, expected);
+    yield;
+    const object = yield* decodingObject(expected, parsed, options.fieldValidation, (message) => context.warn(message));
     context.observer?.decoded(object);
+    yield;
     return object;
   }
 

@@ -69,7 +69,7 @@ function toDouble(value: Value): Value {
   if (typeof value !== 'string') return failed(value, 'double');
   const special = /^([+-]?)(?:inf|infinity|(nan))$/i.exec(value);
   if (special) return new CelDouble(special[2] ? Number.NaN : special[1] === '-' ? -Infinity : Infinity);
-  if (!/^[+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][+-]?[0-9]+)?$/.test(value)) return failed(value, 'double');
+  if (!/^[+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:[eE][+-]?[0-9]+)?$/.test(value)) return failed(value, 'double');
   const parsed = Number(value);
   return Number.isFinite(parsed) ? new CelDouble(parsed) : failed(value, 'double');
 }

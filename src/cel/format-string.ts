@@ -1,5 +1,5 @@
 /** "%s has %d".format([name, count]): at run time, and the check of what is known before. */
-import { quote } from '../schema/quote.ts';
+import { quoteWhole } from '../schema/quote.ts';
 import type { CallExpr, Expr } from './ast.ts';
 import { toText } from './conversions.ts';
 import { type CelType, runtimeTypeName } from './types.ts';
@@ -161,14 +161,14 @@ function plain(value: Value): string {
 
 /** Within lists and maps values look like literals. */
 function nested(value: Value): string {
-  if (value instanceof CelTimestamp) return `timestamp(${quote(plain(value))})`;
-  if (value instanceof CelDuration) return `duration(${quote(plain(value))})`;
+  if (value instanceof CelTimestamp) return `timestamp(${quoteWhole(plain(value))})`;
+  if (value instanceof CelDuration) return `duration(${quoteWhole(plain(value))})`;
   if (value instanceof CelDouble) {
     if (Number.isFinite(value.value)) return value.value.toFixed(DEFAULT_PRECISION);
-    return quote(Number.isNaN(value.value) ? 'NaN' : value.value > 0 ? '+Inf' : '-Inf');
+    return quoteWhole(Number.isNaN(value.value) ? 'NaN' : value.value > 0 ? '+Inf' : '-Inf');
   }
-  if (typeof value === 'string') return quote(value);
-  if (value instanceof Uint8Array) return `b${quote(plain(value))}`;
+  if (typeof value === 'string') return quoteWhole(value);
+  if (value instanceof Uint8Array) return `b${quoteWhole(plain(value))}`;
   if (!accepts('s', valueType(value))) {
     throw during(`no formatting function for ${runtimeTypeName(valueType(value))}`);
   }

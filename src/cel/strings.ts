@@ -104,7 +104,7 @@ const quoted = (text: string) => `"${text.replace(/[\x07-\r"\\]/g, (c) => escape
 
 /** White space as Go's unicode.IsSpace has it. */
 const space =
-  /^[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+|[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+$/g;
+  /^[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+|(?<![\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000])[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+$/g;
 
 function find(text: string, pattern: string): Value {
   const compiled = compileRegExp(pattern);

@@ -3,10 +3,12 @@
  * type, elements of associative lists that are there twice. The rules and words are those of
  * sigs.k8s.io/structured-merge-diff, which looks at the types that JSON tells apart, not at formats and ranges.
  */
+
 import { LargeInt } from './int64.ts';
 import { DepthError, getOwn, isJsonObject as isAnyObject, type JsonObject, MAX_DEPTH } from './json.ts';
+import { MAX_REPORTED, MAX_SHOWN_VALUE, truncate } from './message-limits.ts';
 import type { Field, ObjectSchema, ScalarType, Schema } from './model.ts';
-import { quote } from './quote.ts';
+import { quote, quoteWhole } from './quote.ts';
 import { keyDefault } from './shape.ts';
 
 const kinds: Readonly<Partial<Record<ScalarType, 'string' | 'number' | 'boolean'>>> = {
@@ -36,7 +38,7 @@ const isJsonObject = (value: unknown): value is JsonObject => isAnyObject(value)
 export function configurationProblems(schema: ObjectSchema, value: unknown): string[] {
   const found: string[] = [];
   visit(schema, undefined, value, '', 0, found);
-  return found;
+  return found.slice(0, MAX_REPORTED).map((problem) => truncate(problem, MAX_SHOWN_VALUE));
 }
 
 function visit(
@@ -48,7 +50,7 @@ function visit(
   found: string[],
 ): void {
   if (depth > MAX_DEPTH) throw new DepthError();
-  if (value === null || value === undefined) return;
+  if (value === null || value === undefined || found.length >= MAX_REPORTED) return;
   const wrong = (why: string) => found.push(`${path || '.'}: ${why}`);
   switch (node.node) {
     case 'scalar': {
@@ -134,7 +136,7 @@ function keyedStep(items: Schema, keys: readonly string[], item: unknown): strin
   return `[${parts.join(',')}]`;
 }
 
-const scalarText = (value: unknown): string => (typeof value === 'string' ? quote(value) : JSON.stringify(value));
+const scalarText = (value: unknown): string => (typeof value === 'string' ? quoteWhole(value) : JSON.stringify(value));
 
 function scalarProblem(type: ScalarType, value: unknown): string | undefined {
   if (value instanceof LargeInt) return scalarProblem(type, Number(value));

@@ -1,5 +1,8 @@
+import { getOrCreate } from '../utils/get-or-create.ts';
 import { formatFloat } from './go-number.ts';
 import { goJson } from './go-text.ts';
+import { jsonHead } from './json-head.ts';
+import { MAX_MESSAGE, MAX_SHOWN_VALUE, truncate } from './message-limits.ts';
 import { quote } from './quote.ts';
 
 /** Where in an object a complaint points: `spec.containers[0].image`. Extended step by step, rendered only on demand. */
@@ -81,8 +84,38 @@ export interface FieldError {
 function make(type: FieldErrorType, path: Path, value: unknown, detail: string): FieldError {
   let body: string = words[type];
   if (!valueless.has(type) && value !== omitValue) body += `: ${render(value)}`;
-  if (detail) body += `: ${detail}`;
-  return { type, field: path.toString() || '<nil>', body };
+  if (detail) body += `: ${truncate(detail, 2 * MAX_SHOWN_VALUE)}`;
+  return { type, field: truncate(path.toString(), MAX_SHOWN_VALUE) || '<nil>', body };
+}
+
+/** Kubernetes' own test objects, with every field wrong, have about 200 errors. */
+export const MAX_ERRORS = 500;
+/** A truncated value was dear to show, so few of them end a list. */
+const TRUNCATED_WEIGHT = 4;
+
+/** How much of a list of errors has been weighed, since `isFull` is asked once per item of a client's list. */
+const weighed = new WeakMap<readonly FieldError[], { count: number; weight: number }>();
+
+/** Whether validation may stop, because the last error is one too many to report. The list must only grow. */
+export function isFull(errors: readonly FieldError[]): boolean {
+  if (errors.length < 2) return false;
+  if (errors.length > MAX_ERRORS) return true;
+  const known = getOrCreate(weighed, errors, () => ({ count: 0, weight: 0 }));
+  for (const { field, body } of errors.slice(known.count, -1)) {
+    known.count++;
+    known.weight += (field.length + body.length) * (body.length > MAX_SHOWN_VALUE ? TRUNCATED_WEIGHT : 1);
+  }
+  return known.weight > MAX_MESSAGE / 2;
+}
+
+/** The errors that a response has room for. */
+export function reported(errors: readonly FieldError[]): readonly FieldError[] {
+  const kept: FieldError[] = [];
+  for (const error of errors) {
+    if (isFull(kept)) break;
+    kept.push(error);
+  }
+  return isFull(kept) ? kept.slice(0, -1) : kept;
 }
 
 /** Pass as a value that must not be shown. */
@@ -91,7 +124,7 @@ const omitValue: unique symbol = Symbol('omit');
 function render(value: unknown): string {
   if (typeof value === 'string') return quote(value);
   if (typeof value === 'number' && !Number.isInteger(value)) return formatFloat(value);
-  return goJson(value);
+  return truncate(goJson(jsonHead(value, MAX_SHOWN_VALUE)), MAX_SHOWN_VALUE);
 }
 
 /**
@@ -111,7 +144,7 @@ export const fieldErrors = {
   typeInvalid: (path: Path, value: unknown, detail: string) => make('FieldValueTypeInvalid', path, value, detail),
   notSupported: (path: Path, value: unknown, valid: readonly string[]) => {
     const shown = typeof value === 'string' ? asJson(value) : value;
-    const detail = valid.length ? `supported values: ${valid.map(quote).join(', ')}` : '';
+    const detail = valid.length ? `supported values: ${valid.slice(0, MAX_SHOWN_VALUE).map(quote).join(', ')}` : '';
     return make('FieldValueNotSupported', path, shown, detail);
   },
   forbidden: (path: Path, detail: string) => make('FieldValueForbidden', path, omitValue, detail),
@@ -134,6 +167,8 @@ export const fieldErrors = {
 
 /** The message of several field errors, as aggregated errors print: one bare, several in brackets, each once. */
 export function aggregate(errors: readonly FieldError[]): string {
-  const texts = [...new Set(errors.map((e) => `${e.field}: ${e.body}`))];
+  const shown = reported(errors);
+  const texts = [...new Set(shown.map((e) => `${e.field}: ${e.body}`))];
+  if (shown.length < errors.length) texts.push('and more errors');
   return texts.length === 1 ? (texts[0] ?? '') : `[${texts.join(', ')}]`;
 }

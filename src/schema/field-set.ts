@@ -4,6 +4,7 @@
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 
+import { getOrCreate } from '../utils/get-or-create.ts';
 import { jsonParse } from '../utils/json-parse.ts';
 import { sortBy, sortStrings } from '../utils/small-sort.ts';
 import { canonicalFields, sourceOf, splitFields } from './fields-v1.ts';
@@ -13,6 +14,8 @@ import { quote } from './quote.ts';
 
 /** Up to this many children are searched without a map. */
 const SEARCHED = 16;
+/** Below this depth, a text is parsed whole. */
+const SPLIT_LEVELS = 10;
 export const LEAF_TEXT = '{}';
 export const MEMBER_START = '{".":{}';
 
@@ -35,6 +38,8 @@ export class FieldSet {
   #text: string | undefined;
   #map: ReadonlyMap<string, FieldSet> | undefined;
   #json: JsonObject | undefined;
+  /** How often the text around this one has been split. */
+  #level = 0;
 
   private constructor(member: boolean, below: Children | undefined, text: string | undefined) {
     this.member = member;
@@ -65,9 +70,16 @@ export class FieldSet {
   }
 
   #expand(): Children {
-    const { keys = [], values = [] } = splitFields(this.#text ?? LEAF_TEXT, Number.POSITIVE_INFINITY) ?? {};
-    const from = this.member ? 1 : 0;
-    this.#below = { steps: keys.slice(from), sets: values.slice(from).map(FieldSet.ofText) };
+    const text = this.#text ?? LEAF_TEXT;
+    // Splitting reads the text once per level.
+    if (this.#level >= SPLIT_LEVELS) this.#below = childrenOf(jsonParse(text));
+    else {
+      const { keys = [], values = [] } = splitFields(text, Number.POSITIVE_INFINITY) ?? {};
+      const from = this.member ? 1 : 0;
+      const sets = values.slice(from).map(FieldSet.ofText);
+      for (const set of sets) if (set !== FieldSet.leaf) set.#level = this.#level + 1;
+      this.#below = { steps: keys.slice(from), sets };
+    }
     return this.#below;
   }
 
@@ -87,7 +99,9 @@ export class FieldSet {
   /** Known to share no path with the other, without taking the text apart: a status update and the owner of the spec. */
   #isDisjoint(other: FieldSet): boolean {
     const json = this.#below || this.member ? undefined : this.#json;
-    return json !== undefined && !other.steps.some((step) => Object.hasOwn(json, step));
+    return (
+      json !== undefined && other.steps.length <= SEARCHED && !other.steps.some((step) => Object.hasOwn(json, step))
+    );
   }
 
   get children(): ReadonlyMap<string, FieldSet> {
@@ -141,10 +155,26 @@ export class FieldSet {
     return FieldSet.of(this.member || other.member, steps, sets);
   }
 
+  /** In time linear in the sets' sizes, which repeated `union` is not. */
+  static unionOf(all: readonly FieldSet[]): FieldSet {
+    const [first = FieldSet.none, second = FieldSet.none] = all;
+    if (all.length <= 2) return first.union(second);
+    const distinct = all.filter((set, i) => i === 0 || !set.#same(first));
+    if (distinct.length < all.length) return FieldSet.unionOf(distinct);
+    const byStep = new Map<string, FieldSet[]>();
+    for (const { steps, sets } of all) {
+      for (const [i, step] of steps.entries()) getOrCreate(byStep, step, () => []).push(sets[i] ?? FieldSet.none);
+    }
+    const member = all.some((set) => set.member);
+    return FieldSet.of(member, [...byStep.keys()], [...byStep.values()].map(FieldSet.unionOf));
+  }
+
   intersection(other: FieldSet): FieldSet {
     if (other.empty || this.empty) return FieldSet.none;
     if (this.#same(other)) return this;
     if (this.#isDisjoint(other)) return FieldSet.none;
+    // Each of many small sets may meet one large set.
+    if (other.steps.length > Math.max(SEARCHED, this.steps.length)) return other.intersection(this);
     const steps: string[] = [];
     const sets: FieldSet[] = [];
     for (let i = 0; i < other.steps.length; i++) {
@@ -257,6 +287,18 @@ function nodeText(member: boolean, members: readonly string[]): string {
   let text = member ? `${MEMBER_START},${members[0]}` : `{${members[0]}`;
   for (let i = 1; i < members.length; i++) text += `,${members[i]}`;
   return `${text}}`;
+}
+
+/** Of a node whose steps are canonical. */
+function childrenOf(node: JsonObject): Children {
+  const steps = Object.keys(node).filter((step) => step !== '.');
+  const sets = steps.map((step) => {
+    const child = node[step];
+    if (!isJsonObject(child)) return FieldSet.leaf;
+    const below = childrenOf(child);
+    return FieldSet.of('.' in child || below.steps.length === 0, below.steps, below.sets);
+  });
+  return { steps, sets };
 }
 
 function readNode(value: JsonObject, depth: number): FieldSet | undefined {

@@ -1,13 +1,17 @@
 import { isJsonObject } from './json.ts';
+import { jsonHead } from './json-head.ts';
+import { MAX_SHOWN_VALUE, truncate } from './message-limits.ts';
 
-/** A value as Go's %v prints it. */
-export function goText(value: unknown): string {
+/** A value for a message, as Go's %v prints it. A long one is truncated. */
+export const goText = (value: unknown): string => truncate(textOf(jsonHead(value, MAX_SHOWN_VALUE)), MAX_SHOWN_VALUE);
+
+function textOf(value: unknown): string {
   if (value === null || value === undefined) return '<nil>';
-  if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`;
+  if (Array.isArray(value)) return `[${value.map(textOf).join(' ')}]`;
   if (!isJsonObject(value)) return String(value);
   const parts = Object.keys(value)
     .sort()
-    .map((key) => `${key}:${goText(value[key])}`);
+    .map((key) => `${key}:${textOf(value[key])}`);
   return `map[${parts.join(' ')}]`;
 }
 

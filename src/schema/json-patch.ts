@@ -5,12 +5,23 @@
 
 import { deepEqual } from './equal.ts';
 import { cloneJson, DepthError, getOwn, isJsonContainer, isJsonObject, type JsonObject } from './json.ts';
+import { countValues, excesses, MAX_VALUES } from './json-limits.ts';
 import { locate, PointerError, type Slot } from './json-pointer.ts';
 import { goJsonKind, PatchError } from './patch-error.ts';
 
 const MAX_OPERATIONS = 10_000;
 /** Copies may not add more than this many bytes of JSON together, lest a short patch make a huge object. */
 const MAX_COPIED = 3 * 1024 * 1024;
+/** Enough to empty a list of 10,000 elements from its front. */
+const MAX_SHIFTED = 50_000_000;
+
+/** The value being patched, and what the operations so far have cost. */
+interface Document {
+  root: unknown;
+  copied: number;
+  copiedValues: number;
+  shifted: number;
+}
 
 /**
  * The patched value; inputs stay as they are. `lenient`: only what operations need is looked at, as Kubernetes does where
@@ -24,7 +35,7 @@ export function applyJsonPatch(original: unknown, operations: unknown, lenient =
     throw new PatchError('too large', message);
   }
   try {
-    const document = { root: cloneJson(original), copied: 0 };
+    const document = { root: cloneJson(original), copied: 0, copiedValues: 0, shifted: 0 };
     for (const operation of operations) apply(document, operation);
     return document.root;
   } catch (error) {
@@ -80,7 +91,7 @@ const semantics = new Map<unknown, Semantics>([
   ['copy', { source: 'get', target: 'insert', missing: destination }],
 ]);
 
-function apply(document: { root: unknown; copied: number }, operation: JsonObject): void {
+function apply(document: Document, operation: JsonObject): void {
   const op = getOwn(operation, 'op');
   const rule = semantics.get(op);
   if (!rule) throw refuse(`Unexpected kind: ${typeof op === 'string' ? op : 'unknown'}`);
@@ -92,7 +103,9 @@ function apply(document: { root: unknown; copied: number }, operation: JsonObjec
   };
   const access = (slot: Slot, action: Semantics['target'], shown: string | undefined, value?: unknown): unknown => {
     try {
-      return slot[action](value);
+      const result = slot[action](value);
+      if (action === 'insert' || action === 'remove') chargeShift(document, slot);
+      return result;
     } catch (error) {
       if (!(error instanceof PointerError)) throw error;
       if (action === 'replace') throw notApplicable(`doc is missing key: ${shown}`);
@@ -126,10 +139,21 @@ function apply(document: { root: unknown; copied: number }, operation: JsonObjec
   if (op === 'test' && !deepEqual(found ?? null, value)) throw refuse(`testing value ${path} failed: test failed`);
 }
 
-function chargeCopy(document: { copied: number }, value: unknown): void {
+function chargeShift(document: Document, { following }: Slot): void {
+  document.shifted += following;
+  if (document.shifted <= MAX_SHIFTED) return;
+  const remedy = 'replace the whole list in one operation, or change it at its end';
+  throw new PatchError('too large', `the JSON patch moves more than ${MAX_SHIFTED} list elements; ${remedy}`);
+}
+
+function chargeCopy(document: Document, value: unknown): void {
   // In a list, because float literals (symbols) have no text by themselves.
   document.copied += JSON.stringify([value]).length - 2;
-  if (document.copied <= MAX_COPIED) return;
+  document.copiedValues += countValues(value);
+  if (document.copied <= MAX_COPIED) {
+    if (document.copiedValues > MAX_VALUES) throw new PatchError('too large', excesses.values);
+    return;
+  }
   throw refuse(
     `Unable to complete the copy, the accumulated size increase of copy is ${document.copied}, exceeding the limit ${MAX_COPIED}`,
   );

@@ -7,6 +7,8 @@ export class PointerError extends Error {}
 /** A place in an object or a list, whether or not it holds a value. The methods throw PointerError. */
 export interface Slot {
   readonly key: string;
+  /** How many elements an insertion or removal here moves. */
+  readonly following: number;
   get(): unknown;
   /** Returns the removed value. */
   remove(): unknown;
@@ -36,6 +38,7 @@ function memberSlot(object: JsonObject, key: string): Slot {
   const set = (value: unknown) => setOwn(object, key, value);
   return {
     key,
+    following: 0,
     get: () => getOwn(object, key),
     insert: set,
     replace: set,
@@ -62,9 +65,12 @@ function elementSlot(list: unknown[], key: string): Slot {
     key === '-' ? list.length : position(list.length + 1, `value was not a proper array index: '${key}'`);
   return {
     key,
+    following: Math.max(0, Number(key) < 0 ? -Number(key) : list.length - Number(key)) || 0,
     get: () => list[element()],
     remove: () => list.splice(element(), 1)[0],
     insert: (value) => void list.splice(gap(), 0, value),
-    replace: (value) => void list.splice(element(), 1, value),
+    replace(value) {
+      list[element()] = value;
+    },
   };
 }

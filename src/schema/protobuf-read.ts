@@ -2,6 +2,7 @@ import { formatDuration } from './duration.ts';
 import { fieldsOfText } from './fields-v1.ts';
 import { toBigInt } from './int64.ts';
 import { isJsonObject, type JsonObject, MAX_DEPTH, parseExactJson, setOwn } from './json.ts';
+import { checkText } from './json-limits.ts';
 import type { Layout, WireType } from './protobuf-layout.ts';
 import { ProtobufError, type ProtoReader } from './protobuf-wire.ts';
 import { formatInstant, formatMicroInstant, type Instant } from './time.ts';
@@ -55,15 +56,20 @@ function mapIn(out: JsonObject, name: string): JsonObject {
 function readElements(type: WireType, reader: ProtoReader, list: unknown[], depth: number): void {
   const { kind } = type;
   if (reader.wire !== 2 || (kind !== 'int32' && kind !== 'int64' && kind !== 'bool')) {
+    reader.spend(1);
     list.push(readValue(type, reader, depth));
     return;
   }
   const outer = reader.enter();
-  while (!reader.done) list.push(kind === 'bool' ? reader.rawInteger() !== 0 : reader.rawInteger());
+  while (!reader.done) {
+    reader.spend(1);
+    list.push(kind === 'bool' ? reader.rawInteger() !== 0 : reader.rawInteger());
+  }
   reader.leave(outer);
 }
 
 function readEntry(type: WireType, reader: ProtoReader, map: JsonObject, depth: number): void {
+  reader.spend(2);
   const outer = reader.enter();
   let key = '';
   let value: unknown;
@@ -124,6 +130,7 @@ function readWrapped(type: WireType, reader: ProtoReader, depth: number): unknow
     case 'wrapped list': {
       const list: unknown[] = [];
       while (reader.next()) {
+        reader.spend(1);
         if (reader.tag === 1) list.push(readValue(type.items, reader, depth));
         else reader.skip();
       }
@@ -136,7 +143,9 @@ function readWrapped(type: WireType, reader: ProtoReader, depth: number): unknow
     default: {
       const text = readText(reader);
       if (!text) return null;
-      return (type.kind === 'FieldsV1' && fieldsOfText(text)) || parseJson(text);
+      const fields = type.kind === 'FieldsV1' && fieldsOfText(text);
+      if (!fields && reader.limited) checkText(text);
+      return fields || parseJson(text);
     }
   }
 }
@@ -192,6 +201,7 @@ function readUnion(type: WireType, reader: ProtoReader, depth: number): unknown 
     if (reader.tag === single) props = readNested(type, reader, {}, depth);
     else if (reader.tag === 1) allows = reader.integer() !== 0;
     else if (reader.tag === 2) {
+      reader.spend(1);
       list ??= [];
       list.push(type.kind === 'JSONSchemaPropsOrArray' ? readNested(type, reader, {}, depth) : reader.string());
     } else reader.skip();

@@ -1,4 +1,5 @@
 import { int64 } from './int64.ts';
+import { ExcessError, excesses } from './json-limits.ts';
 
 /** The wire format of protobuf: tags, varints and lengths. https://protobuf.dev/programming-guides/encoding/ */
 
@@ -171,10 +172,23 @@ export class ProtoReader {
   /** Of the field that `next` came to. */
   tag = 0;
   wire = 0;
+  #budget: number;
 
-  constructor(buffer: Buffer) {
+  /** `budget` bounds the messages, list elements and map entries that are read. */
+  constructor(buffer: Buffer, budget = Number.POSITIVE_INFINITY) {
     this.#buffer = buffer;
     this.#end = buffer.length;
+    this.#budget = budget;
+  }
+
+  get limited(): boolean {
+    return this.#budget !== Number.POSITIVE_INFINITY;
+  }
+
+  /** Throws ExcessError once the budget is used up. */
+  spend(values: number): void {
+    this.#budget -= values;
+    if (this.#budget < 0) throw new ExcessError(excesses.values);
   }
 
   get done(): boolean {
@@ -183,6 +197,7 @@ export class ProtoReader {
 
   /** Goes into the field, a nested message. Read all of it, then pass the result to `leave`. */
   enter(): number {
+    this.spend(1);
     const outer = this.#end;
     const size = this.#size();
     this.#end = this.#at + size;

@@ -3,7 +3,9 @@
  * are not behind a pointer always, map entries by key. Values are in the canonical form that `decode` makes.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding
  */
+
 import type { JsonObject } from './json.ts';
+import { MAX_VALUES } from './json-limits.ts';
 import type { ObjectSchema } from './model.ts';
 import { layoutOf } from './protobuf-layout.ts';
 import { readMessage } from './protobuf-read.ts';
@@ -100,6 +102,7 @@ export function openProto(bytes: Buffer): ProtoEnvelope {
   return { apiVersion, kind, raw: raw ?? Buffer.alloc(0) };
 }
 
-export function decodeProtoMessage(schema: ObjectSchema, message: Buffer): JsonObject {
-  return readMessage(layoutOf(schema), new ProtoReader(message), {}, 0);
+/** `limited`: throws ExcessError for a message that is far above the limits of an object. */
+export function decodeProtoMessage(schema: ObjectSchema, message: Buffer, limited = false): JsonObject {
+  return readMessage(layoutOf(schema), new ProtoReader(message, limited ? 2 * MAX_VALUES : undefined), {}, 0);
 }

@@ -1,3 +1,5 @@
+import { MAX_SHOWN_VALUE, truncate } from './message-limits.ts';
+
 const named: Readonly<Record<string, string>> = {
   '"': '\\"',
   '\\': '\\\\',
@@ -15,8 +17,10 @@ const plain = /^[ !#-[\]-~]*$/;
 /** Quotes, backslashes, what does not print, and spaces other than the plain one. */
 const special = /["\\\p{C}]|(?! )\p{Z}/gu;
 
-/** Quotes text as Go's %q does: Kubernetes' messages are full of it. */
-export function quote(text: string): string {
+/** Quotes text for a message, as Go's %q does. Long text is truncated. */
+export const quote = (text: string): string => quoteWhole(truncate(text, MAX_SHOWN_VALUE));
+
+export function quoteWhole(text: string): string {
   return plain.test(text) ? `"${text}"` : `"${text.replace(special, escaped)}"`;
 }
 

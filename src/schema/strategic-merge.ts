@@ -8,6 +8,7 @@
 
 import { goText } from './go-text.ts';
 import { DepthError, getOwn, isJsonObject, type JsonObject, MAX_DEPTH, setOwn } from './json.ts';
+import { countValues, MAX_VALUES } from './json-limits.ts';
 import type { Field, ObjectSchema, Schema } from './model.ts';
 import { notAnObject, PatchError } from './patch-error.ts';
 import { quote } from './quote.ts';
@@ -30,7 +31,7 @@ export function applyStrategicMerge(schema: ObjectSchema, original: unknown, pat
   if (!isJsonObject(patch)) throw new PatchError('bad', notAnObject(patch));
   if (!isJsonObject(original)) throw new PatchError('bad', 'invalid JSON document');
   try {
-    return patchObject(schema, original, patch, 0);
+    return patchObject(schema, original, patch, 0, { remerged: 0 });
   } catch (error) {
     if (error instanceof DepthError) throw new PatchError('bad', error.message);
     throw error;
@@ -42,9 +43,21 @@ interface Slot {
   readonly parent: Schema | undefined;
   readonly name: string;
   readonly depth: number;
+  readonly cost: Cost;
 }
 
-function patchObject(schema: Schema | undefined, original: JsonObject, patch: JsonObject, depth: number): JsonObject {
+/** Values in elements that one patch changes more than once. Each time copies the element. */
+interface Cost {
+  remerged: number;
+}
+
+function patchObject(
+  schema: Schema | undefined,
+  original: JsonObject,
+  patch: JsonObject,
+  depth: number,
+  cost: Cost,
+): JsonObject {
   if (depth > MAX_DEPTH) throw new DepthError();
   const action = actionOf(patch, false);
   if (action)
@@ -54,7 +67,7 @@ function patchObject(schema: Schema | undefined, original: JsonObject, patch: Js
     ? Object.fromEntries(Object.entries(original).filter(([key]) => retain.has(key)))
     : { ...original };
   for (const [name, edit] of fields) {
-    const value = editField({ parent: schema, name, depth: depth + 1 }, getOwn(out, name), edit);
+    const value = editField({ parent: schema, name, depth: depth + 1, cost }, getOwn(out, name), edit);
     if (value === undefined) delete out[name];
     else setOwn(out, name, value);
   }
@@ -70,7 +83,7 @@ function editField(slot: Slot, live: unknown, { value, order, remove }: FieldEdi
   if (!Array.isArray(next) || !Array.isArray(remove)) return patchValue(slot, next, remove);
   const field = fieldOf(slot);
   // On anything but scalars, Kubernetes treats the directive as an ordinary patch.
-  if (holdsObjects(next, remove)) return patchList(field, next, remove, slot.depth);
+  if (holdsObjects(next, remove)) return patchList(field, next, remove, slot);
   const removed = new Set(remove);
   return next.filter((element) => !removed.has(element));
 }
@@ -79,11 +92,11 @@ function patchValue(slot: Slot, live: unknown, patch: unknown): unknown {
   if (patch === undefined) return live;
   if (Array.isArray(live) && Array.isArray(patch)) {
     const field = fieldOf(slot);
-    return isMerged(field) ? patchList(field, live, patch, slot.depth) : patch;
+    return isMerged(field) ? patchList(field, live, patch, slot) : patch;
   }
   if (isJsonObject(live) && isJsonObject(patch)) {
     const field = fieldOf(slot);
-    return field.patch === 'replace' ? patch : patchObject(field.schema, live, patch, slot.depth);
+    return field.patch === 'replace' ? patch : patchObject(field.schema, live, patch, slot.depth, slot.cost);
   }
   return withoutDirectives(patch, slot.depth) ?? undefined;
 }
@@ -108,7 +121,12 @@ function holdsObjects(live: readonly unknown[], patch: readonly unknown[]): bool
   return isJsonObject(elements[0]);
 }
 
-function patchList(field: Field, live: readonly unknown[], patch: readonly unknown[], depth: number): unknown[] {
+function patchList(
+  field: Field,
+  live: readonly unknown[],
+  patch: readonly unknown[],
+  { depth, cost }: Slot,
+): unknown[] {
   if (!holdsObjects(live, patch)) return sortElements([...new Set([...live, ...patch])], patch, live, '');
   const { mergeKey, schema } = field;
   if (!mergeKey) throw patchFailure(`cannot merge lists without merge key for ${goName(schema)}`);
@@ -126,7 +144,14 @@ function patchList(field: Field, live: readonly unknown[], patch: readonly unkno
     const key = elementKey(element, mergeKey);
     const position = index.get(key) ?? merged.length;
     const current = merged[position];
-    merged[position] = current ? patchObject(items, current, element, depth) : element;
+    if (current !== survivors[position]) cost.remerged += countValues(current);
+    if (cost.remerged > MAX_VALUES / 3) {
+      throw new PatchError(
+        'too large',
+        `the patch repeats ${mergeKey} ${goText(key)} too often; name each element once`,
+      );
+    }
+    merged[position] = current ? patchObject(items, current, element, depth, cost) : element;
     index.set(key, position);
   }
   return sortElements(merged, upserts, survivors, mergeKey);
@@ -160,10 +185,11 @@ function restOfMember(schema: Schema | undefined, key: string, existing: unknown
   if (!Array.isArray(existing) || !field || !isMerged(field)) return value;
   const { mergeKey = '' } = field;
   const items = field.schema.node === 'list' ? field.schema.items : undefined;
+  const index = indexByKey(existing, mergeKey);
   return value.map((item: unknown) => {
     if (!isJsonObject(item)) return item;
-    const found = existing.find((other) => isJsonObject(other) && other[mergeKey] === item[mergeKey]);
-    return found ? restOfPatch(items, found, item) : item;
+    const found: unknown = existing[index.get(item[mergeKey]) ?? -1];
+    return isJsonObject(found) ? restOfPatch(items, found, item) : item;
   });
 }
 

@@ -8,11 +8,9 @@
 
 import { endOfString, jsonParse } from '../utils/json-parse.ts';
 import { isJsonObject, type JsonObject, MAX_DEPTH } from './json.ts';
+import { MAX_REPORTED } from './message-limits.ts';
 import type { ObjectSchema, Schema } from './model.ts';
 import { quote } from './quote.ts';
-
-/** More than these are not told. */
-const MAX_PROBLEMS = 100;
 
 export const isTypeMeta = (key: string): boolean => key === 'kind' || key === 'apiVersion';
 
@@ -34,7 +32,7 @@ export function withSortedNames(value: unknown): unknown {
 const join = (path: string, name: string) => (path === '' ? name : `${path}.${name}`);
 
 function walk(schema: Schema, value: unknown, path: string, isKind: boolean, out: string[]): void {
-  if (out.length >= MAX_PROBLEMS) return;
+  if (out.length >= MAX_REPORTED) return;
   if (schema.node === 'list') {
     if (!Array.isArray(value)) return;
     for (const [i, item] of value.entries()) walk(schema.items, item, `${path}[${i}]`, false, out);
@@ -45,7 +43,7 @@ function walk(schema: Schema, value: unknown, path: string, isKind: boolean, out
     if (value[key] === undefined) continue;
     const child = childOf(schema, key, isKind);
     if (child) walk(child, value[key], join(path, key), false, out);
-    else if (child === undefined && out.length < MAX_PROBLEMS) out.push(join(path, key));
+    else if (child === undefined && out.length < MAX_REPORTED) out.push(join(path, key));
   }
 }
 
@@ -104,6 +102,8 @@ class Scanner {
   readonly #text: string;
   #at = 0;
   readonly #out = new Set<string>();
+  /** Repeats included. */
+  #reports = 0;
   /** There is no schema: every object is looked at. */
   #bare = false;
 
@@ -130,7 +130,7 @@ class Scanner {
   }
 
   #value(schema: Schema | null, path: string, isKind: boolean, depth: number): void {
-    if (depth > MAX_DEPTH) {
+    if (depth > MAX_DEPTH || this.#reports >= MAX_REPORTED * 10) {
       this.#at = this.#text.length;
       return;
     }
@@ -181,6 +181,7 @@ class Scanner {
   }
 
   #report(problem: string): void {
-    if (this.#out.size < MAX_PROBLEMS) this.#out.add(problem);
+    this.#reports++;
+    if (this.#out.size < MAX_REPORTED) this.#out.add(problem);
   }
 }

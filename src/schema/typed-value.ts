@@ -112,6 +112,7 @@ function mergeLists(shape: ListShape, live: readonly unknown[], config: readonly
   const isApplied = new Set(applied);
   const before = new Map<string, unknown>();
   for (const [i, step] of mine.entries()) before.set(step, before.has(step) ? undefined : live[i]);
+  const lastAt = new Map(mine.map((step, i) => [step, i]));
   const out: unknown[] = [];
   let kept = 0;
   const keepLiveUpTo = (end: number) => {
@@ -122,8 +123,7 @@ function mergeLists(shape: ListShape, live: readonly unknown[], config: readonly
   for (const [i, step] of applied.entries()) {
     run.push(mergeValues(itemsOf(shape), before.get(step), config[i]));
     if (!before.has(step)) continue;
-    const anchor = mine.indexOf(step, kept);
-    keepLiveUpTo(anchor < 0 ? live.length : anchor);
+    keepLiveUpTo((lastAt.get(step) ?? -1) < kept ? live.length : mine.indexOf(step, kept));
     for (const item of run) out.push(item);
     run = [];
   }

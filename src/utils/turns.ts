@@ -4,23 +4,35 @@
  */
 /** What work may take of a turn, in milliseconds. */
 const SHARE_MS = 5;
+/** A large write takes fewer turns than this, so one ends before the next starts. */
+const START_EVERY = 32;
 
 class Turns {
   readonly #waiting: (() => void)[] = [];
+  readonly #starting: (() => void)[] = [];
   /** Turns given so far. */
   given = 0;
 
   /** Whether anybody waits for a turn. */
   get busy(): boolean {
-    return this.#waiting.length > 0;
+    return this.#waiting.length + this.#starting.length > 0;
   }
 
   /** Resolves when it is the caller's turn, in the order of calls. Work up to some 5 ms, then ask again. */
   take(): Promise<void> {
+    return this.#wait(this.#waiting);
+  }
+
+  /** The first turn of work that holds much memory until it ends. Work under way mostly goes first, so little piles up. */
+  start(): Promise<void> {
+    return this.#wait(this.#starting);
+  }
+
+  #wait(queue: (() => void)[]): Promise<void> {
     return new Promise((resolve) => {
-      this.#waiting.push(resolve);
       // The first immediate after a read from the network comes before the network is looked at again.
-      if (this.#waiting.length === 1) setImmediate(setImmediate, this.#give);
+      if (!this.busy) setImmediate(setImmediate, this.#give);
+      queue.push(resolve);
     });
   }
 
@@ -30,7 +42,8 @@ class Turns {
   }
 
   readonly #give = (): void => {
-    const resolve = this.#waiting.shift();
+    const starts = this.#starting.length > 0 && (this.#waiting.length === 0 || this.given % START_EVERY === 0);
+    const resolve = (starts ? this.#starting : this.#waiting).shift();
     if (this.busy) setImmediate(this.#give);
     this.given++;
     resolve?.();
@@ -55,5 +68,26 @@ export class Pacer {
   async rest(): Promise<void> {
     await turns.take();
     this.#until = performance.now() + SHARE_MS;
+  }
+}
+
+/** Work that may pause at each `yield`. */
+export type Steps<T> = Generator<void, T, void>;
+
+/** Runs the steps, in several turns if they take long. Short work is done before this returns. */
+export function paced<T>(steps: Steps<T>): T | Promise<T> {
+  const pace = new Pacer();
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+    if (pace.over) return pace.rest().then(() => paced(steps));
+  }
+}
+
+/** Runs the steps without a pause. */
+export function atOnce<T>(steps: Steps<T>): T {
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
   }
 }

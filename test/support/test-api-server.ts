@@ -39,11 +39,17 @@ export interface TestApiServerOptions {
   /** What flags say beside that. */
   readonly settings?: Partial<Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization'>>;
   readonly auditor?: Auditor;
+  readonly store?: MemoryStore;
 }
 
-export async function startApiServer({ tokens, settings, auditor }: TestApiServerOptions = {}): Promise<TestApiServer> {
+export async function startApiServer({
+  tokens,
+  settings,
+  auditor,
+  store,
+}: TestApiServerOptions = {}): Promise<TestApiServer> {
   const plane = await createControlPlane({
-    store: new MemoryStore({ clock: realClock }),
+    store: store ?? new MemoryStore({ clock: realClock }),
     clock: realClock,
     log: silent,
     serviceAccountKey: privateKeyPem(generateKey().privateKey),

@@ -1,4 +1,5 @@
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, isFull, Path } from '../../schema/field-error.ts';
+import type { Steps } from '../../utils/turns.ts';
 
 /** Moves the reported path: `up` levels towards the root, then to the field `name` if there is one. */
 export interface Relocation {
@@ -18,6 +19,30 @@ export class Cursor {
   seen: Map<object, Set<unknown>> | null | undefined;
   readonly #steps: Step[] = ['', '', '', '', '', '', '', '', '', '', '', ''];
   #depth = 0;
+  #deferred: { readonly at: number; readonly steps: Steps<readonly FieldError[]> }[] | undefined;
+
+  /** Leaves long work for `finish`. Its errors belong here in the order, but `firstError` does not see them. */
+  defer(steps: Steps<readonly FieldError[]>): void {
+    this.#deferred ??= [];
+    this.#deferred.push({ at: this.errors.length, steps });
+  }
+
+  get finished(): boolean {
+    return this.#deferred === undefined;
+  }
+
+  /** All errors, with those of deferred work. */
+  *finish(): Steps<FieldError[]> {
+    let all: FieldError[] = [];
+    let copied = 0;
+    for (const { at, steps } of this.#deferred ?? []) {
+      yield;
+      const late = isFull(all) ? [] : yield* steps;
+      all = all.concat(this.errors.slice(copied, at), late);
+      copied = at;
+    }
+    return all.concat(this.errors.slice(copied));
+  }
 
   /** A field name, a list index, a relocation or an absolute path. */
   enter(step: Exclude<Step, symbol>): void {
@@ -53,8 +78,13 @@ export class Cursor {
     return last();
   }
 
+  /** Loops over a client's lists and maps end here. The object is refused anyway. */
+  get full(): boolean {
+    return this.errors.length > 0 && isFull(this.errors);
+  }
+
   invalid(value: unknown, detail: string): void {
-    this.errors.push(fieldErrors.invalid(this.path, value, detail));
+    if (!this.full) this.errors.push(fieldErrors.invalid(this.path, value, detail));
   }
 
   /** Records `key` for `rule` in the innermost list, and says whether it was recorded before. */

@@ -1,4 +1,5 @@
-import { asJson, fieldErrors } from '../../schema/field-error.ts';
+import { asJson } from '../../schema/field-error.ts';
+import { contains } from '../../utils/lookup.ts';
 import type {
   Affinity,
   NodeSelector,
@@ -116,9 +117,9 @@ const keysNotInSelector = custom<Keyed>(({ matchLabelKeys = [], labelSelector },
     const i = selected.has(key) ? positions.get(key) : undefined;
     selected.add(key);
     if (i === undefined) continue;
-    cursor.errors.push(
-      fieldErrors.invalid(cursor.path.index(i), key, 'exists in both matchLabelKeys and labelSelector'),
-    );
+    cursor.enter(i);
+    cursor.invalid(key, 'exists in both matchLabelKeys and labelSelector');
+    cursor.leave();
   }
 });
 
@@ -128,7 +129,7 @@ const keysFromPod = define<Keyed>(() => [
   {
     matchLabelKeys: each(
       invalidIf(
-        (key, term) => term.mismatchLabelKeys?.includes(key),
+        (key, term) => contains(term.mismatchLabelKeys, key),
         'exists in both matchLabelKeys and mismatchLabelKeys',
       ),
     ),

@@ -2,7 +2,9 @@
  * Validation rules as data. This file has the structure: tables of fields, lists, maps, conditions and paths.
  * `constraints.ts` has the rules that report errors. `README.md` has an example.
  */
-import { type FieldError, Path } from '../../schema/field-error.ts';
+
+import { type FieldError, isFull, Path } from '../../schema/field-error.ts';
+import { atOnce, type Steps } from '../../utils/turns.ts';
 import { Cursor } from './cursor.ts';
 import { type FieldOf, LazyRule, type OnValue, type Row, Rule, sequence, table } from './rule.ts';
 
@@ -58,7 +60,18 @@ export function validate<T, C>(
   const cursor = new Cursor();
   if (path) cursor.enter(path);
   rule.run(value, undefined, context, cursor);
-  return cursor.errors;
+  return cursor.finished ? cursor.errors : atOnce(cursor.finish());
+}
+
+/** The same, with pauses in work that rules defer. */
+export function* validating<T, C>(
+  rule: Rule<T, C, undefined>,
+  value: NoInfer<T>,
+  context: NoInfer<C>,
+): Steps<FieldError[]> {
+  const cursor = new Cursor();
+  rule.run(value, undefined, context, cursor);
+  return yield* cursor.finish();
 }
 
 /** The context of a create or an update. */
@@ -92,6 +105,7 @@ export function updateValidator<T>(build: Build<T, Update<T>, undefined>): (obje
 export const asCheck =
   <T>(rule: Rule<T>) =>
   (value: T | undefined, path: Path, found: FieldError[]): void => {
+    if (isFull(found)) return;
     for (const error of validate(rule, value, undefined, path)) found.push(error);
   };
 
@@ -105,7 +119,7 @@ export function each<T, C, P>(...parts: readonly Nested<T, C, P>[]): Rule<readon
   return new Rule((items, parent, context, cursor) => {
     const outer = cursor.seen;
     cursor.seen = items.length > 1 ? undefined : null;
-    for (let i = 0; i < items.length; i++) {
+    for (let i = 0; i < items.length && !cursor.full; i++) {
       cursor.enter(i);
       rule.run(items[i], parent, context, cursor);
       cursor.leave();
@@ -123,6 +137,7 @@ export function eachEntry<T, C, P>(
   const valueRule = rules<T, C, string>(forValue);
   return new Rule((map, parent, context, cursor) => {
     for (const key in map) {
+      if (cursor.full) return;
       cursor.enterKey(key);
       keyRule.onValue(key, parent, context, cursor);
       valueRule.run(map[key], key, context, cursor);

@@ -1,5 +1,5 @@
 /** Checks that append to a list of errors, for code that validates while it reads: metadata and configuration files. */
-import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, isFull, type Path } from '../../schema/field-error.ts';
 import { labelValueProblems, qualifiedNameProblems } from '../names.ts';
 import { dnsSubdomain, nonNegativeQuantity, qualifiedName } from './formats.ts';
 import { asCheck } from './rules.ts';
@@ -15,6 +15,7 @@ export const checkNonNegativeQuantity = asCheck(nonNegativeQuantity);
 /** Every write of every kind calls this. */
 export function validateLabels(labels: Readonly<Record<string, string>>, path: Path, found: FieldErrorList): void {
   for (const key in labels) {
+    if (isFull(found)) return;
     const value = labels[key] ?? '';
     addAll(found, path, key, qualifiedNameProblems(key));
     addAll(found, path, value, labelValueProblems(value));

@@ -1,10 +1,9 @@
-import type { Pod } from '../../api/core/v1.gen.ts';
+import type { Pod, Toleration } from '../../api/core/v1.gen.ts';
 import { qualifiedNameProblems } from '../../api/names.ts';
-import type { Mutable } from '../../api/resource.ts';
 import { isNative } from '../../api/validation/resources.ts';
 import { mutableOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
-import { withToleration } from './tolerations.ts';
+import { withTolerations } from './tolerations.ts';
 
 /** Whether a resource is one that nodes advertise beside those of Kubernetes: "example.com/gpu". */
 const isExtended = (name: string): boolean =>
@@ -24,11 +23,11 @@ export function extendedResourceToleration(): AdmissionPlugin {
       const asked = [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ resources }) =>
         Object.keys(resources?.requests ?? {}).filter(isExtended),
       );
-      for (const key of [...new Set(asked)].sort()) tolerate(spec, key);
+      if (asked.length === 0) return;
+      const added = [...new Set(asked)]
+        .sort()
+        .map((key): Toleration => ({ key, operator: 'Exists', effect: 'NoSchedule' }));
+      spec.tolerations = withTolerations(spec.tolerations ?? [], added);
     },
   };
-}
-
-function tolerate(spec: Mutable<Pod>['spec'], key: string): void {
-  spec.tolerations = withToleration(spec.tolerations ?? [], { key, operator: 'Exists', effect: 'NoSchedule' });
 }

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { Toleration } from '../../api/core/v1.gen.ts';
 
 interface Plain {
@@ -17,7 +16,18 @@ const plain = ({ key, operator, value, effect, tolerationSeconds }: Toleration):
   tolerationSeconds,
 });
 
-const same = (a: Toleration, b: Toleration): boolean => isDeepStrictEqual(plain(a), plain(b));
+const identity = (toleration: Toleration): string => JSON.stringify(plain(toleration));
+
+function same(a: Toleration, b: Toleration): boolean {
+  const [x, y] = [plain(a), plain(b)];
+  return (
+    x.key === y.key &&
+    x.operator === y.operator &&
+    x.value === y.value &&
+    x.effect === y.effect &&
+    x.tolerationSeconds === y.tolerationSeconds
+  );
+}
 
 /** Whether `wide` tolerates all that `narrow` does. */
 function isSuperset(wide: Toleration, narrow: Toleration): boolean {
@@ -32,15 +42,26 @@ function isSuperset(wide: Toleration, narrow: Toleration): boolean {
   return (w.operator === '' || w.operator === 'Equal') && n.operator === 'Equal' && n.value === w.value;
 }
 
+/** More tolerations of one key and value differ only in their seconds. Keeping a redundant one changes nothing. */
+const MAX_COMPARED = 16;
+
 /** Both lists, without those that another one covers; of equal ones the first stays. */
 export function mergeTolerations(first: readonly Toleration[], second: readonly Toleration[]): Toleration[] {
-  const all = [...first, ...second];
+  const seen = new Set<string>();
+  const all = [...first, ...second].filter((one) => seen.size < seen.add(identity(one)).size);
+  // A toleration is covered only by one with its key and value, or by an Exists with its key or none.
+  const scopeOf = (key = '', value?: string) => JSON.stringify([key, value]);
+  const byScope = Map.groupBy(all.entries(), ([, { key, operator, value = '' }]) =>
+    scopeOf(key, operator === 'Exists' ? undefined : value),
+  );
   const isRedundant = (one: Toleration, i: number) =>
-    all.some((other, j) => {
-      if (!isSuperset(other, one)) return false;
-      // Of two that cover each other, exactly one stays.
-      return !isSuperset(one, other) || (same(one, other) ? j < i : j > i);
-    });
+    [scopeOf(one.key, one.value ?? ''), scopeOf(one.key), scopeOf()].some((scope) =>
+      byScope
+        .get(scope)
+        ?.slice(0, MAX_COMPARED)
+        // Of two that cover each other, exactly one stays.
+        .some(([j, other]) => j !== i && isSuperset(other, one) && (!isSuperset(one, other) || j > i)),
+    );
   return all.filter((one, i) => !isRedundant(one, i)).map((one) => ({ ...one }));
 }
 
@@ -49,11 +70,12 @@ export function allAllowed(tolerations: readonly Toleration[], list: readonly To
   return list.length === 0 || tolerations.every((one) => list.some((wide) => isSuperset(wide, one)));
 }
 
-/** Puts a toleration in the place of those of its key, effect, operator and value, or at the end. */
-export function withToleration(tolerations: readonly Toleration[], added: Toleration): Toleration[] {
-  const matches = (other: Toleration) =>
-    same({ ...other, tolerationSeconds: undefined }, { ...added, tolerationSeconds: undefined });
-  if (tolerations.some((other) => same(other, added))) return [...tolerations];
-  if (!tolerations.some(matches)) return [...tolerations, added];
-  return tolerations.map((other) => (matches(other) ? added : other));
+/** Puts each added toleration in the place of those of its key, effect, operator and value, or at the end. */
+export function withTolerations(tolerations: readonly Toleration[], added: readonly Toleration[]): Toleration[] {
+  const untimed = (one: Toleration) => identity({ ...one, tolerationSeconds: undefined });
+  const exact = new Set(tolerations.map(identity));
+  const present = new Set(tolerations.map(untimed));
+  const changes = new Map(added.filter((one) => !exact.has(identity(one))).map((one) => [untimed(one), one]));
+  const appended = [...changes].flatMap(([key, one]) => (present.has(key) ? [] : one));
+  return [...tolerations.map((one) => changes.get(untimed(one)) ?? one), ...appended];
 }

@@ -98,7 +98,7 @@ export class AuthorizerChain implements Authorizer, RuleResolver {
     let incomplete = false;
     for (const { authorizer } of this.#links) {
       const found = authorizer.rulesFor(user, namespace);
-      rules.push(...found.rules);
+      for (const rule of found.rules) rules.push(rule);
       errors.push(...(found.errors ?? []));
       incomplete ||= found.incomplete;
     }

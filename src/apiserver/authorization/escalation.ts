@@ -4,14 +4,19 @@ import type { ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding } f
 import type { KubeObject } from '../../api/resource.ts';
 import { groups } from '../../component-base/authentication/users.ts';
 import { deepEqual } from '../../schema/equal.ts';
+import { MAX_REPORTED } from '../../schema/message-limits.ts';
 import { quote } from '../../schema/quote.ts';
+import { paced } from '../../utils/turns.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
+import { findUncovered, TooComplexError } from './coverage.ts';
 import type { RbacAuthorizer } from './rbac.ts';
 import { aggregated } from './rule-resolver.ts';
-import { compact, uncovered } from './rules.ts';
+import { compact } from './rules.ts';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
+/** One line of the message joins the verbs of a resource, of which there are about ten. */
+const MAX_MISSING = 10 * MAX_REPORTED;
 const everything: readonly PolicyRule[] = [
   { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
   { verbs: ['*'], nonResourceURLs: ['*'] },
@@ -83,9 +88,9 @@ async function checkRole(request: AdmissionRequest, rbac: RbacAuthorizer, author
   const role = request.object as Role | ClusterRole;
   const old = request.oldObject as Role | ClusterRole | undefined;
   if (old && onlyHousekeeping(role, old)) return;
-  const why = missingRights(request, namespace, role.rules ?? [], rbac);
+  const why = await missingRights(request, namespace, role.rules ?? [], rbac);
   if (why) throw refused(request, why);
-  if ((aggregates(role) || (old && aggregates(old))) && missingRights(request, '', everything, rbac)) {
+  if ((aggregates(role) || (old && aggregates(old))) && (await missingRights(request, '', everything, rbac))) {
     throw refused(request, 'must have cluster-admin privileges to use the aggregationRule');
   }
 }
@@ -108,7 +113,7 @@ async function checkBinding(request: AdmissionRequest, rbac: RbacAuthorizer, aut
   const rules = rbac.rulesOfRole(roleRef, namespace);
   // What is missing is called a binding, as in Kubernetes: it names what the request is for.
   if (!rules) throw errors.notFound(resourceOf(request), roleRef.name);
-  const why = missingRights(request, namespace, rules, rbac);
+  const why = await missingRights(request, namespace, rules, rbac);
   if (why) throw refused(request, why);
 }
 
@@ -122,18 +127,25 @@ function onlyHousekeeping(object: KubeObject, old: KubeObject): boolean {
 }
 
 /** What the user would give away without having it, worded; undefined where it has it all. */
-function missingRights(
+async function missingRights(
   request: AdmissionRequest,
   namespace: string,
   wanted: readonly PolicyRule[],
   rbac: RbacAuthorizer,
-): string | undefined {
+): Promise<string | undefined> {
   const { user } = request.context;
   const { group, resource } = resourceOf(request);
   const own = rbac.rulesFor(user, namespace, ({ name }) => `${resource}.${group} ${quote(name)} not found`);
-  const missing = uncovered(own.rules, wanted);
+  let missing: PolicyRule[];
+  try {
+    missing = await paced(findUncovered(own.rules, wanted, MAX_MISSING + 1));
+  } catch (error) {
+    if (!(error instanceof TooComplexError)) throw error;
+    return `the role is too large to compare with the permissions of user ${quote(user.name)}; split it, or grant the user the verb "escalate" or "bind"`;
+  }
   if (missing.length === 0) return undefined;
-  const lines = [...new Set(compact(missing).map(describe))].sort();
+  const lines = [...new Set(compact(missing.slice(0, MAX_MISSING)).map(describe))].sort();
+  if (missing.length > MAX_MISSING) lines.push('and more');
   const errorText = own.errors ? `; resolution errors: [${aggregated(own.errors)}]` : '';
   return `user ${quote(user.name)} (groups=${quoteList(user.groups)}) is attempting to grant RBAC permissions not currently held:\n${lines.join('\n')}${errorText}`;
 }

@@ -5,6 +5,8 @@ import { RoleIndex } from './role-index.ts';
 
 /** More distinct roles than this, and a subject's rules are put together into one index. */
 const MANY = 12;
+/** That index is rebuilt after each change of a role, so further roles keep their own. */
+const MAX_MERGED_RULES = 5000;
 
 /** A role as a key: "/name" for cluster roles, "namespace/name" for others. */
 const refKey = ({ kind, name }: RoleRef, namespace: string): string =>
@@ -75,6 +77,7 @@ class MergedIndex {
   /** Bindings to roles that are not there. */
   readonly dangling: readonly Binding[];
   readonly #index: RoleIndex;
+  readonly #apart: { readonly role: RoleIndex; readonly binding: Binding }[] = [];
   readonly #grantedBy = new Map<PolicyRule, Binding>();
 
   constructor(byRole: ReadonlyMap<string, readonly Binding[]>, find: FindRole) {
@@ -83,10 +86,13 @@ class MergedIndex {
     for (const [ref, bindings] of byRole) {
       const role = find(ref);
       const [binding] = bindings;
-      if (!role) dangling.push(...bindings);
+      if (!role) for (const one of bindings) dangling.push(one);
       if (!role || !binding) continue;
-      rules.push(...role.rules);
-      for (const rule of role.rules) this.#grantedBy.set(rule, binding);
+      if (role.large || rules.length > MAX_MERGED_RULES) this.#apart.push({ role, binding });
+      else {
+        rules.push(...role.rules);
+        for (const rule of role.rules) this.#grantedBy.set(rule, binding);
+      }
     }
     this.#index = new RoleIndex(rules);
     this.dangling = dangling;
@@ -94,7 +100,8 @@ class MergedIndex {
 
   find(attributes: AuthorizerAttributes, combined: string, any: string): Binding | undefined {
     const rule = this.#index.find(attributes, combined, any);
-    return rule && this.#grantedBy.get(rule);
+    if (rule) return this.#grantedBy.get(rule);
+    return this.#apart.find(({ role }) => role.find(attributes, combined, any))?.binding;
   }
 }
 

@@ -3,9 +3,10 @@ import type { ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, Su
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { bootstrapObjects } from '../bootstrap/objects.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
+import { uncovered } from './coverage.ts';
 import { forbidden } from './forbidden.ts';
 import { RbacAuthorizer } from './rbac.ts';
-import { compact, ruleAllows, uncovered } from './rules.ts';
+import { compact, ruleAllows } from './rules.ts';
 
 const apiVersion = 'rbac.authorization.k8s.io/v1';
 const served = { uid: '', resourceVersion: '', creationTimestamp: '' };

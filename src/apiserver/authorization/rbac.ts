@@ -8,6 +8,7 @@ import type {
   Subject,
 } from '../../api/rbac/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
+import { MAX_REPORTED } from '../../schema/message-limits.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { type Binding, GrantIndex } from './grants.ts';
@@ -18,6 +19,8 @@ export type RbacObject = Role | ClusterRole | RoleBinding | ClusterRoleBinding;
 
 const scoped = (namespace: string, name: string): string => `${namespace}/${name}`;
 const none: readonly Binding[] = [];
+/** Kubernetes lists a role's rules once for each binding. Beyond this many rules, a role is listed once. */
+const MAX_REPEATED_RULES = 1000;
 const noOpinion: AuthorizerDecision = { allowed: false, reason: '' };
 
 /**
@@ -87,7 +90,7 @@ export class RbacAuthorizer implements Authorizer, RuleResolver {
     const cluster = this.#dangling(this.#clusterGrants, user, none);
     const dangling = local ? this.#dangling(local, user, cluster) : cluster;
     if (dangling.length === 0) return noOpinion;
-    const missing = dangling.map(({ roleRef }) => missingRole(roleRef));
+    const missing = dangling.slice(0, MAX_REPORTED).map(({ roleRef }) => missingRole(roleRef));
     return { allowed: false, reason: `RBAC: ${aggregated(missing)}` };
   }
 
@@ -119,12 +122,17 @@ export class RbacAuthorizer implements Authorizer, RuleResolver {
   rulesFor(user: UserInfo, namespace: string, missing: MissingRole = missingRole): ResolvedRules {
     const rules: PolicyRule[] = [];
     const errors: string[] = [];
+    const listed = new Set<readonly PolicyRule[]>();
     const local = namespace === '' ? undefined : this.#grants.get(namespace);
     for (const index of local ? [this.#clusterGrants, local] : [this.#clusterGrants]) {
       for (const binding of index.bindingsOf(user)) {
         const found = this.rulesOfRole(binding.roleRef, binding.metadata.namespace ?? '');
-        if (found) rules.push(...found);
-        else errors.push(missing(binding.roleRef));
+        if (!found) {
+          if (errors.length < MAX_REPORTED) errors.push(missing(binding.roleRef));
+        } else if (rules.length < MAX_REPEATED_RULES || !listed.has(found)) {
+          listed.add(found);
+          for (const rule of found) rules.push(rule);
+        }
       }
     }
     return { rules, incomplete: false, ...(errors.length > 0 && { errors }) };
@@ -137,7 +145,7 @@ export class RbacAuthorizer implements Authorizer, RuleResolver {
 }
 
 const joined = (known: readonly Binding[], more: readonly Binding[] | undefined): readonly Binding[] =>
-  more?.length ? [...known, ...more] : known;
+  more?.length && known.length < MAX_REPORTED ? [...known, ...more] : known;
 
 export type MissingRole = (ref: RoleRef) => string;
 

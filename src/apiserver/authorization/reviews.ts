@@ -12,10 +12,11 @@ import { type FieldRequirement, parseFieldSelector } from '../../api/fields.ts';
 import { parseLabelSelector, type Requirement } from '../../api/labels.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { FieldError } from '../../schema/field-error.ts';
+import { ValueCounter } from '../../schema/json-limits.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { RequestContext, Target } from '../interfaces/core.ts';
 import { checkLocalReview, checkNoMetadata, checkReviewSpec } from '../validation/access-reviews.ts';
-import { aggregated, type RuleResolver } from './rule-resolver.ts';
+import { aggregated, type ResolvedRules, type RuleResolver } from './rule-resolver.ts';
 
 const group = 'authorization.k8s.io';
 
@@ -57,7 +58,7 @@ export function accessReviews(authorizer: Authorizer, resolver: RuleResolver) {
     selfSubjectRulesReview: (context: RequestContext, _target: Target, review: SelfSubjectRulesReview) => {
       const namespace = review.spec.namespace ?? '';
       if (namespace === '') throw errors.badRequest('no namespace on request');
-      const { rules, incomplete, errors: why } = resolver.rulesFor(context.user, namespace);
+      const { rules, incomplete, errors: why } = withinLimits(resolver.rulesFor(context.user, namespace));
       const resourceRules = rules
         .filter((rule) => rule.resources?.length)
         .map(({ verbs, apiGroups, resources, resourceNames }) => ({ verbs, apiGroups, resources, resourceNames }));
@@ -113,6 +114,15 @@ async function decide(authorizer: Authorizer, user: UserInfo, spec: Attributes):
     ...(reason && { reason }),
     ...(told && { evaluationError: told }),
   };
+}
+
+/** A user can be bound to more rules than fit in one object. */
+function withinLimits(resolved: ResolvedRules): ResolvedRules {
+  const counter = new ValueCounter();
+  const end = resolved.rules.findIndex((rule) => counter.add(rule).excess);
+  if (end < 0) return resolved;
+  const errors = [...(resolved.errors ?? []), 'too many rules to list; ask with a SelfSubjectAccessReview'];
+  return { rules: resolved.rules.slice(0, end), incomplete: true, errors };
 }
 
 /** What could be understood of a selector, and whether that was all. */

@@ -1,9 +1,19 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
+import { countValues } from '../../schema/json-limits.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
-import { nameMatches, pathMatches, verbMatches } from './rules.ts';
+import { groupMatches, nameMatches, pathMatches, resourceMatches, verbMatches } from './rules.ts';
 
 /** No more rules than this are read from the first to the last: that takes less than to look them up. */
 const FEW = 4;
+
+/** The index has an entry for each combination in a rule. A rule with more than these is searched instead. */
+const MAX_COMBINATIONS = 32;
+
+const LARGE_ROLE_VALUES = 2000;
+
+const isWide = ({ apiGroups, resources, verbs, resourceNames }: PolicyRule): boolean =>
+  Math.max((apiGroups?.length ?? 0) * (resources?.length ?? 0), verbs.length * (resourceNames?.length || 1)) >
+  MAX_COMBINATIONS;
 
 /**
  * The rules of one role, or of many, found by API group, resource, verb and name, so that hundreds of them cost no more
@@ -11,26 +21,29 @@ const FEW = 4;
  */
 export class RoleIndex {
   readonly rules: readonly PolicyRule[];
+  readonly large: boolean;
   #byGroup: Map<string, Map<string, Rules>> | undefined;
+  readonly #wide: PolicyRule[] = [];
   #paths: PolicyRule[] | undefined;
 
   /** Roles without rules are stored with null for them. */
   constructor(rules?: readonly PolicyRule[] | null) {
     this.rules = rules ?? [];
+    this.large = countValues(this.rules) > LARGE_ROLE_VALUES;
+    // Otherwise one request could have to index many.
+    if (this.large) this.#build();
   }
 
   /** A rule that allows it. `combined`: "pods", "pods/log"; `any`: "*" with the subresource, "" where there is none. */
   find(attributes: AuthorizerAttributes, combined: string, any: string): PolicyRule | undefined {
     const { rules } = this;
     if (attributes.resource === '') return this.#findPath(attributes);
-    if (rules.length <= FEW) {
-      for (const rule of rules) if (concerns(rule, attributes, combined, any)) return rule;
-      return undefined;
-    }
+    if (rules.length <= FEW) return search(rules, attributes, combined);
     const index = this.#byGroup ?? this.#build();
     return (
       inGroup(index.get(attributes.group), attributes, combined, any) ??
-      inGroup(index.get('*'), attributes, combined, any)
+      inGroup(index.get('*'), attributes, combined, any) ??
+      search(this.#wide, attributes, combined)
     );
   }
 
@@ -43,6 +56,10 @@ export class RoleIndex {
   #build(): Map<string, Map<string, Rules>> {
     const index = new Map<string, Map<string, Rules>>();
     for (const rule of this.rules) {
+      if (isWide(rule)) {
+        this.#wide.push(rule);
+        continue;
+      }
       for (const group of rule.apiGroups ?? []) {
         let resources = index.get(group);
         if (!resources) {
@@ -75,14 +92,21 @@ function inGroup(
   );
 }
 
-function concerns(rule: PolicyRule, attributes: AuthorizerAttributes, combined: string, any: string): boolean {
-  const { apiGroups, resources } = rule;
-  if (!apiGroups || !resources || !verbMatches(rule, attributes.verb)) return false;
-  if (!(apiGroups.includes(attributes.group) || apiGroups.includes('*'))) return false;
-  if (!(resources.includes(combined) || resources.includes('*') || (any !== '' && resources.includes(any)))) {
-    return false;
+function search(
+  rules: readonly PolicyRule[],
+  { verb, group, name }: AuthorizerAttributes,
+  resource: string,
+): PolicyRule | undefined {
+  for (const rule of rules) {
+    if (
+      verbMatches(rule, verb) &&
+      groupMatches(rule, group) &&
+      resourceMatches(rule, resource) &&
+      nameMatches(rule, name)
+    )
+      return rule;
   }
-  return nameMatches(rule, attributes.name);
+  return undefined;
 }
 
 /** The rules for one resource. */

@@ -4,7 +4,7 @@ import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { AggregationRule, PolicyRule, Subject } from '../../api/rbac/v1.gen.ts';
 import type { Draft, KubeObject } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { uncovered } from '../authorization/rules.ts';
+import { uncovered } from '../authorization/coverage.ts';
 import type { BootstrapClient } from './client.ts';
 import { ensureFlowControl } from './flow-control.ts';
 import { type BootstrapObjects, bootstrapObjects, installerBindings } from './objects.ts';

@@ -225,6 +225,7 @@ export class Reader {
     const initial = parameters.sendInitialEvents ?? (revision === undefined || revision === 0);
     if (revision === undefined) await this.#caches.fresh();
     else if (initial && revision > 0) await this.#caches.atLeast(revision);
+    if (initial && !selection.all) await readLargeObjects(await this.#caches.of(resource), namespace, selection);
     const cache = await this.#caches.of(resource);
     // From here to the end everything happens in one turn, so that no event is lost or doubled.
     const now = this.#revisionOf(cache);
@@ -356,7 +357,8 @@ async function fromCache(
   const lastIsFollowed = last !== undefined && cache.count(last.key, end) > 1;
   for (const [i, entry] of range.entries()) {
     // Judging an object may take parsing it; what is judged here stays as it was when the list was asked for.
-    if (i % OBJECTS_PER_CHECK === OBJECTS_PER_CHECK - 1 && pace.over) await pace.rest();
+    if ((i % OBJECTS_PER_CHECK === OBJECTS_PER_CHECK - 1 || entry.size >= SLOW_TO_PARSE) && pace.over)
+      await pace.rest();
     if (!selection.matches(entry)) continue;
     entries.push(entry);
     if (limit > 0 && entries.length === limit && (i + 1 < range.length || lastIsFollowed)) {
@@ -364,6 +366,19 @@ async function fromCache(
     }
   }
   return { entries, revision, next: undefined, remaining: 0 };
+}
+
+/** Bytes. */
+const SLOW_TO_PARSE = 16 * 1024;
+
+/** Entries keep what a selector reads, so a watch can then select its initial objects within one turn. */
+async function readLargeObjects(cache: WatchCache, namespace: string, selection: Selection): Promise<void> {
+  const pace = new Pacer();
+  for (const entry of cache.range(...cache.bounds(selection.namespace ?? namespace))) {
+    if (entry.size < SLOW_TO_PARSE) continue;
+    if (pace.over) await pace.rest();
+    selection.matches(entry);
+  }
 }
 
 /** The object that a selector names, without walking the others; across namespaces there may be several of the name. */

@@ -77,10 +77,21 @@ export const readSelectors = ({ labelSelector = '', fieldSelector = '' }: ListPa
   fields: read(fieldSelector, selectAllFields, parseFieldSelector),
 });
 
-function read<T>(text: string, none: T, parse: (text: string) => T): T {
+/** Each is tested against every listed object, and against every change while a watch lasts. */
+const MAX_REQUIREMENTS = 256;
+
+function read<T extends { readonly requirements: readonly unknown[] }>(
+  text: string,
+  none: T,
+  parse: (text: string) => T,
+): T {
   if (text === '') return none;
   try {
-    return parse(text);
+    const selector = parse(text);
+    if (selector.requirements.length <= MAX_REQUIREMENTS) return selector;
+    throw new SelectorError(
+      `the selector has more than ${MAX_REQUIREMENTS} requirements; join those of one key with "in" or "notin"`,
+    );
   } catch (error) {
     if (error instanceof SelectorError) throw errors.badRequest(error.message);
     throw error;

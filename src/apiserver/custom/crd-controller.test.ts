@@ -2,7 +2,6 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import { settle } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { turns } from '../../utils/turns.ts';
 import type { Target } from '../interfaces/core.ts';
@@ -52,7 +51,7 @@ async function define(plural: string, kind: string, spec: Partial<Spec> = {}): P
   };
   const target = fixture.target('customresourcedefinitions', '');
   await fixture.core.create(fixture.context, target, { object }, {});
-  await settle();
+  await fixture.clock.advance(0);
 }
 
 async function definition(plural: string): Promise<CustomResourceDefinition> {
@@ -95,7 +94,7 @@ test('a name that another definition has is refused until it is free', async () 
   expect(fixture.core.resources.find(GROUP, 'v1', 'gadgets')).toBeUndefined();
   const target = fixture.target('customresourcedefinitions', '', `widgets.${GROUP}`);
   await fixture.core.delete(fixture.context, target, {});
-  await settle();
+  await fixture.clock.advance(0);
   expect(said(await definition('gadgets'))[1]).toBe('Established True InitialNamesAccepted');
 });
 
@@ -105,14 +104,14 @@ test('a definition that is deleted waits for its objects, which nobody may add t
   await make('widgets', 'gone', {});
   const target = fixture.target('customresourcedefinitions', '', `widgets.${GROUP}`);
   await fixture.core.delete(fixture.context, target, {});
-  await settle();
+  await fixture.clock.advance(0);
   expect(said(await definition('widgets'))[2]).toBe('Terminating True InstanceDeletionInProgress');
   await expect(make('widgets', 'new', {})).rejects.toThrow(
     'create not allowed while custom resource definition is terminating',
   );
   const patch = { type: 'merge', value: { metadata: { finalizers: null } } } as const;
   await fixture.core.patch(fixture.context, at('widgets', 'v1', 'kept'), patch, {});
-  await settle();
+  await fixture.clock.advance(0);
   await expect(definition('widgets')).rejects.toThrow('not found');
   expect(fixture.core.resources.find(GROUP, 'v1', 'widgets')).toBeUndefined();
 });

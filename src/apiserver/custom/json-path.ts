@@ -66,7 +66,7 @@ const field =
   };
 
 const members: Step = (value, found) => {
-  if (typeof value === 'object' && value !== null) found.push(...Object.values(value));
+  if (typeof value === 'object' && value !== null) for (const member of Object.values(value)) found.push(member);
 };
 
 /** How many values below one are looked at. */

@@ -4,6 +4,7 @@ import type { KubeObject } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import type { JsonObject } from '../../schema/json.ts';
+import { MAX_REPORTED } from '../../schema/message-limits.ts';
 import { quote } from '../../schema/quote.ts';
 import type { CustomKind, ScalePaths } from '../interfaces/core.ts';
 import type { Strategy } from '../interfaces/strategy.ts';
@@ -107,17 +108,23 @@ function statusReplicas(object: KubeObject, scale: ScalePaths | undefined): read
 const FINALIZERS = 'metadata.finalizers';
 const standard: ReadonlySet<string> = new Set(['orphan', 'foregroundDeletion', 'kubernetes']);
 
+const needsWarning = (name: string): boolean =>
+  !standard.has(name) && (!name.includes('/') || qualifiedNameProblems(name).length > 0);
+
 /** Finalizers that are new and whose names may collide with others'. */
 function finalizerWarnings(object: KubeObject, old: KubeObject | undefined): readonly string[] {
   const { finalizers } = object.metadata;
   if (!finalizers?.length) return [];
   const before = new Set(old?.metadata.finalizers);
   const added = [...new Set(finalizers)].filter((name) => !before.has(name)).sort();
-  return added.flatMap((name) => {
-    const found = qualifiedNameProblems(name).map((why) => `${FINALIZERS}: ${quote(name)}: ${why}`);
-    if (name.includes('/') || standard.has(name)) return found;
-    const better = name.includes('.') ? 'name including a path (/)' : 'name';
-    const why = `prefer a domain-qualified finalizer ${better} to avoid accidental conflicts with other finalizer writers`;
-    return [...found, `${FINALIZERS}: ${quote(name)}: ${why}`];
-  });
+  return added
+    .filter(needsWarning)
+    .slice(0, MAX_REPORTED)
+    .flatMap((name) => {
+      const found = qualifiedNameProblems(name).map((why) => `${FINALIZERS}: ${quote(name)}: ${why}`);
+      if (name.includes('/')) return found;
+      const better = name.includes('.') ? 'name including a path (/)' : 'name';
+      const why = `prefer a domain-qualified finalizer ${better} to avoid accidental conflicts with other finalizer writers`;
+      return [...found, `${FINALIZERS}: ${quote(name)}: ${why}`];
+    });
 }

@@ -1,8 +1,10 @@
 import type { JSONSchemaProps } from '../../api/apiextensions/v1.gen.ts';
 import { type Structural, toJsonSchema } from '../../api/crd/structural.ts';
+import { errors } from '../../api/errors.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import { cloneJson, DepthError, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
+import { ExcessError } from '../../schema/json-limits.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 import type { StrategyContext } from '../interfaces/strategy.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
@@ -70,6 +72,7 @@ export class CrdVersionSchema implements VersionSchema {
       const own = cloneJson(value) as JsonObject; // of an object comes an object
       return this.#put(this.compiled.read(own, { stored: false, ...(unknown && { unknown }) }));
     } catch (error) {
+      if (error instanceof ExcessError) throw errors.entityTooLarge(`${error.message}; split it into several objects`);
       if (error instanceof DepthError || error instanceof CoerceError) throw new DecodeError(error.message);
       throw error;
     }

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { WebhookClientConfig } from '../../api/apiextensions/v1.gen.ts';
 
-const PEM = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g;
+const PEM = /-----BEGIN CERTIFICATE-----[^-]*(?:-(?!----)[^-]*)*-----END CERTIFICATE-----/g;
 
 /** Whether what a webhook's certificate is to be checked against can be read; none is fine. */
 export function hasValidBundle(config: WebhookClientConfig | undefined): boolean {

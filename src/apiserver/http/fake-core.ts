@@ -120,6 +120,10 @@ export class FakeCore implements ApiCore {
   }
 
   async close(): Promise<void> {}
+
+  async exceedsLimits(): Promise<boolean> {
+    return false;
+  }
 }
 
 class FakeWatch implements CoreWatch {

@@ -15,6 +15,7 @@ import type {
   WriteParameters,
 } from '../interfaces/core.ts';
 import { pathSegment } from '../metadata/names.ts';
+import { LARGE_BYTES } from '../registry/object-size.ts';
 import { validateWriteOptions } from '../registry/options.ts';
 import type { Selectors } from '../registry/targets.ts';
 import { returnsDeleted } from '../resources/returns-deleted.ts';
@@ -28,7 +29,7 @@ import {
   readReplacement,
 } from './encoding/bodies.ts';
 import { compressedList } from './encoding/compressed-list.ts';
-import { isCustom, listBody, partialMetadata } from './encoding/encode.ts';
+import { isCustom, isRendered, listBody, partialMetadata, renderedParts } from './encoding/encode.ts';
 import { COMPRESS_FROM } from './encoding/gzip.ts';
 import { documentParts, listDocument } from './encoding/list-document.ts';
 import {
@@ -260,7 +261,10 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
   async update(services, request, at) {
     const rep = representation(request, at.resource);
     const options = writeOptions(request.query);
-    const body = await readReplacement(request.exchange, reading(services, at, 'UpdateOptions', options));
+    const body = await readReplacement(request.exchange, {
+      ...reading(services, at, 'UpdateOptions', options),
+      isExempt: () => services.core.exceedsLimits(at),
+    });
     const { stored, created } = await services.core.update(request, at, body, options);
     return respondStored(services, request, at, created ? 201 : 200, stored, rep);
   },
@@ -270,7 +274,9 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
     const rep = representation(request, at.resource);
     const options = patchOptions(request.query);
     const lenient = options.fieldValidation === 'Ignore';
-    const patch = await readPatch(request.exchange, services.limits.bodyBytes, type, lenient);
+    const patch = await readPatch(request.exchange, services.limits.bodyBytes, type, lenient, () =>
+      services.core.exceedsLimits(at),
+    );
     const { stored, created } = await services.core.patch(request, at, patch, options);
     return respondStored(services, request, at, created ? 201 : 200, stored, rep);
   },
@@ -336,7 +342,6 @@ function respondStored(
   stored: Stored,
   asked: Representation,
 ): void | Promise<void> {
-  const { exchange, warnings } = request;
   checkTransform(asked, at.resource, false);
   // What an eviction or a binding came to is told as it is.
   // An entry is never a Status, and may have to be parsed to tell its kind.
@@ -347,15 +352,28 @@ function respondStored(
       break;
     case 'Table': {
       const options = { include: includeObject(request.query), version: rep.metaVersion, now: services.clock.now() };
-      return respondJson(exchange, status, objectTable(tableResource(at), stored, options), rep, warnings);
+      return respondObject(request, status, objectTable(tableResource(at), stored, options), rep);
     }
     default:
       if (rep.mediaType !== 'application/vnd.kubernetes.protobuf')
-        return respondJson(exchange, status, metadataOf(at, stored, rep), rep, warnings);
+        return respondObject(request, status, metadataOf(at, stored, rep), rep);
   }
   if (rep.mediaType === 'application/vnd.kubernetes.protobuf')
     return respondBytes(request, status, encodeObject(at.resource, stored, rep), rep);
-  return respondJson(exchange, status, stored.json, rep, warnings);
+  return respondObject(request, status, stored.json, rep);
+}
+
+/** A large object is indented or converted to YAML in several turns. */
+function respondObject(
+  { exchange, warnings }: Request,
+  status: number,
+  json: Buffer,
+  rep: Representation,
+): void | Promise<void> {
+  if (json.length < LARGE_BYTES || !isRendered(rep)) return respondJson(exchange, status, json, rep, warnings);
+  const headers = commonHeaders(exchange, rep.mediaType);
+  if (warnings.length > 0) headers.warning = warningHeader(warnings);
+  return streamResponse(exchange, status, headers, renderedParts(json, rep));
 }
 
 const metadataOf = ({ resource }: Target, stored: Stored, { metaVersion }: Representation): Buffer =>

@@ -3,6 +3,7 @@ import { BacklogBudget } from '../../utils/backlog.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { type Cell, type Distribution, exponential, labelText, Registry } from '../../utils/metrics.ts';
 import { turns } from '../../utils/turns.ts';
+import { Entry } from '../cache/entry.ts';
 import type {
   ApiCore,
   CoreWatch,
@@ -225,7 +226,8 @@ export async function serveWatch(
       const bytes = frame(type, stored);
       full = !stream.write(bytes);
       if (initial > 0) initial--;
-      sliceBytes += bytes.length;
+      // A short row may have taken parsing a large object.
+      sliceBytes += initial > 0 && stored instanceof Entry ? Math.max(bytes.length, stored.bytes / 4) : bytes.length;
       if (full || (initial > 0 && sliceBytes >= CHUNK_BYTES)) session?.pause();
     },
     end(error) {

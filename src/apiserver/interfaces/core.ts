@@ -30,6 +30,8 @@ export interface ApiCore {
     patch: PatchBody,
     options: PatchParameters,
   ): Promise<{ stored: Stored; created: boolean }>;
+  /** Whether an earlier release stored the object above the limits on values. The caller has authorized a write. */
+  exceedsLimits(target: Target): Promise<boolean>;
   /** The object where it is still there (finalizers, grace), a Status where it is gone. */
   delete(context: RequestContext, target: Target, options: DeleteParameters): Promise<DeleteResult>;
   deleteCollection(

@@ -3,8 +3,9 @@ import { qualifiedNameProblems } from '../../api/names.ts';
 import { type Mutable, parseApiVersion } from '../../api/resource.ts';
 import { validateLabels } from '../../api/validation/values.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, isFull, Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
+import { contains } from '../../utils/lookup.ts';
 import { managerProblems } from './manager-names.ts';
 import { type NameRule, namespaceName } from './names.ts';
 
@@ -99,6 +100,7 @@ export function validateAnnotations(
 ): void {
   let size = 0;
   for (const key of Object.keys(annotations)) {
+    if (isFull(found)) return;
     const value = annotations[key] ?? '';
     for (const why of qualifiedNameProblems(key.toLowerCase())) found.push(fieldErrors.invalid(path, key, why));
     size += Buffer.byteLength(key) + Buffer.byteLength(value);
@@ -110,6 +112,7 @@ function validateOwners(owners: readonly OwnerReference[], found: FieldError[]):
   let controller = '';
   const path = paths.ownerReferences;
   for (const owner of owners) {
+    if (isFull(found)) return;
     if (!parseApiVersion(owner.apiVersion)?.version) {
       found.push(fieldErrors.invalid(path.child('apiVersion'), owner.apiVersion, 'version must not be empty'));
     }
@@ -140,6 +143,7 @@ export function finalizerNameProblem(name: string): string | undefined {
 
 function validateFinalizers(finalizers: readonly string[], found: FieldError[]): void {
   for (const finalizer of finalizers) {
+    if (isFull(found)) return;
     for (const why of qualifiedNameProblems(finalizer))
       found.push(fieldErrors.invalid(paths.finalizers, finalizer, why));
   }
@@ -151,6 +155,7 @@ function validateFinalizers(finalizers: readonly string[], found: FieldError[]):
 
 function validateManagedFields(entries: NonNullable<ObjectMeta['managedFields']>, found: FieldError[]): void {
   entries.forEach((entry, i) => {
+    if (isFull(found)) return;
     const path = paths.managedFields.index(i);
     if (entry.operation !== 'Apply' && entry.operation !== 'Update') {
       found.push(fieldErrors.invalid(path.child('operation'), entry.operation ?? '', 'must be `Apply` or `Update`'));
@@ -168,7 +173,7 @@ function validateManagedFields(entries: NonNullable<ObjectMeta['managedFields']>
 export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, isValid: boolean): FieldError[] {
   const found: FieldError[] = [];
   if (old.deletionTimestamp) {
-    const added = (meta.finalizers ?? []).filter((name) => !old.finalizers?.includes(name)).sort();
+    const added = (meta.finalizers ?? []).filter((name) => !contains(old.finalizers, name)).sort();
     if (added.length > 0) {
       const list = `[]string{${added.map(quote).join(', ')}}`;
       const why = `no new finalizers can be added if the object is being deleted, found new finalizers ${list}`;

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
+import { atOnce } from '../../utils/turns.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { customDefinition } from './custom.ts';
 
 function published(version: 2 | 3, spec: JsonSchema): unknown {
   const root = structuralOf({ type: 'object', properties: { spec } });
   const resource = { group: 'g', version: 'v1', data: { kind: 'K' }, custom: { shape: { described: { root } } } };
-  return Object(customDefinition(version, resource as unknown as ServedResource).properties).spec;
+  return Object(atOnce(customDefinition(version, resource as unknown as ServedResource)).properties).spec;
 }
 
 const text = { type: 'string' };

@@ -2,9 +2,11 @@
  * The OpenAPI definitions of custom kinds.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#publish-validation-schema-in-openapi
  */
+
 import type { Structural } from '../../api/crd/structural.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { ServedResource } from '../interfaces/core.ts';
-import { gvk, type Json, sortedByName, withoutUndefined } from './json.ts';
+import { gvk, type Json, sortedByName } from './json.ts';
 
 /** "dev.example.v1.Widget" for a Widget of example.dev/v1. */
 export const customName = ({ group, version, data }: ServedResource): string =>
@@ -92,35 +94,43 @@ function header(version: 2 | 3) {
 const requiredOf = (version: 2 | 3, { schema, properties, additional }: Structural) =>
   (schema.required ?? []).filter((name) => version === 3 || !(properties.get(name)?.nullable || additional?.nullable));
 
-function publish(version: 2 | 3, node: Structural, isRoot = false): Json {
+function* publish(version: 2 | 3, node: Structural, isRoot = false): Steps<Json> {
+  yield;
   const isOmitted = (keyword: (typeof keywords)[number]) => version === 2 && omittedInV2[keyword]?.(node);
   const embedded = node.embedded && (version === 3 || !node.preserveUnknown);
-  const declared = isOmitted('properties')
-    ? []
-    : [...node.properties].map(([name, one]) => [name, publish(version, one)] as const);
-  const properties = new Map<string, unknown>([...declared, ...(embedded || isRoot ? header(version) : [])]);
+  const properties = new Map<string, unknown>();
+  if (!isOmitted('properties'))
+    for (const [name, one] of node.properties) properties.set(name, yield* publish(version, one));
+  if (embedded || isRoot) for (const [name, one] of header(version)) properties.set(name, one);
   const required = embedded
     ? [...new Set([...requiredOf(version, node), 'kind', 'apiVersion'])]
     : requiredOf(version, node);
   const computed: Json = {
     required: required.length > 0 ? required : undefined,
     properties: properties.size > 0 ? sortedByName(properties) : undefined,
-    additionalProperties: node.additional ? publish(version, node.additional) : node.schema.additionalProperties,
-    items: node.items && !isOmitted('items') ? publish(version, node.items) : undefined,
+    additionalProperties: node.additional ? yield* publish(version, node.additional) : node.schema.additionalProperties,
+    items: node.items && !isOmitted('items') ? yield* publish(version, node.items) : undefined,
   };
-  const published = (keyword: (typeof keywords)[number]) => {
-    if (keyword in computed) return computed[keyword];
-    return node.schema[keyword] === false || isOmitted(keyword) ? undefined : node.schema[keyword];
-  };
-  return withoutUndefined(Object.fromEntries(keywords.map((keyword) => [keyword, published(keyword)])));
+  const out: Record<string, unknown> = {};
+  for (const keyword of keywords) {
+    const given = node.schema[keyword];
+    const value =
+      keyword in computed
+        ? computed[keyword]
+        : given === undefined || given === false || isOmitted(keyword)
+          ? undefined
+          : given;
+    if (value !== undefined) out[keyword] = value;
+  }
+  return out;
 }
 
 /** It refers to ObjectMeta, which the caller must add to the document. */
-export function customDefinition(version: 2 | 3, resource: ServedResource): Json {
+export function* customDefinition(version: 2 | 3, resource: ServedResource): Steps<Json> {
   const { root, preserves = false } = resource.custom?.shape.described ?? {};
   const isOpen = !root || (version === 2 && (root.preserveUnknown || preserves));
   return {
-    ...(isOpen ? { type: 'object' } : publish(version, root, true)),
+    ...(isOpen ? { type: 'object' } : yield* publish(version, root, true)),
     'x-kubernetes-group-version-kind': [gvk(resource.group, resource.version, resource.data.kind)],
     ...selectable(resource),
   };

@@ -3,6 +3,7 @@ import { groupVersions } from '../../api/groups.ts';
 import { model } from '../../api/model.ts';
 import type { Field, FieldData, ObjectSchema, ScalarType, Schema } from '../../schema/model.ts';
 import { fileOf } from '../../schema/resolve.ts';
+import { atOnce, type Steps } from '../../utils/turns.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { customDefinition, customName, selectable } from './custom.ts';
 import { type GroupVersionKind, gvk, type Json, sortedByName } from './json.ts';
@@ -109,12 +110,15 @@ export class Definitions {
 
   /** A custom kind, as its definition describes it. */
   custom(resource: ServedResource): Json {
-    const name = customName(resource);
-    if (!this.#done.has(name)) {
-      this.reference(model.type('meta/v1.ObjectMeta'));
-      this.#done.set(name, customDefinition(this.version, resource));
-    }
-    return { $ref: this.#root + name };
+    atOnce(this.prepare(resource));
+    return { $ref: this.#root + customName(resource) };
+  }
+
+  /** Converts the schema of a custom kind, which may be large, ahead of its use. */
+  *prepare(resource: ServedResource): Steps<void> {
+    if (!resource.custom || this.#done.has(customName(resource))) return;
+    this.reference(model.type('meta/v1.ObjectMeta'));
+    this.#done.set(customName(resource), yield* customDefinition(this.version, resource));
   }
 
   /** The list of a custom resource. */

@@ -199,6 +199,7 @@ function* build2(
   const versions = new Set<string>();
   for (const resource of resources) {
     const { group, version } = resource;
+    yield* definitions.prepare(resource);
     paths.add(resource);
     if (group !== '' && !resource.custom && !groups.has(group)) paths.addGroup(group);
     groups.add(group);
@@ -230,6 +231,7 @@ function* build3(
   const paths = new Paths(3, definitions);
   if (first && !first.custom) paths.addGroupVersion(first.group, first.version);
   for (const resource of resources) {
+    yield* definitions.prepare(resource);
     paths.add(resource);
     yield;
   }

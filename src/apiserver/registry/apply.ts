@@ -1,12 +1,14 @@
 import { ApiError, errors } from '../../api/errors.ts';
-import { ApplyConflict, ApplyError, applyConfiguration, nameOf } from '../../api/managed-fields.ts';
+import { ApplyConflict, ApplyError, nameOf } from '../../api/managed-fields.ts';
 import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
 import { DecodeError } from '../../schema/decode.ts';
 import type { FieldSet } from '../../schema/field-set.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { turns } from '../../utils/turns.ts';
-import { inVersion, versionsKnown } from '../conversion/conversion.ts';
+import { WorkerLimitError } from '../../utils/worker-queue.ts';
 import { decodeExpected, type ExpectedKind } from './body.ts';
+import { objectTooLarge } from './object-size.ts';
+import { applyOwned } from './ownership.ts';
 import { unstructuredErrorMessage } from './patch.ts';
 
 export interface ApplyOptions {
@@ -39,20 +41,18 @@ export async function appliedObject(
   }
   const began = performance.now();
   try {
-    const applied = applyConfiguration(expected.schema, live, config, {
-      ...options,
-      apiVersion: apiVersionOf(expected),
-      convert: inVersion,
-      knows: versionsKnown(expected.group, expected.kind, expected.schema),
-    });
+    const applied = await applyOwned(expected, live, config, { ...options, apiVersion: apiVersionOf(expected) });
     if (turns.over(began)) await turns.take();
+    const decoding = performance.now();
     const { object } = decodeExpected(expected, applied.object);
+    if (turns.over(decoding)) await turns.take();
     // Entries are made anew for every apply and belong to the object.
     object.metadata.managedFields = applied.managedFields as Mutable<typeof applied.managedFields>;
     return object;
   } catch (error) {
     if (error instanceof DecodeError) throw failed(notConverted(config, error.message));
     if (error instanceof ApplyConflict) throw errors.applyConflict(error.causes, error.message);
+    if (error instanceof WorkerLimitError) throw objectTooLarge({ message: `server-side apply ${error.message}` });
     if (error instanceof ApplyError) throw failed(error.message);
     throw error;
   }

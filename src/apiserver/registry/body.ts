@@ -8,15 +8,14 @@ import { DecodeError, decodeKind } from '../../schema/decode.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { withFloatLiterals } from '../../schema/float-literals.ts';
 import { isJsonObject, type JsonObject, parseJson } from '../../schema/json.ts';
+import { MAX_REPORTED } from '../../schema/message-limits.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 import { quote } from '../../schema/quote.ts';
 import { mayHaveDuplicates, strictProblems, withSortedNames } from '../../schema/strict.ts';
 import { strictError } from '../../schema/strict-error.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { Body, ServedResource } from '../interfaces/core.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
-
-/** Warnings that one request's unknown fields may cause. */
-const MAX_WARNINGS = 100;
 
 /** A kind as a body is expected to be. */
 export interface ExpectedKind {
@@ -74,35 +73,31 @@ export function parseBody(body: Body, expected: ExpectedKind): ParsedBody {
  * are told too.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#field-validation
  */
-export function decodeObject(
+export function* decodingObject(
   expected: ExpectedKind,
   parsed: ParsedBody,
   fieldValidation: string | undefined,
   warn: (message: string) => void,
-): Mutable<KubeObject> {
-  return applyFieldValidation(
-    expected,
-    decodeParsed(expected, parsed, fieldValidation === 'Ignore'),
-    fieldValidation,
-    warn,
-  );
+): Steps<Mutable<KubeObject>> {
+  const { value } = parsed;
+  checkKind(expected, value);
+  const literal = parsed.text === undefined || expected.shape ? undefined : withFloatLiterals(parsed.text);
+  if (literal) {
+    yield;
+    decodeAs({ ...expected, setDefaults: undefined }, literal, cannotHandle(expected));
+    yield;
+  }
+  const { object, unknown } = decodeInOrder(expected, parsed);
+  keepReset(object, value);
+  yield;
+  const problems = fieldValidation === 'Ignore' ? [] : problemsOf(expected, parsed, unknown);
+  return applyFieldValidation(expected, { object, problems }, fieldValidation, warn);
 }
 
 /** An object in canonical form, and what strict decoding found wrong with its body. */
 interface DecodedBody {
   readonly object: Mutable<KubeObject>;
   readonly problems: readonly string[];
-}
-
-function decodeParsed(expected: ExpectedKind, parsed: ParsedBody, lenient: boolean): DecodedBody {
-  const { value } = parsed;
-  checkKind(expected, value);
-  const literal = parsed.text === undefined || expected.shape ? undefined : withFloatLiterals(parsed.text);
-  if (literal) decodeAs({ ...expected, setDefaults: undefined }, literal, cannotHandle(expected));
-  const { object, unknown } = decodeInOrder(expected, parsed);
-  keepReset(object, value);
-  if (lenient) return { object, problems: [] };
-  return { object, problems: problemsOf(expected, parsed, unknown) };
 }
 
 /** What came as something else than JSON is read in the order of names, so that the first complaint is Kubernetes'. */
@@ -143,7 +138,7 @@ function applyFieldValidation(
   if (fieldValidation === 'Strict') {
     throw errors.badRequest(`${cannotHandle(expected)}: ${strictError(problems)}`);
   }
-  for (const problem of problems.slice(0, MAX_WARNINGS)) warn(problem);
+  for (const problem of problems.slice(0, MAX_REPORTED)) warn(problem);
   return object;
 }
 

@@ -1,7 +1,6 @@
 /** What is looked over once mutating admission is through with an object, and what its client is told of it. */
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
-import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
 import type { AdmissionChain } from '../admission/chain.ts';
 import type { AdmissionRequest } from '../interfaces/admission.ts';
@@ -38,9 +37,11 @@ export function dedupeOwnerReferences(object: Mutable<KubeObject>, context: Requ
   if (!ownerReferences || ownerReferences.length < 2) return;
   const single: typeof ownerReferences = [];
   const repeated: string[] = [];
+  const seen = new Set<string>();
   for (const reference of ownerReferences) {
-    const known = single.some((one) => one.uid === reference.uid && deepEqual(one, reference));
-    if (known) repeated.push(reference.uid);
+    const { apiVersion, kind, name, uid, controller, blockOwnerDeletion } = reference;
+    const key = JSON.stringify([apiVersion, kind, name, uid, controller, blockOwnerDeletion]);
+    if (seen.size === seen.add(key).size) repeated.push(uid);
     else single.push(reference);
   }
   if (repeated.length === 0) return;

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { ApiError } from '../../api/errors.ts';
 import { model } from '../../api/model.ts';
+import { atOnce } from '../../utils/turns.ts';
 import { patchedObject, type ValuePatch } from './patch.ts';
 
 const deployment = {
@@ -13,7 +14,7 @@ const deployment = {
 function refusal(type: ValuePatch['type'], value: unknown): string {
   const expected = { group: 'apps', version: 'v1', kind: 'Deployment', schema: model.type('apps/v1.Deployment') };
   try {
-    patchedObject(expected, deployment, { type, value } as ValuePatch, undefined, () => {});
+    atOnce(patchedObject(expected, deployment, { type, value } as ValuePatch, undefined, () => {}));
   } catch (error) {
     if (error instanceof ApiError) return error.message;
     throw error;

@@ -9,12 +9,15 @@ import { fieldErrors, Path } from '../../schema/field-error.ts';
 import { withFloatLiterals } from '../../schema/float-literals.ts';
 import { goText } from '../../schema/go-text.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
+import { jsonHead } from '../../schema/json-head.ts';
 import { applyJsonPatch } from '../../schema/json-patch.ts';
 import { applyMergePatch } from '../../schema/merge-patch.ts';
+import { MAX_SHOWN_VALUE } from '../../schema/message-limits.ts';
 import { PatchError } from '../../schema/patch-error.ts';
 import { quote } from '../../schema/quote.ts';
 import { sorted as wholly } from '../../schema/sorted-keys.ts';
 import { applyStrategicMerge, restOfPatch } from '../../schema/strategic-merge.ts';
+import type { Steps } from '../../utils/turns.ts';
 import type { PatchBody } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { checkCustomKind, decodeExpected, type ExpectedKind, kindMismatch } from './body.ts';
@@ -32,19 +35,21 @@ interface Patching {
  * An object after a JSON, merge or strategic merge patch, in canonical form with defaults; a private copy.
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#patch-and-apply
  */
-export function patchedObject(
+export function* patchedObject(
   expected: ExpectedKind,
   original: KubeObject,
   patch: ValuePatch,
   fieldValidation: string | undefined,
   warn: (message: string) => void,
-): Mutable<KubeObject> {
+): Steps<Mutable<KubeObject>> {
   const patching: Patching = { expected, original, patch };
   const value = apply(patching, fieldValidation === 'Ignore');
   checkType(patching, value);
   try {
-    checkFloatLiterals(patching);
+    yield;
+    yield* checkFloatLiterals(patching);
     const { object, unknown } = decodePatched(patching, value);
+    yield;
     if (fieldValidation !== 'Ignore') {
       const problems = [...(patch.repeated ?? []), ...unknownFieldProblems(expected, value, patch, unknown)];
       if (problems.length > 0 && fieldValidation === 'Strict') {
@@ -66,15 +71,16 @@ export function patchedObject(
 }
 
 /** Throws DecodeError where the patch puts `1.0` into an integer field. */
-function checkFloatLiterals({ expected, original, patch }: Patching): void {
+function* checkFloatLiterals({ expected, original, patch }: Patching): Steps<void> {
   const literal = patch.text === undefined || expected.shape ? undefined : withFloatLiterals(patch.text);
   if (!literal) return;
   // Tests have passed already, with the numbers.
   const value = patch.type === 'json' && Array.isArray(literal) ? literal.filter(({ op }) => op !== 'test') : literal;
-  decodeExpected(
-    { ...expected, setDefaults: undefined },
-    apply({ expected, original, patch: { ...patch, value } }, true),
-  );
+  yield;
+  const patched = apply({ expected, original, patch: { ...patch, value } }, true);
+  yield;
+  decodeExpected({ ...expected, setDefaults: undefined }, patched);
+  yield;
 }
 
 function decodePatched({ expected, original }: Patching, value: unknown): ReturnType<typeof decodeExpected> {
@@ -132,8 +138,10 @@ function unknownFieldProblems(
 }
 
 /** The patched object as Kubernetes' patch libraries leave it: what they touched is sorted. */
-const textOf = ({ shape }: ExpectedKind, value: unknown, patch: ValuePatch): string =>
-  JSON.stringify(shape ? wholly(value) : sorted(value, touchedBy(patch)));
+const textOf = ({ shape }: ExpectedKind, value: unknown, patch: ValuePatch): string => {
+  const head = jsonHead(value, MAX_SHOWN_VALUE);
+  return JSON.stringify(shape ? wholly(head) : sorted(head, touchedBy(patch)));
+};
 
 /** The patched object does not fit its type. */
 function refused({ expected, original, patch }: Patching, value: unknown, why: string): ApiError {

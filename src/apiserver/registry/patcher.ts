@@ -2,6 +2,7 @@ import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { paced, type Steps } from '../../utils/turns.ts';
 import type { PatchBody, PatchParameters, RequestContext, Target } from '../interfaces/core.ts';
 import { appliedObject, reportDuplicateFields } from './apply.ts';
 import { checkManagedFields } from './custom-field-managers.ts';
@@ -40,12 +41,15 @@ export function patcher(
   const warn = (message: string) => {
     if (!warned) context.warn(message);
   };
-  return (original) => {
+  const value = { ...patch, type };
+  function* patched(original: KubeObject | undefined): Steps<Mutable<KubeObject>> {
     if (!original) throw errors.notFound(groupResourceOf(target.resource), target.name);
     if (patch.refusal) throw patch.refusal;
-    const object = patchedObject(expected, original, { ...patch, type }, options.fieldValidation, warn);
+    yield;
+    const object = yield* patchedObject(expected, original, value, options.fieldValidation, warn);
     warned = true;
     checkIdentity(object, target);
     return object;
-  };
+  }
+  return (original) => paced(patched(original));
 }

@@ -1,6 +1,5 @@
 import { ApiError, errors } from '../../api/errors.ts';
 import type { FeatureGates } from '../../api/feature-gates.ts';
-import { trackUpdate } from '../../api/managed-fields.ts';
 import { apiVersionOf, groupResourceName, type KubeObject, type Mutable } from '../../api/resource.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
@@ -10,12 +9,13 @@ import { formatTime } from '../../schema/time.ts';
 import { tooLong } from '../../store/operations.ts';
 import { type Store, type TxnResult, ValueTooLargeError } from '../../store/store.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { turns } from '../../utils/turns.ts';
+import { Pacer, turns } from '../../utils/turns.ts';
+import { WorkerLimitError } from '../../utils/worker-queue.ts';
 import type { AdmissionChain } from '../admission/chain.ts';
 import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';
 import { parseResourceVersion } from '../cache/resource-version.ts';
-import { inVersion, versionsKnown } from '../conversion/conversion.ts';
+import { inVersion } from '../conversion/conversion.ts';
 import { toServedVersion } from '../conversion/versions.ts';
 import type { AdmissionOperation, AdmissionRequest } from '../interfaces/admission.ts';
 import type { RequestContext, ServedResource, Stored, Target } from '../interfaces/core.ts';
@@ -32,7 +32,8 @@ import { managedFieldsProblem } from './custom-field-managers.ts';
 import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
 import type { RegistryHooks, Reservation } from './hooks.ts';
 import { dedupeOwnerReferences, runMutatingAdmission } from './mutating-admission.ts';
-import { maxStoredBytes, objectTooLarge } from './object-size.ts';
+import { checkValues, LARGE_BYTES, maxStoredBytes, objectTooLarge } from './object-size.ts';
+import { trackOwners } from './ownership.ts';
 import { resetFields } from './reset-fields.ts';
 import { checkVersion, isNoOpUpdate, MODIFIED, revisionOf, withSharedParts } from './update-checks.ts';
 import { groupResourceOf, keyOf, setNamespace, type Write } from './write.ts';
@@ -108,14 +109,18 @@ export class Registry {
       const why = 'create not allowed while custom resource definition is terminating';
       throw errors.forbidden(groupResourceOf(target.resource), object.metadata.name ?? '', why);
     }
+    const values = checkValues(object);
+    const pace = values > 0 ? new Pacer() : undefined;
     setNamespace(object.metadata, target);
     object.metadata.selfLink = undefined;
     if (!write.patches) dedupeOwnerReferences(object, write.context);
     const request = this.admissionOf('CREATE', write, object, undefined, object.metadata.name ?? '');
-    const began = performance.now();
-    this.#track(write, object, undefined);
-    if (turns.over(began)) await turns.take();
+    if (pace?.over) await pace.rest();
+    const tracking = this.#track(write, object, undefined, values);
+    if (tracking) await tracking;
+    if (pace?.over) await pace.rest();
     await runMutatingAdmission(this.admission, request, object, write.context);
+    if (pace?.over) await pace.rest();
     // Of an object that webhooks changed this may be another one.
     const meta = object.metadata;
     setNamespace(meta, target);
@@ -127,14 +132,17 @@ export class Registry {
       const validated = this.#prepareCreate(write, object);
       if (validated) await validated;
       if (turns.over(prepared)) await turns.take();
+      // Admission and the strategy may have added to every item.
+      if (pace) checkValues(object);
       if (request) await this.admission.validate(request);
+      if (pace?.over) await pace.rest();
       if (meta.resourceVersion && !dryRun) {
         const named = parseResourceVersion(meta.resourceVersion);
         // One that cannot be read is none.
         if (named && 'revision' in named && named.revision > 0)
           throw errors.unknown('resourceVersion should not be set on objects to be created');
       }
-      return await this.#insert(write, object, generated, reservation);
+      return await this.#insert(write, object, generated, reservation, pace);
     } finally {
       reservation?.done();
     }
@@ -154,32 +162,47 @@ export class Registry {
   }
 
   /** Notes in managedFields who changed what: before admission and the server add things of their own, which nobody owns. */
-  #track({ storage, target, tracking }: Write, object: Mutable<KubeObject>, live: KubeObject | undefined): void {
-    if (!tracking) return;
-    if (storage.custom && managedFieldsProblem(storage, live, [live, object]) !== undefined) {
-      object.metadata.managedFields = undefined;
-      return;
-    }
+  #track(
+    write: Write,
+    object: Mutable<KubeObject>,
+    live: KubeObject | undefined,
+    values: number,
+  ): Promise<void> | undefined {
+    const { storage, target, tracking } = write;
+    if (!tracking) return undefined;
+    const keep = (entries: KubeObject['metadata']['managedFields']): undefined => {
+      // Entries are made anew for every write and belong to the object.
+      object.metadata.managedFields = entries as Mutable<typeof entries>;
+    };
+    if (storage.custom && managedFieldsProblem(storage, live, [live, object]) !== undefined) return keep(undefined);
     // In the version that the client speaks.
     const own = apiVersionOf(target.resource);
     const shown = (stored: KubeObject) => inVersion(stored as object as JsonObject, own); // API objects are plain JSON objects
     const now = shown(object);
-    const entries = trackUpdate(
-      now?.schema ?? storage.schema,
+    const entries = trackOwners(
+      {
+        group: target.resource.group,
+        kind: storage.data.kind,
+        schema: now?.schema ?? storage.schema,
+        shape: storage.custom?.shape,
+      },
       live && (shown(live)?.object ?? live),
       now?.object ?? object,
       {
         manager: tracking.manager,
         subresource: tracking.subresource,
         apiVersion: now ? own : apiVersionOf(storage),
-        convert: inVersion,
-        knows: versionsKnown(target.resource.group, storage.data.kind, storage.schema),
         now: this.clock.now(),
         ignore: resetFields(storage, tracking.subresource),
       },
+      values,
     );
-    // Entries are made anew for every write and belong to the object.
-    object.metadata.managedFields = entries as Mutable<typeof entries>;
+    if (!(entries instanceof Promise)) return keep(entries);
+    return entries.then(keep, (error: unknown) => {
+      if (!(error instanceof WorkerLimitError)) throw error;
+      const remedy = 'split the object, or clear metadata.managedFields by setting it to [{}]';
+      throw errors.entityTooLarge(`updating managedFields ${error.message}; ${remedy}`);
+    });
   }
 
   #strategyContext({ context, target, patches }: Write, now: number, verb: 'create' | 'update'): StrategyContext {
@@ -228,11 +251,12 @@ export class Registry {
     object: Mutable<KubeObject>,
     generated: string | undefined,
     reservation: Reservation | undefined,
+    pace: Pacer | undefined,
   ): Promise<Entry | Stored> {
     const { storage, target } = write;
     for (let attempt = 1; ; attempt++) {
       const { name } = object.metadata;
-      const stored = await this.#put(write, object, undefined, reservation);
+      const stored = await this.#put(write, object, undefined, reservation, pace);
       if (!('conflict' in stored)) return stored;
       if (generated !== undefined && attempt < NAME_ATTEMPTS) {
         object.metadata.name = generateName(generated, this.random);
@@ -255,6 +279,7 @@ export class Registry {
     object: Mutable<KubeObject>,
     old: Entry | undefined,
     reservation?: Reservation,
+    pace?: Pacer,
   ): Promise<Entry | Stored | { readonly conflict: Entry | undefined }> {
     const { storage, target } = write;
     const { name, namespace } = object.metadata;
@@ -280,7 +305,9 @@ export class Registry {
     const ttlSeconds = storage.strategy.ttlSeconds?.(object);
     for (let race = 0; race < MAX_RACES; race++) {
       const saved = formed(storage, before ? withSharedParts(converted, before) : converted, before);
+      if (pace?.over) await pace.rest();
       if (old && isNoOpUpdate(saved, old.object) && !(await this.store.stale?.(key))) return old;
+      if (pace?.over) await pace.rest();
       const entry = Entry.forWrite(key, saved, old);
       const put = new EntryPut(entry, old?.revision ?? 0, ttlSeconds, maxStoredBytes(saved, old));
       let result: TxnResult;
@@ -291,12 +318,13 @@ export class Registry {
         // As in kube-apiserver, managedFields alone never make a write too large, except for server-side apply.
         if (!write.tracking || !object.metadata.managedFields) throw objectTooLarge(error);
         object.metadata = { ...object.metadata, managedFields: undefined };
-        const stored = await this.#put(write, object, old, reservation);
+        const stored = await this.#put(write, object, old, reservation, pace);
         write.context.warn('metadata.managedFields was dropped: the object is too large to store with it');
         return stored;
       }
       if (result.ok) {
         entry.commit(result.revision);
+        if (pace?.over) await pace.rest();
         return entry;
       }
       const own = result.failed.find((failed) => failed.key === key);
@@ -343,6 +371,7 @@ export class Registry {
           continue;
         }
       }
+      if (write.patches && race === 0 && old.bytes >= LARGE_BYTES) await turns.start();
       const began = performance.now();
       const made = await make(old);
       if (turns.over(began)) await turns.take();
@@ -363,13 +392,17 @@ export class Registry {
     const before = (write.versions ? await toServedVersion(write.versions, old) : old).object;
     if (meta.uid && meta.uid !== before.metadata.uid && !write.patches)
       throw this.#uidConflict(write, meta.uid, before.metadata.uid);
+    const values = checkValues(object, old);
+    const pace = values > 0 ? new Pacer() : undefined;
     setNamespace(meta, target);
     if (!write.patches) dedupeOwnerReferences(object, write.context);
     const request = this.admissionOf('UPDATE', write, object, before, target.name);
-    const began = performance.now();
-    this.#track(write, object, before);
-    if (turns.over(began)) await turns.take();
+    if (pace?.over) await pace.rest();
+    const tracking = this.#track(write, object, before, values);
+    if (tracking) await tracking;
+    if (pace?.over) await pace.rest();
     await runMutatingAdmission(this.admission, request, object, write.context);
+    if (pace?.over) await pace.rest();
     const version = String(old.revision);
     if (object.metadata.resourceVersion !== version) checkVersion(write, object.metadata.resourceVersion);
     object.metadata.resourceVersion = version;
@@ -381,9 +414,12 @@ export class Registry {
       const validated = this.#prepareUpdate(write, object, before);
       if (validated) await validated;
       if (turns.over(prepared)) await turns.take();
+      // Admission and the strategy may have added to every item.
+      if (pace) checkValues(object, old);
       if (request) await this.admission.validate(request);
+      if (pace?.over) await pace.rest();
       if (this.#goesNow(storage, object, before)) return await this.remove(write, old, object);
-      return await this.#put(write, object, old, reservation);
+      return await this.#put(write, object, old, reservation, pace);
     } finally {
       reservation?.done();
     }
@@ -470,7 +506,7 @@ export class Registry {
     object: Mutable<KubeObject>,
   ): Promise<Entry | Stored | { readonly conflict: Entry | undefined }> {
     object.metadata = canonicalMetadata(object.metadata);
-    return this.#put(write, object, old);
+    return this.#put(write, object, old, undefined, old.bytes < LARGE_BYTES ? undefined : new Pacer());
   }
 }
 

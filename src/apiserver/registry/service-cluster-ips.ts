@@ -4,13 +4,14 @@ import { ipAddress } from '../../api/validation/formats.ts';
 import { custom, define, each, firstError, optional, when, whenParent } from '../../api/validation/rules.ts';
 import { fieldErrors } from '../../schema/field-error.ts';
 import { familyOf, looseAddress } from '../../utils/ip.ts';
+import { contains } from '../../utils/lookup.ts';
 
 const familyOfIp = (ip: string) => familyOf(looseAddress(ip) ?? '');
 const families = ['IPv4', 'IPv6'];
 
 /** Stored addresses may keep their spelling. */
 const address = define<string, ServiceSpec | undefined>(() =>
-  when((ip, _, old) => !old?.clusterIPs?.includes(ip), ipAddress),
+  when((ip, _, old) => !contains(old?.clusterIPs, ip), ipAddress),
 );
 const atMostTwo = define<readonly string[]>(() =>
   invalidIf(({ length }) => length > 2, 'may only hold up to 2 values'),

@@ -1,4 +1,5 @@
 /** https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/ */
+
 import type {
   CrossVersionObjectReference,
   HorizontalPodAutoscaler,
@@ -45,6 +46,7 @@ import {
   when,
   whenParent,
 } from '../../api/validation/rules.ts';
+import { memoized } from '../../utils/lookup.ts';
 import { pathSegmentName } from './path-segment.ts';
 
 type AutoscalerWrite = Write<HorizontalPodAutoscaler>;
@@ -92,6 +94,10 @@ const utilization = define<MetricTarget>(() =>
 );
 const metric = define<MetricIdentifier>(() => ({ name: required(pathSegmentName, 'must specify a metric name') }));
 
+const hasMalformedObject = memoized((metrics: readonly MetricSpec[]) =>
+  metrics.some(({ type, object }) => type === 'Object' && isMalformed(object?.describedObject.apiVersion)),
+);
+
 const sources: Fields<MetricSpec, AutoscalerWrite> = {
   object: {
     describedObject: [
@@ -99,10 +105,7 @@ const sources: Fields<MetricSpec, AutoscalerWrite> = {
       // A stored autoscaler may keep malformed references.
       {
         apiVersion: whenParent(
-          (_, { old }) =>
-            !old?.spec.metrics?.some(
-              ({ type, object }) => type === 'Object' && isMalformed(object?.describedObject.apiVersion),
-            ),
+          (_, { old }) => !(old?.spec.metrics && hasMalformedObject(old.spec.metrics)),
           wellFormed,
         ),
       },

@@ -113,7 +113,7 @@ export const validateCertificateRequest = validator<Request>(() => ({
   },
 }));
 
-const block = /-----BEGIN ([^-]+)-----([\s\S]*?)-----END \1-----/g;
+const block = /-----BEGIN ([^-]+)-----([^-]*(?:-(?!----)[^-]*)*)-----END \1-----/g;
 
 /** `certificate` is base64 of PEM. */
 function certificateProblem(certificate: string): string | undefined {

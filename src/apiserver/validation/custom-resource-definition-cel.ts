@@ -1,10 +1,12 @@
 /** Compiles the CEL rules of a CRD's schema, and holds their estimated cost against the budgets. */
+
 import type { JsonSchema, Structural } from '../../api/crd/structural.ts';
 import { forbiddenIf, invalid, invalidIf, satisfies } from '../../api/validation/constraints.ts';
 import { at, define, type Rule, validate, when } from '../../api/validation/rules.ts';
 import { declarationOf, MAX_REQUEST } from '../../cel/crd-declarations.ts';
 import { MAX_ESTIMATE } from '../../cel/estimate.ts';
 import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
+import type { Steps } from '../../utils/turns.ts';
 import { goRule } from '../custom/schema/go-schema.ts';
 import { type CompiledRule, compileRules } from '../custom/schema/rules.ts';
 import { type Edge, edgesTo, type Site } from './schema-sites.ts';
@@ -98,7 +100,7 @@ const placedRule = define<Placed, boolean>(() => [
 const NO_TYPE =
   'internal error: failed to construct type information for x-kubernetes-validations rules: unable to convert structural schema to CEL declarations';
 
-function compileAt(site: Site, root: Structural): Placed[] | FieldError {
+function* compileAt(site: Site, root: Structural): Steps<Placed[] | FieldError> {
   const edges = edgesTo(site);
   const node = nodeAt(root, edges);
   if (!node) return [];
@@ -107,7 +109,7 @@ function compileAt(site: Site, root: Structural): Placed[] | FieldError {
   if (!declared) return fieldErrors.internal(path, NO_TYPE);
   const times = occurrences(edges, declared.minSize);
   const uncorrelated = edges.find(losesOldValue)?.parent.path;
-  return compileRules(node, declared).map((rule, i) => ({
+  return (yield* compileRules(node, declared)).map((rule, i) => ({
     ...rule,
     cost: Math.min(MAX_ESTIMATE, rule.cost * times),
     path: path.index(i),
@@ -143,8 +145,14 @@ function totalProblems(placed: readonly Placed[], path: Path): FieldError[] {
 }
 
 /** `sites` have rules, and are in the structural schema `root` at `path`. */
-export function celProblems(sites: readonly Site[], root: Structural, path: Path, limitEach: boolean): FieldError[] {
-  const results = sites.flatMap((site): (Placed | FieldError)[] => [compileAt(site, root)].flat());
+export function* celProblems(
+  sites: readonly Site[],
+  root: Structural,
+  path: Path,
+  limitEach: boolean,
+): Steps<FieldError[]> {
+  const results: (Placed | FieldError)[] = [];
+  for (const site of sites) for (const result of [yield* compileAt(site, root)].flat()) results.push(result);
   return [
     ...results.flatMap((result) => ('rule' in result ? validate(placedRule, result, limitEach, result.path) : result)),
     ...totalProblems(

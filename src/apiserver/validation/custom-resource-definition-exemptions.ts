@@ -1,11 +1,13 @@
 /** Which rules an update of a CRD need not meet, because the stored definition does not meet them either. */
+
 import type { CustomResourceDefinition, CustomResourceDefinitionVersion } from '../../api/apiextensions/v1.gen.ts';
 import { type JsonSchema, structuralOf, toJsonSchema } from '../../api/crd/structural.ts';
-import { isEmpty, validate, type Write } from '../../api/validation/rules.ts';
+import { isEmpty, type Rule, validate, type Write } from '../../api/validation/rules.ts';
+import { memoized } from '../../utils/lookup.ts';
 import { anySchema } from '../custom/schema/any-schema.ts';
 import { hasUnprunedDefaults } from '../custom/schema/default-problems.ts';
 import { isStructural } from '../custom/schema/structural-problems.ts';
-import { type KeywordScope, ratcheted } from './custom-resource-definition-keywords.ts';
+import type { KeywordScope } from './custom-resource-definition-keywords.ts';
 import { type ConversionExemptions, isBundle } from './custom-resource-definition-parts.ts';
 import { hasKnownReviewVersion } from './webhook-client.ts';
 
@@ -45,18 +47,15 @@ export const isEstablished = ({ status }: CustomResourceDefinition): boolean =>
 
 export function exemptionsOf({ object, old }: Write<CustomResourceDefinition>): Exemptions {
   const stored = schemasOf(old);
-  const structural = stored.filter(isStructural);
   const webhook = old?.spec.conversion?.webhook;
   const bundle = webhook?.clientConfig?.caBundle;
   return {
-    waived: new Set(
-      Object.values(ratcheted).filter((rule) =>
-        anywhere(stored, (schema) => validate(rule, schema, undefined).length > 0),
-      ),
+    waived: memoized((rule: Rule<JsonSchema>) =>
+      anywhere(stored, (schema) => validate(rule, schema, undefined).length > 0),
     ),
     schema: stored.length < (old?.spec.versions?.length ?? 0),
-    structural: structural.length < stored.length && !needsStructure(object),
-    prunedDefaults: structural.some((schema) => hasUnprunedDefaults(structuralOf(schema))),
+    structural: !needsStructure(object) && !stored.every(isStructural),
+    prunedDefaults: stored.some((schema) => hasUnprunedDefaults(structuralOf(schema)) && isStructural(schema)),
     reviewVersions: !hasKnownReviewVersion(webhook?.conversionReviewVersions),
     // Installers create a CRD with a placeholder, and inject the bundle afterwards.
     caBundle: !old || !isEstablished(old) || Boolean(bundle && !isBundle(bundle)),

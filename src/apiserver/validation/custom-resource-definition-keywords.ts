@@ -1,4 +1,5 @@
 /** Rules for the keywords of one subschema. They do not descend. */
+
 import type { ValidationRule } from '../../api/apiextensions/v1.gen.ts';
 import { isSchema, type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
 import {
@@ -28,10 +29,12 @@ import {
   type Rule,
   type Rules,
   rules,
+  validate,
   when,
   whenParent,
 } from '../../api/validation/rules.ts';
 import { asGiven } from '../../schema/given-empty.ts';
+import { contains } from '../../utils/lookup.ts';
 import { fieldPath } from '../custom/schema/field-path.ts';
 import { goItems } from '../custom/schema/go-schema.ts';
 import { itemsOf, propertyOf } from '../custom/schema/positions.ts';
@@ -91,7 +94,7 @@ export const ratcheted = {
         notNullable,
         ofKeys([
           when(
-            (property, items, key) => property.default === undefined && !items.required?.includes(key),
+            (property, items, key) => property.default === undefined && !contains(items.required, key),
             at('default', missing(`${KEY_PROPERTY} must have a default or be a required property`)),
           ),
           { nullable: optional(forbidden(`${KEY_PROPERTY} cannot be nullable`)) },
@@ -103,12 +106,12 @@ export const ratcheted = {
 
 export interface KeywordScope {
   readonly site: Site;
-  /** The ratcheted rules that do not apply. */
-  readonly waived: ReadonlySet<Rule<JsonSchema>>;
+  /** Whether a ratcheted rule does not apply. It reads the whole stored schema, so it is asked only on an error. */
+  readonly waived: (rule: Rule<JsonSchema>) => boolean;
 }
 
 const unlessWaived = (rule: Rule<JsonSchema>): Rule<JsonSchema, KeywordScope> =>
-  whenParent((_, { waived }) => !waived.has(rule), rule);
+  when((schema, _, { waived }) => validate(rule, schema, undefined).length > 0 && !waived(rule), rule);
 
 /** Whether an edge leads to the apiVersion, kind or metadata of a Kubernetes object. */
 const entersHeader = ({ parent, keyword, key }: Edge): boolean =>

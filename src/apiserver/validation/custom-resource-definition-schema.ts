@@ -1,8 +1,10 @@
 /** The schema of a CRD's version, in passes: the root, structure and defaults, every subschema's keywords, CEL. */
+
 import { type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
 import { forbidden, invalid } from '../../api/validation/constraints.ts';
 import { cases, define, optional, type Rule, validate, whenParent } from '../../api/validation/rules.ts';
-import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, isFull, type Path } from '../../schema/field-error.ts';
+import type { Steps } from '../../utils/turns.ts';
 import { defaultProblems } from '../custom/schema/default-problems.ts';
 import { goSchema } from '../custom/schema/go-schema.ts';
 import { structuralProblems, unsupportedKeyword } from '../custom/schema/structural-problems.ts';
@@ -69,31 +71,35 @@ const rootKeywords = define<JsonSchema, SchemaOptions>(() => [
 ]);
 
 /** The errors in the keywords of all subschemas, and the sites with CEL rules that have none in or below them. */
-function keywordPass(root: Site, { waived }: SchemaOptions) {
+function* keywordPass(root: Site, { waived }: SchemaOptions): Steps<{ errors: FieldError[]; compilable: Site[] }> {
   const errors: FieldError[] = [];
   const compilable: Site[] = [];
   const apply = (rule: Rule<JsonSchema, KeywordScope>, site: Site) => {
     for (const error of validate(rule, site.schema, { site, waived }, site.path)) errors.push(error);
   };
-  const visit = (site: Site) => {
+  function* visit(site: Site): Steps<void> {
+    if (isFull(errors)) return;
+    yield;
     const before = errors.length;
     apply(openApiKeywords, site);
-    for (const child of childSites(site)) visit(child);
+    for (const child of childSites(site)) yield* visit(child);
     apply(extensionKeywords, site);
     if (errors.length === before && site.schema['x-kubernetes-validations']?.length) compilable.push(site);
-  };
-  visit(root);
+  }
+  yield* visit(root);
   return { errors, compilable };
 }
 
-export function schemaProblems(schema: JsonSchema, path: Path, options: SchemaOptions): FieldError[] {
+export function* schemaProblems(schema: JsonSchema, path: Path, options: SchemaOptions): Steps<FieldError[]> {
   const unsupported = options.structural ? unsupportedKeyword(schema) : undefined;
+  yield;
   const root = options.structural && !unsupported ? structuralOf(schema) : undefined;
-  const shape = root ? structuralProblems(schema, path) : [];
+  yield;
+  const shape = root ? yield* structuralProblems(schema, path) : [];
   const structure =
     root && shape.length === 0 ? defaultProblems(root, path, { pruned: options.prunedDefaults }) : shape;
-  const { errors, compilable } = keywordPass({ schema, path }, options);
-  const cel = root && structure.length === 0 ? celProblems(compilable, root, path, options.limitRuleCost) : [];
+  const { errors, compilable } = yield* keywordPass({ schema, path }, options);
+  const cel = root && structure.length === 0 ? yield* celProblems(compilable, root, path, options.limitRuleCost) : [];
   const all = [...validate(rootKeywords, schema, options, path), ...structure, ...errors, ...cel];
   return all.length === 0 && unsupported ? [fieldErrors.invalid(path, '', unsupported)] : all;
 }

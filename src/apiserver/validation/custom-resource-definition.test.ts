@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { CustomResourceDefinition } from '../../api/apiextensions/v1.gen.ts';
 import type { JsonSchema } from '../../api/crd/structural.ts';
-import {
-  validateCustomResourceDefinition,
-  validateCustomResourceDefinitionUpdate,
-} from './custom-resource-definition.ts';
+import { atOnce } from '../../utils/turns.ts';
+import { validatingDefinition } from './custom-resource-definition.ts';
+
+const validate = (...args: Parameters<typeof validatingDefinition>) => atOnce(validatingDefinition(...args));
 
 function definition(schema: JsonSchema, more: object = {}): CustomResourceDefinition {
   const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: schema }, ...more };
@@ -26,7 +26,7 @@ function definition(schema: JsonSchema, more: object = {}): CustomResourceDefini
 
 const AT = 'spec.validation.openAPIV3Schema';
 const problems = (schema: JsonSchema, more: object = {}): string[] =>
-  validateCustomResourceDefinition(definition(schema, more)).map(({ field, body }) => `${field}: ${body}`);
+  validate(definition(schema, more)).map(({ field, body }) => `${field}: ${body}`);
 const ofSpec = (spec: JsonSchema): JsonSchema => ({ type: 'object', properties: { spec } });
 
 describe('schemas', () => {
@@ -95,7 +95,7 @@ describe('the rest', () => {
     const established = { ...old.status, conditions: [{ type: 'Established', status: 'True' }] };
     const before = { ...old, status: established } as CustomResourceDefinition;
     const changed: CustomResourceDefinition = { ...before, spec: { ...old.spec, scope: 'Cluster' } };
-    const found = validateCustomResourceDefinitionUpdate(changed, before);
+    const found = validate(changed, before);
     expect(found.map(({ field, body }) => `${field}: ${body}`)).toEqual([
       'spec.scope: Invalid value: "Cluster": field is immutable',
     ]);
@@ -104,6 +104,6 @@ describe('the rest', () => {
   test('a schema that was not structural when it was stored may stay so where unknown fields are kept', () => {
     const old = definition({ type: 'object', properties: { a: {} } });
     const before = { ...old, spec: { ...old.spec, preserveUnknownFields: true } };
-    expect(validateCustomResourceDefinitionUpdate(before, before)).toEqual([]);
+    expect(validate(before, before)).toEqual([]);
   });
 });

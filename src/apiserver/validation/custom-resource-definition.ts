@@ -4,6 +4,7 @@
  * A section that is the same in all versions is validated once, and Kubernetes reports its errors at the paths of
  * v1beta1: `spec.validation`, `spec.subresources` and so on.
  */
+
 import type {
   CustomResourceDefinition,
   CustomResourceDefinitionSpec,
@@ -38,7 +39,8 @@ import {
   orElse,
   type Rule,
   rules,
-  updateValidator,
+  type Update,
+  validating,
   validator,
   type Write,
   when,
@@ -47,6 +49,7 @@ import {
 } from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { asJson, Path } from '../../schema/field-error.ts';
+import { contains, hasName, lookupBy, memoized } from '../../utils/lookup.ts';
 import { goVersion } from '../custom/schema/go-schema.ts';
 import { unsupportedKeyword } from '../custom/schema/structural-problems.ts';
 import { APPROVAL, approvalOf } from './crd-approval.ts';
@@ -93,25 +96,29 @@ function without(version: Version, omitted: readonly Section[]): Version {
   return copy;
 }
 
-const isStored = (version: Version, section: Section, { old }: Scope): boolean =>
-  old?.spec.versions?.some((one) => one.name === version.name && deepEqual(one[section], version[section])) ?? false;
+const versionNamed = lookupBy<Version>(({ name }) => name);
+const anyHasStatus = memoized((versions: readonly Version[]) => versions.some((one) => one.subresources?.status));
+const byName = memoized(({ versions }: Scope) => Map.groupBy(versions, ({ name }) => name));
+
+function isStored(version: Version, section: Section, { old }: Scope): boolean {
+  const stored = versionNamed(old?.spec.versions, version.name);
+  return stored !== undefined && deepEqual(stored[section], version[section]);
+}
 
 /** Rules for the sections that a version has been left with. */
 function sectionRules(schemaField: string, noSchema: string): Rule<Version, Scope> {
   const schema = custom<Version, Scope>((version, _, scope, cursor) => {
     const given = schemaOf(version);
     if (!given) return;
-    const users = scope.shared.includes('schema')
-      ? scope.versions
-      : scope.versions.filter(({ name }) => name === version.name);
+    const users = scope.shared.includes('schema') ? scope.versions : (byName(scope).get(version.name) ?? []);
     const problems = schemaProblems(given, cursor.path.child(schemaField, 'openAPIV3Schema'), {
-      hasStatus: users.some((one) => one.subresources?.status),
+      hasStatus: anyHasStatus(users),
       structural: !scope.structural,
       prunedDefaults: !scope.prunedDefaults,
       limitRuleCost: !isStored(version, 'schema', scope),
       waived: scope.waived,
     });
-    for (const problem of problems) cursor.errors.push(problem);
+    cursor.defer(problems);
   });
   const inSchema = (
     part: Nested<readonly SelectableField[], Structural, Version>,
@@ -241,12 +248,12 @@ const storedVersions = define<readonly string[], Write<Definition>, Definition['
       [
         satisfies((stored, _, { object }) =>
           object.spec.versions?.flatMap(({ name, storage }) =>
-            storage && !stored.includes(name) ? `must have the storage version ${name}` : [],
+            storage && !contains(stored, name) ? `must have the storage version ${name}` : [],
           ),
         ),
         each(
           invalidIf(
-            (name, _, { object }) => !object.spec.versions?.some((version) => version.name === name),
+            (name, _, { object }) => !hasName(object.spec.versions, name),
             (name) =>
               `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in ${name} and removes ${name} from status.storedVersions`,
           ),
@@ -295,13 +302,13 @@ const name = define<string, Write<Definition>>(() =>
   ),
 );
 
-export const validateCustomResourceDefinition = validator<Definition>(() => [
+const created = define<Definition, Write<Definition>, undefined>(() => [
   { metadata: { generateName: name, name } },
   ownSpec,
   statusAndPolicy,
 ]);
 
-export const validateCustomResourceDefinitionUpdate = updateValidator<Definition>(() => [
+const updated = define<Definition, Update<Definition>, undefined>(() => [
   ownSpec,
   {
     spec: [
@@ -317,6 +324,10 @@ export const validateCustomResourceDefinitionUpdate = updateValidator<Definition
   },
   statusAndPolicy,
 ]);
+
+/** Real schemas have tens of thousands of nodes, so this takes several turns. */
+export const validatingDefinition = (object: Definition, old?: Definition) =>
+  old ? validating(updated, object, { object, old }) : validating(created, object, { object, old });
 
 export const validateCustomResourceDefinitionStatus = validator<Definition>(() => ({
   status: { acceptedNames: crdNames },

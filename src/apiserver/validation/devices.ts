@@ -1,4 +1,5 @@
 /** Rules that claims, classes and slices of devices share. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
+
 import type { Device, DeviceConfiguration, DeviceSelector } from '../../api/resource/v1.gen.ts';
 import {
   invalid,
@@ -29,6 +30,7 @@ import { compileDeviceSelector } from '../../cel/devices.ts';
 import { fieldErrors } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { isJsonObject } from '../../schema/json.ts';
+import { contains } from '../../utils/lookup.ts';
 import { csiDriverName } from './volume-sources.ts';
 
 export const MAX_CONFIG = 32;
@@ -134,7 +136,7 @@ export const bindingConditions = define<Binding>(() => [
     bindingFailureConditions: each(
       unique(),
       invalidIf(
-        (type, device) => device.bindingConditions?.includes(type),
+        (type, device) => contains(device.bindingConditions, type),
         'bindingFailureConditions must not overlap with bindingConditions',
       ),
     ),

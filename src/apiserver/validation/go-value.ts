@@ -11,6 +11,9 @@ interface GoField {
   readonly kind: string;
 }
 
+/** More do not fit in a message. */
+const MAX_ITEMS = 3000;
+
 const parsed = new Map<string, readonly GoField[]>();
 
 function fieldsOf(type: string): readonly GoField[] {
@@ -62,7 +65,8 @@ function goField(kind: string, value: unknown): unknown {
     case '?':
       return sorted(value ?? null);
     default:
-      if (kind.startsWith('[]')) return Array.isArray(value) ? value.map((one) => goValue(kind.slice(2), one)) : null;
+      if (kind.startsWith('[]'))
+        return Array.isArray(value) ? value.slice(0, MAX_ITEMS).map((one) => goValue(kind.slice(2), one)) : null;
       if (kind.startsWith('*')) return value === undefined ? null : goValue(kind.slice(1), value);
       return goValue(kind, value);
   }

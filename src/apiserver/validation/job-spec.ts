@@ -34,6 +34,7 @@ import {
   whenParent,
 } from '../../api/validation/rules.ts';
 import { quote } from '../../schema/quote.ts';
+import { hasName } from '../../utils/lookup.ts';
 import { domainPrefixedPath } from './domain-path.ts';
 import { goValue } from './go-value.ts';
 import { indexesProblem, parseIndexes } from './job-indexes.ts';
@@ -80,8 +81,7 @@ const notIndexed = define<JobSpec>(() => ({
 const onExitCodes = define<PodFailurePolicyOnExitCodesRequirement, JobSpec>(() => ({
   operator: requiredOneOf('In', 'NotIn'),
   containerName: invalidIf(
-    (name, _, { template: { spec } }) =>
-      ![spec.containers, spec.initContainers].some((list) => list?.some((one) => one.name === name)),
+    (name, _, { template: { spec } }) => ![spec.containers, spec.initContainers].some((list) => hasName(list, name)),
     'must be one of the container or initContainer names in the pod template',
   ),
   values: orElse(

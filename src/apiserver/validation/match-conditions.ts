@@ -6,7 +6,7 @@ import { define, derived, each, orEmpty } from '../../api/validation/rules.ts';
 import { AdmissionCompiler } from '../../cel/admission.ts';
 import { BOOL } from '../../cel/types.ts';
 
-const spaces = /^[\t-\r \u0085\p{Z}]+|[\t-\r \u0085\p{Z}]+$/gu;
+const spaces = /^[\t-\r \u0085\p{Z}]+|(?<![\t-\r \u0085\p{Z}])[\t-\r \u0085\p{Z}]+$/gu;
 
 /** Like Go's strings.TrimSpace. */
 export const trim = (text: string): string => text.replace(spaces, '');

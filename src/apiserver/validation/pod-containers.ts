@@ -26,6 +26,7 @@ import {
   whenParent,
   withContext,
 } from '../../api/validation/rules.ts';
+import { hasName } from '../../utils/lookup.ts';
 import { envSource, envVar } from './pod-environment.ts';
 import { volumeDevices, volumeMounts } from './pod-mounts.ts';
 import { probesAndHooks } from './pod-probes.ts';
@@ -162,7 +163,7 @@ const unsupportedOnEphemeral = (...fields: readonly (keyof EphemeralContainer)[]
   fields.map((field): Rule<EphemeralContainer> => when((one) => isGiven(one, field), at(field, notEphemeral)));
 
 const isTarget = (target: string, spec: PodSpec) =>
-  [spec.containers, spec.initContainers].some((list) => list?.some(({ name }) => name === target));
+  [spec.containers, spec.initContainers].some((list) => hasName(list, target));
 
 export const ephemeralContainers = define<readonly EphemeralContainer[], PodScope>(() =>
   each(

@@ -1,7 +1,8 @@
-import type { EnvFromSource, EnvVar, EnvVarSource, PodSpec } from '../../api/core/v1.gen.ts';
+import type { EnvFromSource, EnvVar, EnvVarSource, PodSpec, Volume } from '../../api/core/v1.gen.ts';
 import { countSet, emptyString, invalidIf, notFound, required, satisfies } from '../../api/validation/constraints.ts';
 import { configKey, dnsLabel, dnsSubdomain, matches, noBacksteps } from '../../api/validation/formats.ts';
 import { at, define, each, type Fields, firstError, optional, orEmpty, when } from '../../api/validation/rules.ts';
+import { lookupBy } from '../../utils/lookup.ts';
 import { subdomainName } from '../metadata/names.ts';
 import { containerResourceField, podField } from './downward-api.ts';
 import { type AnyContainer, everyContainer, type PodScope, someContainer } from './pod-scope.ts';
@@ -70,7 +71,7 @@ export const envSource = define<EnvFromSource>(() => [
   ),
 ]);
 
-const volumeNamed = (volumeName: string, { volumes }: PodSpec) => volumes?.findLast(({ name }) => name === volumeName);
+const volumeNamed = lookupBy<Volume>(({ name }) => name, 'last');
 const readsFile = ({ valueFrom }: EnvVar) => valueFrom?.fileKeyRef;
 const hasFileVariable = ({ env }: AnyContainer) => env?.some(readsFile);
 
@@ -83,9 +84,9 @@ export const fileVariableVolumes = define<PodSpec, PodScope>(() =>
         valueFrom: {
           fileKeyRef: {
             volumeName: firstError(
-              when((name, _, { spec }) => !volumeNamed(name, spec), notFound),
+              when((name, _, { spec }) => !volumeNamed(spec.volumes, name), notFound),
               invalidIf(
-                (name, _, { spec }) => !volumeNamed(name, spec)?.emptyDir,
+                (name, _, { spec }) => !volumeNamed(spec.volumes, name)?.emptyDir,
                 'referenced volume must be of type emptyDir',
               ),
             ),

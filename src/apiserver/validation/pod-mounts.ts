@@ -10,6 +10,7 @@ import {
 } from '../../api/validation/constraints.ts';
 import { descendingPath, hasBacksteps } from '../../api/validation/formats.ts';
 import { at, define, each, firstError, optional, type Rule, when, withContext } from '../../api/validation/rules.ts';
+import { hasName, lookupBy } from '../../utils/lookup.ts';
 import type { AnyContainer, PodScope } from './pod-scope.ts';
 
 interface MountScope {
@@ -21,6 +22,8 @@ const inContainer = <T>(item: Rule<T, MountScope>): Rule<readonly T[], PodScope,
   withContext((_, container, { volumes }): MountScope => ({ container, volumes }), each(item));
 
 const knownVolume = define<string, MountScope>(() => when((name, _, { volumes }) => !volumes.has(name), notFound));
+const deviceAt = lookupBy<VolumeDevice>(({ devicePath }) => devicePath);
+const mountAt = lookupBy<VolumeMount>(({ mountPath }) => mountPath);
 const once = (): Rule<string> => unique(undefined, invalid('must be unique'));
 
 const recursive = define<string, unknown, VolumeMount>(() => [
@@ -36,11 +39,11 @@ const mount = define<VolumeMount, MountScope>(() => [
   { name: [required(), knownVolume], mountPath: [required(), once()] },
   when((_mount, _, { container }) => container.volumeDevices, {
     name: invalidIf(
-      (name, _, { container }) => container.volumeDevices?.some((device) => device.name === name),
+      (name, _, { container }) => hasName(container.volumeDevices, name),
       'must not already exist in volumeDevices',
     ),
     mountPath: invalidIf(
-      (path, _, { container }) => container.volumeDevices?.some(({ devicePath }) => devicePath === path),
+      (path, _, { container }) => deviceAt(container.volumeDevices, path),
       'must not already exist as a path in volumeDevices',
     ),
   }),
@@ -86,11 +89,11 @@ const device = define<VolumeDevice, MountScope>(() => [
   },
   {
     name: invalidIf(
-      (name, _, { container }) => container.volumeMounts?.some((other) => other.name === name),
+      (name, _, { container }) => hasName(container.volumeMounts, name),
       'must not already exist in volumeMounts',
     ),
     devicePath: invalidIf(
-      (path, _, { container }) => container.volumeMounts?.some(({ mountPath }) => mountPath === path),
+      (path, _, { container }) => mountAt(container.volumeMounts, path),
       'must not already exist as a path in volumeMounts',
     ),
   },

@@ -41,6 +41,7 @@ import {
 } from '../../api/validation/rules.ts';
 import { fieldErrors } from '../../schema/field-error.ts';
 import { familyOf, looseAddress } from '../../utils/ip.ts';
+import { contains, hasName, lookupBy, memoized } from '../../utils/lookup.ts';
 import { annotationUpdate } from './pod-annotations.ts';
 import { linuxOnly } from './pod-os.ts';
 import { type AnyContainer, someContainer } from './pod-scope.ts';
@@ -58,8 +59,7 @@ const kubeletConditions = new Set([
   'Ready',
 ]);
 const generation = atLeast(0, 'must be a non-negative integer');
-const named = (containers: readonly Container[] | undefined, name: string) =>
-  containers?.find((one) => one.name === name);
+const named = lookupBy<Container>(({ name }) => name);
 
 /** Whether the kubelet starts a container again after this exit code. */
 function restarts({ restartPolicy, restartPolicyRules }: Container, spec: PodSpec, exitCode: number): boolean {
@@ -73,13 +73,16 @@ function restarts({ restartPolicy, restartPolicyRules }: Container, spec: PodSpe
 const restartsAll = ({ restartPolicyRules }: AnyContainer) =>
   restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers');
 
+const mayRestartAll = memoized((spec: PodSpec) => someContainer(spec, restartsAll));
+const unterminated = lookupBy<ContainerStatus>(({ name, state }) => (state?.terminated ? undefined : name));
+
 /** A container that has ended for good stays terminated. Ephemeral containers, which have no `kind`, never restart. */
 function staysTerminated(list: StatusList, kind?: Kind): Rule<PodStatus, PodUpdate> {
   const revived = ({ name, state }: ContainerStatus, status: PodStatus, { old: { spec } }: PodUpdate): boolean => {
-    if (!state?.terminated || !status[list]?.some((now) => now.name === name && !now.state?.terminated)) return false;
+    if (!state?.terminated || !unterminated(status[list], name)) return false;
     if (!kind) return true;
     const container = named(spec[kind], name);
-    return !someContainer(spec, restartsAll) && !(container && restarts(container, spec, state.terminated.exitCode));
+    return !mayRestartAll(spec) && !(container && restarts(container, spec, state.terminated.exitCode));
   };
   return at(
     list,
@@ -120,13 +123,14 @@ const extendedClaim = define<PodExtendedResourceClaimStatus, PodUpdate>(() => ({
 
 type Address = { readonly ip?: string };
 
+const withIp = lookupBy<Address>(({ ip }) => ip);
 const familiesOf = (addresses: readonly Address[]) => addresses.map(({ ip = '' }) => familyOf(looseAddress(ip) ?? ''));
 
 /** At most one address of each family. Stored addresses may stay, however they are spelled. */
 const addresses = (field: 'podIPs' | 'hostIPs') =>
   rules<readonly Address[], PodUpdate>(
     each({
-      ip: orEmpty(when((ip, _, { old }) => !old.status[field]?.some((one) => one.ip === ip), at('..', ipAddress))),
+      ip: orEmpty(when((ip, _, { old }) => !withIp(old.status[field], ip), at('..', ipAddress))),
     }),
     when(
       ({ length }) => length > 1,
@@ -162,15 +166,16 @@ const users = define<readonly ContainerStatus[], PodUpdate>(() =>
   }),
 );
 
-const claimKeys = ({ resources }: Container) =>
-  (resources?.claims ?? []).map(({ name, request }) => `claim:${name}${request ? `/${request}` : ''}`);
+const claimKeys = memoized(({ resources }: Container) =>
+  (resources?.claims ?? []).map(({ name, request }) => `claim:${name}${request ? `/${request}` : ''}`),
+);
 
 /** The context is the container that the status is of, if the spec has it. */
 const deviceHealth = define<ResourceStatus, Container | undefined>(() => ({
   name: when(
     (name) => name.startsWith('claim:'),
     invalidIf(
-      (name, _, container) => container && !claimKeys(container).includes(name),
+      (name, _, container) => container && !contains(claimKeys(container), name),
       "must match one of the container's resource claims in a format 'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty",
     ),
     invalidIf(
@@ -222,7 +227,7 @@ export const validatePodStatusUpdate = updateValidator<Pod>(() => [
         resourceClaimStatuses: each({
           name: [
             invalidIf(
-              (name, _, { object }) => !object.spec.resourceClaims?.some((claim) => claim.name === name),
+              (name, _, { object }) => !hasName(object.spec.resourceClaims, name),
               'must match the name of an entry in `spec.resourceClaims`',
             ),
             unique(),

@@ -37,6 +37,7 @@ import {
 import { deepEqual } from '../../schema/equal.ts';
 import { Path } from '../../schema/field-error.ts';
 import { quote } from '../../schema/quote.ts';
+import { hasName, lookupBy } from '../../utils/lookup.ts';
 import { goValue } from './go-value.ts';
 import { anyPod } from './pod.ts';
 import { annotationsOfPod, annotationUpdate } from './pod-annotations.ts';
@@ -63,9 +64,13 @@ const shorterDeadline = define<number, PodUpdate>(() =>
   ),
 );
 
-const untimed = (toleration: Toleration) => ({ ...toleration, tolerationSeconds: undefined });
-const keepsAll = (now: readonly Toleration[], before: readonly Toleration[] = []) =>
-  before.every((old) => now.some((toleration) => deepEqual(untimed(toleration), untimed(old))));
+const untimed = ({ key, operator, value, effect }: Toleration) => JSON.stringify([key, operator, value, effect]);
+
+function keepsAll(now: readonly Toleration[], before: readonly Toleration[] = []): boolean {
+  if (deepEqual(now, before)) return true;
+  const kept = new Set(now.map(untimed));
+  return before.every((old) => kept.has(untimed(old)));
+}
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 const requiredTerms = ({ affinity }: PodSpec) => affinity?.nodeAffinity?.[REQUIRED]?.nodeSelectorTerms;
@@ -161,7 +166,7 @@ const otherChanges = define<PodSpec, PodUpdate>(() => [
     ),
     schedulingGates: each({
       name: forbiddenIf(
-        (name, _, { old }) => !old.spec.schedulingGates?.some((gate) => gate.name === name),
+        (name, _, { old }) => !hasName(old.spec.schedulingGates, name),
         (name) => `only deletion is allowed, but found new scheduling gate '${name}'`,
       ),
     }),
@@ -194,8 +199,10 @@ export const validatePodUpdate = updateValidator<Pod>(() =>
   ),
 );
 
+const ephemeralNamed = lookupBy<EphemeralContainer>(({ name }) => name, 'last');
+
 function ephemeralChange(before: EphemeralContainer, { spec }: Pod): string | undefined {
-  const after = spec.ephemeralContainers?.findLast(({ name }) => name === before.name);
+  const after = ephemeralNamed(spec.ephemeralContainers, before.name);
   if (!after) return 'removed\n';
   return deepEqual(after, before) ? undefined : `changed\n${ephemeralContainerDiff(before, after)}`;
 }

@@ -33,6 +33,7 @@ import {
   withContext,
 } from '../../api/validation/rules.ts';
 import { compareQuantities } from '../../schema/quantity.ts';
+import { memoized } from '../../utils/lookup.ts';
 import { containerResourceField, podField } from './downward-api.ts';
 import { claimSpec } from './persistent-volume-claim.ts';
 import { pullPolicy } from './pod-containers.ts';
@@ -200,6 +201,10 @@ const source = define<Volume, PodScope>(() =>
   }),
 );
 
+const ephemeralClaims = memoized(
+  (scope: PodScope) => new Set(scope.spec.volumes?.map((volume) => volume.ephemeral && claimName(volume, scope))),
+);
+
 export const podVolumes = define<readonly Volume[], PodScope>(() =>
   each(
     firstError(
@@ -210,8 +215,7 @@ export const podVolumes = define<readonly Volume[], PodScope>(() =>
     {
       persistentVolumeClaim: {
         claimName: invalidIf(
-          (name, _, scope) =>
-            name && scope.spec.volumes?.some((other) => other.ephemeral && claimName(other, scope) === name),
+          (name, _, scope) => name && ephemeralClaims(scope).has(name),
           'must not reference a PVC that gets created for an ephemeral volume',
         ),
       },

@@ -50,6 +50,7 @@ import {
 } from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
+import { lookupBy } from '../../utils/lookup.ts';
 import { interfaceAddress } from './addresses.ts';
 import { conditions } from './conditions.ts';
 import {
@@ -260,6 +261,8 @@ const deviceStatus = define<AllocatedDeviceStatus, ReadonlySet<string>>(() => [
   },
 ]);
 
+const withUid = lookupBy<{ readonly uid: string }>(({ uid }) => uid);
+
 export const validateResourceClaimStatus = updateValidator<ResourceClaim>(() => ({
   status: [
     {
@@ -280,7 +283,7 @@ export const validateResourceClaimStatus = updateValidator<ResourceClaim>(() => 
           forbiddenIf(
             (users, _, { object, old }) =>
               object.metadata.deletionTimestamp &&
-              users.some((user) => !old.status?.reservedFor?.some((known) => deepEqual(known, user))),
+              users.some((user) => !deepEqual(withUid(old.status?.reservedFor, user.uid), user)),
             'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set',
           ),
         ),

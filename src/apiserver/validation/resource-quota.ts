@@ -15,6 +15,7 @@ import {
 } from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { asGiven } from '../../schema/given-empty.ts';
+import { contains, memoized } from '../../utils/lookup.ts';
 
 const ofPods = /^(?:pods|(?:requests\.|limits\.)?(?:cpu|memory))$/;
 
@@ -31,10 +32,13 @@ const scopes: ReadonlyMap<string, { readonly counts: RegExp; readonly hasValues?
 
 const MISPLACED = 'unsupported scope applied to resource';
 
-const isMisplaced = (scope: string, { hard = {} }: ResourceQuotaSpec): boolean =>
-  Object.keys(hard).some((name) => isStandardQuota(name) && scopes.get(scope)?.counts.test(name) === false);
+const misplacedScopes = memoized(({ hard = {} }: ResourceQuotaSpec) => {
+  const standard = Object.keys(hard).filter(isStandardQuota);
+  return [...scopes].filter(([, { counts }]) => standard.some((name) => !counts.test(name))).map(([scope]) => scope);
+});
+const isMisplaced = (scope: string, spec: ResourceQuotaSpec): boolean => misplacedScopes(spec).includes(scope);
 const conflict = (names: readonly string[]): boolean =>
-  names.some((name) => scopes.has(`Not${name}`) && names.includes(`Not${name}`));
+  names.some((name) => scopes.has(`Not${name}`) && contains(names, `Not${name}`));
 
 const goScopes = ({ scopeSelector }: ResourceQuotaSpec): object => ({
   MatchExpressions: (scopeSelector?.matchExpressions ?? []).map((requirement) => ({

@@ -1,4 +1,5 @@
 /** ResourceSlices: the devices a driver offers. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
+
 import type { Counter, Device, DeviceAttribute, ResourceSlice, ResourceSliceSpec } from '../../api/resource/v1.gen.ts';
 import {
   countSet,
@@ -41,6 +42,7 @@ import {
   writeValidator,
 } from '../../api/validation/rules.ts';
 import { deepEqual } from '../../schema/equal.ts';
+import { lookupBy } from '../../utils/lookup.ts';
 import { consumableCapacity } from './device-capacity.ts';
 import { attributeName, bindingConditions, boundedKeys, deviceTaintEffect, listOfAtMost, poolName } from './devices.ts';
 import { goValue } from './go-value.ts';
@@ -109,6 +111,8 @@ const PER_DEVICE = '`perDeviceNodeSelection` is set to true in the ResourceSlice
 const DEVICE_PLACE = `exactly one of \`nodeName\`, \`nodeSelector\`, or \`allNodes\` is required when ${PER_DEVICE}`;
 const SLICE_PLACE = 'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required';
 
+const deviceNamed = lookupBy<Device>(({ name }) => name);
+
 const device = define<Device, SliceWrite, ResourceSliceSpec>(() => [
   { name: dnsLabel },
   derived(
@@ -130,7 +134,7 @@ const device = define<Device, SliceWrite, ResourceSliceSpec>(() => [
     ),
     // Stored taints may have effects from a newer version.
     taints: when(
-      (taints, { name }, { old }) => !deepEqual(taints, old?.spec.devices?.find((one) => one.name === name)?.taints),
+      (taints, { name }, { old }) => !deepEqual(taints, deviceNamed(old?.spec.devices, name)?.taints),
       listOfAtMost(16, { key: qualifiedName, value: labelValue, effect: required(deviceTaintEffect) }),
     ),
     consumesCounters: listOfAtMost(

@@ -23,6 +23,7 @@ import {
   when,
   whenParent,
 } from '../../api/validation/rules.ts';
+import { lookupBy } from '../../utils/lookup.ts';
 import { loadBalancerHostname } from './ingress.ts';
 import { anyService, isHeadless, loadBalancerClass, needsHealthCheck, type ServiceSpec } from './service.ts';
 
@@ -109,6 +110,8 @@ export const validateServiceUpdate = updateValidator<Service>(() => [
   anyService,
 ]);
 
+const withIp = lookupBy<{ readonly ip?: string }>(({ ip }) => ip);
+
 export const validateServiceStatusUpdate = updateValidator<Service>(() => ({
   status: {
     loadBalancer: {
@@ -119,10 +122,7 @@ export const validateServiceStatusUpdate = updateValidator<Service>(() => ({
             "may only be used when `spec.type` is 'LoadBalancer'",
           ),
           each({
-            ip: when(
-              (ip, _, { old }) => ip && !old.status.loadBalancer?.ingress?.some((one) => one.ip === ip),
-              ipAddress,
-            ),
+            ip: when((ip, _, { old }) => ip && !withIp(old.status.loadBalancer?.ingress, ip), ipAddress),
             ipMode: whenParent(
               ({ ip }) => ip,
               [present('must be specified when `ip` is set'), oneOf('Proxy', 'VIP')],

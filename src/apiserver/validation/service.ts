@@ -1,4 +1,5 @@
 /** https://kubernetes.io/docs/concepts/services-networking/service/ */
+
 import type { Service, ServicePort } from '../../api/core/v1.gen.ts';
 import {
   between,
@@ -38,6 +39,7 @@ import {
   whenParent,
 } from '../../api/validation/rules.ts';
 import { Path } from '../../schema/field-error.ts';
+import { contains, memoized } from '../../utils/lookup.ts';
 import { cidr, routableAddress } from './addresses.ts';
 
 export type ServiceSpec = Service['spec'];
@@ -107,11 +109,13 @@ const trafficPolicy = oneOf('Cluster', 'Local');
 const splitRanges = (text = ''): readonly string[] => (text.trim() === '' ? [] : text.split(','));
 
 /** Padding has always been allowed, and stored ranges may stay as they are. */
-const sourceRange = (stored: (old: Service) => readonly string[] | undefined): Rule<string, Write<Service>> =>
-  derived(
+function sourceRange(stored: (old: Service) => readonly string[] | undefined): Rule<string, Write<Service>> {
+  const storedIn = memoized(stored);
+  return derived(
     (text: string) => text.trim(),
-    when((range, _, { old }) => !(old && stored(old)?.includes(range)), cidr),
+    when((range, _, { old }) => !(old && contains(storedIn(old), range)), cidr),
   );
+}
 
 /** The annotation counts only where the field is empty. */
 const sourceRanges = define<ServiceSpec, Write<Service>, Service>(() =>
@@ -178,7 +182,7 @@ export const anyService = define<Service, Write<Service>>(() => ({
       }),
       externalIPs: each(
         firstError(
-          when((ip, _, { old }) => !old?.spec.externalIPs?.includes(ip), ipAddress),
+          when((ip, _, { old }) => !contains(old?.spec.externalIPs, ip), ipAddress),
           routableAddress,
         ),
       ),

@@ -1,17 +1,25 @@
 import type { EphemeralContainer, PodSpec } from '../../api/core/v1.gen.ts';
 import { goJson } from '../../schema/go-text.ts';
+import { countValues } from '../../schema/json-limits.ts';
 import { goPodSpec, goValue } from './go-value.ts';
 import { unifiedDiff } from './unified-diff.ts';
 
+/** The Go form of a value has every field, so its text is up to twenty times as long. */
+const MAX_COMPARED_VALUES = 3000;
+
 /** What a change of what cannot be changed changes, as Kubernetes tells it. */
-export const podSpecDiff = (old: PodSpec, now: PodSpec): string =>
-  unifiedDiff(goJson(goPodSpec({ ...old }), 1), goJson(goPodSpec({ ...now }), 1));
+function diff<T>(goForm: (value: T) => unknown, old: T, now: T): string {
+  if (Math.max(countValues(old), countValues(now)) > MAX_COMPARED_VALUES) return '(too large to show the difference)\n';
+  return unifiedDiff(goJson(goForm(old), 1), goJson(goForm(now), 1));
+}
+
+export const podSpecDiff = (old: PodSpec, now: PodSpec): string => diff((spec) => goPodSpec({ ...spec }), old, now);
 
 export const ephemeralContainerDiff = (old: EphemeralContainer, now: EphemeralContainer): string =>
-  unifiedDiff(goJson(goValue('EphemeralContainer', old), 1), goJson(goValue('EphemeralContainer', now), 1));
+  diff((container) => goValue('EphemeralContainer', container), old, now);
 
 export const specDiff = (
   type: 'PersistentVolumeClaimSpec' | 'PersistentVolumeSource',
   old: object,
   now: object,
-): string => unifiedDiff(goJson(goValue(type, old), 1), goJson(goValue(type, now), 1));
+): string => diff((spec) => goValue(type, spec), old, now);

@@ -53,6 +53,7 @@ import {
 import { deepEqual } from '../../schema/equal.ts';
 import { fieldErrors } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
+import { lookupBy } from '../../utils/lookup.ts';
 import { goValue } from './go-value.ts';
 import { inlineVolume } from './persistent-volume.ts';
 import { csiDriverName } from './volume-sources.ts';
@@ -173,6 +174,8 @@ const csiNode = define<CSINode>(() => ({
 /** Only a driver's `allocatable` may change while it is registered. */
 const registration = ({ nodeID, topologyKeys }: CSINodeDriver) => [nodeID, topologyKeys ?? null];
 
+const driverNamed = lookupBy<CSINodeDriver>(({ name }) => name);
+
 export const validateCsiNode = validator<CSINode>(() => csiNode);
 export const validateCsiNodeUpdate = updateValidator<CSINode>(() => [
   csiNode,
@@ -183,9 +186,7 @@ export const validateCsiNodeUpdate = updateValidator<CSINode>(() => [
           '..',
           invalidIf(
             (driver, _, { old }) =>
-              old.spec.drivers?.some(
-                (one) => one.name === driver.name && !deepEqual(registration(one), registration(driver)),
-              ),
+              !deepEqual(registration(driverNamed(old.spec.drivers, driver.name) ?? driver), registration(driver)),
             IMMUTABLE,
             (driver) => ({
               Name: driver.name,

@@ -4,9 +4,12 @@
  * its characters are in the way; lines as a literal block; folded at the first space after column 80.
  */
 const WIDTH = 80;
+/** Each line repeats the indentation, which could make a deeply nested text gigabytes long. */
+const MAX_INDENTATION = 16 * 1024 * 1024;
 
 /** `column`: where the text starts; `indent`: where its further lines do. */
 export function yamlScalar(text: string, column: number, indent: number): string {
+  if (text.length * indent > MAX_INDENTATION) return onOneLine(text);
   const found = analyze(text);
   if (text.includes('\n')) return found.block ? literal(text, indent) : doubleQuoted(text, column, indent);
   if (!isText(text)) return doubleQuoted(text, column, indent);
@@ -17,9 +20,9 @@ export function yamlScalar(text: string, column: number, indent: number): string
 /** Text as the key of a mapping: on one line. */
 export function yamlKey(text: string): string {
   const found = analyze(text);
-  if (text.includes('\n') || !isText(text)) return doubleQuoted(text, 0, 0, Number.POSITIVE_INFINITY);
+  if (text.includes('\n') || !isText(text)) return onOneLine(text);
   if (found.plain) return text;
-  return found.single ? `'${text.replaceAll("'", "''")}'` : doubleQuoted(text, 0, 0, Number.POSITIVE_INFINITY);
+  return found.single ? `'${text.replaceAll("'", "''")}'` : onOneLine(text);
 }
 
 const indicator = /^(?:[#,[\]{}&*!|>'"%@`]|---|\.\.\.|[?:-](?:[ \t]|$))|:(?:[ \t]|$)|[ \t\n\u0085\u2028\u2029]#/;
@@ -82,32 +85,30 @@ export function isTime(text: string): boolean {
 
 const newLine = (indent: number): string => `\n${' '.repeat(indent)}`;
 
-/** Breaks at single spaces beyond the width. `quote` is doubled. */
-function folded(text: string, start: number, indent: number, quote = ''): string {
-  if (quote === '' && start + text.length <= WIDTH) return text;
-  const characters = [...text];
+/** Replaces the first of `breaks` beyond the width by a new line, again and again. */
+function fold(text: string, start: number, indent: number, breaks: RegExp): string {
   let out = '';
-  let column = start;
-  let space = false;
-  for (const [i, character] of characters.entries()) {
-    const inside = i > 0 && i < characters.length - 1;
-    if (character === ' ' && !space && column > WIDTH && inside && characters[i + 1] !== ' ') {
-      out += newLine(indent);
-      column = indent;
-    } else if (character === quote) {
-      out += quote + quote;
-      column += 2;
-    } else {
-      out += character;
-      column++;
-    }
-    space = character === ' ';
+  let from = 0;
+  for (let column = start; ; ) {
+    breaks.lastIndex = Math.max(1, from, from + WIDTH + 1 - column);
+    const at = breaks.exec(text)?.index;
+    if (at === undefined) return out + text.slice(from);
+    // A space at the start of a line would be lost.
+    const kept = text[at + 1] === ' ' ? '\\' : '';
+    out += text.slice(from, at) + newLine(indent) + kept;
+    from = at + 1;
+    column = indent + kept.length;
   }
-  return out;
 }
 
+const singleSpace = /(?<! ) (?! |$)/g;
+const firstSpace = /(?<! ) (?!$)/g;
+
+const folded = (text: string, column: number, indent: number): string =>
+  column + text.length <= WIDTH ? text : fold(text, column, indent, singleSpace);
+
 const singleQuoted = (text: string, column: number, indent: number): string =>
-  `'${folded(text, column + 1, indent, "'")}'`;
+  `'${folded(text.replaceAll("'", "''"), column + 1, indent)}'`;
 
 const escapes: Readonly<Record<string, string>> = {
   '\0': '0',
@@ -137,29 +138,12 @@ function escaped(character: string): string {
   return code.length <= 4 ? `\\u${code.padStart(4, '0')}` : `\\U${code.padStart(8, '0')}`;
 }
 
-function doubleQuoted(text: string, start: number, indent: number, width = WIDTH): string {
-  const characters = [...text];
-  let out = '"';
-  let column = start + 1;
-  let space = false;
-  for (const [i, character] of characters.entries()) {
-    const inside = i > 0 && i < characters.length - 1;
-    if (character === ' ' && !space && column > width && inside) {
-      out += newLine(indent);
-      column = indent;
-      if (characters[i + 1] === ' ') {
-        out += '\\';
-        column++;
-      }
-    } else {
-      const written = escaped(character);
-      out += written;
-      column += [...written].length;
-    }
-    space = character === ' ';
-  }
-  return `${out}"`;
-}
+const mayNeedEscape = /[^ !#-[\]-~\u00a0-\u2027\u202a-\ud7ff]/gu;
+
+const onOneLine = (text: string): string => `"${text.replace(mayNeedEscape, escaped)}"`;
+
+const doubleQuoted = (text: string, column: number, indent: number): string =>
+  `"${fold(text.replace(mayNeedEscape, escaped), column + 1, indent, firstSpace)}"`;
 
 /** A block that keeps its lines; without the line's end after it. */
 function literal(text: string, indent: number): string {

@@ -8,6 +8,7 @@ import {
 } from 'js-yaml';
 import { fromBigInt } from '../int64.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../json.ts';
+import { MAX_REPORTED } from '../message-limits.ts';
 import { quote } from '../quote.ts';
 import { errorAt } from './error.ts';
 import { type EventStream, MAX_YAML_DEPTH } from './events.ts';
@@ -23,7 +24,7 @@ export interface ParsedYaml {
 type Value = Scalar | unknown[] | JsonObject;
 
 const STANDARD_TAGS = 'tag:yaml.org,2002:';
-const MAX_ALIASED_CHARACTERS = 64 * 1024 * 1024;
+const MAX_ALIASED_CHARACTERS = 8 * 1024 * 1024;
 
 /** Kubernetes' limit: aliases may supply 99% of up to 400,000 nodes, falling to 10% of 4 million. */
 function maxAliasedNodes(total: number): number {
@@ -60,6 +61,7 @@ export class ValueBuilder {
     let line = 1;
     const repeated = this.#duplicates
       .sort((a, b) => a.offset - b.offset)
+      .slice(0, MAX_REPORTED)
       .map(({ offset, name }, i, all) => {
         line += this.#stream.source.slice(all[i - 1]?.offset, offset).split('\n').length - 1;
         return `line ${line}: key ${name} already set in map`;

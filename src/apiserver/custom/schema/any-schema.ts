@@ -2,21 +2,19 @@ import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 
 /** Whether any part of a schema, or all of it, is as asked. */
 export function anySchema(schema: JsonSchema, is: (schema: JsonSchema) => boolean): boolean {
-  return is(schema) || partsOf(schema).some((part) => anySchema(part, is));
+  if (is(schema)) return true;
+  for (const keyword of unnamed) {
+    const parts = schema[keyword];
+    if (parts && parts !== true && (isSchema(parts) ? [parts] : parts).some((part) => anySchema(part, is))) return true;
+  }
+  for (const keyword of named) {
+    const parts = schema[keyword];
+    if (parts && Object.values(parts).some((part) => isOne(part) && anySchema(part, is))) return true;
+  }
+  return false;
 }
 
-const partsOf = (schema: JsonSchema): JsonSchema[] => {
-  const { items, not, allOf = [], anyOf = [], oneOf = [], additionalProperties, additionalItems } = schema;
-  const single = [not, additionalProperties, additionalItems].filter((part) => typeof part === 'object');
-  const named = [schema.properties, schema.patternProperties, schema.definitions, schema.dependencies];
-  return [
-    ...(items ? (isSchema(items) ? [items] : items) : []),
-    ...allOf,
-    ...anyOf,
-    ...oneOf,
-    ...single,
-    ...named.flatMap((parts) => Object.values(parts ?? {}).filter(isOne)),
-  ];
-};
+const unnamed = ['items', 'allOf', 'anyOf', 'oneOf', 'not', 'additionalProperties', 'additionalItems'] as const;
+const named = ['properties', 'patternProperties', 'definitions', 'dependencies'] as const;
 
 const isOne = (part: JsonSchema | readonly string[]): part is JsonSchema => !Array.isArray(part);

@@ -6,8 +6,9 @@
 
 import { type JsonSchema, type Structural, structuralOf } from '../../../api/crd/structural.ts';
 import { model } from '../../../api/model.ts';
-import { type FieldError, type FieldErrorType, fieldErrors, Path } from '../../../schema/field-error.ts';
+import { type FieldError, type FieldErrorType, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
 import type { JsonObject } from '../../../schema/json.ts';
+import { MAX_VALUES } from '../../../schema/json-limits.ts';
 import type { ObjectSchema } from '../../../schema/model.ts';
 import { Correlated } from './correlation.ts';
 import { applyDefaults, dropNulls } from './defaulting.ts';
@@ -73,7 +74,7 @@ export class CompiledSchema {
       ...(kind !== undefined && { kind }),
       ...(metadata && { metadata }),
     };
-    return applyDefaults({ ...out, ...meta }, this.root);
+    return applyDefaults({ ...out, ...meta }, this.root, options.stored ? undefined : { left: MAX_VALUES });
   }
 
   /** What is wrong with a new object, but for its own metadata: `before` tells what is wrong with that. */
@@ -151,7 +152,9 @@ function problems(check: Check | undefined, value: unknown, base: Path, old: Cor
   const outcome = new ValidationResult();
   check(value, '', outcome, old);
   if (outcome.problems.length === 0 || old?.unchanged) return [];
-  return outcome.problems.map((problem) => problem.at(base));
+  const found: FieldError[] = [];
+  for (const problem of outcome.problems) if (!isFull(found)) found.push(problem.at(base));
+  return found;
 }
 
 /** Compiles a schema; see CompiledSchema. */

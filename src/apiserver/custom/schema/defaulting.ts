@@ -5,7 +5,8 @@
  */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
-import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
+import { isJsonContainer, isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
+import { countValues, ExcessError, excesses } from '../../../schema/json-limits.ts';
 import { mapList, mapMembers } from './pruning.ts';
 
 /** Null, where the schema knows no null. */
@@ -25,12 +26,25 @@ export function dropNulls(value: unknown, node: Structural | undefined): unknown
   });
 }
 
-/** Fills in defaults. Those of lists' items and maps' values only stand in for nulls. */
-export function applyDefaults<T>(value: T, node: Structural | undefined): T;
-export function applyDefaults(value: unknown, node: Structural | undefined): unknown {
+/** How many values defaults may still add. Each item of a long list may get many. */
+export interface DefaultsBudget {
+  left: number;
+}
+
+/** Fills in defaults. Those of lists' items and maps' values only stand in for nulls. Throws ExcessError. */
+export function applyDefaults<T>(value: T, node: Structural | undefined, budget?: DefaultsBudget): T;
+export function applyDefaults(value: unknown, node: Structural | undefined, budget?: DefaultsBudget): unknown {
   if (!node?.below.defaults) return value;
-  if (Array.isArray(value)) return node.items ? mapList(value, (item) => defaulted(item, node.items)) : value;
-  return isJsonObject(value) ? defaultMembers(value, node) : value;
+  if (Array.isArray(value)) return node.items ? mapList(value, (item) => defaulted(item, node.items, budget)) : value;
+  return isJsonObject(value) ? defaultMembers(value, node, budget) : value;
+}
+
+function defaultOf(node: Structural, budget: DefaultsBudget | undefined): unknown {
+  if (budget) {
+    budget.left -= isJsonContainer(node.default) ? countValues(node.default) : 1;
+    if (budget.left < 0) throw new ExcessError(`with its defaults, ${excesses.values}`);
+  }
+  return node.default ?? null;
 }
 
 const defaulting = new WeakMap<Structural, readonly (readonly [string, Structural])[]>();
@@ -44,24 +58,25 @@ function withDefaults(node: Structural): readonly (readonly [string, Structural]
   return made;
 }
 
-function defaultMembers(object: JsonObject, node: Structural): JsonObject {
+function defaultMembers(object: JsonObject, node: Structural, budget: DefaultsBudget | undefined): JsonObject {
   let out = mapMembers(object, (value, name) => {
     // Only nulls and what has members can change.
     if (typeof value !== 'object') return value;
     const property = node.properties.get(name);
-    if (!property) return defaulted(value, node.additional);
+    if (!property) return defaulted(value, node.additional, budget);
     return applyDefaults(
-      isWrongNull(value, property) && property.default !== undefined ? property.default : value,
+      isWrongNull(value, property) && property.default !== undefined ? defaultOf(property, budget) : value,
       property,
+      budget,
     );
   });
   for (const [name, property] of withDefaults(node)) {
     if (Object.hasOwn(object, name)) continue;
     if (out === object) out = { ...object };
-    setOwn(out, name, applyDefaults(property.default, property));
+    setOwn(out, name, applyDefaults(defaultOf(property, budget), property, budget));
   }
   return out;
 }
 
-const defaulted = (value: unknown, node: Structural | undefined): unknown =>
-  applyDefaults(isWrongNull(value, node) ? (node.default ?? null) : value, node);
+const defaulted = (value: unknown, node: Structural | undefined, budget: DefaultsBudget | undefined): unknown =>
+  applyDefaults(isWrongNull(value, node) ? defaultOf(node, budget) : value, node, budget);

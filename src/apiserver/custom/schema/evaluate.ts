@@ -3,7 +3,7 @@
 import { withTypeAndMetadata } from '../../../api/crd/structural.ts';
 import type { Execution, Program } from '../../../cel/program.ts';
 import { CelError, CelOptional, type Value } from '../../../cel/values.ts';
-import { type FieldError, fieldErrors, type Path } from '../../../schema/field-error.ts';
+import { type FieldError, fieldErrors, isFull, type Path } from '../../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { quote } from '../../../schema/quote.ts';
 import { Pacer } from '../../../utils/turns.ts';
@@ -102,6 +102,7 @@ class Evaluation {
   /** Answers whether it is done. */
   advance(pace: Share): boolean {
     for (let visit = this.#visits.at(-1); visit; visit = this.#visits.at(-1)) {
+      if (isFull(this.found)) return true;
       if (!visit.below) {
         const evaluated = this.#evaluate(visit, pace);
         if (evaluated === 'later') return false;

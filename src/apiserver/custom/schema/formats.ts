@@ -105,7 +105,7 @@ function isGoDuration(text: string): boolean {
 function isDuration(text: string): boolean {
   if (isGoDuration(text)) return true;
   let found = false;
-  for (const match of text.matchAll(/([0-9]+)\s*([A-Za-z\u00b5]+)/g)) {
+  for (const match of text.matchAll(/(?<![0-9])([0-9]+)\s*([A-Za-z\u00b5]+)/g)) {
     if (Number(match[1]) >= 2 ** 63) return false;
     const unit = (match[2] ?? '').toLowerCase();
     found ||= UNITS.includes(unit) || UNIT_WORDS.some((word) => unit.startsWith(word));

@@ -1,7 +1,7 @@
 /** Lists that are sets or maps have no two elements that are the same. https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy */
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
-import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
+import { type FieldError, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
 
@@ -13,7 +13,7 @@ export function listTypeProblems(object: JsonObject, root: Structural): FieldErr
 }
 
 function check(value: unknown, node: Structural, path: Path, found: FieldError[]): void {
-  if (!node.below.uniqueLists) return;
+  if (!node.below.uniqueLists || isFull(found)) return;
   if (Array.isArray(value)) checkList(value, node, path, found);
   else if (isJsonObject(value)) checkMembers(value, node, path, found);
 }
@@ -28,7 +28,8 @@ function checkMembers(object: JsonObject, node: Structural, path: Path, found: F
 
 function checkList(list: readonly unknown[], node: Structural, path: Path, found: FieldError[]): void {
   if (node.listType === 'set') {
-    for (const i of duplicates(list)) found.push(fieldErrors.duplicate(path.index(i), sorted(list[i])));
+    for (const i of duplicates(list))
+      if (!isFull(found)) found.push(fieldErrors.duplicate(path.index(i), sorted(list[i])));
   } else if (node.listType === 'map') checkKeys(list, node.listMapKeys, path, found);
   if (!node.items?.below.uniqueLists) return;
   for (const [i, item] of list.entries()) check(item, node.items, path.index(i), found);
@@ -45,7 +46,8 @@ function checkKeys(list: readonly unknown[], keys: readonly string[], path: Path
       ? Object.fromEntries(keys.filter((key) => Object.hasOwn(item, key)).map((key) => [key, item[key]]))
       : {};
   const values = list.map(keysOf);
-  for (const i of duplicates(values)) found.push(fieldErrors.duplicate(path.index(i), sorted(values[i])));
+  for (const i of duplicates(values))
+    if (!isFull(found)) found.push(fieldErrors.duplicate(path.index(i), sorted(values[i])));
 }
 
 /** Where values appear for the second time. */

@@ -2,6 +2,7 @@
 
 import type { Structural } from '../../../api/crd/structural.ts';
 import type { Field, ListType, ObjectSchema, Schema } from '../../../schema/model.ts';
+import { contains } from '../../../utils/lookup.ts';
 
 /** Anything at all. */
 const ANYTHING: Schema = { node: 'scalar', type: 'JSON' };
@@ -82,7 +83,7 @@ function fieldOf(name: string, schema: Schema, node: Structural | undefined, par
   return {
     name,
     schema,
-    required: parent?.schema.required?.includes(name) ?? false,
+    required: contains(parent?.schema.required, name),
     pointer: true,
     always: false,
     atomic: mapType === 'atomic',

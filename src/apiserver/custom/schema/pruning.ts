@@ -5,6 +5,7 @@
 
 import { memberOf, type Structural } from '../../../api/crd/structural.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../../../schema/json.ts';
+import { MAX_REPORTED } from '../../../schema/message-limits.ts';
 
 const metaFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
@@ -55,7 +56,7 @@ function pruneFields(
       return typeof value === 'object' ? prune(value, schema, join(path, name), false, unknown) : value;
     }
     if (preserve) return value;
-    unknown?.push(join(path, name));
+    if (unknown && unknown.length < MAX_REPORTED) unknown.push(join(path, name));
     return undefined;
   });
 }

@@ -2,6 +2,7 @@
  * x-kubernetes-validations: rules in CEL about the values of a schema, compiled once, evaluated within a budget.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation-rules
  */
+
 import type { ValidationRule } from '../../../api/apiextensions/v1.gen.ts';
 import type { Structural } from '../../../api/crd/structural.ts';
 import { estimateCost } from '../../../cel/cost.ts';
@@ -10,6 +11,7 @@ import type { Environment } from '../../../cel/environment.ts';
 import { kubernetesEnvironment } from '../../../cel/kubernetes.ts';
 import { compile, type Program } from '../../../cel/program.ts';
 import { BOOL, optionalOf, STRING, sameType } from '../../../cel/types.ts';
+import { atOnce, type Steps } from '../../../utils/turns.ts';
 import { fieldPath } from './field-path.ts';
 
 /** A rule compiled, or why it cannot be. */
@@ -30,7 +32,7 @@ export interface CompiledRule {
 }
 
 /** Compiles the rules of one node; `declared` is what expressions see of it. */
-export function compileRules(node: Structural, declared: Declaration): CompiledRule[] {
+export function* compileRules(node: Structural, declared: Declaration): Steps<CompiledRule[]> {
   if (node.rules.length === 0) return [];
   const types = new ScopeTypes(declared);
   const base = kubernetesEnvironment.extend({ resolve: types.resolve });
@@ -38,9 +40,12 @@ export function compileRules(node: Structural, declared: Declaration): CompiledR
     plain: base.extend({ variables: { self: types.self, oldSelf: types.self } }),
     optional: base.extend({ variables: { self: types.self, oldSelf: optionalOf(types.self) } }),
   };
-  return node.rules.map((rule) =>
-    compileRule(rule, node, declared, rule.optionalOldSelf ? scopes.optional : scopes.plain),
-  );
+  const compiled: CompiledRule[] = [];
+  for (const rule of node.rules) {
+    compiled.push(compileRule(rule, node, declared, rule.optionalOldSelf ? scopes.optional : scopes.plain));
+    yield;
+  }
+  return compiled;
 }
 
 function compileRule(rule: ValidationRule, node: Structural, declared: Declaration, env: Environment): CompiledRule {
@@ -96,16 +101,27 @@ export interface RuleTree {
   readonly items: RuleTree | undefined;
 }
 
-/** Compiles all rules of a schema; undefined where there are none. */
+/** Undefined where a schema has no rules. A node's rules are compiled when evaluation first comes to it, between pauses. */
 export const ruleTree = (node: Structural, isRoot: boolean): RuleTree | undefined => {
   if (!node.below.rules) return undefined;
-  const declared = declarationOf(node, isRoot);
-  const rules = declared ? compileRules(node, declared) : [];
+  let rules: readonly CompiledRule[] | undefined;
   const child = (below: Structural | undefined) => below && ruleTree(below, below.embedded);
   const properties = new Map<string, RuleTree>();
   for (const [name, property] of node.properties) {
     const tree = child(property);
     if (tree) properties.set(name, tree);
   }
-  return { node, isRoot, rules, properties, additional: child(node.additional), items: child(node.items) };
+  return {
+    node,
+    isRoot,
+    get rules() {
+      if (rules) return rules;
+      const declared = node.rules.length > 0 && declarationOf(node, isRoot);
+      rules = declared ? atOnce(compileRules(node, declared)) : [];
+      return rules;
+    },
+    properties,
+    additional: child(node.additional),
+    items: child(node.items),
+  };
 };

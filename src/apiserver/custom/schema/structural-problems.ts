@@ -6,7 +6,8 @@
 import { isSchema, type JsonSchema } from '../../../api/crd/structural.ts';
 import { compileRegExp } from '../../../cel/regexp.ts';
 import { CelError } from '../../../cel/values.ts';
-import { type FieldError, fieldErrors, Path } from '../../../schema/field-error.ts';
+import { type FieldError, fieldErrors, isFull, Path } from '../../../schema/field-error.ts';
+import { atOnce, type Steps } from '../../../utils/turns.ts';
 import { itemsOf, type Position, positionsOf, propertyOf } from './positions.ts';
 
 /** A rule looks at one position and does not descend. */
@@ -16,11 +17,15 @@ const declarationRules: readonly Rule[] = [declaresType, rootIsObject, embeddedI
 const constraintRules: readonly Rule[] = [declaresNothing, isDeclared, validPattern];
 
 /** All violations, sorted by message. */
-export function structuralProblems(schema: JsonSchema, path: Path): FieldError[] {
-  return positionsOf(schema, path)
-    .flatMap((position) =>
-      (position.role === 'constraint' ? constraintRules : declarationRules).flatMap((rule) => [...rule(position)]),
-    )
+export function* structuralProblems(schema: JsonSchema, path: Path): Steps<FieldError[]> {
+  const found: FieldError[] = [];
+  for (const position of positionsOf(schema, path)) {
+    if (isFull(found)) break;
+    for (const rule of position.role === 'constraint' ? constraintRules : declarationRules)
+      found.push(...rule(position));
+    yield;
+  }
+  return found
     .map((error) => ({ error, text: Buffer.from(`${error.field}: ${error.body}`) }))
     .sort((a, b) => Buffer.compare(a.text, b.text))
     .map(({ error }) => error);
@@ -177,4 +182,4 @@ function* isDeclared({ path, declaration }: Position): Iterable<FieldError> {
 
 /** Whether a schema is structural. */
 export const isStructural = (schema: JsonSchema): boolean =>
-  unsupportedKeyword(schema) === undefined && structuralProblems(schema, Path.root).length === 0;
+  unsupportedKeyword(schema) === undefined && atOnce(structuralProblems(schema, Path.root)).length === 0;

@@ -1,5 +1,7 @@
 /** What comes of checking a value. */
-import { type FieldError, fieldErrors, type Path } from '../../../schema/field-error.ts';
+
+import { type FieldError, fieldErrors, MAX_ERRORS, type Path } from '../../../schema/field-error.ts';
+import { MAX_SHOWN_VALUE, truncate } from '../../../schema/message-limits.ts';
 import { quote } from '../../../schema/quote.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
 
@@ -14,9 +16,17 @@ export interface Problem {
 /** What came of checking a value. */
 export class ValidationResult {
   readonly problems: Problem[] = [];
+  #seen: Set<string> | undefined;
+
+  get full(): boolean {
+    return this.problems.length > MAX_ERRORS;
+  }
 
   add(problem: Problem): void {
-    if (!this.problems.some(({ text }) => text === problem.text)) this.problems.push(problem);
+    if (this.full) return;
+    this.#seen ??= new Set();
+    // The path in a text may hold a client's long keys.
+    if (this.#seen.size < this.#seen.add(truncate(problem.text, MAX_SHOWN_VALUE)).size) this.problems.push(problem);
   }
 
   merge(other: ValidationResult): void {

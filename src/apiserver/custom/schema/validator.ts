@@ -11,8 +11,10 @@ import { fieldErrors } from '../../../schema/field-error.ts';
 import { isInt64, isWhole } from '../../../schema/go-number.ts';
 import { isJsonNumber, LargeInt } from '../../../schema/int64.ts';
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
+import { MAX_SHOWN_VALUE, truncate } from '../../../schema/message-limits.ts';
 import { quote } from '../../../schema/quote.ts';
 import { sorted } from '../../../schema/sorted-keys.ts';
+import { contains } from '../../../utils/lookup.ts';
 import { closestAlternative } from './closest-alternative.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';
@@ -39,6 +41,15 @@ export function compileCheck(schema: JsonSchema): Check {
     else if (Array.isArray(value)) list?.(value, path, out, old);
     values?.(value, path, out);
     if (isJsonObject(value)) object?.(value, path, out, old);
+  };
+}
+
+/** An object has few of the properties of a large schema. */
+function compiledOnUse(schema: JsonSchema): Check {
+  let check: Check | undefined;
+  return (value, path, out, old) => {
+    check ??= compileCheck(schema);
+    check(value, path, out, old);
   };
 }
 
@@ -105,9 +116,11 @@ function typeCheck(schema: JsonSchema): SimpleCheck | undefined {
 function enumCheck({ enum: values }: JsonSchema): SimpleCheck | undefined {
   if (!values || values.length === 0) return undefined;
   const texts = values.map((value) => (typeof value === 'string' ? value : JSON.stringify(sorted(value))));
-  const shown = `[${texts.join(' ')}]`;
+  const shown = `[${truncate(texts.join(' '), MAX_SHOWN_VALUE)}]`;
+  const allowed = new Set(values);
   return (value, path, out) => {
-    for (let i = 0; i < values.length; i++) if (isSame(value, values[i])) return;
+    if (value !== null && allowed.has(value)) return;
+    if (typeof value !== 'string' && values.some((one) => isSame(value, one))) return;
     const text = `${path} in body should be one of ${shown}`;
     out.add({ text, at: (base) => fieldErrors.notSupported(resolvePath(base, path), sorted(value), texts) });
   };
@@ -174,7 +187,8 @@ function listCheck({ items, minItems, maxItems }: JsonSchema): ListCheck | undef
   const each = items && isSchema(items) ? compileCheck(items) : undefined;
   if (!each && minItems === undefined && maxItems === undefined) return undefined;
   return (list, path, out, old) => {
-    if (each) for (let i = 0; i < list.length; i++) checkPart(each, list[i], `${path}[${i}]`, out, old?.index(i));
+    if (each)
+      for (let i = 0; i < list.length && !out.full; i++) checkPart(each, list[i], `${path}[${i}]`, out, old?.index(i));
     if (minItems !== undefined && list.length < minItems) {
       out.add(invalid(path, list.length, `${path} in body should have at least ${minItems} items`));
     }
@@ -190,8 +204,8 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
   const { minProperties, maxProperties, required = [], additionalProperties } = schema;
   const properties = Object.entries(schema.properties ?? {}).map(([name, property]) => ({
     name,
-    check: compileCheck(property),
-    isRequired: required.includes(name),
+    check: compiledOnUse(property),
+    isRequired: contains(required, name),
     /** What every JavaScript object has. */
     isInherited: name in Object.prototype,
   }));
@@ -208,6 +222,7 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
     }
     if (others) {
       for (const name of Object.keys(object)) {
+        if (out.full) return;
         if (!names.has(name)) checkPart(others, object[name], `${path}.${name}`, out, memberOld(old, path, name));
       }
     }
@@ -220,6 +235,7 @@ function objectCheck(schema: JsonSchema): ObjectCheck | undefined {
     }
     if (present === required.length) return;
     for (const name of required) {
+      if (out.full) return;
       if (Object.hasOwn(object, name)) continue;
       const where = `${path}.${name}`;
       out.add({ text: `${where} in body is required`, at: (base) => fieldErrors.required(resolvePath(base, where)) });

@@ -102,7 +102,7 @@ const units: readonly (readonly [readonly string[], string, bigint])[] = [
 /** "2 days", "1 hour 5 minutes". */
 function scalaDuration(text: string): CelDuration | undefined {
   let sum: bigint | undefined;
-  for (const [, digits = '', unit = ''] of text.matchAll(/([0-9]+)\s*([A-Za-z\u00b5]+)/g)) {
+  for (const [, digits = '', unit = ''] of text.matchAll(/(?<![0-9])([0-9]+)\s*([A-Za-z\u00b5]+)/g)) {
     const name = unit.toLowerCase();
     const found = units.find(([names, word]) => names.includes(name) || name.startsWith(word));
     if (found) sum = (sum ?? 0n) + BigInt(digits) * found[2];

@@ -5,13 +5,16 @@ import { DecodeError, decode } from '../../../schema/decode.ts';
 import { withFloatLiterals } from '../../../schema/float-literals.ts';
 import { kindOf } from '../../../schema/go-type-names.ts';
 import { DepthError, isJsonObject, type JsonObject, parseJson } from '../../../schema/json.ts';
+import { ALWAYS_WITHIN_LIMITS, checkText, ExcessError } from '../../../schema/json-limits.ts';
 import { jsonSyntaxError } from '../../../schema/json-syntax.ts';
+import { MAX_REPORTED } from '../../../schema/message-limits.ts';
 import { ProtobufError } from '../../../schema/protobuf.ts';
 import { quote } from '../../../schema/quote.ts';
 import { mayHaveDuplicates, strictProblems } from '../../../schema/strict.ts';
 import { YamlError } from '../../../schema/yaml/parse.ts';
 import { turns } from '../../../utils/turns.ts';
 import type { Body, DeleteParameters, PatchBody, PatchType } from '../../interfaces/core.ts';
+import { LARGE_BYTES, objectTooLarge } from '../../registry/object-size.ts';
 import { BodyTooLargeError, type Exchange } from '../transport/exchange.ts';
 import { bodyMediaType, type MediaType, unsupportedByRoute } from './negotiate.ts';
 import { decodeProtobuf } from './protobuf.ts';
@@ -27,6 +30,25 @@ export async function readBody(exchange: Exchange, limit: number): Promise<Buffe
   }
 }
 
+/** Parses a body within the limits on values, unless `isExempt` says that the stored object exceeds them. */
+async function parseLimited<T>(
+  bytes: Buffer,
+  parse: (limited: boolean) => T | Promise<T>,
+  isExempt?: () => Promise<boolean>,
+): Promise<T> {
+  if (bytes.length >= LARGE_BYTES) await turns.start();
+  const began = performance.now();
+  try {
+    return await parse(true);
+  } catch (error) {
+    if (!(error instanceof ExcessError)) throw error;
+    if (await isExempt?.()) return await parse(false);
+    throw objectTooLarge(error);
+  } finally {
+    if (turns.over(began)) await turns.take();
+  }
+}
+
 export interface ObjectReading {
   /** Bytes. */
   readonly limit: number;
@@ -35,15 +57,24 @@ export interface ObjectReading {
   readonly protobuf: boolean;
   /** Throws for options that are no good: those are told before what is wrong with the body. */
   readonly checkOptions: () => void;
+  /** Whether the body replaces an object that is above the limits on values. */
+  readonly isExempt?: () => Promise<boolean>;
 }
 
 /** An object to be written; its decoding is the registry's, which wants JSON's own text to find fields given twice. */
 export async function readObject(exchange: Exchange, reading: ObjectReading): Promise<Body> {
   const mediaType = bodyMediaType(exchange.headers['content-type'], reading.protobuf);
   const bytes = await readBody(exchange, reading.limit);
-  if (mediaType === 'application/json') return { bytes, mediaType };
+  if (mediaType === 'application/json') {
+    // Bytes above 127 only occur in strings, so they need no decoding here.
+    if (bytes.length > ALWAYS_WITHIN_LIMITS)
+      await parseLimited(bytes, (limited) => limited && checkText(bytes.toString('latin1')), reading.isExempt);
+    return { bytes, mediaType };
+  }
   try {
-    return await valueBody(bytes, mediaType, reading.kind);
+    if (bytes.length <= ALWAYS_WITHIN_LIMITS && mediaType !== 'application/yaml')
+      return await valueBody(bytes, mediaType, reading.kind, false);
+    return await parseLimited(bytes, (limited) => valueBody(bytes, mediaType, reading.kind, limited), reading.isExempt);
   } catch (error) {
     reading.checkOptions();
     throw error;
@@ -62,15 +93,15 @@ export async function readReplacement(exchange: Exchange, reading: ObjectReading
   }
 }
 
-async function valueBody(bytes: Buffer, mediaType: MediaType, kind: string): Promise<Body> {
+async function valueBody(bytes: Buffer, mediaType: MediaType, kind: string, limited: boolean): Promise<Body> {
   let object: unknown;
   let repeated: readonly string[] = [];
   try {
     if (mediaType === 'application/yaml') {
-      const read = await readYamlStrictly(decodeYamlBody(bytes));
+      const read = await readYamlStrictly(decodeYamlBody(bytes), limited);
       object = read.value;
       repeated = read.repeated;
-    } else object = decodeProtobuf(bytes);
+    } else object = decodeProtobuf(bytes, limited);
   } catch (error) {
     if (!(error instanceof YamlError || error instanceof ProtobufError)) throw error;
     throw unrecognized(kind, error.message.replace(/^error converting YAML to JSON: /, ''), bytes);
@@ -110,23 +141,28 @@ export async function readPatch(
   limit: number,
   type: PatchType,
   lenient: boolean,
+  isExempt?: () => Promise<boolean>,
 ): Promise<PatchBody> {
   const bytes = await readBody(exchange, limit);
-  const began = performance.now();
+  return parseLimited(bytes, (limited) => parsePatch(bytes, type, lenient, limited), isExempt);
+}
+
+async function parsePatch(bytes: Buffer, type: PatchType, lenient: boolean, limited: boolean): Promise<PatchBody> {
   const refused = (why: string): PatchBody => ({ type, value: undefined, refusal: errors.badRequest(why) });
   if (type === 'apply') {
     try {
-      const { value, repeated } = await readYamlStrictly(decodeYamlBody(bytes));
-      if (turns.over(began)) await turns.take();
+      const { value, repeated } = await readYamlStrictly(decodeYamlBody(bytes), limited);
       return { type, value: applied(value), repeated };
     } catch (error) {
       if (error instanceof YamlError) return refused(`error decoding YAML: ${error.message}`);
       throw error;
     }
   }
+  const text = bytes.toString();
+  if (limited) checkText(text);
   try {
-    const text = bytes.toString();
     const value = parseJson(text);
+    if (bytes.length >= LARGE_BYTES) await turns.take();
     const source = type === 'strategic' ? undefined : text;
     if (lenient) return { type, value, text: source };
     const repeated = mayHaveDuplicates(text, value) ? strictProblems(text, undefined, false) : [];
@@ -142,9 +178,9 @@ const members: ReadonlySet<string> = new Set(['op', 'path', 'from', 'value']);
 function operationProblems(operations: unknown, repeated: readonly string[]): readonly string[] {
   const unknown = (Array.isArray(operations) ? operations : []).flatMap((operation: unknown, i) => {
     const names = isJsonObject(operation) ? Object.keys(operation).filter((name) => !members.has(name)) : [];
-    return names.map((name) => `unknown field ${quote(`[${i}].${name}`)}`);
+    return names.slice(0, MAX_REPORTED).map((name) => `unknown field ${quote(`[${i}].${name}`)}`);
   });
-  return [...unknown, ...repeated].map((problem) => `json patch ${problem}`);
+  return [...unknown, ...repeated].slice(0, MAX_REPORTED).map((problem) => `json patch ${problem}`);
 }
 
 /** The configuration to be applied; no text at all is an object without fields. Throws YamlError. */
@@ -167,7 +203,7 @@ export async function readDeleteOptions(exchange: Exchange, limit: number): Prom
   const bytes = await readBody(exchange, limit);
   if (bytes.length === 0) return undefined;
   const mediaType = bodyMediaType(exchange.headers['content-type'], true);
-  const value = await plainValue(bytes, mediaType);
+  const value = await parseLimited(bytes, () => plainValue(bytes, mediaType));
   const problem = typeMetaError(value);
   if (problem) throw errors.badRequest(problem);
   if (isJsonObject(value)) checkIsDeleteOptions(value);
@@ -200,6 +236,7 @@ async function plainValue(bytes: Buffer, mediaType: MediaType): Promise<unknown>
   try {
     switch (mediaType) {
       case 'application/json':
+        checkText(bytes.toString('latin1'));
         return parseJson(bytes.toString());
       case 'application/yaml':
         return await readYaml(decodeYamlBody(bytes));
@@ -207,7 +244,7 @@ async function plainValue(bytes: Buffer, mediaType: MediaType): Promise<unknown>
         return decodeProtobuf(bytes);
     }
   } catch (error) {
-    if (error instanceof ApiError) throw error;
+    if (error instanceof ApiError || error instanceof ExcessError) throw error;
     if (error instanceof ProtobufError) throw errors.badRequest(error.message);
     if (error instanceof YamlError)
       throw errors.badRequest(error.message.replace(/^error converting YAML to JSON: /, ''));

@@ -9,8 +9,9 @@ import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList } from '../../interfaces/core.ts';
 import type { Part } from '../transport/chunks.ts';
 import { framedBodies } from '../transport/framed.ts';
+import { indentJson } from './indent-json.ts';
 import type { Representation } from './negotiate.ts';
-import { yamlText } from './yaml-text.ts';
+import { yamlParts, yamlText } from './yaml-text.ts';
 
 /**
  * Answers out of the bytes that were made when the objects were written: nothing here parses or stringifies an object
@@ -109,3 +110,9 @@ export function render(json: Buffer, rep: Representation): Buffer {
   if (rep.mediaType === 'application/yaml') return Buffer.from(yamlText(parseExactJson(json.toString())));
   return rep.pretty ? Buffer.from(JSON.stringify(parseExactJson(json.toString()), null, 2)) : json;
 }
+
+export const isRendered = (rep: Representation): boolean => rep.pretty || rep.mediaType === 'application/yaml';
+
+/** The same piece by piece. */
+export const renderedParts = (json: Buffer, rep: Representation): Iterable<string> =>
+  rep.mediaType === 'application/yaml' ? yamlParts(parseExactJson(json.toString())) : indentJson(json.toString());

@@ -18,6 +18,7 @@ const document = (length: number): LongDocument => ({
     ['metadata', '{"resourceVersion":"7"}'],
   ],
   array: 'items',
+  items: [],
   length,
   item: (i) => [
     JSON.stringify({ metadata: { name: `object-${i}`, labels: {} }, data: { text: 'x'.repeat(1000), list: [i] } }),

@@ -1,10 +1,13 @@
 import { apiVersionOf } from '../../../api/resource.ts';
 import { parseExactJson } from '../../../schema/json.ts';
+import { Entry } from '../../cache/entry.ts';
 import type { Stored, StoredList } from '../../interfaces/core.ts';
-import { joinParts, type Part } from '../transport/chunks.ts';
+import { LARGE_BYTES } from '../../registry/object-size.ts';
+import { joinParts, PAUSE, type Part } from '../transport/chunks.ts';
 import { isCustom, itemJson, listKindOf, listMeta, partialMetadata } from './encode.ts';
+import { indentJson } from './indent-json.ts';
 import type { Representation } from './negotiate.ts';
-import { yamlText } from './yaml-text.ts';
+import { yamlParts, yamlText } from './yaml-text.ts';
 
 type Fields = readonly (readonly [name: string, json: string])[];
 
@@ -16,6 +19,8 @@ export interface LongDocument {
   readonly more?: Fields;
   readonly array: 'items' | 'rows';
   readonly length: number;
+  /** The objects that the items are made from. */
+  readonly items: readonly Stored[];
   /** An array without elements is written as null. */
   readonly nullable?: boolean;
   /** JSON of one item. */
@@ -35,6 +40,7 @@ export function listDocument(list: StoredList, rep: Representation): LongDocumen
     // Go has no type for lists of custom resources, and sorts what they have.
     ...(bare || partial ? { fields: [ofKind, inVersion, about] } : { fields: [inVersion], more: [ofKind, about] }),
     array: 'items',
+    items,
     length: items.length,
     nullable: partial,
     item(index) {
@@ -50,12 +56,27 @@ export function listDocument(list: StoredList, rep: Representation): LongDocumen
 export const documentParts = (document: LongDocument, rep: Representation): Generator<Part, void> =>
   rep.mediaType === 'application/yaml' ? yaml(document) : json(document, rep.pretty);
 
+const BYTES_PER_PAUSE = 256 * 1024;
+
+/** Says when to pause. A short row may take parsing a large object, so the length of the output does not tell. */
+function pauses(items: readonly Stored[]): (index: number) => boolean {
+  let bytes = 0;
+  return (index) => {
+    const item = items[index - 1];
+    if (item instanceof Entry) bytes += item.bytes;
+    if (bytes < BYTES_PER_PAUSE) return false;
+    bytes = 0;
+    return true;
+  };
+}
+
 const textOf = (parts: readonly Part[]): string => joinParts(parts).toString();
 
 function* json(
-  { fields, more = [], array, length, nullable, item }: LongDocument,
+  { fields, more = [], array, length, nullable, items, item }: LongDocument,
   pretty: boolean,
 ): Generator<Part, void> {
+  const isPause = pauses(items);
   const some = (list: Fields) => list.map(([name, value]) => `"${name}":${value}`);
   if (nullable && length === 0) {
     const text = `{${[...some(fields), `"${array}":null`, ...some(more)].join()}}`;
@@ -65,6 +86,7 @@ function* json(
   if (!pretty) {
     yield `{${some(fields).join()},"${array}":[`;
     for (let i = 0; i < length; i++) {
+      if (isPause(i)) yield PAUSE;
       if (i > 0) yield ',';
       yield* item(i);
     }
@@ -73,7 +95,13 @@ function* json(
   }
   const lines = (list: Fields) => list.map(([name, value]) => `  "${name}": ${indented(value, '  ')}`);
   yield `{\n${lines(fields).join(',\n')},\n  "${array}": [`;
-  for (let i = 0; i < length; i++) yield `${i === 0 ? '' : ','}\n    ${indented(textOf(item(i)), '    ')}`;
+  for (let i = 0; i < length; i++) {
+    if (isPause(i)) yield PAUSE;
+    const text = textOf(item(i));
+    yield i === 0 ? '\n    ' : ',\n    ';
+    if (text.length < LARGE_BYTES) yield indented(text, '    ');
+    else yield* indentJson(text, '    ');
+  }
   yield [length === 0 ? ']' : '\n  ]', ...lines(more)].join(',\n');
   yield '\n}';
 }
@@ -81,14 +109,18 @@ function* json(
 const indented = (text: string, by: string): string =>
   JSON.stringify(parseExactJson(text), null, 2).replaceAll('\n', `\n${by}`);
 
-function* yaml({ fields, more = [], array, length, nullable, item }: LongDocument): Generator<string, void> {
+function* yaml({ fields, more = [], array, length, nullable, items, item }: LongDocument): Generator<Part, void> {
+  const isPause = pauses(items);
   const sorted = [...fields, ...more, [array, undefined] as const].sort(([a], [b]) => (a < b ? -1 : 1));
   for (const [name, value] of sorted) {
     if (value !== undefined) yield yamlText({ [name]: parseExactJson(value) });
     else if (length === 0) yield `${name}: ${nullable ? 'null' : '[]'}\n`;
     else {
       yield `${name}:\n`;
-      for (let i = 0; i < length; i++) yield yamlText([parseExactJson(textOf(item(i)))]);
+      for (let i = 0; i < length; i++) {
+        if (isPause(i)) yield PAUSE;
+        yield* yamlParts([parseExactJson(textOf(item(i)))]);
+      }
     }
   }
 }

@@ -214,9 +214,9 @@ function field(tag: number, length: number): Buffer {
 }
 
 /** A body in protobuf as the JSON value it stands for; its envelope says its kind. Throws ProtobufError. */
-export function decodeProtobuf(bytes: Buffer): object {
+export function decodeProtobuf(bytes: Buffer, limited = true): object {
   const { apiVersion, kind, raw } = openProto(bytes);
   const schema = schemaOfKind(apiVersion, kind);
   if (!schema) throw errors.badRequest(`no kind "${kind}" is registered for version "${apiVersion}"`);
-  return Object.assign(decodeProtoMessage(schema, raw), { kind, apiVersion });
+  return Object.assign(decodeProtoMessage(schema, raw, limited), { kind, apiVersion });
 }

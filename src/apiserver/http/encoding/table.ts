@@ -87,10 +87,7 @@ export interface TableOptions {
 }
 
 /** A list as a table: https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables */
-export function tableDocument(
-  list: StoredList,
-  options: TableOptions,
-): LongDocument & { readonly items: readonly Stored[] } {
+export function tableDocument(list: StoredList, options: TableOptions): LongDocument {
   const { resource } = list;
   const { tableOrder } = resource.strategy;
   const items = tableOrder ? list.items.toSorted((a, b) => tableOrder(a.object, b.object)) : list.items;

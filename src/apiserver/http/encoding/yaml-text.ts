@@ -8,11 +8,27 @@ import { yamlKey, yamlScalar } from '../../../schema/yaml/scalar.ts';
  * Plain values as YAML the way sigs.k8s.io/yaml writes it: keys sorted, sequences not indented, no anchors, text as
  * schema/yaml/scalar.ts says. The YAML library, which is thirty times slower, has what is left: fractions and long keys.
  */
-export function yamlText(value: unknown): string {
-  if (isEmptyOrScalar(value)) return scalarDocument(value);
+export const yamlText = (value: unknown): string => [...yamlParts(value)].join('');
+
+const PART_LENGTH = 16 * 1024;
+
+/** The same piece by piece. */
+export function* yamlParts(value: unknown): Generator<string, void> {
+  if (!isJsonContainer(value) || isEmptyOrScalar(value)) return yield scalarDocument(value);
   const out: string[] = [];
-  block(value as object, '', out);
-  return out.join('');
+  let length = 0;
+  const open = [blockOf(value, '')];
+  for (let block = open.at(-1); block; block = open.at(-1)) {
+    const written = out.length;
+    const inner = writeNext(block, out);
+    for (let i = written; i < out.length; i++) length += out[i]?.length ?? 0;
+    if (block.next === block.items.length) open.pop();
+    if (inner) open.push(inner);
+    if (length < PART_LENGTH) continue;
+    length = 0;
+    yield out.splice(0).join('');
+  }
+  yield out.join('');
 }
 
 const options = {
@@ -33,38 +49,38 @@ const isEmptyOrScalar = (value: unknown): boolean => {
   return true;
 };
 
-/** Lines of a mapping or a sequence that is not empty; the first of them follows what stands there already. */
-function block(value: object, indent: string, out: string[]): void {
-  if (Array.isArray(value)) {
-    for (const [i, item] of value.entries()) {
-      if (i > 0) out.push(indent);
-      const text = scalar(item, indent, 2);
-      if (text !== undefined) out.push('- ', text, '\n');
-      else if (isEmptyOrScalar(item)) out.push(shifted(stringify([item], options), indent));
-      else {
-        out.push('- ');
-        block(item, `${indent}  `, out);
-      }
-    }
-    return;
+/** A mapping or a sequence that is not empty, and how much of it is written. */
+interface Block {
+  /** Undefined for a sequence. */
+  readonly keys: readonly string[] | undefined;
+  readonly items: readonly unknown[];
+  readonly indent: string;
+  next: number;
+}
+
+function blockOf(value: object, indent: string): Block {
+  if (Array.isArray(value)) return { keys: undefined, items: value, indent, next: 0 };
+  const entries = sortedEntries(value);
+  return { keys: entries.map(([key]) => key), items: entries.map(([, item]) => item), indent, next: 0 };
+}
+
+/** Writes the next item, or returns it as a block. A block's first line follows what stands there already. */
+function writeNext(block: Block, out: string[]): Block | undefined {
+  const { indent } = block;
+  const key = block.keys?.[block.next];
+  const item = block.items[block.next];
+  if (block.next++ > 0) out.push(indent);
+  const name = key === undefined ? '- ' : keyText(key);
+  const text = name === undefined ? undefined : scalar(item, indent, name.length);
+  if (text !== undefined) out.push(name ?? '', text, '\n');
+  else if (name === undefined || !isJsonContainer(item) || isEmptyOrScalar(item))
+    out.push(shifted(key === undefined ? stringify([item], options) : pair(key, item), indent));
+  else {
+    const inner = key !== undefined && Array.isArray(item) ? indent : `${indent}  `;
+    out.push(key === undefined ? name : `${name.trimEnd()}\n${inner}`);
+    return blockOf(item, inner);
   }
-  let first = true;
-  for (const [key, field] of sortedEntries(value)) {
-    if (first) first = false;
-    else out.push(indent);
-    const name = keyText(key);
-    const text = name === undefined ? undefined : scalar(field, indent, name.length);
-    if (text !== undefined) out.push(name ?? '', text, '\n');
-    else if (name === undefined || !isJsonContainer(field) || isEmptyOrScalar(field))
-      out.push(shifted(pair(key, field), indent));
-    else if (Array.isArray(field)) {
-      out.push(name.trimEnd(), '\n', indent);
-      block(field, indent, out);
-    } else {
-      out.push(name.trimEnd(), '\n', indent, '  ');
-      block(field, `${indent}  `, out);
-    }
-  }
+  return undefined;
 }
 
 /** Any name that a client chose, `__proto__` too. */

@@ -1,6 +1,6 @@
 import { turns } from '../../../utils/turns.ts';
 import { compressChunk, gzipChunker, gzipStream, type Segment, type Segments } from '../encoding/gzip.ts';
-import { CHUNK_BYTES, Chunker, type Part } from '../transport/chunks.ts';
+import { CHUNK_BYTES, Chunker, PAUSE, type Part } from '../transport/chunks.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
 import { acceptsGzip, packedHeaders } from './response.ts';
 
@@ -19,9 +19,14 @@ export async function streamResponse(
 ): Promise<void> {
   const packing = acceptsGzip(exchange);
   const chunks = (packing ? gzipChunker : plainChunker).chunks(parts);
-  const { value: first } = chunks.next();
+  const next = async () => {
+    let { value } = chunks.next();
+    for (; value === PAUSE; { value } = chunks.next()) await turns.take();
+    return value;
+  };
+  const first = await next();
   if (first && first.length >= CHUNK_BYTES) await turns.take();
-  const { value: second } = chunks.next();
+  const second = await next();
   if (!first || !second) return exchange.respond(status, headers, first ? [first] : []);
   const all = chain([first, second], chunks);
   if (packing) return streamGzip(exchange, status, headers, compressed(all));
@@ -36,7 +41,10 @@ export const streamGzip = (
 ): Promise<void> => send(exchange, status, packedHeaders(headers), gzipStream(segments));
 
 async function* compressed(chunks: Iterable<Uint8Array>): AsyncGenerator<Segment, void> {
-  for (const chunk of chunks) yield await compressChunk(chunk);
+  for (const chunk of chunks) {
+    if (chunk === PAUSE) await turns.take();
+    else yield await compressChunk(chunk);
+  }
 }
 
 function* chain<T>(start: readonly T[], rest: Iterable<T>): Generator<T, void> {
@@ -58,6 +66,10 @@ async function send(
   let sinceTurn = 0;
   try {
     for await (const piece of pieces) {
+      if (piece === PAUSE) {
+        await turns.take();
+        continue;
+      }
       if (!stream.write(piece)) await flow.opened();
       if (exchange.closed) return;
       if (stream.queued === 0) chunker?.recycle(piece);

@@ -1,9 +1,14 @@
+import { MAX_SHOWN_VALUE } from '../../../schema/message-limits.ts';
+
 /** Total letters of warnings from which on each is cut, and to how many. Kubernetes' numbers. */
 const MAX_LETTERS = 4096;
 const CUT_TO = 256;
 
 /** As most messages are: a letter a character, and none that a header cannot hold. */
 const plain = /^[\x20-\x7e]*$/;
+
+/** No header can hold one. */
+const hasControlCharacter = (text: string): boolean => !plain.test(text) && /\p{Cc}/u.test(text);
 
 const lettersOf = (text: string): number => {
   if (plain.test(text)) return text.length;
@@ -26,8 +31,11 @@ export class Warnings {
     return this.#shown;
   }
 
-  add(message: string): void {
-    if (message === '' || (this.#cutting && this.#letters >= MAX_LETTERS) || this.#all.includes(message)) return;
+  add(whole: string): void {
+    if (whole === '' || (this.#cutting && this.#letters >= MAX_LETTERS)) return;
+    // Anything this long is cut further below.
+    const message = whole.slice(0, 2 * MAX_SHOWN_VALUE);
+    if (hasControlCharacter(message) || this.#all.includes(message)) return;
     this.#all.push(message);
     if (this.#cutting || this.#letters + lettersOf(message) <= MAX_LETTERS) {
       this.#show(message);
@@ -40,8 +48,6 @@ export class Warnings {
   }
 
   #show(message: string): void {
-    // No header can hold it.
-    if (!plain.test(message) && /\p{Cc}/u.test(message)) return;
     const letters = lettersOf(message);
     const cut = this.#cutting && letters > CUT_TO;
     this.#shown.push(cut ? [...message].slice(0, CUT_TO).join('') : message);

@@ -4,6 +4,9 @@ export const CHUNK_BYTES = 64 * 1024;
 /** A piece of a body: text, or bytes that exist already. */
 export type Part = string | Uint8Array;
 
+/** A part, and then a chunk, that stands for much work with little output. Other requests get a turn there. */
+export const PAUSE = Buffer.alloc(0);
+
 export function joinParts(parts: readonly Part[]): Buffer {
   let size = 0;
   for (const part of parts) size += typeof part === 'string' ? Buffer.byteLength(part) : part.length;
@@ -40,6 +43,7 @@ export class Chunker {
     let chunk = this.#take();
     let at = 0;
     for (const part of parts) {
+      if (part === PAUSE) yield PAUSE;
       // UTF-8 takes at most three bytes for a UTF-16 unit.
       if (typeof part === 'string' && part.length * 3 < size - at) {
         at += chunk.write(part, at);

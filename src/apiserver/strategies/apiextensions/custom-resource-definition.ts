@@ -1,13 +1,15 @@
 import type { CustomResourceDefinition } from '../../../api/apiextensions/v1.gen.ts';
 import { toJsonSchema } from '../../../api/crd/structural.ts';
 import type { Mutable } from '../../../api/resource.ts';
+import { deepEqual } from '../../../schema/equal.ts';
+import { countValues } from '../../../schema/json-limits.ts';
 import { quote } from '../../../schema/quote.ts';
+import { atOnce, paced } from '../../../utils/turns.ts';
 import { anySchema } from '../../custom/schema/any-schema.ts';
 import { knownFormat } from '../../custom/schema/formats.ts';
 import {
-  validateCustomResourceDefinition,
   validateCustomResourceDefinitionStatus,
-  validateCustomResourceDefinitionUpdate,
+  validatingDefinition,
 } from '../../validation/custom-resource-definition.ts';
 import { define } from '../shared/define.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
@@ -23,7 +25,7 @@ function markStored({ spec, status }: Mutable<CustomResourceDefinition>): void {
 function unknownFormats({ spec }: CustomResourceDefinition): string[] {
   const versions = spec.versions ?? [];
   const [first] = versions;
-  const shared = versions.every(({ schema }) => JSON.stringify(schema) === JSON.stringify(first?.schema));
+  const shared = versions.every(({ schema }) => deepEqual(schema, first?.schema));
   const found: string[] = [];
   for (const { schema } of shared ? versions.slice(0, 1) : versions) {
     if (!schema?.openAPIV3Schema) continue;
@@ -34,6 +36,11 @@ function unknownFormats({ spec }: CustomResourceDefinition): string[] {
   }
   return found;
 }
+
+const SMALL_VALUES = 200;
+
+const validate = (definition: CustomResourceDefinition, old?: CustomResourceDefinition) =>
+  (countValues(definition.spec) < SMALL_VALUES ? atOnce : paced)(validatingDefinition(definition, old));
 
 /** https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/custom-resources/ */
 export const customResourceDefinition = define<CustomResourceDefinition>({
@@ -55,18 +62,17 @@ export const customResourceDefinition = define<CustomResourceDefinition>({
     definition.status = { conditions: none, acceptedNames: { plural: '', kind: '' }, storedVersions: none };
     markStored(definition);
   },
-  validateCreate: validateCustomResourceDefinition,
+  validateCreate: (definition) => validate(definition),
   prepareForUpdate: (definition, old) => {
     updateSpec<CustomResourceDefinition>(definition, old);
     definition.status = { ...definition.status };
     markStored(definition);
   },
-  validateUpdate: validateCustomResourceDefinitionUpdate,
+  validateUpdate: validate,
   warnings: (definition, old) => {
-    const before = new Set(old ? unknownFormats(old) : []);
-    return unknownFormats(definition)
-      .filter((format) => !before.has(format))
-      .map((format) => `unrecognized format ${quote(format)}`);
+    const formats = unknownFormats(definition);
+    const before = new Set(old && formats.length > 0 ? unknownFormats(old) : []);
+    return formats.filter((format) => !before.has(format)).map((format) => `unrecognized format ${quote(format)}`);
   },
   subresources: {
     status: {

@@ -11,12 +11,12 @@ type Request = CertificateSigningRequest;
 type Condition = NonNullable<Request['status']['conditions']>[number];
 
 function stampConditions(request: Mutable<Request>, old: Request, now: string): void {
+  const keyOf = ({ type, status }: Condition) => JSON.stringify([type, status]);
+  const stamped = old.status.conditions?.filter(({ lastTransitionTime }) => lastTransitionTime !== undefined);
+  const earlier = Map.groupBy(stamped ?? [], keyOf);
   for (const condition of request.status.conditions ?? []) {
     condition.lastUpdateTime ??= now;
-    const before = old.status.conditions?.find(
-      ({ type, status, lastTransitionTime }) =>
-        type === condition.type && status === condition.status && lastTransitionTime !== undefined,
-    );
+    const before = earlier.get(keyOf(condition))?.[0];
     condition.lastTransitionTime ??= before?.lastTransitionTime ?? now;
   }
 }

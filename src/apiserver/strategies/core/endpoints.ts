@@ -10,15 +10,19 @@ const SHOWN = 3;
 
 function endpointsCell({ subsets }: Endpoints): string {
   if (!subsets || subsets.length === 0) return NONE;
-  const all: string[] = [];
-  for (const { addresses, ports } of subsets) {
-    if (!ports?.length) for (const { ip } of addresses ?? []) all.push(ip);
-    for (const { port } of ports ?? []) {
-      for (const { ip } of addresses ?? []) all.push(ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`);
+  const first: string[] = [];
+  let count = 0;
+  for (const { addresses = [], ports = [] } of subsets) {
+    count += addresses.length * Math.max(ports.length, 1);
+    const ips = addresses.slice(0, SHOWN).map(({ ip }) => ip);
+    if (first.length >= SHOWN) continue;
+    if (ports.length === 0) first.push(...ips);
+    for (const { port } of ports.slice(0, SHOWN)) {
+      for (const ip of ips) first.push(ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`);
     }
   }
-  const shown = all.slice(0, SHOWN).join(',');
-  return all.length > SHOWN ? `${shown} + ${all.length - SHOWN} more...` : shown;
+  const shown = first.slice(0, SHOWN).join(',');
+  return count > SHOWN ? `${shown} + ${count - SHOWN} more...` : shown;
 }
 
 export const endpoints = define<Endpoints>({

@@ -1,6 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 
-const block = /-----BEGIN ([^-\r\n]+)-----\s[\s\S]*?-----END \1-----/g;
+/** A body ends at the next marker, so that markers without an end are not searched again and again. */
+const block = /-----BEGIN ([^-\r\n]+)-----\s[^-]*(?:-(?!----)[^-]*)*-----END \1-----/g;
 
 /** What Go's crypto/tls has against a certificate and its key; undefined when nothing. */
 export function keyPairProblem(certificate: string, key: string): string | undefined {

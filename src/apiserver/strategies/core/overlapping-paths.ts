@@ -1,5 +1,7 @@
 import type { Volume, VolumeProjection } from '../../../api/core/v1.gen.ts';
+import { MAX_REPORTED } from '../../../schema/message-limits.ts';
 import { quote } from '../../../schema/quote.ts';
+import { sortBy } from '../../../utils/small-sort.ts';
 
 interface Placed {
   readonly path: string;
@@ -9,26 +11,27 @@ interface Placed {
 
 type Items = readonly { readonly path: string }[];
 
-/** Whether the first path is the second or below it. */
-const isWithin = (path: string, of: string): boolean =>
-  path.startsWith(of) && (path.length === of.length || path[of.length] === '/');
-
 const place = (items: Items, source = ''): Placed[] => items.map(({ path }) => ({ path, source }));
 const shown = ({ path, source }: Placed): string => (source ? `${quote(path)} (${source})` : quote(path));
 
 /** Files that a volume puts in one place, or one below the other: one of the two is lost. */
 export function warnOfOverlappingPaths(volumes: readonly Volume[], found: string[]): void {
   for (const { name, configMap, secret, downwardAPI, projected } of volumes) {
-    if (configMap?.items) overlaps(place(configMap.items), [], name, `ConfigMap ${quote(configMap.name ?? '')}`, found);
-    if (secret?.items) overlaps(place(secret.items), [], name, `Secret ${quote(secret.secretName ?? '')}`, found);
-    if (downwardAPI?.items) overlaps(place(downwardAPI.items), [], name, 'DownwardAPI', found);
-    if (!projected) continue;
-    const before: Placed[] = [];
-    for (const source of projected.sources ?? []) {
-      if (isBare(source)) {
-        found.push(`volume ${quote(name)} (Projected) has no sources provided`);
-      } else overlaps(placesOf(source), before, name, 'Projected', found);
+    const check = (paths: readonly Placed[], what: string) => {
+      if (paths.length < 2) return;
+      for (const [own, other] of overlaps(paths, MAX_REPORTED - found.length))
+        found.push(`volume ${quote(name)} (${what}): overlapping paths: ${shown(own)} with ${shown(other)}`);
+    };
+    if (configMap?.items) check(place(configMap.items), `ConfigMap ${quote(configMap.name ?? '')}`);
+    if (secret?.items) check(place(secret.items), `Secret ${quote(secret.secretName ?? '')}`);
+    if (downwardAPI?.items) check(place(downwardAPI.items), 'DownwardAPI');
+    if (!projected?.sources) continue;
+    const paths: Placed[] = [];
+    for (const source of projected.sources) {
+      if (!isBare(source)) for (const one of placesOf(source)) paths.push(one);
+      else if (found.length < MAX_REPORTED) found.push(`volume ${quote(name)} (Projected) has no sources provided`);
     }
+    check(paths, 'Projected');
   }
 }
 
@@ -37,17 +40,29 @@ function isBare(source: VolumeProjection): boolean {
   return true;
 }
 
-/** Warns of those of `paths` that meet one of `before` or of themselves, and adds them to `before`. */
-function overlaps(paths: readonly Placed[], before: Placed[], volume: string, what: string, found: string[]): void {
-  for (const { path, source } of paths) {
-    const own = path.endsWith('/') ? { path: path.replace(/\/+$/, ''), source } : { path, source };
-    for (const other of before) {
-      if (own.path === '' || other.path === '') continue;
-      if (!isWithin(other.path, own.path) && !isWithin(own.path, other.path)) continue;
-      found.push(`volume ${quote(volume)} (${what}): overlapping paths: ${shown(own)} with ${shown(other)}`);
+function withoutTrailingSlashes(path: string): string {
+  let end = path.length;
+  while (path[end - 1] === '/') end--;
+  return path.slice(0, end);
+}
+
+/** At most `most` pairs of a path and an earlier one that it meets, in the order of the list. */
+function overlaps(given: readonly Placed[], most: number): (readonly [Placed, Placed])[] {
+  // With a final slash, a path is a prefix of exactly those that it meets, and they follow it in sorted order.
+  const paths = given.map((placed, index) => {
+    const path = withoutTrailingSlashes(placed.path);
+    return { path, source: placed.source, index, key: `${path}/` };
+  });
+  sortBy(paths, ({ key }) => key);
+  const pairs: (readonly [(typeof paths)[number], (typeof paths)[number]])[] = [];
+  for (const [i, outer] of paths.entries()) {
+    for (let j = i + 1; outer.path !== '' && pairs.length < most; j++) {
+      const inner = paths[j];
+      if (!inner?.key.startsWith(outer.key)) break;
+      pairs.push(inner.index > outer.index ? [inner, outer] : [outer, inner]);
     }
-    before.push(own);
   }
+  return pairs.sort(([a, b], [c, d]) => a.index - c.index || b.index - d.index);
 }
 
 function placesOf(source: VolumeProjection): readonly Placed[] {

@@ -15,6 +15,7 @@ import { dns1123LabelProblems, labelValueProblems } from '../../../api/names.ts'
 import { deprecatedNodeLabel } from '../../../api/node-labels.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { Path } from '../../../schema/field-error.ts';
+import { MAX_REPORTED } from '../../../schema/message-limits.ts';
 import { quantityMilliValue } from '../../../schema/quantity.ts';
 import { quote } from '../../../schema/quote.ts';
 import { warnOfIp } from './ip-warnings.ts';
@@ -188,6 +189,7 @@ export function nodeTermWarnings(term: NodeSelectorTerm, checkValues: boolean, p
     if (why) found.push(`${at.child('key')}: ${key} is ${why}`);
     if (!checkValues) continue;
     for (const [j, value] of (values ?? []).entries()) {
+      if (found.length >= MAX_REPORTED) return;
       for (const problem of labelValueProblems(value)) {
         found.push(`${at.child('values').index(j)}: ${value} is invalid, ${problem}`);
       }
@@ -237,6 +239,7 @@ function warnOfDuplicates<F extends string>(
   if (items.length < 2) return;
   const seen = new Set<string>();
   for (const [i, item] of items.entries()) {
+    if (found.length >= MAX_REPORTED) return;
     const value = item[field] ?? '';
     if (seen.has(value)) found.push(`${path.index(i).child(field)}: duplicate ${field} ${quote(value)}`);
     seen.add(value);
@@ -248,7 +251,7 @@ function warnOfHiddenVariables({ env }: Container, path: Path, found: string[]):
   if (!env || env.length < 2) return;
   const names = new Set<string>();
   env.forEach(({ name, value = '', valueFrom }, i) => {
-    if (names.size < names.add(name).size) return;
+    if (found.length >= MAX_REPORTED || names.size < names.add(name).size) return;
     const reference = `$(${name})`;
     if (!valueFrom && value !== reference && value.includes(reference)) return;
     const why = `hides previous definition of ${quote(name)}, which may be dropped when using apply`;
@@ -267,6 +270,9 @@ interface PlacedPort {
 
 const noPorts: readonly PlacedPort[] = [];
 
+/** Ports of one number that a further one is compared with. */
+const MAX_COMPARED = 16;
+
 function warnOfPorts(spec: PodSpec, path: Path, found: string[]): void {
   /** By number, since there may be thousands. */
   const ports = new Map<number, PlacedPort[]>();
@@ -274,6 +280,7 @@ function warnOfPorts(spec: PodSpec, path: Path, found: string[]): void {
   const named = new Map<string, Path>();
   forEachContainer(spec, path, (container, where) => {
     container.ports?.forEach((port, i) => {
+      if (found.length + names.length >= MAX_REPORTED) return;
       const at = where.child('ports').index(i);
       const { hostPort = 0, hostIP = '' } = port;
       if (hostIP && !hostPort) found.push(`${at}: hostIP set without hostPort: ${portText(port)}`);
@@ -288,8 +295,8 @@ function warnOfPorts(spec: PodSpec, path: Path, found: string[]): void {
           found.push(`${at}: dangerously ambiguous port definition with ${other.at}`);
         }
       }
-      if (others) others.push({ port, at });
-      else ports.set(port.containerPort, [{ port, at }]);
+      if (!others) ports.set(port.containerPort, [{ port, at }]);
+      else if (others.length < MAX_COMPARED) others.push({ port, at });
       if (!port.name) return;
       const first = named.get(port.name);
       if (first) {

@@ -39,11 +39,10 @@ function keepObservedGenerations(pod: Mutable<Pod>, old: Pod): void {
   if (!pod.status.observedGeneration && old.status.observedGeneration) {
     pod.status.observedGeneration = old.status.observedGeneration;
   }
-  const before = [...(old.status.conditions ?? [])];
+  // Reversed, so that conditions of one type pair up in order.
+  const before = Map.groupBy(old.status.conditions?.toReversed() ?? [], ({ type }) => type);
   for (const condition of pod.status.conditions ?? []) {
-    const at = before.findIndex(({ type }) => type === condition.type);
-    if (at < 0) continue;
-    const [{ observedGeneration } = {}] = before.splice(at, 1);
+    const observedGeneration = before.get(condition.type)?.pop()?.observedGeneration;
     if (!condition.observedGeneration && observedGeneration) condition.observedGeneration = observedGeneration;
   }
 }

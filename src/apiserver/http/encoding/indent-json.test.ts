@@ -1,0 +1,17 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { indentJson } from './indent-json.ts';
+
+test('indents as JSON.stringify does', () => {
+  const property = fc.property(fc.jsonValue(), (value) => {
+    expect([...indentJson(JSON.stringify(value))].join('')).toBe(JSON.stringify(value, null, 2));
+  });
+  fc.assert(property, { seed: 1 });
+});
+
+test('a long text comes in parts, each line after the margin', () => {
+  const value = new Array(10_000).fill({ a: '"{[,:' });
+  const parts = [...indentJson(JSON.stringify(value), '  ')];
+  expect(parts.length).toBeGreaterThan(10);
+  expect(parts.join('') === JSON.stringify(value, null, 2).replaceAll('\n', '\n  ')).toBe(true);
+});

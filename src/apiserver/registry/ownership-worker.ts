@@ -1,0 +1,4 @@
+import { parentPort, workerData } from 'node:worker_threads';
+import { runOwnershipJob } from './ownership-job.ts';
+
+parentPort?.postMessage(runOwnershipJob(workerData));

@@ -1,0 +1,13 @@
+/** Limits on errors and warnings, so that a response is never much larger or dearer than its request. */
+
+/** Warnings, unknown fields or conflicts that one response lists. */
+export const MAX_REPORTED = 100;
+/** Characters of one value in a message. */
+export const MAX_SHOWN_VALUE = 8 * 1024;
+/** Characters of a whole message. */
+export const MAX_MESSAGE = 256 * 1024;
+
+export const TRUNCATED = '...(truncated)';
+
+export const truncate = (text: string, max: number): string =>
+  text.length <= max ? text : text.slice(0, max).toWellFormed() + TRUNCATED;

@@ -1,0 +1,196 @@
+/** What large requests are answered with. What they cost is measured by ../growth. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { MemoryStore } from '../../src/store/memory.ts';
+import { realClock } from '../../src/utils/clock.ts';
+import { turns } from '../../src/utils/turns.ts';
+import { emptyContainersInProtobuf } from '../support/protobuf-pod.ts';
+import { startApiServer, type TestApiServer } from '../support/test-api-server.ts';
+
+const ROOT = '/api/v1/namespaces/default';
+const MAPS = `${ROOT}/configmaps`;
+const PODS = `${ROOT}/pods`;
+const typed = (name: string) => ({ 'content-type': `application/${name}` });
+const times = <T>(length: number, make: (i: number) => T) => Array.from({ length }, (_, i) => make(i));
+const keys = (count: number, value = '') => Object.fromEntries(times(count, (i) => [`k${i}`, value]));
+const pod = (name: string, spec: object) => ({
+  metadata: { name },
+  spec: { containers: [{ name: 'c', image: 'i' }], ...spec },
+});
+
+let server: TestApiServer;
+const store = new MemoryStore({ clock: realClock });
+beforeAll(async () => {
+  server = await startApiServer({ store });
+  await server.done('POST', `${ROOT}/serviceaccounts`, { metadata: { name: 'default' } });
+});
+afterAll(() => server[Symbol.asyncDispose]());
+
+describe('too many values', () => {
+  const huge = pod('huge', { containers: times(160_000, () => ({})) });
+  const protobuf = emptyContainersInProtobuf(160_000);
+  it.each<readonly [string, string, string, unknown]>([
+    ['json', 'POST', PODS, huge],
+    ['yaml', 'POST', PODS, huge],
+    ['vnd.kubernetes.protobuf', 'POST', PODS, protobuf],
+    ['json', 'PUT', `${PODS}/huge`, huge],
+    ['json', 'DELETE', `${PODS}/huge`, huge],
+    ['merge-patch+json', 'PATCH', `${PODS}/huge`, huge],
+    ['apply-patch+yaml', 'PATCH', `${PODS}/huge?fieldManager=m`, huge],
+  ])('are refused in %s, with %s', async (type, method, path, body) => {
+    const reply = await server.ask(method, path, body, typed(type));
+    expect([reply.status, reply.body.message]).toEqual([
+      413,
+      expect.stringMatching(/more than 150000 values.*; split/),
+    ]);
+  });
+
+  it('cannot be reached by patches', async () => {
+    const path = '/apis/apps/v1/namespaces/default/controllerrevisions';
+    await server.done('POST', path, { metadata: { name: 'r' }, revision: 1, data: { a: times(100_000, () => 0) } });
+    const copy = [{ op: 'copy', from: '/data/a', path: '/data/b' }];
+    expect((await server.ask('PATCH', `${path}/r`, copy, typed('json-patch+json'))).status).toBe(413);
+    const inserts = times(1000, () => ({ op: 'add', path: '/data/a/0', value: 0 }));
+    const { status, body } = await server.ask('PATCH', `${path}/r`, inserts, typed('json-patch+json'));
+    expect([status, body.message]).toEqual([413, expect.stringContaining('replace the whole list')]);
+  });
+
+  it('in an object of an earlier release do not keep it from being read, updated and deleted', async () => {
+    const metadata = { name: 'old', namespace: 'default', uid: 'u', creationTimestamp: '2024-01-01T00:00:00Z' };
+    const stored = {
+      kind: 'ControllerRevision',
+      apiVersion: 'apps/v1',
+      metadata,
+      data: { a: times(155_000, () => 0) },
+      revision: 1,
+    };
+    await store.txn([
+      { type: 'put', key: '/registry/controllerrevisions/default/old', value: Buffer.from(JSON.stringify(stored)) },
+    ]);
+    const path = '/apis/apps/v1/namespaces/default/controllerrevisions/old';
+    const read = await server.done('GET', path);
+    expect(read.data.a.length).toBe(155_000);
+    expect((await server.done('PUT', path, { ...read, revision: 2 })).revision).toBe(2);
+    await server.done('PATCH', path, { metadata: { finalizers: ['example.com/f'] } });
+    expect((await server.ask('PATCH', path, { metadata: { labels: keys(6000) } })).status).toBe(413);
+    await server.done('DELETE', path);
+    await server.done('PATCH', path, { metadata: { finalizers: null } });
+    expect((await server.ask('GET', path)).status).toBe(404);
+  });
+});
+
+describe('responses', () => {
+  it('list 500 errors, and say that there are more', async () => {
+    const { status, body } = await server.ask('POST', PODS, pod('p', { containers: times(2000, () => ({})) }));
+    expect([status, body.details.causes.length]).toEqual([422, 500]);
+    expect(body.message).toMatch(/, and more errors]$/);
+  });
+
+  it('truncate long names and values', async () => {
+    const long = '\u00a0'.repeat(100_000);
+    const { status, body, bytes } = await server.ask('POST', MAPS, {
+      metadata: { name: long, labels: { [long]: long } },
+    });
+    expect([status, body.details.causes[0].message]).toEqual([422, expect.stringContaining('...(truncated)')]);
+    expect(bytes.length).toBeLessThan(300_000);
+  });
+
+  it('list the first apply conflicts', async () => {
+    const apply = (manager: string) =>
+      server.ask(
+        'PATCH',
+        `${MAPS}/owned?fieldManager=${manager}`,
+        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'owned' }, data: keys(500, manager) },
+        typed('apply-patch+yaml'),
+      );
+    await apply('a');
+    const { status, body } = await apply('b');
+    expect([status, body.details.causes.length]).toEqual([409, 101]);
+    expect(body.message).toMatch(/^Apply failed with at least 101 conflicts/);
+  });
+
+  it('warn of overlapping paths in the order of the items', async () => {
+    const items = ['a/b', 'a.b', 'a', 'a/b/'].map((path) => ({ key: 'k', path }));
+    const { warnings } = await server.ask(
+      'POST',
+      PODS,
+      pod('paths', { volumes: [{ name: 'v', configMap: { name: 'c', items } }] }),
+    );
+    const pairs = warnings.map((text) => text.split('paths: ')[1]?.replace(/[\\"]/g, ''));
+    expect(pairs).toEqual(['a with a/b', 'a/b with a/b', 'a/b with a']);
+  });
+
+  it('of a large object are the same in YAML and indented JSON', async () => {
+    const created = await server.done('POST', MAPS, { metadata: { name: 'large' }, data: keys(100, 'x'.repeat(1000)) });
+    expect((await server.ask('GET', `${MAPS}/large?pretty=true`)).bytes.toString()).toBe(
+      JSON.stringify(created, null, 2),
+    );
+    const yaml = await server.done('GET', `${MAPS}/large`, undefined, { accept: 'application/yaml' });
+    expect(await server.done('PUT', `${MAPS}/large`, yaml, typed('yaml'))).toEqual(created);
+  });
+});
+
+it('a selector may have 256 requirements', async () => {
+  const list = (count: number) => server.ask('GET', `${MAPS}?labelSelector=${times(count, (i) => `!k${i}`).join()}`);
+  expect((await list(256)).status).toBe(200);
+  expect((await list(257)).body.message).toContain('more than 256 requirements');
+});
+
+it('a strategic merge patch may repeat a key, but not without end', async () => {
+  await server.done('POST', PODS, pod('merged', {}));
+  const patch = (count: number) => {
+    const containers = times(count, (i) => ({ name: 'c', env: [{ name: `e${i}` }] }));
+    return server.ask('PATCH', `${PODS}/merged`, { spec: { containers } }, typed('strategic-merge-patch+json'));
+  };
+  expect((await patch(3)).body.message).toContain('"Name": "e2"');
+  expect((await patch(1000)).body.message).toContain('repeats name c too often');
+});
+
+it('managedFields of an object that a worker thread handles are those of a small one', async () => {
+  const crd = { group: 'example.com', scope: 'Cluster', names: { plural: 'things', kind: 'Thing' } };
+  const list = (type: string, items: object) => ({ type: 'array', items, 'x-kubernetes-list-type': type });
+  const properties = {
+    ballast: list('atomic', { type: 'integer' }),
+    set: list('set', { type: 'string' }),
+    n: { type: 'integer' },
+  };
+  const schema = { openAPIV3Schema: { type: 'object', properties: { ...properties, status: { type: 'string' } } } };
+  await server.done('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+    metadata: { name: 'things.example.com' },
+    spec: { ...crd, versions: [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }] },
+  });
+  const THINGS = '/apis/example.com/v1/things';
+  await expect.poll(async () => (await server.ask('GET', THINGS)).status).toBe(200);
+  const history = async (name: string, length: number) => {
+    const thing = { apiVersion: 'example.com/v1', kind: 'Thing', metadata: { name }, ballast: times(length, () => 0) };
+    const apply = (more: object) =>
+      server.ask('PATCH', `${THINGS}/${name}?fieldManager=b`, { ...thing, ...more }, typed('apply-patch+yaml'));
+    await server.done('POST', `${THINGS}?fieldManager=a`, { ...thing, set: ['x'], n: 1, status: 'ignored' });
+    const conflict = (await apply({ n: 2 })).body;
+    const { set, metadata } = (await apply({ set: ['y'] })).body;
+    return {
+      conflict,
+      set,
+      owners: metadata.managedFields.map((entry: object) => JSON.stringify({ ...entry, time: '' })),
+    };
+  };
+  const small = await history('small', 1);
+  expect([small.conflict.code, small.set, small.owners.length]).toEqual([409, ['x', 'y'], 2]);
+  expect(await history('large', 60_000)).toEqual(small);
+});
+
+it.each(['identity', 'gzip'])('a table of large objects is made in several turns, in %s encoding', async (encoding) => {
+  for (const i of [1, 2, 3, 4]) {
+    const metadata = { name: `${encoding}-${i}`, labels: { encoding } };
+    await server.done('POST', MAPS, { metadata, data: { a: 'x'.repeat(300_000) } });
+  }
+  const before = turns.given;
+  const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io', 'accept-encoding': encoding };
+  const table = await server.done(
+    'GET',
+    `${MAPS}?includeObject=None&labelSelector=encoding=${encoding}`,
+    undefined,
+    headers,
+  );
+  expect(table.rows.length).toBe(4);
+  expect(turns.given - before).toBeGreaterThanOrEqual(3);
+});
