@@ -8,7 +8,7 @@ export default defineConfig({
       'src/**/*.test.ts',
       'scripts/*.test.ts',
       'examples/**/*.test.ts',
-      'test/{attacks,conformance,durability,etcd-faults,integration,network-policy,scheduler-faults}/**/*.test.ts',
+      'test/{attacks,conformance,durability,etcd-faults,growth,integration,network-policy,scheduler-faults}/**/*.test.ts',
     ],
     pool: 'threads',
     // Vitest would leave one core free, which of two is half.

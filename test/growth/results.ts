@@ -17,7 +17,7 @@ export const allVerbs = [
 export type Verb = (typeof allVerbs)[number];
 
 export interface Step extends Cost {
-  readonly verb: Verb;
+  readonly verb: string;
   readonly status: number;
   readonly message: string | undefined;
   readonly responseBytes: number;
@@ -36,6 +36,8 @@ export interface Result {
 
 export interface Options {
   readonly only: string;
+  /** Cases that run whatever `only` and `sample` say. */
+  readonly also?: string;
   readonly verbs: readonly Verb[];
   readonly addons: readonly string[];
   readonly items: number;

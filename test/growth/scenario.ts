@@ -1,8 +1,10 @@
 /** The requests of one case at one size. */
 import { defaultLimits } from '../../src/component-base/http/limits.ts';
 import { isJsonObject, type JsonObject, parseJson } from '../../src/schema/json.ts';
+import { countValues, MAX_KEYS, MAX_VALUES } from '../../src/schema/json-limits.ts';
 import type { Kind, Reply, Send } from './cluster.ts';
-import { type Cost, idle, type Meter } from './meter.ts';
+import type { Combination } from './combinations.ts';
+import { idle, type Meter } from './meter.ts';
 import type { Step, Verb } from './results.ts';
 import { type Grown, grow, type Site } from './sites.ts';
 
@@ -18,8 +20,14 @@ export function largestSize({ sample }: Kind, site: Site, maxItems: number): num
   const room = defaultLimits.bodyBytes * 0.85;
   if (site.shape === 'string') return Math.min(Math.floor(room), maxItems * 100);
   const probe = 1000;
-  const bytes = bytesOf(grow(sample, site, probe).object).length;
-  return Math.min(maxItems, Math.floor((room / bytes) * probe * 0.8));
+  const { object, value } = grow(sample, site, probe);
+  const byBytes = (room / bytesOf(object).length) * 0.8;
+  // Defaults make a container of 3 values one of 10.
+  const defaults =
+    site.shape !== 'empty' && (site.siblings ?? site.path.slice(-1)).some(({ name }) => /ontainers$/.test(name));
+  const byValues = (MAX_VALUES * 0.95) / (countValues(object) + (defaults ? 10 * probe : 0));
+  const byKeys = Array.isArray(value) && !site.siblings ? maxItems : MAX_KEYS - 10;
+  return Math.min(maxItems, byKeys, Math.floor(Math.min(byBytes, byValues) * probe));
 }
 
 function jsonPatch({ pointer, value }: Grown): JsonObject[] {
@@ -45,16 +53,32 @@ export interface Bench {
   readonly verbs: readonly Verb[];
 }
 
+async function measure({ send, meter }: Bench, verb: string, request: Parameters<Send>): Promise<Step> {
+  let reply: Reply = { status: 0, body: Buffer.alloc(0) };
+  const cost = await meter(async () => {
+    reply = await send(...request);
+  });
+  return { verb, status: reply.status, message: messageOf(reply), responseBytes: reply.body.length, ...cost };
+}
+
+export async function runCombination(bench: Bench, { calls, creates }: Combination, size: number): Promise<Step[]> {
+  const steps: Step[] = [];
+  for (const [i, { method, path, body, headers }] of calls(size).entries()) {
+    const bytes =
+      typeof body === 'string' ? Buffer.from(body) : body === undefined || Buffer.isBuffer(body) ? body : bytesOf(body);
+    steps.push(await measure(bench, `${i + 1}.${method}`, [method, path, bytes, headers]));
+  }
+  for (const path of creates) await remove(bench.send, path);
+  return steps;
+}
+
 export async function runScenario(bench: Bench, kind: Kind, site: Site, size: number): Promise<Step[]> {
-  const { send, meter, verbs } = bench;
+  const { send, verbs } = bench;
   const steps: Step[] = [];
   const step = async (verb: Verb, ...request: Parameters<Send>): Promise<boolean> => {
-    let reply: Reply = { status: 0, body: Buffer.alloc(0) };
-    const cost: Cost = await meter(async () => {
-      reply = await send(...request);
-    });
-    steps.push({ verb, status: reply.status, message: messageOf(reply), responseBytes: reply.body.length, ...cost });
-    return reply.status < 300;
+    const measured = await measure(bench, verb, request);
+    steps.push(measured);
+    return measured.status < 300;
   };
   const current = async (): Promise<JsonObject> => {
     const object = parseJson((await send('GET', kind.path)).body.toString());
@@ -91,9 +115,8 @@ export async function runScenario(bench: Bench, kind: Kind, site: Site, size: nu
     json: () => ['PATCH', path, bytesOf(jsonPatch(grown)), patchType('json-patch+json')],
   };
   for (const verb of verbs) if (verb !== 'create' && verb !== 'delete') await step(verb, ...(await requests[verb]()));
-  const deletion = `${kind.path}?gracePeriodSeconds=0&propagationPolicy=Background`;
-  if (verbs.includes('delete')) await step('delete', 'DELETE', deletion);
-  await remove(send, kind.path, deletion);
+  if (verbs.includes('delete')) await step('delete', 'DELETE', deletion(kind.path));
+  await remove(send, kind.path);
   return steps;
 }
 
@@ -104,9 +127,10 @@ const touch = ({ kind }: Kind): JsonObject => ({
 });
 
 const MAX_DELETIONS = 200;
+const deletion = (path: string): string => `${path}?gracePeriodSeconds=0&propagationPolicy=Background`;
 
-async function remove(send: Send, path: string, deletion: string): Promise<void> {
-  for (let attempt = 0; (await send('DELETE', deletion)).status !== 404; attempt++) {
+async function remove(send: Send, path: string): Promise<void> {
+  for (let attempt = 0; (await send('DELETE', deletion(path))).status !== 404; attempt++) {
     if (attempt === MAX_DELETIONS) throw new Error(`${path} cannot be deleted`);
     if (attempt > 0) await send('PATCH', path, bytesOf({ metadata: { finalizers: null } }), MERGE);
     if (attempt === 2 && path.startsWith('/api/v1/namespaces/sample'))

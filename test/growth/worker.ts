@@ -13,7 +13,8 @@ const tell = (progress: Progress) => new Promise((resolve) => process.send?.(pro
 const meter = options.counts ? await countingMeter() : cpuMeter(options.idleMs);
 // Coverage counts blocks only in code that is loaded after it has started.
 const { startGrowthCluster } = await import('./cluster.ts');
-const { largestSize, runScenario } = await import('./scenario.ts');
+const { largestSize, runCombination, runScenario } = await import('./scenario.ts');
+const { combinations } = await import('./combinations.ts');
 const { siteName, sitesOf } = await import('./sites.ts');
 
 const { send, kinds } = await startGrowthCluster(options.addons);
@@ -21,18 +22,29 @@ const only = new RegExp(options.only);
 const chance = new Chance(options.seed);
 const [shard, shards] = options.shard;
 const done = new Set(options.done);
-const matching = kinds
-  .flatMap((kind) => sitesOf(kind.kind, kind.schema, kind.sample).map((site) => ({ kind, site })))
-  .map((one) => ({ ...one, id: one.kind.id + siteName(one.site), rank: chance.below(2 ** 30) }))
-  .filter(({ id }) => only.test(id));
-const chosen = options.sample > 0 ? matching.toSorted((a, b) => a.rank - b.rank).slice(0, options.sample) : matching;
-
 const bench = { send, meter, verbs: options.verbs };
-for (const { id, kind, site } of chosen.filter(({ id }, i) => i % shards === shard && !done.has(id))) {
+const generated = kinds.flatMap((kind) =>
+  sitesOf(kind.kind, kind.schema, kind.sample).map((site) => ({
+    id: kind.id + siteName(site),
+    largest: () => largestSize(kind, site, options.items),
+    run: (size: number) => runScenario(bench, kind, site, size),
+  })),
+);
+const written = Object.entries(combinations).map(([name, combination]) => ({
+  id: `${name}:combination`,
+  largest: () => Math.min(combination.size, options.items),
+  run: (size: number) => runCombination(bench, combination, size),
+}));
+const all = [...written, ...generated].map((one) => ({ ...one, rank: chance.below(2 ** 30) }));
+const matching = all.filter(({ id }) => only.test(id));
+const sample = options.sample > 0 ? matching.toSorted((a, b) => a.rank - b.rank).slice(0, options.sample) : matching;
+const chosen = [...new Set([...all.filter(({ id }) => options.also && id.match(options.also)), ...sample])];
+
+for (const { id, largest, run } of chosen.filter(({ id }, i) => i % shards === shard && !done.has(id))) {
   await tell({ started: id });
-  const size = largestSize(kind, site, options.items);
-  const small = await runScenario(bench, kind, site, Math.floor(size / 10));
-  const large = await runScenario(bench, kind, site, size);
+  const size = largest();
+  const small = await run(Math.floor(size / 10));
+  const large = await run(size);
   await tell({ result: { id, size, small, large } });
   if (process.memoryUsage.rss() > MAX_RSS) process.exit(0);
 }
