@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { clusterprofiles } from '../../src/addons/federation/api/cluster-profile.ts';
+import { placements } from '../../src/addons/federation/api/placement.ts';
 import {
   clusterpropagationpolicies,
   overridepolicies,
@@ -12,7 +13,16 @@ import { taintMember } from '../../src/addons/federation/commands/taint.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { daemonsets, deployments, replicasets, statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
-import { configmaps, events, namespaces, pods, secrets, serviceaccounts, services } from '../../src/api/core/v1.gen.ts';
+import {
+  configmaps,
+  events,
+  namespaces,
+  persistentvolumeclaims,
+  pods,
+  secrets,
+  serviceaccounts,
+  services,
+} from '../../src/api/core/v1.gen.ts';
 import { clusterroles, rolebindings } from '../../src/api/rbac/v1.gen.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { defineCrd, schema } from '../../src/component-base/crd-schema.ts';
@@ -28,6 +38,7 @@ import {
   type TestMember,
   workload,
 } from '../support/federation.ts';
+import { claimSpec, database } from '../support/federation-site.ts';
 
 let hub: TestCluster;
 let members: TestMember[];
@@ -223,6 +234,35 @@ describe.concurrent('propagation', () => {
     await hub.client.resource(deployments).patch(ns, 'web', { type: 'merge', body: { spec: { replicas: 3 } } });
     await expect.poll(() => replicasIn(members, ns, 'web')).toEqual([3, 3]);
     expect(await hubPods(ns)).toHaveLength(1);
+  });
+
+  test('keeps a workload on the hub that has a bound claim there but no pods', async ({ expect }) => {
+    const ns = await hub.createNamespace();
+    await hub.client
+      .resource(persistentvolumeclaims)
+      .create(ns, { metadata: { name: 'data-db-0' }, spec: { ...claimSpec, volumeName: 'on-hub' } });
+    await hub.client.resource(statefulsets).create(ns, database('db', 0));
+    await createPolicy(hub.client, ns, { resourceSelectors: [selectorFor(statefulsets)] });
+    await expect.poll(() => problemOf(statefulsets, ns, 'db')).toContain('whose data would stay behind');
+  });
+
+  test('a Deployment that is deleted with --cascade=orphan and created again keeps its pods', async ({ expect }) => {
+    const ns = await hub.createNamespace();
+    await createPolicy(hub.client, ns, { resourceSelectors: [deployments, replicasets].map(selectorFor) });
+    const available = async () => (await find(hub, deployments, ns, 'web'))?.status.availableReplicas;
+    const podIds = async () => (await a.client.resource(pods).list(ns)).items.map(({ metadata }) => metadata.uid);
+    const revisions = async () =>
+      (await hub.client.resource(replicasets).list(ns)).items.map(({ metadata }) => metadata.ownerReferences?.[0]?.uid);
+    await hub.client.resource(deployments).create(ns, workload('web', 1));
+    await expect.poll(available).toBe(1);
+    const before = await podIds();
+    await hub.client.resource(deployments).delete(ns, 'web', { propagationPolicy: 'Orphan' });
+    await expect.poll(() => replicasIn([hub, ...members], ns, 'web')).toEqual([undefined, undefined, undefined]);
+    await expect.poll(async () => (await hub.client.resource(placements).list(ns)).items).toEqual([]);
+    const { metadata } = await hub.client.resource(deployments).create(ns, workload('web', 1));
+    await expect.poll(available).toBe(1);
+    await expect.poll(revisions).toEqual([metadata.uid]);
+    expect(await podIds()).toEqual(before);
   });
 
   test('labels during admission exactly what a label selector selects', async ({ expect }) => {

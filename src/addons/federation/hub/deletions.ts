@@ -52,6 +52,10 @@ export class Deletions {
     return stored;
   }
 
+  isRecorded(key: string, templateUid: string): boolean {
+    return this.#byKey.get(key)?.has(templateUid) ?? false;
+  }
+
   pending(key: string, cluster: string): Removal | undefined {
     for (const [templateUid, { stored, confirmed }] of this.#byKey.get(key) ?? []) {
       const { pending, propagationPolicy, preserve } = stored.spec;

@@ -12,7 +12,7 @@ import type { Claim, Placement } from '../api/placement.ts';
 import type { Wanted } from '../members/applier.ts';
 import { PROBE_TIMEOUT_MS } from '../members/member.ts';
 import { strategyOf } from '../scheduling/divide.ts';
-import { numberAt, valueAt } from '../templates/json-path.ts';
+import { valueAt } from '../templates/json-path.ts';
 import { type Rendered, renderer } from '../templates/render.ts';
 import { claimOf, isLocal, overridesOf } from '../templates/select.ts';
 import { aggregateStatus, readyReplicas } from '../templates/status.ts';
@@ -21,6 +21,7 @@ import type { Deletions } from './deletions.ts';
 import { Demand } from './demand.ts';
 import type { Fleet } from './fleet.ts';
 import { handoverProblem, markAsTemplate, removeHubPods } from './handover.ts';
+import { trustedReadiness, unlistedMembers } from './observations.ts';
 import { finalizePlacement } from './placement-finalizer.ts';
 import type { Placements } from './placements.ts';
 import { memberOf, type Plan, plan, siblingGroup } from './plan.ts';
@@ -98,7 +99,8 @@ export class Planner {
     const uid = object?.metadata.uid;
     const hasEnded = stored && (!uid || uid !== (stored.spec.templateUid ?? uid) || stored.metadata.deletionTimestamp);
     if (hasEnded && !(await this.#finalize(key, found?.type))) return;
-    if (found && object) await this.#plan(key, found.type, object);
+    // The cache can lag behind a recorded deletion, and planning that template again would repeat a Job.
+    if (found && object && !deletions.isRecorded(key, object.metadata.uid)) await this.#plan(key, found.type, object);
     else this.#forget(key);
     if (!placements.get(key)) templates.forgetCascade(key);
     const members = fleet.clusters.map(({ name }) => name);
@@ -121,15 +123,19 @@ export class Planner {
       this.#resets.set(key, { template, templateUid, formerClusters, dependencies, ...kept });
       return true;
     }
-    if (result.outcome === 'cascaded') this.#withdraw(result.spec.dependencies, clustersOf(result.spec));
+    if (result.outcome === 'cascaded') this.#withdraw(result.spec, clustersOf(result.spec));
     this.#forget(key);
     return true;
   }
 
-  #withdraw(keys: readonly string[] | undefined, clusters: readonly string[]): void {
-    for (const key of clusters.length > 0 ? (keys ?? []) : []) {
-      if (!this.#options.placements.get(key)) continue;
-      this.#withdrawals.set(key, [...(this.#withdrawals.get(key) ?? []), ...clusters]);
+  /** Takes a workload's dependencies out of the clusters that the user has taken it out of. */
+  #withdraw({ dependencies = [], claim }: Placement['spec'], clusters: readonly string[]): void {
+    const { placements, fleet } = this.#options;
+    for (const key of dependencies) {
+      // A copy that `preserveResourcesOnDeletion` has not reached yet would be deleted instead of released.
+      const covered = clusters.filter((name) => !claim?.preserve || fleet.members.get(name)?.copies.get(key)?.preserve);
+      if (covered.length === 0 || !placements.get(key)) continue;
+      this.#withdrawals.set(key, [...(this.#withdrawals.get(key) ?? []), ...covered]);
       this.#options.requeue(key);
     }
   }
@@ -197,6 +203,8 @@ export class Planner {
     this.#withdrawals.delete(key);
     const copy = (cluster: string) =>
       deletions.pending(key, cluster) ? undefined : fleet.members.get(cluster)?.copies.get(key);
+    const predatesStart = Date.parse(template.metadata.creationTimestamp) <= this.#startedAt;
+    const unlisted = unlistedMembers(fleet.members.values(), kind, predatesStart);
     const group = claim && siblingGroup(claim, namespace);
     const decided = plan({
       key,
@@ -206,14 +214,18 @@ export class Planner {
       previous,
       predecessor: deletions.predecessor(key),
       clusters: fleet.clusters,
-      unlisted: this.#unlisted(kind, template),
+      unlisted: unlisted.map(({ name }) => name),
       withdrawnFrom,
       copy,
       isRemoved: (cluster) => this.#removals.isDone(key, cluster),
       neededIn: this.#demand.clustersOf(key),
       siblingsIn: group ? this.#demand.clustersOf(group) : [],
       free: (cluster, pod) => (pod ? (fleet.members.get(cluster)?.capacity.free(pod) ?? 0) : 1),
-      ready: (cluster) => this.#ready(key, cluster),
+      ready(cluster) {
+        const { ready, recheckAt } = trustedReadiness(fleet.members.get(cluster), key, clock.now());
+        if (recheckAt) requeue(key, recheckAt - clock.now());
+        return ready;
+      },
       now: clock.now(),
     });
     const { assignments, formerClusters = [], dependencies = [] } = decided.spec;
@@ -257,13 +269,9 @@ export class Planner {
     if (!reports) return;
     this.#resets.delete(key);
     this.#removals.set(key, decided.spec);
-    const withdrawn = formerClusters.filter(
-      ({ action, cluster }) => action === 'Withdraw' && previous && clustersOf(previous).includes(cluster),
-    );
-    this.#withdraw(
-      previous?.dependencies,
-      withdrawn.map(({ cluster }) => cluster),
-    );
+    const isWithdrawal = (name: string) =>
+      formerClusters.some(({ cluster, action }) => cluster === name && action === 'Withdraw');
+    if (previous) this.#withdraw(previous, clustersOf(previous).filter(isWithdrawal));
     this.#publish(
       key,
       targets,
@@ -271,36 +279,12 @@ export class Planner {
       clustersOf(decided.spec),
     );
     for (const changed of this.#preserving.set(key, claim?.preserve ? dependencies : [], [''])) requeue(changed);
-    if (decided.waits) requeue(key, UNLISTED_RECHECK_MS);
+    if (decided.waits && unlisted.some(({ reachable }) => reachable)) requeue(key, UNLISTED_RECHECK_MS);
     if (decided.recheckAt) requeue(key, decided.recheckAt - clock.now());
 
     if (runnableKinds.has(kind) && !isFederationTemplate(template)) return;
     const status = aggregateStatus(kind, template, reports, strategy === 'duplicated');
     if (status && !(await this.#options.status.write(key, type, template, status, !runningOnHub))) requeue(key, 20);
-  }
-
-  /** Members that might have a copy which the hub has not seen. An unreachable one has none of a template that is new. */
-  #unlisted(kind: string, template: KubeObject): readonly string[] {
-    const isOld = Date.parse(template.metadata.creationTimestamp) <= this.#startedAt;
-    return [...this.#options.fleet.members.values()]
-      .filter(({ copies, reachable }) => {
-        const { type, problem } = copies.state(kind);
-        return !type && (reachable ? !problem : isOld);
-      })
-      .map(({ name }) => name);
-  }
-
-  /** The Ready replicas in a cluster, as far as its status can be trusted. */
-  #ready(key: string, cluster: string): number {
-    const { fleet, clock, requeue } = this.#options;
-    const copies = fleet.members.get(cluster)?.copies;
-    const copy = copies?.get(key);
-    if (!copies || !copy || copy.deleting) return 0;
-    const wait = copies.trustedFrom(copy) - clock.now();
-    if (wait > 0) requeue(key, wait);
-    const isStale =
-      wait > 0 || (numberAt(copy.status, 'observedGeneration') ?? Number.MAX_VALUE) < (copy.generation ?? 0);
-    return isStale ? 0 : readyReplicas(kindKey(parseTemplateKey(key)), copy.status);
   }
 
   /** A member that is slow to list its pods counts as empty, rather than delaying the others. */

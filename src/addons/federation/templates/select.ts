@@ -1,7 +1,7 @@
 import { labelSelector } from '../../../api/labels.ts';
 import { controllerOf } from '../../../api/owner-references.ts';
 import { type KubeObject, parseApiVersion } from '../../../api/resource.ts';
-import { GROUP, kindKey, MOVE_VOLUMES_ANNOTATION, POLICY_GROUP } from '../api/names.ts';
+import { FIELD_MANAGER, GROUP, kindKey, MOVE_VOLUMES_ANNOTATION, POLICY_GROUP } from '../api/names.ts';
 import type { Claim } from '../api/placement.ts';
 import type { OverridePolicy, PropagationPolicy, ResourceSelector } from '../api/policies.ts';
 import { valueAt } from './json-path.ts';
@@ -32,9 +32,13 @@ const localSecretTypes = new Set<unknown>([
 export function isLocal(kind: string, object: KubeObject): boolean {
   const { namespace, name } = object.metadata;
   if (kind === '/Secret') return localSecretTypes.has(valueAt(object, 'type'));
-  // A Deployment's revision, also after its owner was deleted with --cascade=orphan.
+  // The hub's record of a Deployment's revision, which has no owner after a deletion with --cascade=orphan.
   if (kind === 'apps/ReplicaSet')
-    return object.metadata.annotations?.['deployment.kubernetes.io/revision'] !== undefined;
+    return Boolean(
+      object.metadata.managedFields?.some(
+        ({ manager, fieldsV1 }) => manager === FIELD_MANAGER && valueAt(fieldsV1, 'f:spec'),
+      ),
+    );
   if (kind === '/Service') return namespace === 'default' && name === 'kubernetes';
   return (kind === '/ConfigMap' && name === 'kube-root-ca.crt') || (kind === '/ServiceAccount' && name === 'default');
 }
