@@ -2,8 +2,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { FederationModel } from '../support/federation-model.ts';
 import { Site } from '../support/federation-site.ts';
 
-const first = Number(process.env.SEED ?? 1);
-const seeds = Array.from({ length: Number(process.env.SEEDS ?? 2) }, (_, i) => first + i);
+const { SEED, SEEDS } = process.env;
+// Seed 2 catches a pinned workload that moves, and seed 4 a hub that deletes what it does not know.
+const seeds = SEED || SEEDS ? Array.from({ length: Number(SEEDS ?? 1) }, (_, i) => Number(SEED ?? 1) + i) : [2, 4];
 
 const sites: Site[] = [];
 beforeAll(async () => {
