@@ -4,6 +4,7 @@ import { REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesMessage } from '../../src/ap
 import { claimNamesOf } from '../../src/api/persistent-volumes.ts';
 import type { ResourceClient } from '../../src/client/client.ts';
 import type { Session } from '../../src/compose/run/inventory.ts';
+import { saveImageVolumes } from '../../src/compose/run/migrate.ts';
 import type { NodeFiles } from '../../src/compose/run/node-files.ts';
 import { listReplicas } from '../../src/compose/run/ps.ts';
 import {
@@ -208,4 +209,24 @@ test.each([
   const [claim = ''] = (await able.pods()).flatMap(claimNamesOf);
   const { spec } = await cluster.client.resource(persistentvolumeclaims).get(name, claim);
   expect(moves).toEqual([[pod, expect.stringContaining(spec.volumeName ?? 'unbound')]]);
+});
+
+test('before the cluster stops, the VOLUME data of a 0.1.0 pod moves into the claim that up mounts', async () => {
+  await startAsBefore('stopping');
+  const destinations: string[] = [];
+  const nodeFiles: NodeFiles = {
+    transientVolumes: async ({ metadata }) =>
+      metadata.namespace === 'stopping' && destinations.length === 0
+        ? [{ container: 'db', target: IMAGE_VOLUME, path: '/old' }]
+        : [],
+    move: async (_, __, destination) => destinations.push(destination) > 0,
+    seed: async () => [],
+  };
+  const { session, up, pods: list } = project('stopping', { nodeFiles });
+  await saveImageVolumes(session);
+  expect(destinations).toHaveLength(1);
+  await up({ services: { db: { image: 'db' } } });
+  const [claim = ''] = (await list()).flatMap(claimNamesOf);
+  const { spec } = await cluster.client.resource(persistentvolumeclaims).get('stopping', claim);
+  expect(destinations).toEqual([expect.stringContaining(spec.volumeName ?? 'unbound')]);
 });

@@ -77,10 +77,7 @@ export function composeCommand(): Command {
     subcommand('down')
       .description('Stop and remove the services; volumes are kept')
       .option('-v, --volumes', "Also delete the enabled services' named and anonymous volumes")
-      .option(
-        '--remove-orphans',
-        'With --volumes, also delete named volumes that services no longer in the files still use',
-      )
+      .option('--remove-orphans', 'Orphans are always removed; with --volumes, their use of a volume does not keep it')
       .addOption(timeoutOption()),
     'down',
   );

@@ -19,6 +19,8 @@ export function downCommand(): Command {
     .option(...dataDirOption)
     .action(async (options: { dataDir: string }) => {
       const { down } = await import('../../cluster/host/down.ts');
+      const { saveComposeVolumes } = await import('./compose-save-volumes.ts');
+      await saveComposeVolumes(options.dataDir, console.error);
       await down({ dataDir: options.dataDir, progress: consoleProgress() });
     });
 }

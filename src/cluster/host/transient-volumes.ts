@@ -1,6 +1,6 @@
 // Finds and moves the volumes that a node deletes with a pod or a container, for `skiff compose`.
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { chmod, chown, readdir, rename, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -105,13 +105,23 @@ export class TransientVolumes {
     return seeded;
   }
 
-  #nodeOf(pod: Pod): ClusterPaths | undefined {
+  /** Whether any container has a VOLUME path without a mount. */
+  hasImageVolumes(): boolean {
+    return this.#nodes()
+      .map((node) => containerDir(node, ''))
+      .some((dir) => existsSync(dir) && readdirSync(dir).some((id) => existsSync(join(dir, id, 'volumes'))));
+  }
+
+  #nodes(): ClusterPaths[] {
     const paths = clusterPaths(this.#dataDir);
-    if (!existsSync(podsDir(paths))) return undefined;
-    const nodes = [paths, ...workersOf(paths, findInstallation(paths)?.settings).map((worker) => worker.paths)];
+    if (!existsSync(podsDir(paths))) return [];
+    return [paths, ...workersOf(paths, findInstallation(paths)?.settings).map((worker) => worker.paths)];
+  }
+
+  #nodeOf(pod: Pod): ClusterPaths | undefined {
     const ids = pod.spec.containers.flatMap(({ name }) => statusOf(pod, name).id ?? []);
     // A finished pod has no directory, but its containers keep theirs.
-    return nodes.find(
+    return this.#nodes().find(
       (node) => existsSync(join(podsDir(node), podUid(pod))) || ids.some((id) => existsSync(containerDir(node, id))),
     );
   }

@@ -5,7 +5,7 @@ import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/declared-volumes.ts';
 import { volumeAnnotations } from '../../api/persistent-volumes.ts';
 import { isPodActive, isPodTerminating } from '../../api/pod-status.ts';
 import { anonymousClaim } from '../convert/claims.ts';
-import { digest, type Manifest, objectName } from '../convert/manifest.ts';
+import { digest, type Manifest, objectName, PROJECT_LABEL } from '../convert/manifest.ts';
 import { REVISION_ANNOTATION } from './annotations.ts';
 import { ensureClaim } from './claims.ts';
 import { listOwn, type Session, serviceOf } from './inventory.ts';
@@ -19,7 +19,11 @@ export interface Migration {
 }
 
 /** Finds the volumes of the pods that are about to be replaced or removed. It changes nothing. */
-export async function planMigrations(session: Session, isAffected: (pod: Pod) => boolean): Promise<Migration[]> {
+export async function planMigrations(
+  session: Session,
+  isAffected: (pod: Pod) => boolean,
+  { skipRemote = false } = {},
+): Promise<Migration[]> {
   const old = (await listOwn(session, pods))
     .filter((pod) => !isPodTerminating(pod) && isAffected(pod))
     // The pod that runs gets the first replica's claims, rather than an earlier attempt.
@@ -29,7 +33,7 @@ export async function planMigrations(session: Session, isAffected: (pod: Pod) =>
     if (service === undefined) continue;
     for (const [i, pod] of replicas.entries()) {
       const volumes = await session.nodeFiles?.transientVolumes(pod);
-      if (!volumes && mayHoldData(pod)) throw new Error(unreachable(session.project, service, pod));
+      if (!volumes && !skipRemote && mayHoldData(pod)) throw new Error(unreachable(session.project, service, pod));
       for (const volume of volumes ?? []) {
         const identity = { owner: volume.container, target: volume.target, replica: i + 1 };
         const claim = anonymousClaim(session.project, identity, { file: 'pod', line: 1, path: pod.metadata.name });
@@ -71,6 +75,26 @@ export async function migrate(session: Session, migrations: readonly Migration[]
       );
     }
     session.report(`${service}: moved the anonymous volume ${volume.target} to the claim ${name}`);
+  }
+}
+
+/** Moves the VOLUME data of all projects' containers on this machine into claims. An `emptyDir` outlives its container. */
+export async function saveImageVolumes(cluster: Omit<Session, 'project'>): Promise<void> {
+  const { items } = await cluster.client.resource(pods).list('', { labelSelector: PROJECT_LABEL });
+  const isFromUp = ({ metadata }: Pod) => metadata.annotations?.[REVISION_ANNOTATION] !== undefined;
+  const isMounted = ({ pod, volume }: Migration) =>
+    pod.spec.containers.some(
+      ({ name, volumeMounts = [] }) =>
+        name === volume.container && volumeMounts.some(({ mountPath }) => mountPath === volume.target),
+    );
+  for (const project of new Set(items.flatMap(({ metadata }) => metadata.labels?.[PROJECT_LABEL] ?? []))) {
+    const session = { ...cluster, project };
+    const migrations = (await planMigrations(session, isFromUp, { skipRemote: true })).filter((one) => !isMounted(one));
+    await migrate(session, migrations);
+    if (migrations.length > 0)
+      session.report(
+        `Run "skiff compose up" for the project ${project} after the next start: until then, these paths are empty.`,
+      );
   }
 }
 
