@@ -14,7 +14,7 @@ import { categorizeEndpoints } from '../../proxy/topology.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { FakeClock, realClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
-import { ensureDnsService, removeDnsEndpoint } from './dns-service.ts';
+import { ensureDnsService, removeDnsEndpoint, removeDnsService } from './dns-service.ts';
 import { startDnsEndpointsController } from './endpoints-controller.ts';
 
 let client: Client;
@@ -105,4 +105,16 @@ test('a new leader deletes the slices of nodes that are gone or run another kube
   });
   informers.start();
   await expect.poll(identities).toEqual(kept);
+});
+
+test("disabling the add-on keeps a Service that has another DNS server's endpoints", async () => {
+  const names = async () => (await client.resource(services).list('kube-system')).items.map((one) => one.metadata.name);
+  await ensureDnsService(client, of('a', '10.244.0.1'));
+  const metadata = { name: 'external', labels: { 'kubernetes.io/service-name': 'kube-dns' } };
+  await client.resource(endpointslices).create('kube-system', { metadata, addressType: 'IPv4', endpoints: [] });
+  await removeDnsService(client);
+  expect(await names()).toEqual(['kube-dns']);
+  await client.resource(endpointslices).delete('kube-system', 'external');
+  await removeDnsService(client);
+  expect(await names()).toEqual([]);
 });

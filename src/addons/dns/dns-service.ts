@@ -123,11 +123,12 @@ export async function removeDnsEndpoint(client: Client, nodeName: string): Promi
   }
 }
 
-/** Frees the DNS address for a replacement. A kube-dns Service that selects pods is that replacement's, and stays. */
+/** Frees the DNS address for a replacement. A kube-dns Service with a selector or other endpoints is that replacement's, and stays. */
 export async function removeDnsService(client: Client): Promise<void> {
   const slices = client.resource(endpointslices);
-  const { items } = await slices.list(NAMESPACE, { labelSelector: `${MANAGED_BY_LABEL}=${MANAGER}` });
-  for (const { metadata } of items) await slices.delete(NAMESPACE, metadata.name);
+  const { items } = await slices.list(NAMESPACE, { labelSelector: `${SERVICE_NAME_LABEL}=${SERVICE}` });
+  for (const { metadata } of items.filter(isManagedSlice)) await slices.delete(NAMESPACE, metadata.name);
+  if (!items.every(isManagedSlice)) return;
   try {
     const { spec, metadata } = await client.resource(services).get(NAMESPACE, SERVICE);
     const preconditions = { resourceVersion: metadata.resourceVersion };

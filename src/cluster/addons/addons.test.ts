@@ -83,6 +83,15 @@ test('disabling stops it, lets it clean up and revokes its permissions', async (
   expect(await roleNames()).toEqual([]);
 });
 
+test("a user's copy of an add-on's role is not deleted", async () => {
+  const { client, set } = await start([sample({ enabledByDefault: true }).addon]);
+  const api = client.resource(clusterroles);
+  const { metadata, rules } = await api.get('', 'skiff:addon:sample');
+  await api.create('', { metadata: { name: 'copy', labels: metadata.labels }, rules });
+  await set('sample', 'disabled');
+  expect(await api.get('', 'copy')).toMatchObject({ rules });
+});
+
 test('a deleted binding is restored', async () => {
   const { client } = await start([sample({ enabledByDefault: true }).addon]);
   const bindings = client.resource(clusterrolebindings);

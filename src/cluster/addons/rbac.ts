@@ -17,6 +17,7 @@ import { ADDON_NAMESPACE, ADDON_STATUS } from './state.ts';
 const RBAC = 'rbac.authorization.k8s.io';
 /** Marks the roles and bindings that the add-on controller created and may delete. */
 const OWNER_LABEL = 'skiff.dev/addon-rbac';
+const OWN_NAME = /^skiff:addon(:|-agents$)/;
 
 export const controlPlaneUser = (addon: Addon): string => `system:skiff:addon:${addon.name}`;
 export const nodeUser = (addon: Addon): string => `${controlPlaneUser(addon)}:node`;
@@ -120,7 +121,8 @@ export class AddonRbac {
       if (deepEqual({ ...current, ...fields }, current)) return undefined;
       return api.patch(namespace, name, { type: 'merge', body: fields });
     });
-    const stale = items.filter(({ metadata }) => !wanted.has(metadata.name));
+    // A user's copy of one of these objects has the label too.
+    const stale = items.filter(({ metadata: { name } }) => OWN_NAME.test(name) && !wanted.has(name));
     await Promise.all([...writes, ...stale.map(({ metadata }) => api.delete(namespace, metadata.name))]);
   }
 }

@@ -42,7 +42,11 @@ export async function startBatchController(
       log.error({ batch: keyOf(batch) }, message);
     }
   }
-  for (const uid of stored) await project.deleteBatch(uid);
+  // The store may be new or older than the files, so a missing Batch is no request to delete its results.
+  for (const uid of stored) {
+    const message = 'kept the files of a grid batch that is not in the cluster store; remove them if it was deleted';
+    log.warn({ files: project.filesOf(uid) }, message);
+  }
   const started = clock.now();
 
   async function observe(batch: Batch): Promise<BatchStatus> {

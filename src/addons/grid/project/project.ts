@@ -61,6 +61,10 @@ export class Project {
     return new Set(names.flatMap((name) => /^batch-(.+)\./.exec(name)?.[1] ?? []));
   }
 
+  filesOf(uid: string): string[] {
+    return Object.values(batchPaths(this.#dir, uid));
+  }
+
   /** Opens or creates a batch's files. */
   openBatch(batch: Batch): Promise<BatchRun> {
     return this.#lock.run('', async () => {
@@ -91,7 +95,7 @@ export class Project {
         // Events that cannot be written no longer matter.
         await run.close().catch(() => {});
       }
-      for (const path of Object.values(batchPaths(this.#dir, uid))) await rm(path, { force: true });
+      for (const path of this.filesOf(uid)) await rm(path, { force: true });
     });
   }
 

@@ -8,7 +8,7 @@ const LABEL = 'skiff.dev/ingress-references';
 const RBAC = 'rbac.authorization.k8s.io';
 const NODE_USER = { kind: 'User', apiGroup: RBAC, name: 'system:skiff:addon:ingress:node' };
 
-export const GRANT_SELECTION = { labelSelector: LABEL };
+export const GRANT_SELECTION = { labelSelector: LABEL, fieldSelector: `metadata.name=${NAME}` };
 
 type Names = readonly { readonly namespace: string; readonly name: string }[];
 
