@@ -1,11 +1,12 @@
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { gunzip, gzip } from 'node:zlib';
+import { createGzip, gunzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
 import { isJsonObject } from '../schema/json.ts';
 import { parseYaml } from '../schema/yaml/parse.ts';
 import { isErrno } from '../utils/errno.ts';
 import { messageOf } from '../utils/message-of.ts';
+import { Pacer } from '../utils/turns.ts';
 import type { ChartDetails } from './types.ts';
 
 /** Helm's own limit for an unpacked chart. */
@@ -24,7 +25,9 @@ export async function unpackChart(archive: Buffer, maxBytes = MAX_CHART_BYTES, u
   try {
     const tar = extract();
     tar.end(await promisify(gunzip)(archive, { maxOutputLength: Math.max(maxBytes - usedBytes, 1) }));
+    const pacer = new Pacer();
     for await (const entry of tar) {
+      if (pacer.over) await pacer.rest();
       const { name, type } = entry.header;
       const content = await buffer(entry);
       if (type === 'directory') continue;
@@ -49,17 +52,27 @@ function isPlainPath(name: string): boolean {
 
 export async function packChart(files: ChartFiles): Promise<Buffer> {
   const tar = pack();
-  for (const [name, content] of files) tar.entry({ name }, content);
+  const archive = buffer(tar.pipe(createGzip({ level: 1 })));
+  // One at a time, so that the compressor's back pressure yields to the event loop.
+  for (const [name, content] of files) await new Promise((written) => tar.entry({ name }, content, written));
   tar.finalize();
-  return promisify(gzip)(await buffer(tar), { level: 1 });
+  return archive;
+}
+
+const textOf = (files: ChartFiles, pattern: RegExp) =>
+  new TextDecoder().decode(files.entries().find(([name]) => pattern.test(name))?.[1]);
+
+export function chartYaml(files: ChartFiles): string {
+  const text = textOf(files, /^[^/]+\/Chart\.yaml$/);
+  if (text.length > MAX_METADATA_LENGTH) throw new Error('invalid chart archive: Chart.yaml is larger than 1 MiB');
+  if (text === '') throw new Error('invalid chart archive: it has no Chart.yaml');
+  return text;
 }
 
 export async function readChartDetails(archive: Buffer): Promise<ChartDetails> {
-  const files = [...(await unpackChart(archive))];
-  const text = (pattern: RegExp) => new TextDecoder().decode(files.find(([name]) => pattern.test(name))?.[1]);
-  const chartYaml = text(/^[^/]+\/Chart\.yaml$/);
-  if (chartYaml.length > MAX_METADATA_LENGTH) throw new Error('invalid chart archive: Chart.yaml is larger than 1 MiB');
-  const metadata = parseYaml(chartYaml).value;
+  const files = await unpackChart(archive);
+  const text = (pattern: RegExp) => textOf(files, pattern);
+  const metadata = parseYaml(chartYaml(files)).value;
   if (!isJsonObject(metadata)) throw new Error('invalid chart archive: it has no Chart.yaml');
   const field = (key: string) => String(metadata[key] ?? '');
   return {

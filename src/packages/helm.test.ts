@@ -1,6 +1,7 @@
 import { chmodSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Helm } from './helm.ts';
+import { addRepository } from './repositories.ts';
 import { withWorkspace } from './workspace.ts';
 
 const withScript = <T>(script: string, work: (found: Promise<Helm>) => Promise<T>) =>
@@ -21,3 +22,19 @@ test('a failure without a message does not quote the arguments', () =>
       /^helm upgrade ended with 3$/,
     );
   }));
+
+test.each([
+  ['--insecure', '--insecure'],
+  ['--insecure --plain-http', '--plain-http'],
+])('a plain HTTP login with a Helm that has %s uses %s', (help, flag) =>
+  withScript(
+    `case "$*" in version*) echo v3.14.0;; env*) echo /nonexistent;; *--help*) echo '${help}';;
+      "repo list"*) echo '[]';; *) echo "Error: $*" >&2; exit 1;; esac`,
+    async (found) => {
+      const registry = { name: 'a', url: 'oci://127.0.0.1:1', username: 'ada', password: 'x', plainHttp: true };
+      await expect(addRepository(await found, registry)).rejects.toThrow(
+        `registry login --username=ada --password-stdin ${flag} -- 127.0.0.1:1`,
+      );
+    },
+  ),
+);

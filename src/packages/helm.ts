@@ -25,6 +25,8 @@ export interface HelmOptions {
   readonly signal?: AbortSignal;
   /** A command that runs its further arguments, such as one that sets resource limits. */
   readonly launcher?: readonly string[];
+  /** Default: 64 MiB. */
+  readonly maxOutputBytes?: number;
   /** Receives each line that a successful run wrote to standard error. */
   readonly warn?: (line: string) => void;
 }
@@ -70,11 +72,11 @@ export class Helm {
    * argument, for the same reason.
    */
   run(flags: readonly string[], operands: readonly string[] = [], input = ''): Promise<string> {
-    const { env, cwd, signal, launcher = [], warn } = this.#options;
+    const { env, cwd, signal, launcher = [], warn, maxOutputBytes: maxBuffer = MAX_OUTPUT_BYTES } = this.#options;
     const [program = this.#path, ...args] = [...launcher, this.#path, ...flags, '--', ...operands];
     return new Promise((done, fail) => {
       signal?.throwIfAborted();
-      const child = execFile(program, args, { env, cwd, maxBuffer: MAX_OUTPUT_BYTES }, (error, stdout, stderr) => {
+      const child = execFile(program, args, { env, cwd, maxBuffer }, (error, stdout, stderr) => {
         signal?.removeEventListener('abort', terminate);
         // Node's own message has the arguments, which may include values.
         if (error)

@@ -1,19 +1,25 @@
 import { parseDocument } from 'yaml';
+import { customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
+import { namespaces, persistentvolumeclaims, persistentvolumes } from '../api/core/v1.gen.ts';
 import { isManifest } from '../api/manifests.ts';
-import { type KubeObject, parseApiVersion } from '../api/resource.ts';
+import { apiVersionOf, type KubeObject, parseApiVersion, type ResourceType } from '../api/resource.ts';
 import { isJsonObject } from '../schema/json.ts';
 import { splitDocuments } from '../schema/yaml/documents.ts';
 import { parseYaml } from '../schema/yaml/parse.ts';
 
 export const RESOURCE_POLICY = 'helm.sh/resource-policy';
 
-/** Documents that `holdsData` may apply to. Testing for them is cheaper than parsing a large release. */
-export const MAY_HOLD_DATA = /\b(PersistentVolume(Claim)?|Namespace)\b/;
+/** Deleting one of these deletes volumes or custom resources. */
+export const DATA_TYPES: readonly ResourceType[] = [
+  persistentvolumeclaims,
+  persistentvolumes,
+  namespaces,
+  customresourcedefinitions,
+];
 
-/** The objects of a manifest that Helm rendered, from the documents that match `filter`. */
-export function objectsIn(manifest: string, filter?: RegExp): KubeObject[] {
+/** The objects of a manifest that Helm rendered. */
+export function objectsIn(manifest: string): KubeObject[] {
   return splitDocuments(manifest)
-    .filter(({ text }) => filter?.test(text) ?? true)
     .map(({ text }) => parseLeniently(text))
     .flatMap((value) =>
       isJsonObject(value) && Array.isArray(value.items) && !isManifest(value) ? value.items : [value],
@@ -34,9 +40,8 @@ function parseLeniently(text: string): unknown {
 export const objectKey = ({ apiVersion, kind, metadata }: KubeObject, namespace: string): string =>
   [parseApiVersion(apiVersion)?.group, kind, metadata.namespace || namespace, metadata.name].join('/');
 
-/** Deleting one of these deletes volumes. */
 export const holdsData = ({ apiVersion, kind }: KubeObject): boolean =>
-  apiVersion === 'v1' && ['PersistentVolumeClaim', 'PersistentVolume', 'Namespace'].includes(kind);
+  DATA_TYPES.some((type) => type.kind === kind && apiVersionOf(type) === apiVersion);
 
 /** Whether the chart tells Helm never to delete the object. */
 export const isKept = ({ metadata }: KubeObject): boolean => metadata.annotations?.[RESOURCE_POLICY] === 'keep';

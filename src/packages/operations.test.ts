@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { whyNoProgram } from '../../test/e2e/requirements.ts';
 import { type ChartSources, chartArchive, webChart } from '../../test/support/charts.ts';
+import { customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
 import { deployments } from '../api/apps/v1.gen.ts';
 import { persistentvolumeclaims } from '../api/core/v1.gen.ts';
 import { parseKubeconfig } from '../client/http/kubeconfig.ts';
@@ -59,6 +60,21 @@ describe.skipIf(reason !== undefined)('release operations', () => {
       await expect(install('Not_Valid')).rejects.toThrow('Not_Valid');
       expect(await install('valid')).toMatchObject({ revision: 2 });
       await expect(install('other')).rejects.toThrow('has a release "web" already');
+    }));
+
+  test('an upgrade keeps a CRD that the chart drops, and so its custom resources', () =>
+    inNamespace('crds', async (session) => {
+      const names = { plural: 'records', kind: 'Record' };
+      const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }];
+      const crd = {
+        ...{ apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' },
+        metadata: { name: 'records.example.com' },
+        spec: { group: 'example.com', names, scope: 'Cluster', versions },
+      };
+      await applyRelease(session, await request('install', { 'templates/crd.yaml': JSON.stringify(crd) }), waiting);
+      await applyRelease(session, await request('upgrade', {}), waiting);
+      const { metadata } = await cluster.client.resource(customresourcedefinitions).get('', crd.metadata.name);
+      expect(metadata.deletionTimestamp).toBeUndefined();
     }));
 
   test('a preview works for a chart that uses its own CRDs', () =>

@@ -72,7 +72,7 @@ async function runWithChart(
   command: readonly string[],
 ): Promise<string> {
   const { name, chart, values, setFlags = [] } = request;
-  const args = [...command, ...(await writeValues(workspace, values)), ...setFlags];
+  const args = [...command, ...(await writeValues({ workspace }, values)), ...setFlags];
   return helm.run(args, [name, await workspace.write('chart.tgz', chart.archive)]).catch((error: unknown) => {
     throw locateSchemaErrors(error, chart.name, values);
   });

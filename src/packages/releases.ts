@@ -62,7 +62,7 @@ export async function releaseHistory(session: Session, name: string): Promise<Re
   throw new NoReleaseError(`There is no release "${name}" in the namespace ${session.namespace}. ${remedy}`);
 }
 
-const worked = ({ status }: Pick<Revision, 'status'>) => status === 'deployed' || status === 'superseded';
+export const worked = ({ status }: Pick<Revision, 'status'>) => status === 'deployed' || status === 'superseded';
 
 export const neverWorked = (history: readonly Pick<Revision, 'status'>[]): boolean =>
   history.length > 0 && history.every(({ status }) => status === 'failed');

@@ -55,7 +55,13 @@ export async function addRepository(helm: Helm, repository: NewRepository): Prom
     return [];
   }
   if (username) {
-    const transport = flags({ 'ca-file': caFile, insecure: insecureSkipTlsVerify, 'plain-http': plainHttp });
+    // Older releases lack --plain-http for logins, and fall back to HTTP with --insecure.
+    const isOld = plainHttp && !(await helm.run(['registry', 'login', '--help'])).includes('--plain-http');
+    const transport = flags({
+      'ca-file': caFile,
+      insecure: insecureSkipTlsVerify || isOld,
+      'plain-http': plainHttp && !isOld,
+    });
     await helm.run(['registry', 'login', ...login, ...transport], [parsed.host], password);
   }
   return updateRegistry(helm, { name, url, caFile, insecureSkipTlsVerify, plainHttp });

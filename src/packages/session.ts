@@ -13,9 +13,11 @@ export interface Session {
   readonly client: Client;
   readonly workspace: Workspace;
   readonly namespace: string;
+  /** The longest YAML document that may be parsed. A server sets it, because parsing blocks its other clients. */
+  readonly maxParsedLength?: number;
 }
 
-export interface SessionOptions {
+export interface SessionOptions extends Pick<Session, 'maxParsedLength'> {
   readonly helm: Helm;
   readonly config: ClientConfig;
   readonly namespace: string;
@@ -35,7 +37,7 @@ const OVERRIDES = [
 ];
 
 export function withSession<T>(options: SessionOptions, work: (session: Session) => Promise<T>): Promise<T> {
-  const { config, namespace, clock } = options;
+  const { config, namespace, clock, maxParsedLength } = options;
   return withWorkspace(async (workspace) => {
     const env = {
       ...Object.fromEntries(OVERRIDES.map((name) => [`HELM_KUBE${name}`, undefined])),
@@ -44,7 +46,8 @@ export function withSession<T>(options: SessionOptions, work: (session: Session)
     };
     const client = createHttpClient({ config, userAgent: 'skiff-package', clock });
     try {
-      return await work({ helm: options.helm.with({ env, cwd: workspace.dir }), client, workspace, namespace });
+      const helm = options.helm.with({ env, cwd: workspace.dir });
+      return await work({ helm, client, workspace, namespace, maxParsedLength });
     } finally {
       await client.close();
     }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { HelmError } from './helm.ts';
-import { locateSchemaErrors, valuesDocuments } from './values.ts';
+import { locateSchemaErrors, valuesDocuments, writeValues } from './values.ts';
 
 test.each([
   ['a: 1\n---\nb: [\n', 'v.yaml:3: invalid YAML'],
@@ -35,4 +35,13 @@ test.each([
       { message: 'db.set: wrong' },
     ],
   });
+});
+
+test('a file above the parse limit is split for Helm without being parsed', async () => {
+  const written: unknown[] = [];
+  const workspace = { dir: '', write: async (_: string, text: unknown) => String(written.push(text)) };
+  const write = (text: string) => writeValues({ workspace, maxParsedLength: 8 }, [{ name: 'big', text }]);
+  expect(await write('a: [\n---\nb: ---\n')).toEqual(['--values=values-0.yaml', '--values=values-1.yaml']);
+  expect(written).toEqual(['a: [\n', '\nb: ---\n']);
+  await expect(write('---\n'.repeat(1000))).rejects.toThrow('big has more than 100 documents');
 });

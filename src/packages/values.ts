@@ -7,9 +7,10 @@ import {
   type YamlDocument,
 } from '../schema/yaml/documents.ts';
 import { YamlError } from '../schema/yaml/error.ts';
+import { Pacer } from '../utils/turns.ts';
 import { HelmError } from './helm.ts';
+import type { Session } from './session.ts';
 import type { ValuesProblem } from './types.ts';
-import type { Workspace } from './workspace.ts';
 
 const MAX_DOCUMENTS = 100;
 /** Finding a line parses the files again. */
@@ -54,11 +55,30 @@ export function valuesDocuments({ name, text }: ValuesFile): YamlDocument[] {
 }
 
 /** Returns Helm's flags. Each document gets a file, because Helm 3 reads only the first of several. */
-export async function writeValues(workspace: Workspace, files: readonly ValuesFile[]): Promise<string[]> {
-  const documents = files.flatMap(valuesDocuments);
-  await Promise.all(documents.map(({ text }, i) => workspace.write(`values-${i}.yaml`, text)));
-  // Relative, since Helm splits this flag at commas.
-  return documents.map((_, i) => `--values=values-${i}.yaml`);
+export async function writeValues(
+  { workspace, maxParsedLength = Number.POSITIVE_INFINITY }: Pick<Session, 'workspace' | 'maxParsedLength'>,
+  files: readonly ValuesFile[],
+): Promise<string[]> {
+  const flags: string[] = [];
+  const pacer = new Pacer();
+  for (const file of files) {
+    if (pacer.over) await pacer.rest();
+    const texts =
+      file.text.length > maxParsedLength ? uncheckedDocuments(file) : valuesDocuments(file).map(({ text }) => text);
+    for (const text of texts) {
+      await workspace.write(`values-${flags.length}.yaml`, text);
+      // Relative, since Helm splits this flag at commas.
+      flags.push(`--values=values-${flags.length}.yaml`);
+    }
+  }
+  return flags;
+}
+
+/** Splits a file without parsing it. Helm then reports what is invalid. */
+function uncheckedDocuments({ name, text }: ValuesFile): string[] {
+  const documents = text.split(/^(?:---|\.\.\.)(?=\s|$)/m, MAX_DOCUMENTS + 2);
+  if (documents.length <= MAX_DOCUMENTS + 1) return documents;
+  throw new ValuesError('invalid values', [{ message: `${name} has more than ${MAX_DOCUMENTS} documents` }]);
 }
 
 /** Turns Helm's report of schema violations into a ValuesError with lines. Returns other errors as they are. */

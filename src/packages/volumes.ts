@@ -1,27 +1,26 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { namespaces, persistentvolumeclaims, persistentvolumes, secrets } from '../api/core/v1.gen.ts';
+import { secrets } from '../api/core/v1.gen.ts';
 import { unlessNotFound } from '../api/errors.ts';
-import type { KubeObject, ResourceType } from '../api/resource.ts';
+import type { KubeObject } from '../api/resource.ts';
 import { isJsonObject, parseExactJson } from '../schema/json.ts';
 import { MAX_CHART_BYTES } from './chart-archive.ts';
-import { holdsData, isKept, MAY_HOLD_DATA, objectKey, objectsIn, RESOURCE_POLICY } from './objects.ts';
+import { dataObjectsIn } from './data-objects.ts';
+import { DATA_TYPES, holdsData, isKept, objectKey, objectsIn, RESOURCE_POLICY } from './objects.ts';
 import type { Session } from './session.ts';
 import type { Revision } from './types.ts';
 
-const types: readonly ResourceType[] = [persistentvolumeclaims, persistentvolumes, namespaces];
+const manifestOf = ({ helm }: Session, release: string, revision: number) =>
+  helm.run(['get', 'manifest', `--revision=${revision}`], [release]);
 
-export async function releaseObjects(
-  { helm }: Session,
-  release: string,
-  revision: number,
-  filter?: RegExp,
-): Promise<KubeObject[]> {
-  return objectsIn(await helm.run(['get', 'manifest', `--revision=${revision}`], [release]), filter);
-}
+export const releaseObjects = async (session: Session, release: string, revision: number): Promise<KubeObject[]> =>
+  objectsIn(await manifestOf(session, release, revision));
+
+export const releaseData = async (session: Session, release: string, revision: number): Promise<KubeObject[]> =>
+  dataObjectsIn(await manifestOf(session, release, revision), session.maxParsedLength);
 
 /**
  * Helm deletes what a new revision lacks before it knows whether that revision works. It spares live objects with its
- * "keep" annotation, so this adds that to the release's volumes. An uninstall reads the chart's annotations instead.
+ * "keep" annotation, so this adds that to the release's volumes and CRDs. An uninstall reads the chart's annotations instead.
  */
 export async function protectVolumes(
   session: Session,
@@ -31,10 +30,8 @@ export async function protectVolumes(
   // An upgrade starts from the deployed revision, and a rollback from the last one.
   const starts = history.filter(({ status }, i) => status === 'deployed' || i === history.length - 1);
   for (const { revision } of starts) {
-    for (const { kind, metadata } of (await releaseObjects(session, release, revision, MAY_HOLD_DATA)).filter(
-      holdsData,
-    )) {
-      const type = types.find((one) => one.kind === kind);
+    for (const { kind, metadata } of await releaseData(session, release, revision)) {
+      const type = DATA_TYPES.find((one) => one.kind === kind);
       if (!type) continue;
       const api = session.client.resource(type);
       const namespace = type.namespaced ? metadata.namespace || session.namespace : '';

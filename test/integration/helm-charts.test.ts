@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type HelmChartSpec, helmchartconfigs, helmcharts, UNMANAGED_ANNOTATION } from '../../src/addons/helm/api.ts';
+import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { findCondition } from '../../src/api/conditions.ts';
 import { configmaps, namespaces, persistentvolumeclaims, secrets, serviceaccounts } from '../../src/api/core/v1.gen.ts';
 import { rolebindings, roles } from '../../src/api/rbac/v1.gen.ts';
@@ -258,10 +259,32 @@ describe.skipIf(reason !== undefined)('HelmChart', () => {
     await create(namespace, { chartContent });
     await reaches(namespace, /^Failed: the HelmChartConfig has the serviceAccountName "deployer"/);
     await expect(change(namespace, { valuesContent: 'a: 1' }, alice)).rejects.toThrow(refusal);
+    await expect(change(namespace, { serviceAccountName: 'deployer' }, alice)).rejects.toThrow(refusal);
+    await client.resource(helmchartconfigs).create(namespace, { metadata: { name: 'other' } });
+    const body = { spec: { serviceAccountName: 'deployer' } };
+    await expect(configs.patch(namespace, 'other', { type: 'merge', body })).rejects.toThrow(refusal);
     await expect(alice.resource(helmcharts).delete(namespace, 'app')).rejects.toThrow(refusal);
     await expect(alice.resource(helmcharts).deleteCollection(namespace)).rejects.toThrow(refusal);
     await expect(change(namespace, { targetNamespace: 'other' })).rejects.toThrow('immutable');
     expect(await installed(namespace)).toBeUndefined();
+  });
+
+  test("a tenant can write neither the values nor the revisions of an administrator's HelmChart", async () => {
+    const { namespace, alice } = await tenant();
+    await putSecret(namespace, 'values', { a: `# ${'-'.repeat(40_000)}\n---\na: 1\n---\nb: 2\n` });
+    await create(namespace, { chartContent, valuesSecrets: [{ name: 'values', keys: ['a'] }] });
+    await reaches(namespace, /^Deployed/);
+    expect(await installed(namespace)).toEqual({ version: '0.1.0', a: 1, b: 2 });
+    const api = alice.resource(secrets);
+    const edit = (name: string) => api.patch(namespace, name, { type: 'merge', body: { stringData: { a: 'a: 2' } } });
+    const refusal = `the HelmChart ${namespace}/app runs as a cluster administrator`;
+    await expect(edit('values')).rejects.toThrow(refusal);
+    await expect(edit('sh.helm.release.v1.app.v1')).rejects.toThrow(refusal);
+    const forged = { metadata: { name: 'forged', labels: { owner: 'helm', name: 'app' } } };
+    await expect(api.create(namespace, forged)).rejects.toThrow(refusal);
+    await api.create(namespace, { metadata: { name: 'mine', labels: { owner: 'helm', name: 'other' } } });
+    await client.resource(helmcharts).delete(namespace, 'app');
+    await expect.poll(() => edit('values')).toBeDefined();
   });
 
   test('the right to create HelmCharts does not include using a ServiceAccount', async () => {
@@ -289,6 +312,15 @@ describe.skipIf(reason !== undefined)('HelmChart', () => {
     await isGone(namespace);
   });
 
+  test("deleting a HelmChart's namespace keeps a release with a volume in another", async () => {
+    const [namespace, targetNamespace] = [await cluster.createNamespace(), await cluster.createNamespace()];
+    await create(namespace, { chartContent, targetNamespace, values: { claim: true } });
+    await reaches(namespace, /^Deployed/);
+    await client.resource(namespaces).delete('', namespace);
+    await isGone(namespace);
+    expect(await installed(targetNamespace)).toBeDefined();
+  });
+
   test('a HelmChart does not block the deletion of its namespace', async () => {
     const { namespace, alice } = await tenant();
     await create(namespace, { chartContent, serviceAccountName: 'deployer' }, alice);
@@ -312,5 +344,15 @@ describe.skipIf(reason !== undefined)('HelmChart', () => {
     await setAddon(client, 'helm', 'enabled', realClock);
     await reaches(namespace, /^Deployed: Revision 1 /);
     expect(await finalizers()).toHaveLength(1);
+  });
+
+  test('deleting the CRD uninstalls nothing', async () => {
+    const namespace = await cluster.createNamespace();
+    await create(namespace, { chartContent });
+    await reaches(namespace, /^Deployed/);
+    const crds = client.resource(customresourcedefinitions);
+    await crds.delete('', 'helmcharts.helm.cattle.io');
+    await expect.poll(async () => (await crds.list('')).items).toHaveLength(1);
+    expect(await installed(namespace)).toBeDefined();
   });
 });

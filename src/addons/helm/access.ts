@@ -17,16 +17,36 @@ const APPLY = { fieldManager: 'skiff-helm', force: true };
 
 const resources = { apiGroups: [GROUP], resources: [helmcharts.resource, helmchartconfigs.resource] };
 const inNamespace = (resource: string) => `authorizer.group('').resource('${resource}').namespace(request.namespace)`;
-const account = `${inNamespace('serviceaccounts')}.name(variables.account)`;
+
+/** An update must pass for the ServiceAccount that the object had, and for the one that it gets. */
+const subjects = { old: 'oldObject', new: 'object' };
 
 /** One authorizer call each, to stay within the cost limit of an expression. */
-const variables = {
-  account: "(request.operation == 'DELETE' ? oldObject : object).?spec.?serviceAccountName.orValue('')",
+const variables: Record<string, string> = {
   isAdministrator: "authorizer.group('*').resource('*').check('*').allowed()",
   createsPods: `${inNamespace('pods')}.check('create').allowed()`,
-  createsTokens: `${account}.subresource('token').check('create').allowed()`,
-  impersonates: `${account}.check('impersonate').allowed()`,
 };
+for (const [when, subject] of Object.entries(subjects)) {
+  const account = `${inNamespace('serviceaccounts')}.name(variables.${when}Account)`;
+  variables[`${when}Account`] = `${subject}.?spec.?serviceAccountName.orValue('')`;
+  variables[`${when}Tokens`] = `${account}.subresource('token').check('create').allowed()`;
+  variables[`${when}Impersonates`] = `${account}.check('impersonate').allowed()`;
+}
+
+const identityChecks = Object.entries(subjects).flatMap(([when, subject]) => [
+  {
+    expression: `${subject} == null || variables.${when}Account != '' || variables.isAdministrator`,
+    message:
+      'without spec.serviceAccountName, Helm runs as a cluster administrator, and only one may change this object; create your own with a ServiceAccount of this namespace',
+    reason: 'Forbidden',
+  },
+  {
+    expression: `${subject} == null || variables.${when}Account == '' || variables.createsPods || variables.${when}Tokens || variables.${when}Impersonates`,
+    message:
+      'to use spec.serviceAccountName, you must be allowed to create pods in this namespace, to create tokens for the ServiceAccount, or to impersonate it',
+    reason: 'Forbidden',
+  },
+]);
 
 const policy = {
   failurePolicy: 'Fail',
@@ -36,29 +56,19 @@ const policy = {
   },
   variables: Object.entries(variables).map(([name, expression]) => ({ name, expression })),
   validations: [
-    {
-      expression: "variables.account != '' || variables.isAdministrator",
-      message:
-        'without spec.serviceAccountName, Helm runs as a cluster administrator, and only one may change this object; name a ServiceAccount of this namespace',
-      reason: 'Forbidden',
-    },
-    {
-      expression:
-        "variables.account == '' || variables.createsPods || variables.createsTokens || variables.impersonates",
-      message:
-        'to use spec.serviceAccountName, you must be allowed to create pods in this namespace, to create tokens for the ServiceAccount, or to impersonate it',
-      reason: 'Forbidden',
-    },
+    ...identityChecks,
     { expression: `request.?name.orValue('') != '${PROBE}'`, message: 'this name is reserved' },
   ],
 };
 
 /** Comes before the CRDs, and stays when the add-on is disabled, so that no object is ever stored unchecked. */
-export async function installPolicy(client: Client): Promise<void> {
-  const apply = (spec: object) => ({ type: 'apply', body: { metadata: { name: POLICY }, spec } }) as const;
-  await client.resource(validatingadmissionpolicies).patch('', POLICY, apply(policy), APPLY);
-  const binding = { policyName: POLICY, validationActions: ['Deny'] };
-  await client.resource(validatingadmissionpolicybindings).patch('', POLICY, apply(binding), APPLY);
+export const installPolicy = (client: Client): Promise<void> => applyPolicy(client, POLICY, policy);
+
+export async function applyPolicy(client: Client, name: string, policySpec: object): Promise<void> {
+  const apply = (spec: object) => ({ type: 'apply', body: { metadata: { name }, spec } }) as const;
+  await client.resource(validatingadmissionpolicies).patch('', name, apply(policySpec), APPLY);
+  const binding = { policyName: name, validationActions: ['Deny'] };
+  await client.resource(validatingadmissionpolicybindings).patch('', name, apply(binding), APPLY);
 }
 
 /** Throws unless the API server enforces the policy. */

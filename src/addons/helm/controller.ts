@@ -12,6 +12,7 @@ import { installCrds } from '../../component-base/install-crds.ts';
 import { installPolicy, installUserRole, requirePolicy } from './access.ts';
 import { type HelmChart, helmchartconfigs, helmcharts, UNMANAGED_ANNOTATION } from './api.ts';
 import { crds } from './crds.ts';
+import { InputPolicy } from './input-policy.ts';
 import { reconcileChart } from './reconciler.ts';
 
 /** Each runs one Helm process. */
@@ -64,8 +65,11 @@ export async function startHelmController(context: ServerAddonContext): Promise<
   ];
 
   const recorder = createEventRecorder({ client, clock, log, component: 'helm-controller' });
+  const inputPolicy = new InputPolicy(client, charts.store, configs.store);
+  await inputPolicy.sync();
   async function reconcile(key: string, signal: AbortSignal): Promise<void> {
     const { namespace, name } = splitKey(key);
+    await inputPolicy.sync();
     // Not from the cache, which may lack the status of the run before.
     const chart = await client.resource(helmcharts).get(namespace, name).catch(unlessNotFound);
     if (!chart || !ownConfig) return;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { FailurePolicy } from './api.ts';
-import { nextStep } from './decide.ts';
+import { nextStep, ownsRelease } from './decide.ts';
 
 const step = (status: string, failurePolicy: FailurePolicy, changes: object = {}) =>
   nextStep(
@@ -29,4 +29,20 @@ test("only the HelmChart's own pending revision is discarded, and only when it i
   expect(step('pending-upgrade', 'reinstall')).toBe('wait');
   expect(step('pending-install', 'reinstall', { created: -1000 })).toBe('discard');
   expect(step('pending-upgrade', 'reinstall', { created: -1000, owner: undefined })).toBe('wait');
+});
+
+test.each([
+  [['deployed team'], true],
+  [['failed team', 'failed team'], true],
+  [['superseded', 'deployed team', 'failed team'], true],
+  [['deployed'], false],
+  [['deployed', 'failed team'], false],
+  [['failed', 'failed team'], false],
+  [['superseded team', 'deployed other'], false],
+])('with the revisions %j, deleting the HelmChart of "team" uninstalls: %s', (revisions, expected) => {
+  const records = revisions.map((text, i) => {
+    const [status = '', owner] = text.split(' ');
+    return { objectName: 'r', revision: i + 1, status, created: 0, owner };
+  });
+  expect(ownsRelease(records, 'team')).toBe(expected);
 });

@@ -1,3 +1,4 @@
+import { worked } from '../../packages/releases.ts';
 import type { FailurePolicy } from './api.ts';
 
 /** A stored revision of a release, from the labels of its Secret or ConfigMap. */
@@ -41,4 +42,14 @@ export function nextStep(latest: ReleaseRecord | undefined, wish: Wish, now: num
   if (latest.status === 'deployed') return isCurrent ? 'none' : 'apply';
   if (latest.status !== 'failed') return 'apply';
   return wish.failurePolicy === 'abort' || (wish.failurePolicy === 'retry' && isCurrent) ? 'hold' : 'apply';
+}
+
+/**
+ * Whether deleting the HelmChart uninstalls the release. One that has only failed to take over somebody else's release,
+ * as after a mistake in its name, leaves it.
+ */
+export function ownsRelease(records: readonly ReleaseRecord[], owner: string): boolean {
+  if (records.findLast((record) => record.owner)?.owner !== owner) return false;
+  const last = records.findLast(worked);
+  return last ? last.owner === owner : records.every((record) => record.owner === owner);
 }

@@ -1,9 +1,18 @@
+import { customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import { findCondition } from '../../api/conditions.ts';
 import { namespaces } from '../../api/core/v1.gen.ts';
+import { groupResourceName } from '../../api/resource.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Lister } from '../../client/store.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { FINALIZER, type HelmChart, type HelmChartConfig, targetNamespaceOf, UNMANAGED_ANNOTATION } from './api.ts';
+import {
+  FINALIZER,
+  type HelmChart,
+  type HelmChartConfig,
+  helmcharts,
+  targetNamespaceOf,
+  UNMANAGED_ANNOTATION,
+} from './api.ts';
 import { setFinalizer } from './finalizer.ts';
 import { releaseRecords } from './records.ts';
 import { type ReleaseContext, type SyncResult, syncRelease, uninstallRelease } from './release.ts';
@@ -84,19 +93,25 @@ function reportOf({ state, revision, message }: SyncResult, { status }: HelmChar
 
 /** Returns whether the HelmChart may go. */
 async function uninstall(context: ReconcileContext, chart: HelmChart): Promise<boolean> {
+  const { client, recorder } = context;
+  const namespace = await client.resource(namespaces).get('', chart.metadata.namespace ?? '');
+  const keep = (cause: string) => {
+    const release = `${targetNamespaceOf(chart)}/${chart.metadata.name}`;
+    const text = `The release ${release} was not uninstalled, because ${cause}. To remove it, run "helm uninstall".`;
+    recorder.event(namespace, 'Warning', 'UninstallFailed', text);
+    return true;
+  };
+  // Deleting the CRD deletes every HelmChart, which is no request to uninstall every release.
+  const crd = await client.resource(customresourcedefinitions).get('', groupResourceName(helmcharts));
+  if (crd.metadata.deletionTimestamp) return keep('the HelmChart CRD was deleted');
+  const withNamespace = namespace.metadata.deletionTimestamp !== undefined;
   try {
-    await uninstallRelease(context, chart);
+    await uninstallRelease(context, chart, withNamespace);
     return true;
   } catch (error) {
     context.signal.throwIfAborted();
     // The ServiceAccount and its roles go with the namespace, and cannot be created again.
-    const namespace = await context.client.resource(namespaces).get('', chart.metadata.namespace ?? '');
-    if (namespace.metadata.deletionTimestamp) {
-      const release = `${targetNamespaceOf(chart)}/${chart.metadata.name}`;
-      const text = `The release ${release} was not uninstalled, because the namespace of its HelmChart was deleted first.`;
-      context.recorder.event(namespace, 'Warning', 'UninstallFailed', text);
-      return true;
-    }
+    if (withNamespace) return keep('the namespace of its HelmChart was deleted first');
     const remedy = `To delete the HelmChart and leave the release, give it the annotation ${UNMANAGED_ANNOTATION}.`;
     await reportFailure(context, chart, { reason: 'UninstallFailed', message: `${messageOf(error)}\n\n${remedy}` });
     return false;

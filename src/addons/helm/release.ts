@@ -1,18 +1,19 @@
 // Brings one HelmChart's release into line, or removes it.
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
-import { serviceaccounts } from '../../api/core/v1.gen.ts';
+import { persistentvolumeclaims, serviceaccounts } from '../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
-import { readChartDetails } from '../../packages/chart-archive.ts';
 import { flags } from '../../packages/helm.ts';
+import { isKept } from '../../packages/objects.ts';
 import { HELM_CHART_LABEL, neverWorked } from '../../packages/releases.ts';
 import { lacksNamespace, type Session, withSession } from '../../packages/session.ts';
 import { locateSchemaErrors, writeValues } from '../../packages/values.ts';
-import { protectVolumes } from '../../packages/volumes.ts';
+import { protectVolumes, releaseData } from '../../packages/volumes.ts';
 import { parseDuration } from '../../schema/duration.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { type HelmChart, type HelmChartConfig, targetNamespaceOf } from './api.ts';
-import { nextStep, type ReleaseRecord } from './decide.ts';
+import { nextStep, ownsRelease, type ReleaseRecord } from './decide.ts';
 import { downloadChart, unusedFields } from './download.ts';
 import { gatherInputs, type Inputs, setFlags, totalLength } from './inputs.ts';
 import { INPUTS_LABEL, releaseRecords, storageOf } from './records.ts';
@@ -21,8 +22,11 @@ import { sanitizeChart } from './sanitize.ts';
 
 /** For the download and for Helm's work between its waits. */
 const OVERHEAD_MS = 10 * 60_000;
-/** Finding a field's line in longer values would stall the server. */
-const MAX_LOCATED_LENGTH = 32 << 10;
+/** Parsing longer YAML would stall the server. */
+const MAX_PARSED_LENGTH = 16 << 10;
+/** Finding the lines of fields parses the values many times. */
+const MAX_LOCATED_LENGTH = 4 << 10;
+const MAX_NAMED_SCHEMAS = 10;
 const PENDING_GRACE_MS = 60_000;
 
 export interface ReleaseContext {
@@ -80,6 +84,7 @@ async function asHelmChart<T>(
       config,
       clock,
       namespace: targetNamespaceOf(chart),
+      maxParsedLength: MAX_PARSED_LENGTH,
     };
     return withSession(options, (session) => work(session, signal));
   }).finally(() => timer.stop());
@@ -114,7 +119,7 @@ export function syncRelease(context: ReleaseContext, request: SyncRequest): Prom
     // Helm limits the history only in upgrades, so repeated installs would add revisions without end.
     const obsolete =
       step === 'discard' ? records.splice(-1) : neverWorked(records) ? records.splice(0, records.length - 1) : [];
-    for (const { objectName } of obsolete)
+    for (const { objectName } of obsolete.filter((record) => record.owner === owner))
       await session.client.resource(storageOf(chart)).delete(session.namespace, objectName);
     await request.onStart();
     return upgrade(session, chart, inputs, records, signal);
@@ -123,19 +128,20 @@ export function syncRelease(context: ReleaseContext, request: SyncRequest): Prom
 
 async function upgrade(
   session: Session,
-  { metadata: { namespace = '', name } }: HelmChart,
+  chart: HelmChart,
   { spec, values, hash }: Inputs,
   records: readonly ReleaseRecord[],
   signal: AbortSignal,
 ): Promise<SyncResult> {
   const { helm, workspace } = session;
+  const { namespace = '', name } = chart.metadata;
   if (helm.major === 3 && (spec.serverSide === 'true' || spec.forceConflicts))
     throw new Error(
       `spec.${spec.forceConflicts ? 'forceConflicts' : 'serverSide'} needs Helm 4, and the server has Helm 3`,
     );
-  const valuesFlags = await writeValues(workspace, values);
-  const { archive, droppedSchemas } = await sanitizeChart(await downloadChart(session.client, namespace, spec, signal));
-  const details = await readChartDetails(archive);
+  const valuesFlags = await writeValues(session, values);
+  const downloaded = await downloadChart(session.client, namespace, spec, signal);
+  const { archive, details, droppedSchemas } = await sanitizeChart(downloaded);
   await protectVolumes(session, name, records);
   const options = flags({
     'create-namespace': spec.createNamespace && (await lacksNamespace(session)),
@@ -148,26 +154,39 @@ async function upgrade(
   // An upgrade of a failed install would skip the install hooks, and so hide their failure.
   const operation = neverWorked(records) ? ['install', '--replace'] : ['upgrade', '--install', '--reset-values'];
   const command = [...operation, ...options, ...valuesFlags, ...setFlags(spec.set)];
-  const { version: revision } = await helm
-    .json<{ readonly version: number }>(command, [name, await workspace.write('chart.tgz', archive)])
-    .catch((error: unknown) => {
-      throw locateSchemaErrors(error, details.name, totalLength(values) > MAX_LOCATED_LENGTH ? [] : values);
-    });
+  // Not as JSON, which would hold the whole chart.
+  await helm.run(command, [name, await workspace.write('chart.tgz', archive)]).catch((error: unknown) => {
+    throw locateSchemaErrors(error, details.name, totalLength(values) > MAX_LOCATED_LENGTH ? [] : values);
+  });
+  const revision = (await releaseRecords(session.client, chart)).at(-1)?.revision ?? 0;
   const message = [
     `Revision ${revision} is deployed, with ${details.name} ${details.version}.`,
     ...unusedFields(spec).map((field) => `spec.${field} does not apply to this chart's source.`),
-    ...droppedSchemas.map((path) => `The values were not checked against ${path}, which refers to other documents.`),
+    ...droppedSchemas
+      .slice(0, MAX_NAMED_SCHEMAS)
+      .map((path) => `The values were not checked against ${path}, which refers to other documents.`),
   ].join(' ');
   return { state: 'applied', revision, message };
 }
 
-/** Uninstalls the release, if this HelmChart made it. */
-export async function uninstallRelease(context: ReleaseContext, chart: HelmChart): Promise<void> {
-  const { namespace, name } = chart.metadata;
+/**
+ * Uninstalls the release, if this HelmChart made it. With `withNamespace`, only the HelmChart's namespace was deleted,
+ * so a release with data elsewhere is refused.
+ */
+export async function uninstallRelease(
+  context: ReleaseContext,
+  chart: HelmChart,
+  withNamespace: boolean,
+): Promise<void> {
+  const { namespace = '', name } = chart.metadata;
   // With the add-on's client, so that a HelmChart whose ServiceAccount never worked can be deleted.
   const records = await releaseRecords(context.client, chart);
-  if (records.findLast(({ owner }) => owner)?.owner !== namespace) return;
-  await asHelmChart(context, chart, ({ helm }) =>
-    helm.run(['uninstall', ...flags({ timeout: chart.spec.timeout })], [name]),
-  );
+  if (!ownsRelease(records, namespace)) return;
+  await asHelmChart(context, chart, async (session) => {
+    const data = withNamespace ? await releaseData(session, name, records.at(-1)?.revision ?? 0) : [];
+    const isElsewhere = ({ kind, metadata }: KubeObject) =>
+      kind !== persistentvolumeclaims.kind || (metadata.namespace || session.namespace) !== namespace;
+    if (data.some((one) => isElsewhere(one) && !isKept(one))) throw new Error('it has data outside that namespace');
+    await session.helm.run(['uninstall', ...flags({ timeout: chart.spec.timeout })], [name]);
+  });
 }

@@ -5,6 +5,8 @@ import { type Workspace, withWorkspace } from '../../packages/workspace.ts';
 const MAX_DATA_SEGMENT = 2 << 20;
 /** In blocks of 512 bytes. */
 const MAX_FILE_SIZE = 512 << 10;
+/** The largest output is a release's manifest. */
+const MAX_OUTPUT_BYTES = 16 << 20;
 
 const launcher = [
   '/bin/sh',
@@ -23,7 +25,7 @@ export function withSandboxedHelm<T>(
 ): Promise<T> {
   return withWorkspace(async (home) => {
     const env = { HOME: home.dir, TMPDIR: home.dir, PATH: '/nonexistent' };
-    return work(await Helm.find({ env, cwd: home.dir, signal, launcher }), home);
+    return work(await Helm.find({ env, cwd: home.dir, signal, launcher, maxOutputBytes: MAX_OUTPUT_BYTES }), home);
   });
 }
 

@@ -45,3 +45,11 @@ test('subcharts may not nest without end', async () => {
   for (let i = 0; i < 11; i++) archive = await chartArchive('a', '1.0.0', { 'charts/a.tgz': archive });
   await expect(sanitizeChart(archive)).rejects.toThrow('nest deeper than 10');
 });
+
+test('a schema with too many bytes or values is refused before it is parsed', async () => {
+  const sanitize = async (schema: string) =>
+    sanitizeChart(await chartArchive('a', '1.0.0', { 'values.schema.json': schema }));
+  for (const unparsable of [`[${'{},'.repeat(25_001)}`, ' '.repeat((5 << 20) + 1)])
+    await expect(sanitize(unparsable)).rejects.toThrow('at most 5 MiB and 50000 JSON values');
+  expect((await sanitize(`{"description": "\\"${','.repeat(50_001)}"}`)).droppedSchemas).toEqual([]);
+});
