@@ -30,6 +30,7 @@ export const ingress: Addon = {
       kubeSystem: [
         { apiGroups: [''], resources: ['configmaps'], verbs: ['create'] },
         { ...status, verbs: ['patch', 'delete'] },
+        { ...status, resourceNames: ['skiff-ingress-hosts'], verbs: ['patch'] },
       ],
     },
     startOnLeader: async (context) => (await import('./leader/activation.ts')).startOnDemand(context, sources),

@@ -1,9 +1,10 @@
 import { isIPv6 } from 'node:net';
-import type { HttpMatch } from '../model/model.ts';
+import type { HttpRule } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
 import { quoteRegex } from '../model/regex.ts';
+import { restricts } from '../model/restrictions.ts';
 import { isNamed, type Socket, tlsOf } from '../model/sockets.ts';
-import { argument, equalTo, wholeRegex, word } from './escape.ts';
+import { argument, equalTo, otherThanRegex, wholeRegex, word } from './escape.ts';
 import { respond } from './filters.ts';
 
 /** What the frontends of a socket need besides the socket. */
@@ -66,11 +67,13 @@ function hostLookup(phase: string, socket: Socket, name: string, variable: strin
 }
 
 /** A rule that a path lookup cannot decide. It applies if it comes before the rule that the lookup found. */
-export function conditionLines(vhost: string, rank: number, match: HttpMatch, id: string): string[] {
-  const { path, method, headers = [], query = [] } = match;
+export function conditionLines(vhost: string, rank: number, rule: HttpRule, id: string): string[] {
+  const { path, method, headers = [], query = [] } = rule.match;
   const compare = (type: string, value: string) => (type === 'Regex' ? `-m reg ${wholeRegex(value)}` : equalTo(value));
+  // A client could otherwise evade a restriction with a path on which the expression reaches the backtracking limit.
+  const isNegated = path.type === 'Regex' && restricts(rule.filters);
   const pathTest = {
-    Regex: () => compare('Regex', path.value),
+    Regex: () => (isNegated ? `-m reg ${otherThanRegex(path.value)}` : compare('Regex', path.value)),
     Exact: () => equalTo(normalizePath(path.value)),
     Prefix: () => compare('Regex', `${quoteRegex(prefixOf(path.value))}(?:/.*)?`),
   }[path.type]();
@@ -85,7 +88,7 @@ export function conditionLines(vhost: string, rank: number, match: HttpMatch, id
   const applies = `{ var(txn.vhost) -m str ${word(vhost)} } { var(txn.route),field(1,|) -m int gt ${rank} }`;
   return [
     ...tests.map((test, index) => `acl ${names[index]} ${test}`),
-    `http-request set-var(txn.route) var(txn.vhost),concat(@${rank}@),map_beg(paths.map) if ${applies} ${names.join(' ')}`,
+    `http-request set-var(txn.route) var(txn.vhost),concat(@${rank}@),map_beg(paths.map) if ${applies} ${isNegated ? '!' : ''}${names.join(' ')}`,
   ];
 }
 
@@ -107,6 +110,8 @@ function httpLines(socket: Socket, conditions: readonly string[], options: Front
     // After a reload, closing idle connections at once would race with requests already sent on them.
     'option idle-close-on-response',
     ...logLines(options, HTTP_LOG),
+    // Backends differ in the path that they see in such a target.
+    `${respond(400)} if { url_sub ${word('#')} } || !{ url_beg / } !{ url_reg ${word('^[A-Za-z]+://')} } !{ url * }`,
     'http-request set-var(txn.query) query if { path_sub % }',
     ...['percent-to-uppercase', 'percent-decode-unreserved'].map(
       (step) => `http-request normalize-uri ${step} strict if { path_sub % }`,

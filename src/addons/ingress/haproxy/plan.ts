@@ -2,6 +2,7 @@ import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { specificity } from '../model/hostnames.ts';
 import { type HttpRule, type KeyPair, type ObjectRef, type Problem, refKey, type StreamRoute } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
+import { ROOT, restricts } from '../model/restrictions.ts';
 import { type Host, hostsOf, type Socket, tlsOf } from '../model/sockets.ts';
 import { matchProblem } from '../model/validate.ts';
 import { type CertificatePlan, planCertificates } from './certificates.ts';
@@ -149,8 +150,16 @@ class Planner {
     for (const rule of rules) {
       const { target, matchProblem, pathKey, matchId } = getOrCreate(compiledRules, rule, compileRule);
       if (matchProblem) this.#report(rule.source, matchProblem);
-      else if (matchId && this.#admit(matchId, rule.source, 'a match')) {
-        conditions.push(...conditionLines(vhost, rank, rule.match, `c${conditions.length}`));
+      if (matchProblem || (matchId && !this.#admit(matchId, rule.source, 'a match'))) {
+        if (!restricts(rule.filters)) continue;
+        // Its requests would go to the later rules, which may be open.
+        const closed = { source: rule.source, match: { path: ROOT }, backends: [] };
+        if (!this.paths.has(`${vhost}/`))
+          this.paths.set(`${vhost}/`, `${rank}|${this.#httpRoute(closed, httpTarget(closed))}`);
+        return;
+      }
+      if (matchId) {
+        conditions.push(...conditionLines(vhost, rank, rule, `c${conditions.length}`));
         this.paths.set(`${vhost}@${rank++}@`, `0|${this.#httpRoute(rule, target)}`);
       } else if (pathKey && !this.#isShadowed(vhost, pathKey)) {
         this.paths.set(vhost + pathKey, `${rank}|${this.#httpRoute(rule, target)}`);

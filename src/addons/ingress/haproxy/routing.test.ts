@@ -105,6 +105,27 @@ describe.skipIf(!hasHaproxy)('matching', () => {
     expect((await seen('/administrator//a%2Fb?q=%2e')).url).toBe('/administrator//a%2Fb?q=%2e');
   });
 
+  test('a request cannot evade a restricted rule', async () => {
+    const filters = [{ type: 'AllowSources', cidrs: ['192.0.2.1'] }];
+    const restricted = (value: string) => rule('/', 'b', { match: { path: { type: 'Regex', value } }, filters });
+    await serve(restricted('(?i)(?:/(?:(a|aa)+x|a+/admin)).*'), rule('/', 'a'));
+    const backtracking = `/${'a'.repeat(60)}/admin`;
+    const targets = ['/A/admin', backtracking, '/a/admin#x', '*/admin', '/other', 'http://h/other'];
+    expect(await Promise.all(targets.map((target) => reach(target, { headers: { host: 'h' } })))).toEqual([
+      403,
+      403,
+      400,
+      400,
+      'a',
+      'a',
+    ]);
+    // RE2 accepts this group name, and PCRE2 does not.
+    const rules = [rule('/first', 'c'), restricted('/(?P<1>admin)'), rule('/', 'a')];
+    const { problems } = await proxy.apply([listener({ virtualHosts: [{ rules }] })], endpoints);
+    expect(problems).toMatchObject([{ message: 'HAProxy refuses a match' }]);
+    expect([await reach('/first'), await reach('/admin')]).toEqual(['c', 500]);
+  });
+
   test('weights divide requests; an invalid backend answers 500, and one without endpoints 503', async () => {
     const weighted = [to('a', { weight: 70 }), { weight: 30 }, to('b', { weight: 0 })];
     await serve(rule('/split', '', { backends: weighted }), rule('/empty', 'none'), rule('/', '', { backends: [] }));

@@ -13,6 +13,7 @@ import { checkIngress } from '../explain/health.ts';
 import type { Problem } from '../model/model.ts';
 import { encodeReport, getStatus, STATUS, sourcesIn } from '../state/status.ts';
 import { DEFAULT_ANNOTATION } from '../v1/class.ts';
+import { OWNERS } from '../v1/host-owners.ts';
 import { OWNER } from '../v1/merge.ts';
 
 const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
@@ -143,4 +144,19 @@ test('an Ingress recovers when its Service appears', async () => {
   await expect.poll(async () => (await addresses('early'))?.[0]?.ports?.[0]?.error).toBe('InvalidBackend');
   await client.resource(services).create('default', serviceOf('late'));
   await expect.poll(() => addresses('early')).toEqual([{ ip: '192.0.2.1' }]);
+});
+
+test("the leader records a host's owner, which an edit of an older Ingress does not change", async () => {
+  const { client, enable, create } = await start();
+  const api = client.resource(ingresses);
+  const { metadata, ...rest } = ingressOf('shop', { host: 'shop.test' });
+  await create('old');
+  await api.create('kube-public', { ...rest, metadata: { ...metadata, namespace: 'kube-public' } });
+  await enable();
+  const owners = async () => (await client.resource(configmaps).get(OWNERS.namespace, OWNERS.name)).data?.owners;
+  await expect.poll(owners).toBe('old default\nshop.test kube-public\n');
+  await api.patch('default', 'old', { type: 'merge', body: { spec: rest.spec } });
+  await expect.poll(owners).toBe('shop.test kube-public\n');
+  await api.delete('kube-public', 'shop');
+  await expect.poll(owners).toBe('shop.test default\n');
 });

@@ -104,6 +104,8 @@ export interface Certificate {
 
 export interface VirtualHost {
   readonly hostname?: Hostname;
+  /** When its oldest route was created. If several owners on a socket have the hostname, the older one's rules come first. */
+  readonly since?: string;
   /** The first match wins. No match is a 404. */
   readonly rules: readonly HttpRule[];
 }

@@ -1,4 +1,5 @@
-const percentEncode = (text: string): string => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
+export const percentEncode = (text: string): string =>
+  Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
 
 /** Percent-encodes what may not appear in a URL's path. Existing escapes stay. */
 export const encodePath = (path: string): string => path.replace(/[^\w\-.~!$&'()*+,;=:@/%[\]|^]+/g, percentEncode);

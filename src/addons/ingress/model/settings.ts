@@ -12,6 +12,8 @@ export interface Settings {
   readonly httpsPort?: number;
   /** The default of the annotation ssl-redirect. */
   readonly sslRedirect: boolean;
+  /** Lets every namespace override paths of every host. */
+  readonly shareHosts: boolean;
   /** The Secret for server names that no Ingress has a certificate for. */
   readonly defaultCertificate?: { readonly namespace: string; readonly name: string };
   readonly accessLog: boolean;
@@ -50,6 +52,7 @@ export function readSettings(references: Pick<References, 'configMap'>): Setting
     httpPort: port('http-port', '80'),
     httpsPort: port('https-port', '443'),
     sslRedirect: flag('ssl-redirect', false),
+    shareHosts: flag('share-hosts', false),
     defaultCertificate: namespace && name ? { namespace, name } : undefined,
     accessLog: flag('access-log', true),
     metricsAddress: splitAddress(take('metrics-address', '127.0.0.1:10254', isAddress, 'IP:PORT or "off"')),

@@ -80,7 +80,14 @@ export interface Host {
   readonly hostname?: Hostname;
   readonly listener: HttpListener | TlsListener;
   readonly rules: readonly HttpRule[];
+  readonly since?: string;
   readonly route?: StreamRoute;
+}
+
+function mergeHosts(earlier: Host, later: Host): Host {
+  const isOlder = later.listener.owner !== earlier.listener.owner && later.since && later.since < (earlier.since ?? '');
+  const [first, second] = isOlder ? [later, earlier] : [earlier, later];
+  return { ...earlier, since: first.since, rules: [...first.rules, ...second.rules] };
 }
 
 /** Merges the virtual hosts and TLS routes of a socket's listeners. The key is the hostname, or "" for none. */
@@ -92,7 +99,7 @@ export function hostsOf(socket: Socket): Map<string, Host> {
     const siblings = byOwner.get(refKey(listener.owner)) ?? [];
     const entries: readonly Host[] =
       listener.protocol === 'HTTP'
-        ? listener.virtualHosts.map(({ hostname, rules }) => ({ hostname, listener, rules }))
+        ? listener.virtualHosts.map((host) => ({ ...host, listener }))
         : listener.routes.map((route) => ({ hostname: route.hostname, listener, rules: [], route }));
     for (const entry of entries) {
       const hostname = hostnameCovers(entry.hostname, listener.hostname) ? listener.hostname : entry.hostname;
@@ -100,8 +107,7 @@ export function hostsOf(socket: Socket): Map<string, Host> {
       const serving = bestMatch(siblings, hostname);
       if (!serving || serving.hostname !== listener.hostname) continue;
       const earlier = hosts.get(hostname ?? '');
-      const merged = earlier ? { ...earlier, rules: [...earlier.rules, ...entry.rules] } : { ...entry, hostname };
-      hosts.set(hostname ?? '', merged);
+      hosts.set(hostname ?? '', earlier ? mergeHosts(earlier, entry) : { ...entry, hostname });
     }
   }
   // A listener claims its hostname even without routes.

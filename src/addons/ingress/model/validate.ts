@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { isDnsName } from './hostnames.ts';
 import type { Backend, Filter, HeaderChanges, HttpMatch, HttpRule, PasswordEntry, PathRewrite } from './model.ts';
 import { regexProblem } from './regex.ts';
@@ -52,7 +53,11 @@ export const matchProblem = (match: HttpMatch): string | undefined => first(chec
 /** Why the proxy answers a rule's requests with 500. */
 export const actionProblem = (rule: HttpRule): string | undefined => first(checkAction(rule));
 
-export const filterProblem = (filter: Filter): string | undefined => first(checkFilter(filter));
+/** All rules of an Ingress share its filters, which can hold long lists. */
+const filterProblems = new WeakMap<Filter, string>();
+
+export const filterProblem = (filter: Filter): string | undefined =>
+  getOrCreate(filterProblems, filter, () => first(checkFilter(filter)) ?? '') || undefined;
 
 export const backendProblem = (backend: Backend): string | undefined => first(checkBackend(backend));
 

@@ -1,13 +1,14 @@
 import type { Filter } from '../model/model.ts';
 import { filterProblem } from '../model/validate.ts';
+import {
+  isForController,
+  isTurnedOff,
+  MAX_ANNOTATIONS,
+  type Restriction,
+  restrictionOf,
+} from './foreign-annotations.ts';
 
 const NGINX = 'nginx.ingress.kubernetes.io/';
-/** Annotations that configure some ingress controller. */
-const CONTROLLER_ANNOTATION =
-  /^(([\w.-]+\.)?ingress\.kubernetes\.io|haproxy\.org|haproxy-ingress\.github\.io|nginx\.(org|com)|konghq\.com)\//;
-/** Those that may keep clients out. Serving the route without them would expose it. */
-const RESTRICTS_ACCESS =
-  /auth|jwt|snippet|modsecurity|owasp|passthrough|middlewares|plugins|(allow|white|deny|black|block)-?list|source-range|inbound-cidrs|proxy-ssl-(verify|secret)/;
 
 export interface Warning {
   /** The reason of the event. */
@@ -20,16 +21,18 @@ export class AnnotationReader {
   readonly warnings: Warning[] = [];
   /** Why the Ingress must not serve requests. */
   blockedBy: string | undefined;
+  /** Why no Ingress may serve its hosts. */
+  hostsBlockedBy: string | undefined;
+  httpsOnly = false;
   readonly #annotations: Readonly<Record<string, string>>;
-  readonly #unread: Set<string>;
+  readonly #read = new Set<string>();
 
   constructor(annotations: Readonly<Record<string, string>> = {}) {
     this.#annotations = annotations;
-    this.#unread = new Set(Object.keys(annotations).filter((key) => CONTROLLER_ANNOTATION.test(key)));
   }
 
   text(name: string): string | undefined {
-    this.#unread.delete(NGINX + name);
+    this.#read.add(NGINX + name);
     return this.#annotations[NGINX + name]?.trim();
   }
 
@@ -48,8 +51,10 @@ export class AnnotationReader {
   }
 
   flag(name: string): boolean | undefined {
-    const value = this.oneOf(name, ['true', 'false']);
-    return value && value === 'true';
+    // Go's ParseBool, which ingress-nginx uses.
+    return this.parsed(name, 'true or false', (text) =>
+      /^(true|t|1)$/i.test(text) ? true : /^(false|f|0)$/i.test(text) ? false : undefined,
+    );
   }
 
   integer(name: string, max: number): number | undefined {
@@ -73,24 +78,38 @@ export class AnnotationReader {
   }
 
   invalid(name: string, why: string): void {
-    this.#refuse('InvalidAnnotation', NGINX + name, `is invalid: ${why}`);
+    const key = NGINX + name;
+    // A value such as "none" does not switch off an annotation that is invalid.
+    this.#refuse('InvalidAnnotation', key, `is invalid: ${why}`, restrictionOf(key, { [key]: 'invalid' }));
   }
 
   /** Reports the annotations that were not read. */
   finish(): void {
-    for (const key of this.#unread) {
-      const turnedOff = /^(false|off|none|)$/i.test(this.#annotations[key]?.trim() ?? '');
-      if (!turnedOff) this.#refuse('UnsupportedAnnotation', key, 'is not supported');
+    const keys = Object.keys(this.#annotations);
+    const excess = keys[MAX_ANNOTATIONS];
+    if (excess) {
+      this.#refuse('UnsupportedAnnotation', excess, `is beyond the limit of ${MAX_ANNOTATIONS} annotations`, 'hosts');
+      return;
+    }
+    for (const key of keys.filter((one) => !this.#read.has(one))) {
+      const restriction = restrictionOf(key, this.#annotations);
+      if (restriction === 'http') this.httpsOnly = true;
+      else if (restriction || (isForController(key) && !isTurnedOff(key, this.#annotations[key] ?? '')))
+        this.#refuse('UnsupportedAnnotation', key, 'is not supported', restriction);
     }
   }
 
-  #refuse(reason: string, key: string, why: string): void {
-    const blocks = RESTRICTS_ACCESS.test(key.slice(key.indexOf('/')));
-    const effect = blocks
-      ? 'It may restrict access, so the Ingress answers 503 until it is corrected or removed'
+  #refuse(reason: string, key: string, why: string, restriction: Restriction | undefined): void {
+    const closed = restriction === 'hosts' ? 'every path of its hosts' : 'the Ingress';
+    const effect = restriction
+      ? `It may restrict access, so ${closed} answers 503 until it is corrected or removed`
       : 'It is ignored';
     const message = `Annotation ${key} ${why}. ${effect}.`;
-    this.warnings.push({ reason, message });
-    if (blocks) this.blockedBy ??= message;
+    if (restriction) {
+      // First, because only so many warnings become events.
+      this.warnings.unshift({ reason, message });
+      this.blockedBy ??= message;
+    } else this.warnings.push({ reason, message });
+    if (restriction === 'hosts') this.hostsBlockedBy ??= message;
   }
 }

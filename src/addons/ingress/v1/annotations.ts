@@ -18,6 +18,7 @@ export interface RuleOptions extends Pick<HttpRule, 'timeouts' | 'affinity'> {
   /** Its rules are left out. */
   readonly canary: boolean;
   readonly blockedBy?: string;
+  readonly hostsBlockedBy?: string;
   readonly warnings: readonly Warning[];
 }
 
@@ -57,12 +58,14 @@ export function readAnnotations({ metadata }: Ingress, references: References): 
     canary: read.flag('canary') ?? false,
   };
   read.finish();
-  return { ...options, blockedBy: read.blockedBy, warnings: read.warnings };
+  const { blockedBy, hostsBlockedBy, httpsOnly, warnings } = read;
+  return { ...options, forceSslRedirect: options.forceSslRedirect || httpsOnly, blockedBy, hostsBlockedBy, warnings };
 }
 
 function sourceRanges(read: AnnotationReader): Filter[] {
   const ranges = (name: string, type: 'AllowSources' | 'DenySources') => {
     const cidrs = read.list(name);
+    if (cidrs?.length === 0 && read.text(name) !== '') read.invalid(name, 'it names no address');
     return cidrs?.length ? read.checked(name, { type, cidrs }) : [];
   };
   return [

@@ -2,6 +2,7 @@ import { type Ingress, ingressclasses, ingresses } from '../../../api/networking
 import { readSettings } from '../model/settings.ts';
 import type { RouteSource, SourceContext } from '../model/source.ts';
 import { ownershipTest } from './class.ts';
+import { recordedOwners, recordOwners } from './host-owners.ts';
 import { mergeIngresses } from './merge.ts';
 import { StatusWriter } from './status-writer.ts';
 import { TranslationCache } from './translation-cache.ts';
@@ -30,12 +31,16 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
       const settings = readSettings(references);
       const own = ingressInformer.store.list().filter(ownershipTest(classInformer.store.list())).sort(oldestFirst);
       const translated = cache.translate(own, references, settings);
-      const merged = mergeIngresses(translated, references, settings);
+      const recorded = recordedOwners(references);
+      const merged = mergeIngresses(translated, references, settings, recorded);
       return {
         listeners: merged.listeners,
-        writeStatus(nodes) {
+        async writeStatus(nodes) {
           writer ??= new StatusWriter(context);
-          return writer.write(translated, merged, nodes);
+          const status = writer;
+          await recordOwners(context.client, recorded, merged.owners).finally(() =>
+            status.write(translated, merged, nodes),
+          );
         },
       };
     },

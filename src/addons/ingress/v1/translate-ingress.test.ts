@@ -29,6 +29,10 @@ const secrets: Record<string, Secret> = {
 const services: Record<string, Service> = {
   web: serviceOf('web'),
   idle: serviceOf('idle'),
+  guarded: {
+    ...serviceOf('guarded'),
+    metadata: { ...serviceOf('guarded').metadata, annotations: { 'konghq.com/plugins': 'key-auth' } },
+  },
   grpc: serviceOf('grpc', { ports: [{ protocol: 'TCP', port: 80, targetPort: 80, appProtocol: 'kubernetes.io/h2c' }] }),
   external: serviceOf('external', { type: 'ExternalName' }),
   other: serviceOf('other', { ports: [{ protocol: 'UDP', port: 80, targetPort: 80 }] }),
@@ -217,6 +221,7 @@ describe('annotations', () => {
 
 test.each<[IngressOptions, string]>([
   [{ service: 'external' }, 'Service external is of type ExternalName'],
+  [{ service: 'guarded' }, 'konghq.com/plugins of Service guarded is not supported'],
   [{ service: 'other' }, 'Service other has no TCP port 80'],
   [{ paths: ['/a)|(b'], annotations: { 'use-regex': 'true' } }, 'is not an RE2 regular expression'],
   [{ tls: [{ secretName: 'absent' }] }, 'Secret default/absent does not exist'],

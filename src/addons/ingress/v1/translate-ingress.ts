@@ -1,57 +1,102 @@
-import type { Ingress, IngressBackend } from '../../../api/networking/v1.gen.ts';
+import type { Ingress, IngressBackend, IngressRule } from '../../../api/networking/v1.gen.ts';
 import { findPort } from '../model/endpoints.ts';
-import { hostnameCovers } from '../model/hostnames.ts';
 import { readKeyPair } from '../model/key-pair.ts';
 import type { Backend, Certificate, Filter, Hostname, HttpRule, ObjectRef, PathMatch } from '../model/model.ts';
-import { regexProblem } from '../model/regex.ts';
+import { RegexBudget } from '../model/regex.ts';
+import { enclosingPath, ROOT, restricts } from '../model/restrictions.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
-import { actionProblem, matchProblem } from '../model/validate.ts';
+import { actionProblem } from '../model/validate.ts';
 import type { Warning } from './annotation-reader.ts';
 import { type RuleOptions, readAnnotations } from './annotations.ts';
+import { restrictingKey } from './foreign-annotations.ts';
+import { SHARE_ANNOTATION } from './host-owners.ts';
+import { sizeProblem } from './limits.ts';
+import { type Guard, literalGuard, regexGuard, toPathMatch, usesRegex } from './path-matches.ts';
 
 /** One path or default backend of an Ingress. */
 export interface IngressEntry {
   readonly hostname?: Hostname;
   /** The path as written; absent for the default backend. */
   readonly path?: string;
+  /**
+   * - `guard`: more requests that a restricted path claims.
+   * - `regex-guard`: the same, only on a host whose paths are regular expressions.
+   * - `closes-host`: answers 503 for the whole host.
+   */
+  readonly role?: 'guard' | 'regex-guard' | 'closes-host';
   readonly http: HttpRule;
   readonly https: HttpRule;
 }
 
 export interface TranslatedIngress {
   readonly source: ObjectRef;
+  readonly created: string;
+  /** Namespaces that may override paths of its hosts, or "*". */
+  readonly sharedWith?: ReadonlySet<string>;
+  readonly usesRegex?: boolean;
   readonly entries: readonly IngressEntry[];
   readonly certificates: readonly Certificate[];
   readonly warnings: readonly Warning[];
 }
 
 const NONE: readonly never[] = [];
-const ROOT: PathMatch = { type: 'Prefix', value: '/' };
+const MAX_WARNINGS = 20;
 const H2_PROTOCOLS = ['kubernetes.io/h2c', 'h2c', 'grpc'];
 
 const hostnameOf = (host: string | undefined): Hostname | undefined => host?.replace(/^\*/, '?') || undefined;
+const hostnamesOf = (rules: readonly IngressRule[]) => new Set(rules.map(({ host }) => hostnameOf(host)));
 const unavailable = (reason: string): Filter[] => [{ type: 'Respond', status: 503, reason }];
 
 /** Translates one Ingress, without regard to others. */
 export function translateIngress(ingress: Ingress, references: References, settings: Settings): TranslatedIngress {
-  const { namespace = '', name } = ingress.metadata;
+  const { namespace = '', name, creationTimestamp: created, annotations } = ingress.metadata;
   const { rules = [], tls = [], defaultBackend } = ingress.spec;
   const source = { kind: 'Ingress', namespace, name };
   const options = readAnnotations(ingress, references);
-  const warnings = [...options.warnings];
+  const warnings = options.warnings.slice(0, MAX_WARNINGS);
   const warn = (reason: string, message: string) => {
-    if (!warnings.some((known) => known.message === message)) warnings.push({ reason, message });
+    if (warnings.length < 2 * MAX_WARNINGS && !warnings.some((known) => known.message === message))
+      warnings.push({ reason, message });
     return message;
   };
+  const sharedWith = annotations?.[SHARE_ANNOTATION];
+  const base = { source, created, sharedWith: sharedWith ? new Set(sharedWith.split(/[\s,]+/)) : undefined };
   if (options.canary) {
     warn('UnsupportedAnnotation', 'A canary Ingress is not served. Use an HTTPRoute with weighted backends.');
-    return { source, entries: NONE, certificates: NONE, warnings };
+    return { ...base, entries: NONE, certificates: NONE, warnings };
+  }
+
+  const isRestricted = options.blockedBy !== undefined || restricts(options.filters);
+  const closed = (path: PathMatch, reason: string): HttpRule => ({
+    source,
+    match: { path },
+    filters: unavailable(reason),
+    backends: NONE,
+  });
+  const closeHosts = (reason: string, some = rules): IngressEntry[] => {
+    const rule = closed(ROOT, reason);
+    return Array.from(hostnamesOf(some), (hostname) => ({ hostname, role: 'closes-host', http: rule, https: rule }));
+  };
+  const tooLarge = sizeProblem(ingress.spec, options.filters);
+  if (tooLarge) {
+    warn('InvalidRule', tooLarge);
+    return {
+      ...base,
+      entries: isRestricted
+        ? closeHosts(
+            tooLarge,
+            rules.filter(({ http }) => http),
+          )
+        : NONE,
+      certificates: NONE,
+      warnings,
+    };
   }
 
   const toRule = (path: PathMatch, backend: IngressBackend, last: readonly Filter[]): HttpRule => {
     const match = { path };
-    if (options.blockedBy) return { source, match, filters: unavailable(options.blockedBy), backends: NONE };
+    if (options.blockedBy) return closed(path, options.blockedBy);
     const filters = last.length > 0 ? [...options.filters, ...last] : options.filters;
     const target = toBackend(backend, namespace, options, references);
     const { timeouts, affinity } = options;
@@ -60,32 +105,55 @@ export function translateIngress(ingress: Ingress, references: References, setti
         ? { source, match, filters: [...filters, ...unavailable(warn('InvalidBackend', target))], backends: NONE }
         : { source, match, filters: filters.length > 0 ? filters : undefined, backends: [target], timeouts, affinity };
     const problem = actionProblem(rule);
-    return problem ? { source, match, filters: unavailable(warn('InvalidRule', `${problem}.`)), backends: NONE } : rule;
+    return problem ? closed(path, warn('InvalidRule', `${problem}.`)) : rule;
   };
   const entries: IngressEntry[] = [];
-  const add = (hostname: Hostname | undefined, path: string | undefined, https: HttpRule) => {
-    const hasTls = tls.some(
-      ({ hosts }) => !hosts?.length || hosts.some((host) => hostnameCovers(hostnameOf(host), hostname)),
-    );
-    const redirects = options.forceSslRedirect || (hasTls && (options.sslRedirect ?? settings.sslRedirect));
+  const tlsHosts = new Set(tls.flatMap(({ hosts }) => (hosts?.length ? hosts.map(hostnameOf) : undefined)));
+  const hasPassword = options.filters.some(({ type }) => type === 'BasicAuth');
+  const sslRedirect = options.sslRedirect ?? (settings.sslRedirect || hasPassword);
+  const add = (
+    hostname: Hostname | undefined,
+    path: string | undefined,
+    https: HttpRule,
+    role?: IngressEntry['role'],
+  ) => {
+    const hasTls = [undefined, hostname, hostname?.replace(/^[^.]*/, '?')].some((one) => tlsHosts.has(one));
+    const redirects = options.forceSslRedirect || (hasTls && sslRedirect);
     const { httpsPort: port } = settings;
     const filters: Filter[] = [{ type: 'Redirect', status: 308, scheme: 'https', port }];
-    entries.push({
-      hostname,
-      path,
-      https,
-      http: redirects ? { source, match: https.match, filters, backends: NONE } : https,
-    });
+    const http = redirects ? { source, match: https.match, filters, backends: NONE } : https;
+    entries.push({ hostname, path, role, https, http });
   };
 
+  const budget = new RegexBudget();
   for (const { host, http } of rules) {
-    for (const { path = '/', pathType, backend } of http?.paths ?? []) {
-      const { match, rewrite, problem } = toPathMatch(path || '/', pathType === 'Exact', options);
-      if (problem) warn('InvalidPath', `A path is not served: ${problem}.`);
-      else add(hostnameOf(host), path, toRule(match, backend, rewrite));
+    const hostname = hostnameOf(host);
+    for (const { path: written = '/', pathType, backend } of http?.paths ?? []) {
+      const path = written || '/';
+      const { match, rewrite, problem } = toPathMatch(path, pathType === 'Exact', options, budget);
+      if (problem) {
+        const effect = isRestricted ? 'It is restricted, so all that it may match answers 503' : 'It is not served';
+        const message = warn('InvalidPath', `A path is invalid: ${problem}. ${effect}.`);
+        if (isRestricted) add(hostname, path, closed(enclosingPath(path), message), 'guard');
+        continue;
+      }
+      add(hostname, path, toRule(match, backend, rewrite));
+      if (!isRestricted || (path === '/' && pathType !== 'Exact')) continue;
+      const addGuard = (guard: Guard | undefined, role: IngressEntry['role']) => {
+        if (!guard || guard.match.value === match.value) return;
+        const reason = `Other spellings of the restricted path ${path} cannot be matched, so all that begins like it answers 503.`;
+        if (guard.isApproximate && role === 'guard') warn('InvalidPath', reason);
+        const rule = guard.isApproximate ? closed(guard.match, reason) : toRule(guard.match, backend, rewrite);
+        add(hostname, path, rule, role);
+      };
+      if (match.type !== 'Regex') addGuard(literalGuard(path, pathType, budget), 'guard');
+      // An annotation that blocks may be for a controller that reads the path as an expression or a glob.
+      const mayBePattern = options.blockedBy !== undefined && /[\\^$*+?()[\]{}|~]/.test(path);
+      addGuard(regexGuard(path, budget), mayBePattern ? 'guard' : 'regex-guard');
     }
   }
-  const hostnames = new Set(rules.map(({ host }) => hostnameOf(host)));
+  if (options.hostsBlockedBy) entries.push(...closeHosts(options.hostsBlockedBy));
+  const hostnames = hostnamesOf(rules);
   for (const hostname of options.appRoot ? hostnames : []) {
     const filters = options.appRoot && [options.appRoot];
     add(hostname, '/', { source, match: { path: { type: 'Exact', value: '/' } }, filters, backends: NONE });
@@ -104,7 +172,8 @@ export function translateIngress(ingress: Ingress, references: References, setti
     return [];
   });
   return {
-    source,
+    ...base,
+    usesRegex: usesRegex(options),
     entries,
     certificates: certificates.length > 0 ? certificates : NONE,
     warnings: warnings.length > 0 ? warnings : NONE,
@@ -126,31 +195,12 @@ function toBackend(
   if (found.spec.type === 'ExternalName') {
     return `Service ${name} is of type ExternalName, which is not supported; use a Service with an EndpointSlice.`;
   }
+  const key = restrictingKey(found.metadata.annotations);
+  if (key) return `Annotation ${key} of Service ${name} is not supported, and may restrict access. Remove it.`;
   const servicePort = findPort(found, port, 'TCP');
   if (!servicePort) return `Service ${name} has no TCP port ${port}.`;
   const byAppProtocol: RuleOptions['backend'] = H2_PROTOCOLS.includes(servicePort.appProtocol ?? '')
     ? { protocol: 'h2' }
     : {};
   return { service: { namespace, name, port }, ...(options.backend ?? byAppProtocol) };
-}
-
-function toPathMatch(
-  path: string,
-  exact: boolean,
-  { useRegex, rewriteTarget: value }: RuleOptions,
-): { match: PathMatch; rewrite: readonly Filter[]; problem?: string } {
-  // A path without regex syntax stays a map entry, which changes without a reload.
-  const isRegex = !exact && (useRegex || value !== undefined) && /[\\^$*+?()[\]{}|]/.test(path);
-  // As in ingress-nginx, a regular expression matches the beginning of the path and ignores case.
-  const pattern = `(?i)(?:${path}).*`;
-  const match: PathMatch = isRegex
-    ? { type: 'Regex', value: pattern }
-    : { type: exact ? 'Exact' : 'Prefix', value: path };
-  const problem = (isRegex ? regexProblem(path) : undefined) ?? matchProblem({ path: match });
-  if (value === undefined) return { match, rewrite: NONE, problem };
-  return {
-    match,
-    rewrite: [{ type: 'Rewrite', path: { type: 'Regex', pattern: isRegex ? pattern : '.*', value } }],
-    problem,
-  };
 }

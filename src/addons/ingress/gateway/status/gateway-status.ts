@@ -112,7 +112,9 @@ function listenerStatus(
   return {
     name: spec.name,
     supportedKinds: kinds.map((kind) => ({ group: GROUP, kind })),
-    attachedRoutes: translation.attachments.byListener.get(listener)?.size ?? 0,
+    attachedRoutes: [...(translation.attachments.byListener.get(listener)?.values() ?? [])].filter(
+      ({ route }) => !route.rejected,
+    ).length,
     conditions: mergeConditions(previous, verdicts, stampOf(parent, observed)),
   };
 }

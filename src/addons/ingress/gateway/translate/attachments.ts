@@ -14,6 +14,7 @@ import { type TranslatedRoute, translateRoute } from './rules.ts';
 /** A route on a listener. */
 export interface Attachment {
   readonly route: TranslatedRoute;
+  readonly created: string;
   /** What both match. `undefined` is every host. */
   readonly hostnames: readonly (Hostname | undefined)[];
 }
@@ -46,22 +47,24 @@ export function attachRoutes(
   const byListener = new Map<ResolvedListener, Map<Route, Attachment>>();
   const outcomes = new Map<Route, ParentOutcome[]>();
   for (const route of oldestFirst(input.routes)) {
+    const translations = new Map<string, TranslatedRoute>();
     for (const ref of route.spec.parentRefs ?? []) {
       const parent = parents.get(parentKey(ref, namespaceOf(route)));
       if (!parent) continue;
       const { gateway } = parent;
-      const translate = (decrypted: boolean) =>
-        cache.reuse(
-          `${route.metadata.uid}/${gateway.object.metadata.uid}/${decrypted}`,
-          translateRoute({ input, route, gateway, policies: decrypted ? policies : undefined, unresolved: [] }),
-        );
+      const translate = (decrypted: boolean) => {
+        const key = `${route.metadata.uid}/${gateway.object.metadata.uid}/${decrypted}`;
+        const context = { input, route, gateway, policies: decrypted ? policies : undefined, unresolved: [] };
+        return getOrCreate(translations, key, () => cache.reuse(key, translateRoute(context)));
+      };
       const { value: matches = [], failure } = selectListeners(input, route, ref, parent);
       const variants = new Map<boolean, TranslatedRoute>();
       for (const { listener, hostnames } of matches) {
         const decrypted = listener.tls !== undefined || listener.spec.protocol.startsWith('HTTP');
         const translated = getOrCreate(variants, decrypted, () => translate(decrypted));
-        if (translated.rejected) continue;
-        getOrCreate(byListener, listener, () => new Map()).set(route, { route: translated, hostnames });
+        if (translated.rejected && translated.rules.length === 0) continue;
+        const attachment = { route: translated, created: route.metadata.creationTimestamp, hostnames };
+        getOrCreate(byListener, listener, () => new Map()).set(route, attachment);
       }
       const [{ rejected, partial, unresolved } = translate(false)] = variants.values();
       const outcome = failure ? { ref, rejected: failure, unresolved } : { ref, rejected, partial, unresolved };

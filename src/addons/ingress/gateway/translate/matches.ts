@@ -1,6 +1,7 @@
 import type { HttpMatch, PathMatch, ValueMatch } from '../../model/model.ts';
 import { prefixOf } from '../../model/paths.ts';
-import { quoteRegex, regexProblem } from '../../model/regex.ts';
+import { quoteRegex, type RegexBudget } from '../../model/regex.ts';
+import { enclosingPath, ROOT } from '../../model/restrictions.ts';
 import { matchProblem } from '../../model/validate.ts';
 import type { GrpcMethodMatch, NamedMatch, RouteMatch } from '../api/types.ts';
 
@@ -20,15 +21,29 @@ export const byPrecedence = (a: Pick<RankedMatch, 'precedence'>, b: Pick<RankedM
   return (b.precedence[index] ?? 0) - (a.precedence[index] ?? 0);
 };
 
-export function translateMatch(spec: RouteMatch): RankedMatch {
+export function translateMatch(spec: RouteMatch, budget: RegexBudget): RankedMatch {
   const headers = valueMatches(spec.headers, (name) => name.toLowerCase());
-  if (typeof spec.method === 'object') return grpcMatch(spec.method, headers);
+  if (typeof spec.method === 'object') return grpcMatch(spec.method, headers, budget);
   const query = valueMatches(spec.queryParams, (name) => name);
   const path = { type: PATH_TYPES[spec.path?.type ?? 'PathPrefix'], value: spec.path?.value ?? '/' };
   const match = { path, method: spec.method, headers, query };
   const length = path.type === 'Prefix' ? prefixOf(path.value).length : path.value.length;
   const precedence = [PATH_RANKS[path.type], length, spec.method ? 1 : 0, headers?.length ?? 0, query?.length ?? 0];
-  return { match, precedence, problem: matchProblem(match) };
+  return { match, precedence, problem: problemOf(match, budget) };
+}
+
+function problemOf(match: HttpMatch, budget: RegexBudget): string | undefined {
+  for (const { type, value } of [match.path, ...(match.headers ?? []), ...(match.query ?? [])]) {
+    const problem = type === 'Regex' && budget.problem(value);
+    if (problem) return problem;
+  }
+  return matchProblem(match);
+}
+
+/** A valid match that covers all that an invalid one could. */
+export function enclosingMatch({ path }: HttpMatch): HttpMatch {
+  if (path.type === 'Regex') return { path: enclosingPath(path.value) };
+  return { path: matchProblem({ path }) ? ROOT : path };
 }
 
 /** Of entries with equivalent names, only the first counts. */
@@ -42,12 +57,12 @@ function valueMatches(
     .map(({ type, name, value }) => ({ type: type === 'RegularExpression' ? 'Regex' : 'Exact', name, value }));
 }
 
-function grpcMatch(spec: GrpcMethodMatch, headers: ValueMatch[] | undefined): RankedMatch {
+function grpcMatch(spec: GrpcMethodMatch, headers: ValueMatch[] | undefined, budget: RegexBudget): RankedMatch {
   const { service = '', method = '' } = spec;
   const match = { path: grpcPath(spec), headers };
   // Each on its own, because two halves of a group would be valid together.
   const patterns = spec.type === 'RegularExpression' ? [service, method] : [];
-  const problem = patterns.map(regexProblem).find(Boolean) ?? matchProblem(match);
+  const problem = patterns.map((pattern) => budget.problem(pattern)).find(Boolean) ?? problemOf(match, budget);
   return { match, precedence: [PATH_RANKS.Prefix, service.length, method.length, headers?.length ?? 0, 0], problem };
 }
 

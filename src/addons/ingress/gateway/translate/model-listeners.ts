@@ -33,13 +33,18 @@ export function modelListeners(
 /** Each host has its own rules first, then those of the wildcards that cover it. */
 function virtualHosts(attached: readonly Attachment[]): VirtualHost[] {
   const ranked = new Map<Hostname | undefined, RankedRule[]>();
-  for (const { route, hostnames } of attached) {
-    for (const hostname of hostnames) getOrCreate(ranked, hostname, () => []).push(...route.rules);
+  const since = new Map<Hostname | undefined, string>();
+  for (const { route, created, hostnames } of attached) {
+    for (const hostname of hostnames) {
+      getOrCreate(ranked, hostname, () => []).push(...route.rules);
+      getOrCreate(since, hostname, () => created);
+    }
   }
   // The sort is stable, so ties go to the older route and then to the earlier rule.
   const own = new Map([...ranked].map(([host, rules]) => [host, rules.sort(byPrecedence).map(({ rule }) => rule)]));
   return [...own.keys()].map((hostname) => ({
     hostname,
+    since: since.get(hostname),
     rules: [...new Set(coveringHostnames(hostname).flatMap((one) => own.get(one) ?? []))],
   }));
 }

@@ -1,15 +1,18 @@
 import type { Backend, Filter, HttpRule, StreamRoute, Timeouts } from '../../model/model.ts';
+import { RegexBudget } from '../../model/regex.ts';
 import { actionProblem } from '../../model/validate.ts';
 import type { BackendRef, RouteRule } from '../api/types.ts';
 import { type RouteContext, resolveBackend } from './backends.ts';
 import { type Failure, failure, unsupportedField } from './conditions.ts';
 import { translateFilters } from './filters.ts';
 import { refOf } from './input.ts';
-import { translateMatch } from './matches.ts';
+import { enclosingMatch, translateMatch } from './matches.ts';
 
 export interface RankedRule {
   readonly rule: HttpRule;
   readonly precedence: readonly number[];
+  /** It answers 500 in place of a filter or rule that may keep clients out, even if its route is rejected. */
+  readonly closes?: boolean;
 }
 
 /** A route under one Gateway. */
@@ -18,7 +21,7 @@ export interface TranslatedRoute {
   readonly rules: readonly RankedRule[];
   /** Of the other kinds. */
   readonly stream?: StreamRoute;
-  /** Why none of it is served. */
+  /** Why none of it is served, apart from the rules that close paths. */
   readonly rejected?: Failure;
   /** Why some of its rules are not. */
   readonly partial?: Failure;
@@ -26,13 +29,22 @@ export interface TranslatedRoute {
 }
 
 const SPEC_FIELDS = ['parentRefs', 'hostnames', 'rules'];
+const OPEN_FILTERS = [
+  'RequestHeaderModifier',
+  'ResponseHeaderModifier',
+  'RequestRedirect',
+  'URLRewrite',
+  'RequestMirror',
+  'CORS',
+];
 const RULE_FIELDS = ['name', 'matches', 'filters', 'backendRefs', 'timeouts'];
 
 export function translateRoute(context: RouteContext): TranslatedRoute {
   const { kind, spec } = context.route;
   const body = kind === 'HTTPRoute' || kind === 'GRPCRoute' ? httpRoute(context) : streamRoute(context);
   const rejected = unsupportedField(spec, SPEC_FIELDS, 'spec') ?? body.rejected;
-  return { ...body, rejected, unresolved: context.unresolved[0] };
+  const rules = rejected ? body.rules.filter(({ closes }) => closes) : body.rules;
+  return { ...body, rules, rejected, unresolved: context.unresolved[0] };
 }
 
 function streamRoute(context: RouteContext): TranslatedRoute {
@@ -43,27 +55,32 @@ function streamRoute(context: RouteContext): TranslatedRoute {
 }
 
 function httpRoute(context: RouteContext): TranslatedRoute {
+  const budget = new RegexBudget();
   const results = (context.route.spec.rules ?? []).map((rule, index) =>
-    httpRule(context, rule, `spec.rules[${index}]`),
+    httpRule(context, rule, `spec.rules[${index}]`, budget),
   );
   const problems = results.flatMap(({ problem }) => problem ?? []);
   const rules = results.flatMap((result) => result.rules);
   if (problems.length === 0) return { rules };
-  if (problems.length === results.length)
-    return { rules: [], rejected: failure('UnsupportedValue', problems.join('; ')) };
+  if (problems.length === results.length) return { rules, rejected: failure('UnsupportedValue', problems.join('; ')) };
   // Gateway API prescribes the prefix.
   return { rules, partial: failure('UnsupportedValue', `Dropped Rule: ${problems.join('; ')}`) };
 }
 
 /** An invalid rule answers 500 where its matches are valid, so that its requests do not fall through to another. */
-function httpRule(context: RouteContext, spec: RouteRule, path: string): { rules: RankedRule[]; problem?: string } {
+function httpRule(
+  context: RouteContext,
+  spec: RouteRule,
+  path: string,
+  budget: RegexBudget,
+): { rules: RankedRule[]; problem?: string } {
   const source = refOf(context.route);
   const problems: string[] = [];
   const filters = translateFilters(context, spec.filters, problems);
   const backends = (spec.backendRefs ?? []).map((ref) => httpBackend(context, ref, problems));
   if (context.route.kind === 'GRPCRoute' && backends.length === 0) filters.push(unavailable('the rule has no backend'));
   const action = { source, filters, backends, timeouts: timeoutsOf(spec, problems) };
-  const matches = (spec.matches?.length ? spec.matches : [{}]).map(translateMatch);
+  const matches = (spec.matches?.length ? spec.matches : [{}]).map((match) => translateMatch(match, budget));
   const cause = [
     ...problems,
     ...matches.map((match) => match.problem),
@@ -73,8 +90,19 @@ function httpRule(context: RouteContext, spec: RouteRule, path: string): { rules
   const served: Omit<HttpRule, 'match'> = problem
     ? { source, filters: [{ type: 'Respond', status: 500, reason: problem }], backends: [] }
     : action;
-  const valid = matches.filter((match) => !match.problem);
-  return { problem, rules: valid.map(({ match, precedence }) => ({ rule: { ...served, match }, precedence })) };
+  const closes = mayRestrict(spec);
+  const rules = matches.flatMap(({ match, precedence, problem: invalid }) =>
+    invalid && !closes
+      ? []
+      : { rule: { ...served, match: invalid ? enclosingMatch(match) : match }, precedence, closes },
+  );
+  return { problem, rules };
+}
+
+/** A rule with an extension or an unknown filter, such as ExternalAuth, or one that only refuses its requests. */
+function mayRestrict({ filters = [], backendRefs = [] }: RouteRule): boolean {
+  const all = [...filters, ...backendRefs.flatMap((ref) => ref.filters ?? [])];
+  return all.some(({ type }) => !OPEN_FILTERS.includes(type)) || all.length + backendRefs.length === 0;
 }
 
 /** gRPC clients read 503 as UNAVAILABLE. */

@@ -54,6 +54,31 @@ describe('HTTP routing', () => {
     expect(['GET', 'POST'].map((method) => backendFor('http://h/app', method, [['x', '1']]))).toEqual(['b', 'c']);
   });
 
+  test.each([
+    [{ ...prefix('/admin'), filters: [{ type: 'ExternalAuth' }] }, {}],
+    [{ ...prefix('/admin'), backendRefs: [{ name: 'b', port: 80, filters: [{ type: 'ExternalAuth' }] }] }, {}],
+    [{ ...prefix('/admin'), filters: [{ type: 'ExtensionRef' }] }, { useDefaultGateways: 'All' }],
+    [
+      {
+        matches: [{ path: { type: 'RegularExpression', value: '/admin(?!/x).*' } }],
+        filters: [{ type: 'ExtensionRef' }],
+      },
+      {},
+    ],
+    [
+      { ...prefix('/admin', { headers: [{ type: 'RegularExpression', name: 'a', value: '(?!x)' }] }), backendRefs: [] },
+      {},
+    ],
+  ])('a rejected route that may restrict access closes its paths: %j %j', (rule, spec) => {
+    const { backendFor, ruleFor } = run([
+      gateway('main'),
+      route('HTTPRoute', 'open', [toService('a')]),
+      route('HTTPRoute', 'admin', [{ ...toService('b'), ...rule }], spec),
+    ]);
+    expect(ruleFor('http://h/admin/users')?.filters).toMatchObject([{ type: 'Respond', status: 500 }]);
+    expect(backendFor('http://h/other')).toBe('a');
+  });
+
   test('tries the rules of a host before those of wildcards', () => {
     const { backendFor } = run([
       gateway('main'),

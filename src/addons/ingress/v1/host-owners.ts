@@ -1,0 +1,39 @@
+// The first namespace to use a host owns it. Ages alone cannot tell which that was, because an old Ingress can be edited
+// to name another namespace's host, so the leader records the owners.
+import { configmaps } from '../../../api/core/v1.gen.ts';
+import { isNotFound } from '../../../api/errors.ts';
+import type { Client } from '../../../client/client.ts';
+import type { Hostname } from '../model/model.ts';
+import type { References } from '../model/source.ts';
+
+export const SHARE_ANNOTATION = 'skiff.dev/share-hosts-with';
+export const OWNERS = { namespace: 'kube-system', name: 'skiff-ingress-hosts' } as const;
+/** Below the size limit of a ConfigMap. Further hosts go by age. */
+const MAX_LENGTH = 900_000;
+
+/** The namespace of each host. */
+export type HostOwners = ReadonlyMap<Hostname, string>;
+
+export function recordedOwners(references: References): HostOwners {
+  const text = references.configMap(OWNERS.namespace, OWNERS.name)?.data?.owners ?? '';
+  return new Map(Array.from(text.matchAll(/^(\S+) (\S+)$/gm), ([, host = '', namespace = '']) => [host, namespace]));
+}
+
+/** Writes the owners if they have changed. Recorded hosts come first, so that new ones cannot push them out. */
+export async function recordOwners(client: Client, recorded: HostOwners, current: HostOwners): Promise<void> {
+  const kept = new Map<Hostname, string>();
+  let owners = '';
+  for (const host of [...recorded.keys(), ...current.keys()]) {
+    const namespace = current.get(host);
+    if (namespace === undefined || kept.has(host) || owners.length > MAX_LENGTH) continue;
+    kept.set(host, namespace);
+    owners += `${host} ${namespace}\n`;
+  }
+  if (kept.size === recorded.size && kept.entries().every(([host, owner]) => recorded.get(host) === owner)) return;
+  const api = client.resource(configmaps);
+  const { namespace, name } = OWNERS;
+  await api.patch(namespace, name, { type: 'merge', body: { data: { owners } } }).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+    return api.create(namespace, { metadata: { name }, data: { owners } });
+  });
+}
