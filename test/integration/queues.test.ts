@@ -1,11 +1,14 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { queues } from '../../src/addons/queues/addon.ts';
 import {
+  ADDED_ANNOTATION,
   GATE,
   HOLD_AFTER_ANNOTATION,
   PRIORITY_LABEL,
   QUEUE_LABEL,
   RETRIABLE_ANNOTATION,
+  ROLE_ANNOTATION,
+  WORKLOAD_ANNOTATION,
 } from '../../src/addons/queues/api/names.ts';
 import {
   clusterqueues,
@@ -17,8 +20,13 @@ import {
 } from '../../src/addons/queues/api/resources.ts';
 import { explainQueued, type Subject } from '../../src/addons/queues/commands/explain.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
+import { events } from '../../src/api/core/v1.gen.ts';
+import { TEMPLATE_LABEL } from '../../src/api/federation-template.ts';
 import type { OwnerReference } from '../../src/api/meta/v1.gen.ts';
 import { newControllerRef } from '../../src/api/owner-references.ts';
+import { rolebindings } from '../../src/api/rbac/v1.gen.ts';
+import { createHttpClient } from '../../src/client/http/http-client.ts';
+import { parseKubeconfig } from '../../src/client/http/kubeconfig.ts';
 import { setAddon } from '../../src/cluster/addons/commands.ts';
 import { defineCrd } from '../../src/component-base/crd-schema.ts';
 import {
@@ -43,6 +51,7 @@ let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await startCluster({
     addons: ['queues'],
+    https: true,
     capacity: { cpu: '1000', memory: '1000Gi', pods: '500' },
     labels: { pool: 'spot' },
     simulation: {
@@ -434,7 +443,94 @@ describe.concurrent('writes are rejected', () => {
   });
 });
 
+describe.concurrent('a user with the role edit', () => {
+  /** A namespace whose default LocalQueue has one CPU. */
+  async function tenant(onFinished: (close: () => Promise<void>) => void) {
+    const admin = await newTeam(cpu(1));
+    const { name } = admin;
+    await admin.client
+      .resource(localqueues)
+      .create(name, { metadata: { name: 'default' }, spec: { clusterQueue: name } });
+    await admin.client.resource(rolebindings).create(name, {
+      metadata: { name: 'bob' },
+      subjects: [{ kind: 'User', name: 'bob' }],
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'edit' },
+    });
+    const config = parseKubeconfig(cluster.https?.kubeconfig ?? '', { directory: '/' });
+    const client = createHttpClient({ config, impersonate: 'bob', userAgent: 'test', clock: realClock });
+    onFinished(() => client.close());
+    const editPod = (pod: string, body: object) => client.resource(pods).patch(name, pod, { type: 'merge', body });
+    return { admin, bob: new Team(client, name), editPod };
+  }
+  const without = (map: 'labels' | 'annotations', key: string) => ({ metadata: { [map]: { [key]: null } } });
+
+  test('cannot take a Job or its pods out of a default queue', async ({ expect, onTestFinished }) => {
+    const { admin, bob, editPod } = await tenant(onTestFinished);
+    await bob.submit('runs', cpu(1));
+    await bob.submit('waits', cpu(1));
+    await expect.poll(bob.running, soon).toEqual(['runs']);
+    await expect(bob.editJob('waits', without('labels', QUEUE_LABEL))).rejects.toThrow('must keep the label');
+    await expect(bob.editJob('runs', without('annotations', ADDED_ANNOTATION))).rejects.toThrow(
+      'only while the Job is',
+    );
+    const pod = (await bob.pods())[0]?.metadata.name ?? '';
+    for (const body of [
+      without('labels', 'batch.kubernetes.io/controller-uid'),
+      without('annotations', WORKLOAD_ANNOTATION),
+      { metadata: { ownerReferences: null } },
+    ])
+      await expect(editPod(pod, body)).rejects.toThrow('neither leave the Job');
+    await editPod(pod, { metadata: { labels: { note: 'allowed' } } });
+    await bob.editJob('runs', { metadata: { labels: { [TEMPLATE_LABEL]: 'true' } } });
+    await bob.submit('later', cpu(0));
+    await expect.poll(() => bob.condition('later', 'QuotaReserved'), soon).toMatchObject({ status: 'True' });
+    expect(await bob.condition('runs', 'QuotaReserved')).toMatchObject({ status: 'True' });
+    await admin.editJob('waits', without('labels', QUEUE_LABEL));
+  });
+
+  test('cannot get a pod past its gate, or free the quota of a running one', async ({ expect, onTestFinished }) => {
+    const { bob, editPod } = await tenant(onTestFinished);
+    const api = bob.client.resource(pods);
+    const job = await bob.submit('job', cpu(2));
+    const ownerReferences = [{ ...newControllerRef(job), blockOwnerDeletion: false }];
+    const { spec: gated } = await api.create(bob.name, {
+      metadata: { name: 'owned', ownerReferences },
+      spec: podSpec(cpu(2)),
+    });
+    expect(gated.schedulingGates).toEqual([{ name: GATE }]);
+    const forged = { annotations: { [WORKLOAD_ANNOTATION]: 'job' }, ownerReferences };
+    const refusal = `${WORKLOAD_ANNOTATION} is not supported`;
+    const metadata = { name: 'forged', labels: { [QUEUE_LABEL]: 'queue' }, ...forged };
+    await expect(api.create(bob.name, { metadata, spec: podSpec(cpu(2)) })).rejects.toThrow(refusal);
+    await expect(editPod('owned', { metadata: forged, spec: { schedulingGates: null } })).rejects.toThrow(refusal);
+    const spec = podSpec(cpu(2), { nodeName: 'any', restartPolicy: 'Always' });
+    await expect(api.create(bob.name, { metadata: { name: 'bound' }, spec })).rejects.toThrow('spec.nodeName');
+    // The test's client has the identity of the controllers, which create pods for a tenant's Deployment.
+    await expect(cluster.client.resource(pods).create(bob.name, { metadata: { name: 'bound' }, spec })).rejects.toThrow(
+      'spec.nodeName',
+    );
+    await bob.createPod('runs', cpu(1));
+    await expect.poll(bob.running, soon).toEqual(['runs']);
+    await expect(editPod('runs', without('annotations', ROLE_ANNOTATION))).rejects.toThrow('after admission');
+  });
+});
+
 describe('the add-on', () => {
+  test('deletes a pod with its Workload, but not for one that went missing while it was off', async ({ expect }) => {
+    const team = await newTeam(cpu(2));
+    for (const name of ['deleted', 'lost']) await team.createPod(name, cpu(1));
+    await expect.poll(team.running, soon).toEqual(['deleted', 'lost']);
+    const remove = async (name: string) =>
+      team.client.resource(workloads).delete(team.name, (await team.workload(name))?.metadata.name ?? '');
+    await setAddon(team.client, 'queues', 'disabled', realClock);
+    await remove('lost');
+    await setAddon(team.client, 'queues', 'enabled', realClock);
+    await remove('deleted');
+    await expect.poll(team.running, soon).toEqual(['lost']);
+    const reasons = async () => (await team.client.resource(events).list(team.name)).items.map(({ reason }) => reason);
+    await expect.poll(reasons, soon).toContain('WorkloadMissing');
+  });
+
   test('leaves all work as it is while disabled, and goes on from there', async ({ expect }) => {
     const team = await newTeam(cpu(1));
     await team.submit('runs', cpu(1));

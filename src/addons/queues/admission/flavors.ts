@@ -2,6 +2,8 @@ import { borrowingLevels, type Charges } from './account.ts';
 import type { TreeNode } from './tree.ts';
 import type { Assignment, Config, FlavorPolicy, PodSetRequest, QueueConfig } from './types.ts';
 
+const MAX_NAMED_RESOURCES = 10;
+
 /** One way to cover the resources of one group for one pod set. */
 export interface Option extends Assignment {
   readonly flavor: string;
@@ -21,7 +23,7 @@ export function menuOf(podSets: readonly PodSetRequest[], queue: QueueConfig, la
   const problems = new Set<string>();
   for (const podSet of podSets) {
     for (const resource of Object.keys(podSet.amounts)) {
-      if (!queue.groups.some(({ resources }) => resources.includes(resource)))
+      if (problems.size < MAX_NAMED_RESOURCES && !queue.groups.some(({ resources }) => resources.includes(resource)))
         problems.add(`ClusterQueue ${queue.name} has no quota for ${resource}`);
     }
     const amounts = new Map([...Object.entries(podSet.amounts), ['pods', podSet.count]]);

@@ -56,6 +56,8 @@ export const POLICIES = {
   defaultForPods: policy('default-for-pods'),
   checkJobs: policy('check-jobs'),
   checkPods: policy('check-pods'),
+  bindJobs: policy('bind-jobs'),
+  bindPods: policy('bind-pods'),
   checkStatefulSets: policy('check-statefulsets'),
   checkQueues: policy('check-queues'),
   checkWorkloads: policy('check-workloads'),

@@ -1,6 +1,6 @@
 import type { Job } from '../../../api/batch/v1.gen.ts';
-import { deepEqual } from '../../../schema/equal.ts';
-import { isJsonObject } from '../../../schema/json.ts';
+import { stableStringify } from '../../../api/template-hash.ts';
+import { isJsonContainer, isJsonObject } from '../../../schema/json.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
 import { ADDED_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { type Placement, withPlacement } from './owned-workloads.ts';
@@ -35,7 +35,8 @@ export function withoutAdmission(job: Job): Job {
   const { metadata, spec } = job.spec.template;
   const { [WORKLOAD_ANNOTATION]: _, ...podAnnotations } = metadata?.annotations ?? {};
   const labels = Object.entries(spec.nodeSelector ?? {}).filter(([key, value]) => added.nodeSelector[key] !== value);
-  const tolerations = spec.tolerations?.filter((own) => !added.tolerations.some((one) => deepEqual(one, own)));
+  const addedTolerations = new Set(added.tolerations.map(stableStringify));
+  const tolerations = spec.tolerations?.filter((own) => !addedTolerations.has(stableStringify(own)));
   const template = {
     metadata: { ...metadata, annotations: podAnnotations },
     spec: {
@@ -46,6 +47,9 @@ export function withoutAdmission(job: Job): Job {
   };
   return { ...job, metadata: { ...job.metadata, annotations }, spec: { ...job.spec, template } };
 }
+
+/** A toleration has no nested values, and deep ones would overflow the stack. */
+const isFlat = (value: unknown) => isJsonObject(value) && !Object.values(value).some(isJsonContainer);
 
 /** Users can edit the annotation. What cannot be read counts as the Job's own. */
 function parseAdded(text: string): {
@@ -59,6 +63,6 @@ function parseAdded(text: string): {
   const { nodeSelector, tolerations } = isJsonObject(value) ? value : {};
   return {
     nodeSelector: isJsonObject(nodeSelector) ? nodeSelector : {},
-    tolerations: Array.isArray(tolerations) ? tolerations : [],
+    tolerations: Array.isArray(tolerations) ? tolerations.filter(isFlat) : [],
   };
 }

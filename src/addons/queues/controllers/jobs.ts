@@ -17,8 +17,8 @@ const POD_SET = 'main';
 /** A Job that was started while the add-on was off is left to run. */
 const isQueued = (job: Job): boolean =>
   job.metadata.labels?.[QUEUE_LABEL] !== undefined &&
-  !isFederationTemplate(job) &&
-  (job.spec.suspend === true || wasResumed(job));
+  // Not the template label alone, which a user can add to a running Job.
+  (wasResumed(job) || (job.spec.suspend === true && !isFederationTemplate(job)));
 
 const hasCondition = ({ status }: Job, type: string) => findCondition(status.conditions, type)?.status === 'True';
 

@@ -17,6 +17,7 @@ import {
 import type { Admission, PodSet, Workload } from '../api/resources.ts';
 import { groupProblem, groupSize, isGated, parseSourceKey, podSource } from '../api/sources.ts';
 import { activeAdmission, conditionOf, finished, isFinished, reclaimableIn, released } from '../api/workload-status.ts';
+import { isTooLarge } from '../model/requests.ts';
 import type { Context } from './context.ts';
 import { FLAVOR_DELETED, type OwnedWorkloads, shortHash, stoppedAt, withPlacement } from './owned-workloads.ts';
 
@@ -31,14 +32,15 @@ const byAge = ({ metadata: a }: Pod, { metadata: b }: Pod) =>
 function roleOf(pod: Pod): string {
   if (!isGated(pod)) return pod.metadata.annotations?.[ROLE_ANNOTATION] ?? '';
   const { nodeSelector, affinity, tolerations } = pod.spec;
-  return shortHash(
-    stableStringify([podTotals(pod.spec, 'requests'), nodeSelector, affinity?.nodeAffinity, tolerations]),
-    8,
-  );
+  // Its Workload will say that it is too large.
+  const requests = isTooLarge(pod.spec) ? 'too large' : podTotals(pod.spec, 'requests');
+  return shortHash(stableStringify([requests, nodeSelector, affinity?.nodeAffinity, tolerations]), 8);
 }
 
 /** Reconciles a pod group. A single pod is a group of one that cannot be replaced. */
 export class PodReconciler {
+  /** Sources whose admitted Workload was seen being deleted. */
+  readonly deleted = new Set<string>();
   readonly #context: Context;
   readonly #owned: OwnedWorkloads;
   readonly #pods: AssumeCache<Pod>;
@@ -75,7 +77,7 @@ export class PodReconciler {
     if (stale) return owned.delete(stale);
     const [workload] = owned.of(key);
     const [first] = members;
-    if (!first) return undefined;
+    if (!first) return void this.deleted.delete(key);
     const waiting = members.filter((pod) => isGated(pod) && isPodActive(pod));
     const started = members.filter((pod) => !isGated(pod));
 
@@ -83,7 +85,9 @@ export class PodReconciler {
       return this.#warn(waiting, 'GroupFinished', 'The pod group has finished; delete its pods to use its name again');
     const succeeded = members.filter(hasSucceeded).length;
     const reclaimed = (workload?.status?.reclaimablePods ?? []).reduce((sum, { count }) => sum + count, 0);
-    const isComplete = Math.max(succeeded, reclaimed) >= groupSize(first);
+    // A pod that claims a smaller group must not free the quota of those that still run.
+    const isComplete =
+      Math.max(succeeded, reclaimed) >= groupSize(first) && stoppedAt(started) < Number.POSITIVE_INFINITY;
     const isFinal = single || members.some(({ metadata }) => metadata.annotations?.[RETRIABLE_ANNOTATION] === 'false');
     if (isComplete || (isFinal && members.every(isPodTerminal))) {
       const cause = {
@@ -96,7 +100,13 @@ export class PodReconciler {
     const admission = workload && activeAdmission(workload);
     if (workload && admission) return this.#run(workload, admission, waiting, started);
     const at = stoppedAt(started);
-    if (at === Number.POSITIVE_INFINITY) return this.#stop(started, workload);
+    if (at === Number.POSITIVE_INFINITY) {
+      if (workload || this.deleted.has(key)) return this.#stop(started, workload);
+      // It may have been lost with its CRD, which is no request to delete pods.
+      const message = 'Its Workload is missing, so it runs without quota until it ends or is deleted';
+      return this.#warn(started.filter(isPodActive), 'WorkloadMissing', message);
+    }
+    this.deleted.delete(key);
     if (at > now) return at;
     if (workload?.status?.admission) return owned.updateStatus(released(workload, now));
     return this.#enqueue(key, workload, waiting, groupSize(first) - succeeded, single);

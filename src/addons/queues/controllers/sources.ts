@@ -4,6 +4,7 @@ import { runController } from '../../../client/controller.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import { QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
+import type { Workload } from '../api/resources.ts';
 import { parseSourceKey, podSource, sourceKey, workloadSource } from '../api/sources.ts';
 import { type Context, watch } from './context.ts';
 import { JobReconciler } from './jobs.ts';
@@ -19,6 +20,11 @@ export function startSourceControllers(context: Context): void {
   const pods = manager.add('pods', new PodReconciler(context, owned));
   const enqueue = (key: string | undefined) => key !== undefined && queue.add(key);
 
+  const onDelete = (workload: Workload) => {
+    const key = workloadSource(workload);
+    if (key && workload.status?.admission && parseSourceKey(key).kind !== 'job') pods.deleted.add(key);
+  };
+  manager.defer('deleted-workloads', informers.workloads.addHandler({ onDelete }));
   watch(context, informers.workloads, (workload) => enqueue(workloadSource(workload)));
   watch(context, informers.jobs, ({ metadata }) => {
     const key = sourceKey(metadata.namespace, 'job', metadata.name);

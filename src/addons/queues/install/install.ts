@@ -23,9 +23,9 @@ const policyObjects: readonly (readonly [type: ResourceType, name: string, spec:
     [mutatingadmissionpolicies, name, policy] as const,
     [mutatingadmissionpolicybindings, name, { policyName: name, ...binding }] as const,
   ]),
-  ...validatingPolicies.flatMap(({ name, policy }) => [
+  ...validatingPolicies.flatMap(({ name, policy, binding }) => [
     [validatingadmissionpolicies, name, policy] as const,
-    [validatingadmissionpolicybindings, name, { policyName: name, validationActions: ['Deny'] }] as const,
+    [validatingadmissionpolicybindings, name, { policyName: name, validationActions: ['Deny'], ...binding }] as const,
   ]),
 ];
 

@@ -1,10 +1,8 @@
 import { deployments } from '../../../api/apps/v1.gen.ts';
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { pods } from '../../../api/core/v1.gen.ts';
-import { apiVersionOf } from '../../../api/resource.ts';
 import { GATE, MANAGED_LABEL, POLICIES, PRIORITY_LABEL, QUEUE_LABEL } from '../api/names.ts';
-import { localqueues } from '../api/resources.ts';
-import { belongsToJob, byQueueLabel, label, notOfQueuedJob, rule } from './expressions.ts';
+import { belongsToJob, byDefault, byQueueLabel, label, notOfQueuedJob, rule } from './expressions.ts';
 
 // The Job controller and the scheduler react as fast as the add-on does, so work is stopped during admission.
 
@@ -21,18 +19,6 @@ const gate = [
   `Object{spec: Object.spec{schedulingGates: [Object.spec.schedulingGates{name: '${GATE}'}]}}`,
 ];
 const isLabelled = { name: 'is-labelled', expression: `${label(QUEUE_LABEL)}.hasValue()` };
-
-/** Applies in namespaces that have a LocalQueue named "default". */
-const byDefault = (name: string, policy: object) => ({
-  name,
-  policy: {
-    ...policy,
-    paramKind: { apiVersion: apiVersionOf(localqueues), kind: localqueues.kind },
-    // Otherwise no pod could be created after someone has deleted the CRD.
-    failurePolicy: 'Ignore',
-  },
-  binding: { paramRef: { name: 'default', parameterNotFoundAction: 'Allow' } },
-});
 
 export const mutatingPolicies: readonly { name: string; policy: object; binding?: object }[] = [
   {

@@ -2,7 +2,9 @@ import { statefulsets } from '../../../api/apps/v1.gen.ts';
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { pods } from '../../../api/core/v1.gen.ts';
 import {
+  ADDED_ANNOTATION,
   ADDON,
+  ADMITTED_BY_ANNOTATION,
   GATE,
   GROUP,
   GROUP_LABEL,
@@ -17,6 +19,7 @@ import {
   WORKLOAD_ANNOTATION,
 } from '../api/names.ts';
 import { clusterqueues, cohorts, workloads } from '../api/resources.ts';
+import { defaultQueuePolicies } from './default-queue-policies.ts';
 import { annotation, byQueueLabel, label, notOfQueuedJob, rule } from './expressions.ts';
 
 const WRITES = ['CREATE', 'UPDATE'];
@@ -25,6 +28,7 @@ const NAME = '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
 const check = (expression: string, message: string) => ({ expression, message });
 const onUpdate = (expression: string, message: string) => check(`oldObject == null || ${expression}`, message);
 const sameLabel = (key: string) => `${label(key)} == ${label(key, 'oldObject')}`;
+const sameAnnotation = (key: string) => `${annotation(key)} == ${annotation(key, 'oldObject')}`;
 const notByAddon = {
   name: 'is-not-the-add-on',
   expression: `request.userInfo.username != 'system:skiff:addon:${ADDON}'`,
@@ -70,6 +74,11 @@ const checkJobs = {
       `object.spec.suspend || !oldObject.spec.suspend || !${label(QUEUE_LABEL)}.hasValue()`,
       `a queued Job is resumed when it is admitted; remove the label ${QUEUE_LABEL} to run it outside the queue`,
     ),
+    // Without it, the Job would pass for one that was started while the add-on was off, and free its quota.
+    onUpdate(
+      `oldObject.spec.suspend || ${sameAnnotation(ADDED_ANNOTATION)}`,
+      `the annotation ${ADDED_ANNOTATION} can change only while the Job is suspended`,
+    ),
   ],
 };
 
@@ -96,7 +105,7 @@ const checkPods = {
     isName(GROUP_LABEL),
     check(
       unlessOld(
-        `${annotation(GROUP_SIZE_ANNOTATION)} == ${annotation(GROUP_SIZE_ANNOTATION, 'oldObject')}`,
+        sameAnnotation(GROUP_SIZE_ANNOTATION),
         `${label(GROUP_LABEL)}.hasValue() == ${annotation(GROUP_SIZE_ANNOTATION)}.hasValue() &&
         ${annotation(GROUP_SIZE_ANNOTATION)}.orValue('1').matches('^[1-9][0-9]{0,5}$')`,
       ),
@@ -109,6 +118,10 @@ const checkPods = {
     onUpdate(
       `${isGated('object')} || !${isGated('oldObject')}`,
       `the gate ${GATE} is removed when the pod is admitted`,
+    ),
+    onUpdate(
+      `${isGated('oldObject')} || ${[ROLE_ANNOTATION, ADMITTED_BY_ANNOTATION, GROUP_SIZE_ANNOTATION].map(sameAnnotation).join(' && ')}`,
+      `the annotations ${ROLE_ANNOTATION}, ${ADMITTED_BY_ANNOTATION} and ${GROUP_SIZE_ANNOTATION} cannot change after admission`,
     ),
     check(
       `request.?subResource.orValue('') != 'resize' || !${label(MANAGED_LABEL)}.hasValue()`,
@@ -170,7 +183,8 @@ const checkWorkloads = {
   ],
 };
 
-export const validatingPolicies: readonly { name: string; policy: object }[] = [
+export const validatingPolicies: readonly { name: string; policy: object; binding?: object }[] = [
+  ...defaultQueuePolicies,
   { name: POLICIES.checkJobs, policy: checkJobs },
   { name: POLICIES.checkPods, policy: checkPods },
   { name: POLICIES.checkStatefulSets, policy: checkStatefulSets },

@@ -41,3 +41,11 @@ test.each([
 ])('%s %s is printed as it was written', (resource, text) => {
   expect(formatAmount(resource, amountOf(resource, text))).toBe(text);
 });
+
+test('a template with too many containers and resource names is refused before they are added up', () => {
+  const spec = (length: number) => ({
+    containers: Array.from({ length }, (_, i) => ({ name: `c${i}`, resources: { requests: { [`a/r${i}`]: '1' } } })),
+  });
+  expect(requestsOf(spec(100), 2_000_000_000, [], undefined)).toMatchObject({ 'a/r99': 2_000_000_000 });
+  expect(() => requestsOf(spec(101), 1, [], undefined)).toThrow('exceed 10000');
+});

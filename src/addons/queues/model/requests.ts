@@ -11,6 +11,15 @@ import { amountOf } from './amounts.ts';
 const asText = (list: ResourceList | undefined): ResourceList =>
   Object.fromEntries(Object.entries(list ?? {}).map(([name, quantity]) => [name, String(quantity)]));
 
+/** Adding up a pod takes time for each container and resource name. */
+const MAX_CONTAINERS_TIMES_RESOURCES = 10_000;
+
+export function isTooLarge({ containers, initContainers = [] }: PodSpec): boolean {
+  const all = [...containers, ...initContainers];
+  const names = new Set(all.flatMap(({ resources }) => Object.keys({ ...resources?.limits, ...resources?.requests })));
+  return all.length * Math.max(1, names.size) > MAX_CONTAINERS_TIMES_RESOURCES;
+}
+
 /** What `count` pods of a template will request once the API server has applied its defaults. Leaves out zeros. */
 export function requestsOf(
   spec: PodSpec,
@@ -18,6 +27,8 @@ export function requestsOf(
   limitRanges: readonly LimitRange[],
   runtimeClass: RuntimeClass | undefined,
 ): Amounts {
+  if (isTooLarge(spec))
+    throw new Error(`its containers times its resource names exceed ${MAX_CONTAINERS_TIMES_RESOURCES}`);
   // The first LimitRange to give a default wins.
   const defaults = Object.fromEntries(
     limitRanges

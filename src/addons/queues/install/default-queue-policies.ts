@@ -1,0 +1,49 @@
+// A LocalQueue named "default" binds its namespace. These policies ignore their own failures, so no expression may have
+// a cost that a user can raise to the limit.
+import { jobs } from '../../../api/batch/v1.gen.ts';
+import { pods } from '../../../api/core/v1.gen.ts';
+import { GROUP, POLICIES, QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
+import { localqueues } from '../api/resources.ts';
+import { annotation, belongsToJob, byController, byDefault, isOfQueuedJob, label, rule } from './expressions.ts';
+
+const BOUND = 'this namespace has a default LocalQueue';
+const isQueued = `${label(QUEUE_LABEL)}.hasValue()`;
+/** Such a user could lift the restriction anyway. Controllers act for whoever wrote the template. */
+const mayLeave = `authorizer.group('${GROUP}').resource('${localqueues.resource}').namespace(request.namespace).check('delete').allowed()`;
+const forbid = (allowed: string, message: string) => ({ expression: allowed, message, reason: 'Forbidden' });
+
+const bindJobs = {
+  matchConstraints: { resourceRules: [rule(jobs, ['CREATE', 'UPDATE'])] },
+  validations: [
+    forbid(
+      `${isQueued} || (oldObject != null && (!${label(QUEUE_LABEL, 'oldObject')}.hasValue() || ${mayLeave}))`,
+      `${BOUND}, so a Job must keep the label ${QUEUE_LABEL}`,
+    ),
+  ],
+};
+
+const same = (field: (of: 'object' | 'oldObject') => string) => `${field('object')} == ${field('oldObject')}`;
+const staysWithJob = [
+  same((of) => annotation(WORKLOAD_ANNOTATION, of)),
+  same((of) => label('batch.kubernetes.io/controller-uid', of)),
+  same((of) => `${of}.metadata.?ownerReferences`),
+  "request.?subResource.orValue('') != 'resize'",
+].join(' && ');
+
+const bindPods = {
+  matchConstraints: { resourceRules: [rule(pods, ['CREATE', 'UPDATE'], 'resize')] },
+  validations: [
+    forbid(
+      `oldObject != null || ${isQueued} || 'system:nodes' in request.userInfo.groups || ${belongsToJob} || (!(${byController}) && ${mayLeave})`,
+      `${BOUND}, and a pod with spec.nodeName cannot wait in it; use a nodeSelector for kubernetes.io/hostname`,
+    ),
+    // The Job would replace such a pod, which would run on uncounted.
+    forbid(
+      `oldObject == null || !${isOfQueuedJob} || has(oldObject.metadata.deletionTimestamp) ||
+        oldObject.status.?phase.orValue('') in ['Succeeded', 'Failed'] || (${staysWithJob}) || (!(${byController}) && ${mayLeave})`,
+      `${BOUND}, so a running pod of a Job can neither leave the Job nor be resized`,
+    ),
+  ],
+};
+
+export const defaultQueuePolicies = [byDefault(POLICIES.bindJobs, bindJobs), byDefault(POLICIES.bindPods, bindPods)];
