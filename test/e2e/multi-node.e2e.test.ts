@@ -160,8 +160,8 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
     await host.sh(`
       kubectl create secret generic db --from-literal=url=planted-in-secret
       kubectl create configmap settings --from-literal=url=planted-in-configmap
-      kubectl run broken --image=${busyboxImageName} --env=DSN=planted-in-env --command -- /missing '$(DSN)' --password=planted-in-flag
-      kubectl annotate pod broken note='planted-in-secret ${token}'
+      kubectl run broken --image=${busyboxImageName} --env=DSN=planted-in-env --labels=users=planted-in-label --command -- /missing '$(DSN)' --password=planted-in-flag -a planted-in-argument
+      kubectl annotate pod broken note='planted-in-secret ${token}' other=planted-in-annotation
       echo 'ERROR leaked planted-in-secret and ${token}' >>/var/lib/skiff-a/nodes/host-2/logs/agent.log
       kubectl wait pod/broken --for=jsonpath='{.status.containerStatuses[0].restartCount}'=1 --timeout=60s`);
     const summary = await host.sh('skiff diagnostics --name a up.tar.gz');

@@ -1,5 +1,6 @@
 import { Command } from 'commander';
 import type { KubeObject } from '../../api/resource.ts';
+import type { DiagnosticsOptions } from '../../cluster/diagnostics/diagnostics.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 export function diagnosticsCommand(): Command {
@@ -7,7 +8,12 @@ export function diagnosticsCommand(): Command {
     .description('Write an archive of logs, settings, objects and node state for a bug report, with secrets redacted')
     .argument('<file>', 'Archive to create, such as diagnostics.tar.gz')
     .option(...dataDirOption)
-    .action(async (file: string, { dataDir }: { dataDir: string }) => {
+    .option(
+      '--include-arguments',
+      'Keep the commands and arguments of containers, probes and hooks, which may hold passwords',
+    )
+    .option('--include-annotations', 'Keep the values of all annotations and labels, which may hold passwords')
+    .action(async (file: string, flags: Omit<DiagnosticsOptions, 'problemOf'>) => {
       const [{ writeDiagnostics }, { objectProblem }, { isCurrent }] = await Promise.all([
         import('../../cluster/diagnostics/diagnostics.ts'),
         import('../../dashboard/model/object-problem.ts'),
@@ -19,7 +25,7 @@ export function diagnosticsCommand(): Command {
           ? `${problem.reason}: ${problem.cause} ${problem.remedy ?? ''}`
           : undefined;
       };
-      const summary = await writeDiagnostics(file, { dataDir, problemOf });
+      const summary = await writeDiagnostics(file, { ...flags, problemOf });
       // A connection to a frozen server or runtime would keep the process alive.
       process.stdout.write(`${summary}Wrote ${file}. Look through it before you share it.\n`, () => process.exit(0));
     });

@@ -21,7 +21,8 @@ import { connect } from '../pki/connect.ts';
 import { findInstallation, type Installation, nodeIdentity } from '../supervisor/installation.ts';
 import { collectNode, type Files, head } from './node.ts';
 import { collectObjects } from './objects.ts';
-import { KnownValues, redactPatterns } from './redact.ts';
+import { KnownValues, redactCommands, redactPatterns } from './redact.ts';
+import type { Included } from './redact-object.ts';
 import { reviewNode, Section } from './summary.ts';
 
 /** Of all nodes together, before compression. */
@@ -31,7 +32,7 @@ const NODE_TIMEOUT_MS = 20_000;
 const OBJECTS_TIMEOUT_MS = 120_000;
 const NODES_AT_ONCE = 8;
 
-export interface DiagnosticsOptions {
+export interface DiagnosticsOptions extends Included {
   readonly dataDir: string;
   /** What is wrong with an object, if anything. */
   problemOf(object: KubeObject): string | undefined;
@@ -69,6 +70,7 @@ const isWarning = (object: KubeObject): object is Event =>
 
 async function collect(installation: Installation, options: DiagnosticsOptions): Promise<Files> {
   const { paths } = installation;
+  const included = { includeArguments: options.includeArguments, includeAnnotations: options.includeAnnotations };
   const checks = new Section('Failed checks');
   const problems = new Section('Objects with problems');
   const warnings = new Section('Recent warning events');
@@ -108,13 +110,13 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
       if (problem) problems.add(`${object.kind} ${namespace ? `${namespace}/` : ''}${name}: ${problem}`);
       if (isWarning(object))
         warnings.add(
-          `${object.involvedObject.kind} ${object.involvedObject.name}: ${object.reason}: ${object.message}`,
+          `${object.involvedObject.kind} ${object.involvedObject.name}: ${object.reason}: ${object.message?.replaceAll('\n', ' ')}`,
         );
     };
     const objects = await within(
       realClock,
       OBJECTS_TIMEOUT_MS,
-      collectObjects({ client: api, known, onObject, onGap: (gap) => gaps.add(gap) }),
+      collectObjects({ ...included, client: api, known, onObject, onGap: (gap) => gaps.add(gap) }),
     );
     if (!objects) gaps.add(`API objects: not listed within ${OBJECTS_TIMEOUT_MS / 1000} s`);
     for (const [name, text] of Object.entries(objects ?? {})) files[`objects/${name}`] = text;
@@ -138,7 +140,8 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
     for (const [name, text] of Object.entries(collected)) files[`nodes/${folder}/${name}`] = text;
   }
   if (known.overflowed) gaps.add('there are too many Secret and environment values to search the logs for all of them');
-  const redact = (text: string) => redactPatterns(known.redact(text));
+  const redact = (text: string) =>
+    redactPatterns(known.redact(included.includeArguments ? text : redactCommands(text)));
   const findings = [checks, problems, warnings, errors].map((section) => section.render(redact)).join('');
   const heading = `Skiff ${skiffBuild} diagnostics of ${paths.dataDir}, ${new Date().toISOString()}\nNodes: ${[...nodes.keys()].join(', ')}\n\n`;
   const summary = `${heading}${healthy ? 'No problems found.\n\n' : ''}${findings}${gaps.render(redact)}`;

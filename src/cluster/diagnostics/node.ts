@@ -10,7 +10,7 @@ import { skiffCommit, skiffVersion } from '../../utils/version.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import { componentLogs, logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { redactObject, redactPatterns } from './redact.ts';
+import { redactPatterns, redactSettings } from './redact.ts';
 
 /** Text by file name. */
 export type Files = Readonly<Record<string, string>>;
@@ -51,8 +51,15 @@ async function runtimeState(socket: string): Promise<string> {
       cri.listContainers(),
       cri.listImages(),
     ]);
-    // Annotations carry whatever users put on their pods.
-    const bare = <T extends { readonly annotations: unknown }>({ annotations: _, ...rest }: T) => rest;
+    // Annotations and labels carry whatever users put on their pods.
+    const bare = <T extends { readonly annotations: unknown; readonly labels: object }>({
+      annotations: _,
+      labels,
+      ...rest
+    }: T) => ({
+      ...rest,
+      labels: Object.fromEntries(Object.entries(labels).filter(([key]) => key.startsWith('io.kubernetes.'))),
+    });
     return JSON.stringify(
       { version, conditions, sandboxes: sandboxes.map(bare), containers: containers.map(bare), images },
       undefined,
@@ -93,12 +100,7 @@ export async function collectNode({ paths, run, runtimeSocket, settings }: NodeS
   const cni = unlessErrno(['ENOENT', 'EACCES'], () => readdirSync(paths.cniConfDir)) ?? [];
   const readers: Record<string, () => Promise<string> | string | undefined> = {
     'versions.txt': () => `${JSON.stringify(host, undefined, 1)}\n${tail('/etc/os-release') ?? ''}`,
-    'settings.json': () =>
-      JSON.stringify(
-        redactObject(settings, () => {}),
-        undefined,
-        1,
-      ),
+    'settings.json': () => JSON.stringify(redactSettings(settings), undefined, 1),
     'resolv.conf': () => tail('/etc/resolv.conf'),
     'cgroups.txt': () => tail('/proc/self/mounts')?.replace(/^(?!\S+ \S+ cgroup).*\n/gm, ''),
     'cni.txt': () => cni.map((name) => tail(join(paths.cniConfDir, name))).join('\n') || undefined,

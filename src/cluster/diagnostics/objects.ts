@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import {
   mutatingwebhookconfigurations,
   validatingwebhookconfigurations,
@@ -28,7 +29,8 @@ import { storageclasses, volumeattachments } from '../../api/storage/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { type KnownValues, redactObject } from './redact.ts';
+import type { KnownValues } from './redact.ts';
+import { type Included, redactObject } from './redact-object.ts';
 
 /** Custom resources are left out: nothing says which of their fields are secret. */
 const types: readonly ResourceType[] = [
@@ -66,7 +68,7 @@ const MAX_KIND_BYTES = 2 << 20;
 /** Secrets may have a megabyte each. */
 const PAGE = 100;
 
-export interface ObjectsOptions {
+export interface ObjectsOptions extends Included {
   readonly client: Client;
   readonly known: KnownValues;
   /** Sees every object, also those that do not fit into the archive. */
@@ -80,8 +82,10 @@ export async function collectObjects({
   known,
   onObject,
   onGap,
+  ...included
 }: ObjectsOptions): Promise<Record<string, string>> {
   const files: Record<string, string> = {};
+  const options = { ...included, salt: randomBytes(16), onValue: (value: string) => known.add(value) };
   for (const type of types) {
     let [text, omitted, next] = ['', 0, ''];
     try {
@@ -93,7 +97,7 @@ export async function collectObjects({
           known.allow(object.metadata.name);
           if (type === secrets) rememberData(object, known);
           onObject(object);
-          const line = `${JSON.stringify(redactObject(object, (value) => known.add(value)))}\n`;
+          const line = `${JSON.stringify(redactObject(object, options))}\n`;
           if (text.length + line.length <= MAX_KIND_BYTES) text += line;
           else omitted++;
         }

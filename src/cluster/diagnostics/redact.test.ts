@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { KnownValues, redactObject, redactPatterns } from './redact.ts';
+import { KnownValues, redactPatterns, redactSettings } from './redact.ts';
 
 test.each([
   ['-----BEGIN EC PRIVATE KEY-----\nPLANTED\n-----END EC PRIVATE KEY----- next', '[redacted] next'],
@@ -18,39 +18,10 @@ test.each([
   expect(redactPatterns(text)).toBe(expected);
 });
 
-test('removes data, environment values and copies from an object', () => {
-  const values: string[] = [];
-  const object = {
-    metadata: { name: 'a', annotations: { 'kubectl.kubernetes.io/last-applied-configuration': 'PLANTED' } },
-    data: { key: 'PLANTED' },
-    spec: {
-      containers: [
-        {
-          args: ['--password', 'PLANTED', '-v'],
-          env: [
-            { name: 'A', value: 'PLANTED' },
-            { name: 'B', valueFrom: {} },
-          ],
-        },
-      ],
-    },
-  };
-  expect(redactObject(object, (value) => values.push(value))).toEqual({
-    metadata: { name: 'a', annotations: {} },
-    data: { key: '[redacted]' },
-    spec: {
-      containers: [
-        {
-          args: ['--password', '[redacted]', '-v'],
-          env: [
-            { name: 'A', value: '[redacted]' },
-            { name: 'B', valueFrom: {} },
-          ],
-        },
-      ],
-    },
+test("removes the values of Skiff's secret flags from its settings", () => {
+  expect(redactSettings({ args: ['--token', 'PLANTED', '--name', 'a'] })).toEqual({
+    args: ['--token', '[redacted]', '--name', 'a'],
   });
-  expect(values).toEqual(['PLANTED']);
 });
 
 test('finds known values in any text, escaped or not, but keeps names and short values', () => {

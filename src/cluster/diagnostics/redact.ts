@@ -21,30 +21,20 @@ const patterns: readonly RegExp[] = [
 export const redactPatterns = (text: string): string =>
   patterns.reduce((result, pattern) => result.replace(pattern, `$1${REDACTED}`), text);
 
-const secretFlag = new RegExp(`^--?${secretName}$`, 'i');
-/** Maps whose values are all the user's data. Their keys are kept. */
-const dataFields = new Set(['data', 'binaryData', 'stringData', 'options', 'volumeAttributes', 'parameters']);
-/** Lists of name and value. */
-const valueLists = new Set(['env', 'httpHeaders']);
-/** They repeat the object, environment and all. */
-const copies = new Set(['managedFields', 'kubectl.kubernetes.io/last-applied-configuration']);
+/** The kubelet's messages about probes and hooks quote their commands and output. This cuts the rest of the line. */
+export const redactCommands = (text: string): string =>
+  text.replace(/(command timed out|Exec lifecycle hook)(?! \[redacted\]).+/g, `$1 ${REDACTED}`);
 
-/** A copy of an API object without the user's data. `onValue` gets each value of an environment variable or header. */
-export function redactObject(value: unknown, onValue: (value: string) => void, field = ''): unknown {
-  if (Array.isArray(value)) {
-    return value.map((item: unknown, i) => {
-      if (typeof item === 'string' && secretFlag.test(String(value[i - 1]))) return REDACTED;
-      if (!valueLists.has(field) || !isJsonObject(item) || typeof item.value !== 'string')
-        return redactObject(item, onValue);
-      onValue(item.value);
-      return { ...item, value: REDACTED };
-    });
-  }
+const secretFlag = new RegExp(`^--?${secretName}$`, 'i');
+
+/** A copy of Skiff's own settings and command lines without the values of its flags for secrets. */
+export function redactSettings(value: unknown): unknown {
+  if (Array.isArray(value))
+    return value.map((item: unknown, i) =>
+      typeof item === 'string' && secretFlag.test(String(value[i - 1])) ? REDACTED : redactSettings(item),
+    );
   if (!isJsonObject(value)) return value;
-  const entries = Object.entries(value).filter(([key]) => !copies.has(key));
-  return Object.fromEntries(
-    entries.map(([key, inner]) => [key, dataFields.has(field) ? REDACTED : redactObject(inner, onValue, key)]),
-  );
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, redactSettings(inner)]));
 }
 
 /** Shorter values, such as "true", occur everywhere by chance. */
