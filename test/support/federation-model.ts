@@ -21,6 +21,7 @@ import { type Backup, RestorableHub } from './restorable-hub.ts';
 
 const kinds: readonly ResourceType[] = [statefulsets, deployments, jobs, persistentvolumeclaims];
 const WAIT_MS = 60_000;
+const divided = { replicaSchedulingType: 'Divided' } as const;
 
 /** Workloads named "mobile-N" have a policy with move-volumes. */
 const isMobile = (name: string) => name.startsWith('mobile');
@@ -120,7 +121,7 @@ export class FederationModel {
       placement: {
         clusterAffinity: { labelSelector: { matchLabels: { tier: 'a' } } },
         clusterTolerations: [{ key: 'cluster.karmada.io/unreachable', operator: 'Exists', tolerationSeconds: 0 }],
-        replicaScheduling: {},
+        replicaScheduling: divided,
         ...more,
       },
     };
@@ -220,7 +221,7 @@ export class FederationModel {
       const rules = this.#pick<PlacementRules>([
         {},
         { clusterAffinity: { clusterNames } },
-        { replicaScheduling: { weightPreference: { staticWeightList } } },
+        { replicaScheduling: { ...divided, weightPreference: { staticWeightList } } },
       ]);
       await this.#putPolicy(name, rules);
       return `${name} ${JSON.stringify(rules)}`;
