@@ -16,6 +16,7 @@ import type {
 import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject } from '../client/request-target.ts';
 import type { UserInfo } from '../component-base/authentication/user.ts';
 import { deepFreeze } from '../schema/freeze.ts';
+import { timeSlices } from '../utils/time-slices.ts';
 import type { ApiCore, DeleteParameters, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
 
 export interface InProcessOptions {
@@ -28,7 +29,10 @@ export interface InProcessOptions {
   readonly raw?: (path: string, user: UserInfo) => Promise<unknown>;
 }
 
-/** A client whose requests are function calls: the same authorization and admission, the server's own frozen objects. */
+/**
+ * A client whose requests are function calls: the same authorization and admission, the server's own frozen objects.
+ * Requests for single objects wait for a time slice, because a failed or empty write would never yield by itself.
+ */
 export function createInProcessClient(core: ApiCore, options: InProcessOptions): Client {
   return new InProcessClient(core, options);
 }
@@ -92,6 +96,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async get(namespace: string, name: string, options: GetOptions = {}): Promise<T> {
+    if (timeSlices.over) await timeSlices.enter();
     return this.#typed(await this.#core.get(this.#context, this.#target(namespace, name), options));
   }
 
@@ -140,6 +145,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async create(namespace: string, draft: Draft<T>, options: WriteOptions = {}): Promise<T> {
+    if (timeSlices.over) await timeSlices.enter();
     const target = this.#collection(namespace, checkNamespace);
     const object = this.#withKind(draft);
     return this.#typed(await this.#core.create(this.#context, target, { object }, this.#write(options)));
@@ -159,6 +165,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async #put(object: T, subresource: string, options: WriteOptions): Promise<T> {
+    if (timeSlices.over) await timeSlices.enter();
     const { name, namespace = '' } = object.metadata;
     const target = this.#target(namespace, name, subresource);
     const { stored } = await this.#core.update(this.#context, target, { object }, this.#write(options));
@@ -166,6 +173,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async patch(namespace: string, name: string, patch: Patch, options: PatchOptions = {}): Promise<T> {
+    if (timeSlices.over) await timeSlices.enter();
     const target = this.#target(namespace, name, options.subresource);
     const value =
       patch.type === 'json' ? patch.operations : patch.type === 'apply' ? this.#withKind(patch.body) : patch.body;
@@ -175,6 +183,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   async delete(namespace: string, name: string, options: DeleteOptions = {}): Promise<void> {
+    if (timeSlices.over) await timeSlices.enter();
     await this.#core.delete(this.#context, this.#target(namespace, name), deletion(options));
   }
 

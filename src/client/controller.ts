@@ -1,5 +1,6 @@
 import { ApiError, isConflict } from '../api/errors.ts';
 import type { Logger } from '../utils/log.ts';
+import { timeSlices } from '../utils/time-slices.ts';
 import { NoResponseError } from './no-response-error.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -45,7 +46,9 @@ export function runController(options: ControllerOptions): RunningController {
     for (;;) {
       const key = await queue.get();
       if (key === undefined) return;
+      await timeSlices.enter();
       try {
+        if (abort.signal.aborted) return;
         await reconcile(key, abort.signal);
         queue.forget(key);
       } catch (error) {

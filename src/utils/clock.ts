@@ -90,9 +90,7 @@ export class FakeClock extends BaseClock {
   async advance(ms: number): Promise<void> {
     const end = this.#now + ms;
     for (;;) {
-      // Work is cut into turns by real time: on a slow machine this clock would run away from it.
-      do await settle();
-      while (turns.busy);
+      await settle();
       let next: { at: number; serial: number; run: () => void } | undefined;
       for (const t of this.#timers) {
         if (t.at <= end && (!next || t.at < next.at || (t.at === next.at && t.serial < next.serial))) next = t;
@@ -109,5 +107,9 @@ export class FakeClock extends BaseClock {
 
 /** Lets promise callbacks and immediates that are due run to their end. */
 export async function settle(rounds = 3): Promise<void> {
-  for (let i = 0; i < rounds; i++) await new Promise<void>((resolve) => setImmediate(resolve));
+  for (let calm = 0; calm < rounds; ) {
+    await new Promise<void>((resolve) => setImmediate(resolve));
+    // Work is time-sliced by real time, so it takes more iterations on a slow machine.
+    calm = turns.busy ? 0 : calm + 1;
+  }
 }

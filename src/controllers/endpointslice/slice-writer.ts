@@ -3,6 +3,7 @@ import { isConflict, isNamespaceTerminating, isNotFound } from '../../api/errors
 import type { Client } from '../../client/client.ts';
 import { splitKey } from '../../client/store.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { runAll } from '../shared/batches.ts';
 import type { SliceMetrics } from './metrics.ts';
 import type { NewSlice, SlicePlan } from './plan.ts';
 import { SliceTracker } from './slice-tracker.ts';
@@ -64,10 +65,10 @@ export class SliceWriter {
       }
       return undefined;
     };
-    await Promise.all(create.map((slice) => attempt('create', '', () => created(slice))));
-    await Promise.all(update.map((slice) => attempt('update', slice.metadata.name, () => resource.update(slice))));
+    await runAll(create, (slice) => attempt('create', '', () => created(slice)));
+    await runAll(update, (slice) => attempt('update', slice.metadata.name, () => resource.update(slice)));
     if (errors.length === 0) {
-      await Promise.all(remove.map((slice) => attempt('delete', slice.metadata.name, () => deleted(slice))));
+      await runAll(remove, (slice) => attempt('delete', slice.metadata.name, () => deleted(slice)));
     }
     if (errors.length > 0) throw errors[0];
   }

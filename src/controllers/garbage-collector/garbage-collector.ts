@@ -5,7 +5,7 @@ import { type RunningController, runController } from '../../client/controller.t
 import { WorkQueue } from '../../client/work-queue.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { quote } from '../../schema/quote.ts';
-import { allSettled } from '../shared/batches.ts';
+import { runAll } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { AbsentOwners } from './absent-owners.ts';
 import {
@@ -143,9 +143,7 @@ class GarbageCollector {
     const node = this.#graph.get(key);
     if (!node) return;
     const { uid } = node.identity;
-    await allSettled(
-      this.#graph.dependentsOf(node).map((dependent) => this.#dropOwners(dependent.identity, new Set([uid]))),
-    );
+    await runAll(this.#graph.dependentsOf(node), (dependent) => this.#dropOwners(dependent.identity, new Set([uid])));
     await this.#dropFinalizer(node.identity, ORPHAN);
   }
 

@@ -40,7 +40,15 @@ export class IndexSet {
   }
 
   has(index: number): boolean {
-    return this.#ranges.some(([first, last]) => first <= index && index <= last);
+    let [low, high] = [0, this.#ranges.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const [first = 0, last = 0] = this.#ranges[middle] ?? [];
+      if (index < first) high = middle;
+      else if (index > last) low = middle + 1;
+      else return true;
+    }
+    return false;
   }
 
   union(other: IndexSet): IndexSet {
@@ -56,8 +64,12 @@ export class IndexSet {
   /** How many indexes both have. */
   overlap(other: IndexSet): number {
     let common = 0;
-    for (const [first, last] of this.#ranges) {
-      for (const [from, to] of other.#ranges) common += Math.max(0, Math.min(last, to) - Math.max(first, from) + 1);
+    for (let i = 0, j = 0; i < this.#ranges.length && j < other.#ranges.length; ) {
+      const [first = 0, last = 0] = this.#ranges[i] ?? [];
+      const [from = 0, to = 0] = other.#ranges[j] ?? [];
+      common += Math.max(0, Math.min(last, to) - Math.max(first, from) + 1);
+      if (last < to) i++;
+      else j++;
     }
     return common;
   }

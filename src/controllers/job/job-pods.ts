@@ -3,6 +3,7 @@ import { type Container, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import type { Draft } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import { podFromTemplate } from '../shared/pod-control.ts';
 import { leastAdvancedFirst } from '../shared/ranking.ts';
 
@@ -107,7 +108,7 @@ export function surplusPods(spec: JobSpec, active: readonly Pod[], atLeast: numb
     for (const pod of active) {
       const index = completionIndex(pod);
       if (index === undefined || index >= (spec.completions ?? 0)) surplus.push(pod);
-      else byIndex.set(index, [...(byIndex.get(index) ?? []), pod]);
+      else getOrCreate(byIndex, index, (): Pod[] => []).push(pod);
     }
     left = [...byIndex.values()].flatMap((pods) => {
       if (pods.length === 1) return pods;

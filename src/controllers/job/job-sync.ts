@@ -9,9 +9,11 @@ import { deepEqual } from '../../schema/equal.ts';
 import { deepFreeze } from '../../schema/freeze.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { allSettled, slowStart } from '../shared/batches.ts';
+import { settleInSlices } from '../../utils/time-slices.ts';
+import { runAll, slowStart } from '../shared/batches.ts';
 import type { Expectations } from '../shared/expectations.ts';
 import type { PodControl } from '../shared/pod-control.ts';
+import { creatablePods } from '../shared/unready-limit.ts';
 import { accountFinishedPods, countReleasedPods, podsWithFinalizer, uidsOf } from './accounting.ts';
 import { type BackoffRecord, finishedAt, remainingBackoff } from './backoff.ts';
 import { conditionOf, isTrue, type JobOutcome, withCondition } from './conditions.ts';
@@ -166,8 +168,11 @@ export class JobSync {
       this.#waitAtMost(pause);
       return;
     }
-    const count = Math.min(missing, POD_LIMIT);
-    this.isCutShort = count < missing;
+    const count = creatablePods(this.#options.recorder, this.#job, spec.template, {
+      wanted: Math.min(missing, POD_LIMIT),
+      unready: active.length - this.#progress.ready,
+    });
+    this.isCutShort = count === POD_LIMIT && count < missing;
     if (!isIndexed(spec)) return this.#create(Array.from({ length: count }, () => undefined));
     return this.#create(this.#startable(this.#pendingIndexes(count), now));
   }
@@ -229,29 +234,25 @@ export class JobSync {
     this.action = 'pods_deleted';
     if (pods.length === 0) return;
     expectations.expect(key, 0, pods.map(keyOf));
-    await allSettled(
-      pods.map(async (pod) => {
-        try {
-          await removeTrackingFinalizer(client, pod);
-          const deleted = await podControl.delete(pod.metadata.name, this.#job);
-          if (!deleted) expectations.deletionObserved(key, keyOf(pod));
-        } catch (error) {
-          expectations.deletionObserved(key, keyOf(pod));
-          throw error;
-        }
-        this.#deleted(pod);
-      }),
-    );
+    await runAll(pods, async (pod) => {
+      try {
+        await removeTrackingFinalizer(client, pod);
+        const deleted = await podControl.delete(pod.metadata.name, this.#job);
+        if (!deleted) expectations.deletionObserved(key, keyOf(pod));
+      } catch (error) {
+        expectations.deletionObserved(key, keyOf(pod));
+        throw error;
+      }
+      this.#deleted(pod);
+    });
   }
 
   /** Deletes active pods of a Job that ends; their finalizers stay until they are counted. */
   async #deleteActive(): Promise<boolean> {
-    await allSettled(
-      this.#progress.active.map(async (pod) => {
-        await this.#options.podControl.delete(pod.metadata.name, this.#job);
-        this.#deleted(pod);
-      }),
-    );
+    await runAll(this.#progress.active, async (pod) => {
+      await this.#options.podControl.delete(pod.metadata.name, this.#job);
+      this.#deleted(pod);
+    });
     return this.#active === 0;
   }
 
@@ -319,19 +320,17 @@ export class JobSync {
   /** Takes finalizers off; what remains held is left in `held`. Returns the first failure. */
   async #release(pods: readonly Pod[], held: Set<string>): Promise<unknown> {
     const { client, released } = this.#options;
-    const results = await Promise.allSettled(
-      pods.map(async (pod) => {
-        const { uid } = pod.metadata;
-        released.add(uid);
-        try {
-          await removeTrackingFinalizer(client, pod);
-          held.delete(uid);
-        } catch (error) {
-          released.delete(uid);
-          throw error;
-        }
-      }),
-    );
+    const results = await settleInSlices(pods, async (pod) => {
+      const { uid } = pod.metadata;
+      released.add(uid);
+      try {
+        await removeTrackingFinalizer(client, pod);
+        held.delete(uid);
+      } catch (error) {
+        released.delete(uid);
+        throw error;
+      }
+    });
     return results.find((result) => result.status === 'rejected')?.reason;
   }
 

@@ -35,15 +35,16 @@ export function measureProgress(
   const { spec, status } = job;
   const completions = spec.completions ?? 0;
   const uncounted = status.uncountedTerminatedPods ?? {};
-  const fresh = (pod: Pod, counted: readonly string[] = []) => {
+  const fresh = (pod: Pod, counted?: ReadonlySet<string>) => {
     const { uid } = pod.metadata;
-    if (!isTracked(pod) || released.has(uid) || counted.includes(uid)) return false;
+    if (!isTracked(pod) || released.has(uid) || counted?.has(uid)) return false;
     if (!isIndexed(spec)) return true;
     const index = completionIndex(pod);
     return index !== undefined && index < completions;
   };
-  const succeeded = pods.filter((pod) => pod.status.phase === 'Succeeded' && fresh(pod, uncounted.succeeded));
-  const failed = pods.filter((pod) => isPodFailed(pod, spec) && fresh(pod, uncounted.failed));
+  const [listedSucceeded, listedFailed] = [new Set(uncounted.succeeded), new Set(uncounted.failed)];
+  const succeeded = pods.filter((pod) => pod.status.phase === 'Succeeded' && fresh(pod, listedSucceeded));
+  const failed = pods.filter((pod) => isPodFailed(pod, spec) && fresh(pod, listedFailed));
   const active = pods.filter(isPodActive);
 
   const countedIndexes = isIndexed(spec) ? IndexSet.parse(status.completedIndexes ?? '', completions) : IndexSet.empty;

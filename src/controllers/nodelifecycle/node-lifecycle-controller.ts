@@ -16,7 +16,7 @@ import { indexByNode, podsOnNode } from '../../client/node-pods.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { formatTime, timeToMs } from '../../schema/time.ts';
-import { allSettled } from '../shared/batches.ts';
+import { runAll } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { NodeMetrics } from './metrics.ts';
@@ -175,26 +175,22 @@ class NodeLifecycleController {
     const { client, clock } = this.#context;
     const lastTransitionTime = formatTime(clock.now());
     const body = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime }] } };
-    await allSettled(
-      podsOnNode(this.pods, node)
-        .filter(isPodReady)
-        .map(async (pod) => {
-          const { namespace = '', name, uid } = pod.metadata;
-          try {
-            await client
-              .resource(pods)
-              .patch(
-                namespace,
-                name,
-                { type: 'strategic', body: { metadata: { uid }, ...body } },
-                { subresource: 'status' },
-              );
-            this.#recorder.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready');
-          } catch (error) {
-            if (!isNotFound(error)) throw error;
-          }
-        }),
-    );
+    await runAll(podsOnNode(this.pods, node).filter(isPodReady), async (pod) => {
+      const { namespace = '', name, uid } = pod.metadata;
+      try {
+        await client
+          .resource(pods)
+          .patch(
+            namespace,
+            name,
+            { type: 'strategic', body: { metadata: { uid }, ...body } },
+            { subresource: 'status' },
+          );
+        this.#recorder.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready');
+      } catch (error) {
+        if (!isNotFound(error)) throw error;
+      }
+    });
   }
 
   /** When a zone, or everything, fails or recovers, what its failed nodes may be tainted with changes. */

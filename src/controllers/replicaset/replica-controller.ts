@@ -18,6 +18,7 @@ import { PodControl, podFromTemplate } from '../shared/pod-control.ts';
 import { hasSameTallyKey, orphanTallyOf, podTallyOf, tallyByController } from '../shared/pod-tally.ts';
 import { podsToDelete } from '../shared/ranking.ts';
 import { startReconciler } from '../shared/start.ts';
+import { creatablePods } from '../shared/unready-limit.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { ReplicaSetMetrics } from './metrics.ts';
 import { calculateStatus, countReplicas, sameStatus } from './status.ts';
@@ -165,15 +166,18 @@ class ReplicaController<T extends KubeObject> {
   /** Returns what went wrong, which the status tells. */
   async #manage(key: string, set: T, count: number, owned: Owned): Promise<unknown> {
     const { replicas = 1 } = this.#kind.replicas(set).spec;
-    if (count < replicas) return this.#create(key, set, Math.min(replicas - count, BURST));
+    if (count < replicas) return this.#create(key, set, Math.min(replicas - count, BURST), owned);
     if (count === replicas) return undefined;
     const active = owned.list().filter(isPodActive);
     return this.#delete(key, set, active, Math.min(active.length - replicas, BURST));
   }
 
-  async #create(key: string, set: T, count: number): Promise<unknown> {
+  async #create(key: string, set: T, wanted: number, { alike }: Owned): Promise<unknown> {
+    const { template } = this.#kind.replicas(set).spec;
+    const unready = alike.reduce((sum, { one, count }) => sum + (isPodActive(one) && !isPodReady(one) ? count : 0), 0);
+    const count = creatablePods(this.#context.recorder.as(this.#kind.component), set, template, { wanted, unready });
     this.#expectations.expect(key, count);
-    const pod = podFromTemplate(this.#kind.replicas(set).spec.template, set);
+    const pod = podFromTemplate(template, set);
     return this.#expectedPods.create(key, set, count, () => pod);
   }
 

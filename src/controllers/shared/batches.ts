@@ -1,3 +1,5 @@
+import { settleInSlices } from '../../utils/time-slices.ts';
+
 /**
  * Runs `run` for 0..count-1 in batches of 1, 2, 4, ... and stops after the first batch in which one failed, so that
  * what is bound to fail (a quota) fails once and not a hundred times. `started` says how many were tried at all.
@@ -9,7 +11,10 @@ export async function slowStart(
   let started = 0;
   for (let size = 1; started < count; size *= 2) {
     const batch = Math.min(size, count - started);
-    const results = await Promise.allSettled(Array.from({ length: batch }, (_, i) => run(started + i)));
+    const results = await settleInSlices(
+      Array.from({ length: batch }, (_, i) => started + i),
+      run,
+    );
     started += batch;
     const failed = results.find((result) => result.status === 'rejected');
     if (failed) return { started, error: failed.reason };
@@ -17,7 +22,7 @@ export async function slowStart(
   return { started };
 }
 
-/** Runs all, and throws the first error when all have ended. */
-export async function allSettled(runs: readonly Promise<unknown>[]): Promise<void> {
-  for (const result of await Promise.allSettled(runs)) if (result.status === 'rejected') throw result.reason;
+/** Runs for all items concurrently, and throws the first error when all have ended. */
+export async function runAll<T>(items: readonly T[], run: (item: T) => Promise<unknown>): Promise<void> {
+  for (const result of await settleInSlices(items, run)) if (result.status === 'rejected') throw result.reason;
 }

@@ -2,7 +2,7 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { isNamespaceTerminating } from '../../api/errors.ts';
 import type { Draft, KubeObject } from '../../api/resource.ts';
 import { keyOf } from '../../client/store.ts';
-import { allSettled, slowStart } from './batches.ts';
+import { runAll, slowStart } from './batches.ts';
 import type { Expectations } from './expectations.ts';
 import type { PodControl } from './pod-control.ts';
 
@@ -44,7 +44,7 @@ export class ExpectedPods {
       }
     };
     try {
-      await allSettled(pods.map(remove));
+      await runAll(pods, remove);
       return undefined;
     } catch (error) {
       return error;

@@ -9,6 +9,9 @@ import { messageOf } from '../../utils/message-of.ts';
 import { claimName, ordinalOf, podNameOf } from './identity.ts';
 import { ownershipOf } from './retention.ts';
 
+/** After so many failures the other claims of a pod wait for the retry. */
+const MAX_PROBLEMS = 10;
+
 /** The volume claims of a StatefulSet's pods. https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#stable-storage */
 export class Claims {
   readonly #client: Client;
@@ -34,6 +37,7 @@ export class Claims {
   async ensure(set: StatefulSet, ordinal: number): Promise<void> {
     const problems: string[] = [];
     for (const template of set.spec.volumeClaimTemplates ?? []) {
+      if (problems.length >= MAX_PROBLEMS) break;
       const name = claimName(set, template.metadata.name, ordinal);
       const there = this.#claims.store.get(set.metadata.namespace ?? '', name);
       if (there?.metadata.deletionTimestamp) problems.push(`pvc ${name} is being deleted`);

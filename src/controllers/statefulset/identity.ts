@@ -65,9 +65,10 @@ export function newPod(
   const name = podNameOf(set, ordinal);
   const pod = podFromTemplate(template, set);
   const claims = (set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name);
+  const replaced = new Set(claims);
   const volumes = [
     ...claims.map((claim) => ({ name: claim, persistentVolumeClaim: { claimName: claimName(set, claim, ordinal) } })),
-    ...(template.spec.volumes ?? []).filter((volume) => !claims.includes(volume.name)),
+    ...(template.spec.volumes ?? []).filter((volume) => !replaced.has(volume.name)),
   ];
   const labels = {
     ...template.metadata.labels,

@@ -5,11 +5,20 @@ import { isPodActive, isPodAvailable, isPodTerminal } from '../../api/pod-status
 import { scaledValue } from '../../schema/int-or-string.ts';
 import { isInRange, ordinalOf, ordinalRange, revisionOf } from './identity.ts';
 
+/** At most so many pods are created in one pass. Their events start the next. */
+const BURST = 500;
+
 export interface Members {
-  /** One for each ordinal in range, in order; undefined where there is none. */
-  readonly replicas: readonly (Pod | undefined)[];
+  /** Pods with ordinals in range, lowest first. Missing ordinals have no entry: the range may span billions. */
+  readonly replicas: readonly Replica[];
   /** Pods with ordinals out of range, highest first. */
   readonly condemned: readonly Pod[];
+}
+
+interface Replica {
+  /** Counted from the first ordinal. */
+  readonly index: number;
+  readonly pod: Pod;
 }
 
 export interface Plan {
@@ -28,14 +37,15 @@ export interface Plan {
 }
 
 export function membersOf(set: StatefulSet, pods: readonly Pod[]): Members {
-  const { start, end } = ordinalRange(set);
-  const replicas: (Pod | undefined)[] = Array.from({ length: end - start }, () => undefined);
+  const { start } = ordinalRange(set);
+  const replicas: Replica[] = [];
   const condemned: Pod[] = [];
   for (const pod of pods) {
     const ordinal = ordinalOf(set, pod);
-    if (isInRange(set, ordinal)) replicas[ordinal - start] = pod;
+    if (isInRange(set, ordinal)) replicas.push({ index: ordinal - start, pod });
     else if (ordinal >= 0) condemned.push(pod);
   }
+  replicas.sort((a, b) => a.index - b.index);
   condemned.sort((a, b) => ordinalOf(set, b) - ordinalOf(set, a));
   return { replicas, condemned };
 }
@@ -56,44 +66,52 @@ export function plan(
   gates: FeatureGates,
 ): Plan {
   const ordered = set.spec.podManagementPolicy !== 'Parallel';
-  const available = (pod: Pod | undefined) =>
-    pod !== undefined && isPodActive(pod) && isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
-
-  // OrderedReady is Parallel cut off after the first replica that is not available.
-  const blocker = ordered ? replicas.findIndex((pod) => !available(pod)) : -1;
-  const reached = blocker < 0 ? replicas : replicas.slice(0, blocker + 1);
-  const existing = reached.filter((pod) => pod !== undefined);
-  const leaving = blocker < 0 ? condemned : [];
+  const available = (pod: Pod) => isPodActive(pod) && isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
+  const { start, end } = ordinalRange(set);
+  const wanted = end - start;
+  // OrderedReady is Parallel cut off after the first replica that is missing or not available.
+  const gap = replicas.findIndex(({ index, pod }, i) => index !== i || !available(pod));
+  const blocker = !ordered ? wanted : gap < 0 ? replicas.length : gap;
+  const isBlocked = blocker < wanted;
+  const reached = replicas.filter(({ index }) => index <= blocker);
+  const existing = reached.map(({ pod }) => pod);
+  const leaving = isBlocked ? [] : condemned;
   const surplus = ordered ? nextToScaleDown(leaving, available) : leaving;
   const remove = [...existing.filter(isPodTerminal), ...surplus].filter((pod) => !isTerminating(pod));
-  const { start } = ordinalRange(set);
   const result: Plan = {
-    create: reached.flatMap((pod, index) => (pod ? [] : start + index)),
+    create: missingIndexes(reached, Math.min(blocker + 1, wanted)).map((index) => start + index),
     pending: existing.filter((pod) => pod.status.phase === 'Pending'),
-    members: existing.filter((pod) => !isPodTerminal(pod) && pod !== replicas[blocker]),
+    members: reached.filter(({ index, pod }) => index !== blocker && !isPodTerminal(pod)).map(({ pod }) => pod),
     leaving,
     remove,
     outdated: [],
   };
-
   const { type, rollingUpdate } = set.spec.updateStrategy;
-  if (type === 'OnDelete' || blocker >= 0 || (ordered && condemned.length > 0)) return result;
+  if (type === 'OnDelete' || isBlocked || (ordered && condemned.length > 0)) return result;
   const isOutdated = (pod: Pod) => revisionOf(pod) !== updateRevision && isPodActive(pod);
+  const highestFirst = replicas.filter(({ index }) => index >= (rollingUpdate?.partition ?? 0)).reverse();
   if (gates.has('MaxUnavailableStatefulSet')) {
-    const allowed = Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, replicas.length, false));
-    const room = Math.max(0, allowed - replicas.filter((pod) => !available(pod)).length);
-    const old = replicas
-      .slice(rollingUpdate?.partition ?? 0)
-      .filter((pod) => pod !== undefined)
-      .filter(isOutdated)
-      .reverse();
+    const allowed = Math.max(1, scaledValue(rollingUpdate?.maxUnavailable ?? 1, wanted, false));
+    const room = Math.max(0, allowed - wanted + replicas.filter(({ pod }) => available(pod)).length);
+    const old = highestFirst.map(({ pod }) => pod).filter(isOutdated);
     // Those that are unavailable anyway cost nothing; left alone, a broken revision would hold up its own repair.
     return { ...result, outdated: [...old.filter((pod) => !available(pod)), ...old.filter(available).slice(0, room)] };
   }
-  const frontier = replicas
-    .slice(rollingUpdate?.partition ?? 0)
-    .findLast((pod) => !pod || !available(pod) || isOutdated(pod));
+  // A missing ordinal holds up the update of all below it.
+  const frontier = highestFirst
+    .filter(({ index }, i) => index === wanted - 1 - i)
+    .find(({ pod }) => !available(pod) || isOutdated(pod))?.pod;
   return { ...result, outdated: frontier && isOutdated(frontier) ? [frontier] : [] };
+}
+
+/** The lowest indexes below `limit` that have no pod. */
+function missingIndexes(replicas: readonly Replica[], limit: number): number[] {
+  const missing: number[] = [];
+  for (let index = 0, next = 0; index < limit && missing.length < BURST; index++) {
+    if (replicas[next]?.index === index) next++;
+    else missing.push(index);
+  }
+  return missing;
 }
 
 /** The highest ordinal, unless it is unavailable and a lower one is too. */

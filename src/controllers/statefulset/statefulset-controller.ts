@@ -3,13 +3,14 @@ import { type Pod, persistentvolumeclaims, pods } from '../../api/core/v1.gen.ts
 import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/errors.ts';
 import { isFederationTemplate } from '../../api/federation-template.ts';
 import { labelSelector } from '../../api/labels.ts';
-import { untilNextAvailable } from '../../api/pod-status.ts';
+import { isPodActive, isPodReady, untilNextAvailable } from '../../api/pod-status.ts';
 import { claimOwnedObjects, controlledBy, indexByController } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { defaultFeatures } from '../../component-base/features.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { timeSlices } from '../../utils/time-slices.ts';
 import { slowStart } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { Expectations } from '../shared/expectations.ts';
@@ -17,6 +18,7 @@ import { observePods } from '../shared/observe-pods.ts';
 import { hasSameTallyKey } from '../shared/pod-tally.ts';
 import { templateOf } from '../shared/revisions.ts';
 import { startReconciler } from '../shared/start.ts';
+import { creatablePods } from '../shared/unready-limit.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { WriteTracker } from '../shared/write-tracker.ts';
 import { Claims } from './claims.ts';
@@ -27,6 +29,8 @@ import { cleanUpRevisions, type Revisions, syncRevisions } from './revisions.ts'
 import { calculateStatus, sameStatus } from './status.ts';
 
 const WORKERS = 5;
+/** Starting a frontier checks all claims without yielding. A set with more takes the time-sliced pass. */
+const MAX_CLAIMS_CHECKED_AT_ONCE = 20_000;
 
 /**
  * Keeps the pods of StatefulSets, each with a name, a host name and storage of its own.
@@ -141,6 +145,7 @@ class StatefulSetController {
     const cached = controlledBy(this.#pods, set);
     if (
       cached.length === mine.length &&
+      mine.length * (set.spec.volumeClaimTemplates?.length ?? 0) <= MAX_CLAIMS_CHECKED_AT_ONCE &&
       mine.every((pod, i) => pod === cached[i] && this.#claims.areRetained(set, pod))
     )
       this.#frontiers.remember(set, revision, mine, clock.now());
@@ -154,16 +159,26 @@ class StatefulSetController {
     mine: readonly Pod[],
     revisions: Revisions,
   ): Promise<readonly Pod[]> {
-    const { clock, features = defaultFeatures } = this.#context;
+    const { clock, recorder, features = defaultFeatures } = this.#context;
     const todo = plan(scope, membersOf(scope, mine), revisions.update.metadata.name, clock.now(), features.gates);
+    // Each step costs in proportion to the volume claim templates, also where it writes nothing.
     for (const pod of todo.pending) {
+      if (timeSlices.over) await timeSlices.enter();
       await this.#claims.ensure(set, ordinalOf(set, pod));
       await this.#claims.retain(set, pod);
     }
-    for (const pod of todo.members) await this.#repair(set, pod);
-    for (const pod of todo.leaving) if (!this.#claims.areRetained(set, pod)) await this.#claims.retain(set, pod);
+    for (const pod of todo.members) {
+      if (timeSlices.over) await timeSlices.enter();
+      await this.#repair(set, pod);
+    }
+    for (const pod of todo.leaving) {
+      if (timeSlices.over) await timeSlices.enter();
+      if (!this.#claims.areRetained(set, pod)) await this.#claims.retain(set, pod);
+    }
     const { create, remove, outdated } = todo;
-    const created = await slowStart(create.length, async (index) => this.#create(set, create[index] ?? 0, revisions));
+    const unready = mine.filter((pod) => isPodActive(pod) && !isPodReady(pod)).length;
+    const count = creatablePods(recorder, set, set.spec.template, { wanted: create.length, unready });
+    const created = await slowStart(count, async (index) => this.#create(set, create[index] ?? 0, revisions));
     if (created.error !== undefined) throw created.error;
     for (const pod of [...remove, ...outdated]) await this.#delete(set, pod);
     return outdated;

@@ -3,6 +3,7 @@ import { type PodDisruptionBudget, poddisruptionbudgets } from '../../api/policy
 import { evict } from '../../client/evict.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { settleInSlices } from '../../utils/time-slices.ts';
 import { writeNomination } from '../framework/nomination.ts';
 import {
   bestCandidate,
@@ -124,24 +125,22 @@ export class DefaultPreemption implements PostFilterPlugin {
     const message = `${schedulerName}: preempting to accommodate a higher priority pod`;
     const details = { action: 'Preempting', related: preemptor.pod };
     for (const { pod } of victims) this.#leaving.add(pod.metadata.uid);
-    await Promise.all(
-      victims.map(async ({ pod }) => {
-        try {
-          const waiting = waitingPods.get(pod.metadata.uid);
-          // It has no place yet that it could be evicted from.
-          waiting?.reject(this.name, 'preempted');
-          const gone = waiting ?? (await evict(client, clock, pod, { reason: PREEMPTED, message }));
-          if (gone) recorder.event(pod, 'Normal', 'Preempted', `Preempted by pod ${uid} on node ${node.name}`, details);
-        } catch (error) {
-          const { namespace = '', name } = pod.metadata;
-          log.warn({ err: error, pod: `${namespace}/${name}` }, 'a pod could not be preempted');
-          // No deletion will wake it.
-          this.#handle.activate(preemptor.pod, { afterError: true });
-        } finally {
-          this.#leaving.delete(pod.metadata.uid);
-        }
-      }),
-    );
+    await settleInSlices(victims, async ({ pod }) => {
+      try {
+        const waiting = waitingPods.get(pod.metadata.uid);
+        // It has no place yet that it could be evicted from.
+        waiting?.reject(this.name, 'preempted');
+        const gone = waiting ?? (await evict(client, clock, pod, { reason: PREEMPTED, message }));
+        if (gone) recorder.event(pod, 'Normal', 'Preempted', `Preempted by pod ${uid} on node ${node.name}`, details);
+      } catch (error) {
+        const { namespace = '', name } = pod.metadata;
+        log.warn({ err: error, pod: `${namespace}/${name}` }, 'a pod could not be preempted');
+        // No deletion will wake it.
+        this.#handle.activate(preemptor.pod, { afterError: true });
+      } finally {
+        this.#leaving.delete(pod.metadata.uid);
+      }
+    });
   }
 }
 
