@@ -43,7 +43,8 @@ export class FieldSelector {
 
 export const selectAllFields = new FieldSelector([]);
 
-const escapeValue = (value: string) => value.replace(/[\\,=]/g, '\\$&');
+/** A value as it is written in a field selector. */
+export const escapeValue = (value: string): string => value.replace(/[\\,=]/g, '\\$&');
 
 /** Reads the text form; whether the fields exist is for the resource to say. Throws SelectorError. */
 export function parseFieldSelector(text: string): FieldSelector {

@@ -1,7 +1,8 @@
 import { ApiError, isConflict } from '../api/errors.ts';
 import type { Logger } from '../utils/log.ts';
-import { timeSlices } from '../utils/time-slices.ts';
+import { afterMicrotasks, timeSlices } from '../utils/time-slices.ts';
 import { NoResponseError } from './no-response-error.ts';
+import { GuardedWork, type WorkObject, type WorkRecord } from './work-guard.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** Retry delay while the API server is unreachable. */
@@ -18,6 +19,8 @@ export interface ControllerOptions {
    */
   readonly reconcile: (key: string, signal: AbortSignal) => Promise<void>;
   readonly log: Logger;
+  /** Inside `skiff server`: the object that a key names, which is reported if its reconcile crashes the process. */
+  readonly objectOf?: (key: string) => WorkObject | undefined;
 }
 
 export interface RunningController {
@@ -41,14 +44,22 @@ export function runController(options: ControllerOptions): RunningController {
     throw new RangeError(`controller ${name}: workers must be a positive integer`);
   }
   const abort = new AbortController();
+  const guarded = GuardedWork.create((key) => queue.add(key));
 
   const work = async (): Promise<void> => {
     for (;;) {
       const key = await queue.get();
       if (key === undefined) return;
       await timeSlices.enter();
+      let record: WorkRecord | undefined;
       try {
         if (abort.signal.aborted) return;
+        if (guarded) {
+          const item = { worker: name, key, object: options.objectOf?.(key) };
+          if (guarded.skips(item)) continue;
+          record = guarded.guard.begin(item);
+          afterMicrotasks(record.suspend);
+        }
         await reconcile(key, abort.signal);
         queue.forget(key);
       } catch (error) {
@@ -65,6 +76,7 @@ export function runController(options: ControllerOptions): RunningController {
           else queue.addRateLimited(key);
         }
       } finally {
+        record?.end();
         queue.done(key);
       }
     }

@@ -1,11 +1,13 @@
 import { isReason } from '../api/errors.ts';
+import { controllerOf } from '../api/owner-references.ts';
 import type { KubeObject, ResourceType } from '../api/resource.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import { Backoff } from './backoff.ts';
 import type { Client, ListOptions, ResourceClient } from './client.ts';
-import { type IndexedPart, Indexer, type IndexFunction, type Lister } from './store.ts';
+import { type IndexedPart, Indexer, type IndexFunction, keyOf, type Lister, splitKey } from './store.ts';
 import type { Tally } from './tally.ts';
+import { GuardedWork, type WorkRecord } from './work-guard.ts';
 
 /** Called synchronously, in the order of the changes. Exceptions are logged. */
 export interface ResourceEventHandler<T> {
@@ -63,6 +65,14 @@ export class Informer<T extends KubeObject> {
   /** Replaced, never changed: a handler may come or go while the others are told of an event. */
   #listeners: readonly Listener<T>[] = [];
   readonly #abort = new AbortController();
+  /** Handlers have never seen an object that was skipped, so it comes to them as new. */
+  readonly #guarded = GuardedWork.create((key) => {
+    const { namespace, name } = splitKey(key);
+    const object = this.#indexer.get(namespace, name);
+    if (object && !this.#abort.signal.aborted) this.#deliver(this.#listeners, undefined, object, true);
+  });
+  /** The name of its handlers in the crash guard's messages. */
+  readonly #worker: string;
   readonly #backoff: Backoff;
   #resolveSynced: () => void = () => {};
   #rejectSynced: (error: Error) => void = () => {};
@@ -72,6 +82,7 @@ export class Informer<T extends KubeObject> {
 
   constructor(resource: ListWatcher<T>, options: InformerOptions, dependencies: InformerDependencies) {
     this.type = resource.type;
+    this.#worker = `the event handlers for ${resource.type.resource}`;
     this.#resource = resource;
     this.#options = options;
     this.#clock = dependencies.clock;
@@ -123,7 +134,7 @@ export class Informer<T extends KubeObject> {
   addHandler(handler: ResourceEventHandler<T>): () => void {
     const listener = { handler, removed: false };
     this.#listeners = [...this.#listeners, listener];
-    for (const object of this.#indexer.list()) this.#notify(listener, undefined, object, true);
+    for (const object of this.#indexer.list()) this.#deliver([listener], undefined, object, true);
     return () => {
       listener.removed = true;
       this.#listeners = this.#listeners.filter((other) => other !== listener);
@@ -244,13 +255,26 @@ export class Informer<T extends KubeObject> {
   #put(object: T, initial: boolean): void {
     const old = this.#indexer.set(object);
     if (old?.metadata.resourceVersion === object.metadata.resourceVersion) return;
-    for (const listener of this.#listeners) this.#notify(listener, old, object, initial);
+    this.#deliver(this.#listeners, old, object, initial);
   }
 
   #remove(object: T): void {
     const { namespace = '', name } = object.metadata;
     if (this.#indexer.delete(namespace, name) === undefined) return;
-    for (const listener of this.#listeners) this.#notify(listener, object, undefined);
+    this.#deliver(this.#listeners, object, undefined);
+  }
+
+  #deliver(listeners: readonly Listener<T>[], before: T | undefined, after: T | undefined, initial = false): void {
+    const object = after ?? before;
+    let record: WorkRecord | undefined;
+    if (this.#guarded && object && listeners.length > 0) {
+      const key = keyOf(object);
+      const item = { worker: this.#worker, key, object: { type: this.type, key }, template: controllerOf(object)?.uid };
+      if (this.#guarded.skips(item)) return;
+      if (this.#guarded.guard.recordsEvents) record = this.#guarded.guard.begin(item);
+    }
+    for (const listener of listeners) this.#notify(listener, before, after, initial);
+    record?.end();
   }
 
   /** Every event of every object comes through here once for each handler: nothing is allocated. */

@@ -1,9 +1,13 @@
 import type { Pod } from '../api/core/v1.gen.ts';
+import { pods } from '../api/core/v1.gen.ts';
 import { type FeatureGates, noGates } from '../api/feature-gates.ts';
 import { isFederationTemplate } from '../api/federation-template.ts';
+import { controllerOf } from '../api/owner-references.ts';
 import type { Client } from '../client/client.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
+import { keyOf, splitKey } from '../client/store.ts';
+import { GuardedWork } from '../client/work-guard.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Registry } from '../utils/metrics.ts';
@@ -67,6 +71,7 @@ class Scheduler implements RunningScheduler {
   readonly #groupScheduling: PodGroupScheduling | undefined;
   /** Absent where there are no extenders. */
   readonly #extenderScheduling: ExtenderScheduling | undefined;
+  readonly #guarded: GuardedWork | undefined;
   #scheduled = false;
   #ready = false;
   #stopped = false;
@@ -75,6 +80,11 @@ class Scheduler implements RunningScheduler {
     const { client, informers, clock, log, random = Math.random, configuration = defaultConfiguration } = options;
     const { gates = noGates } = options;
     this.#metrics = options.metrics && new SchedulerMetrics(options.metrics, () => this.#queue.pending());
+    this.#guarded = GuardedWork.create((key) => {
+      const { namespace, name } = splitKey(key);
+      const pod = informers.informer(pods).store.get(namespace, name);
+      if (pod) this.#activate(pod, false);
+    });
     const waitingPods = new WaitingPods(clock);
     const podGroups = new PodGroups();
     const given = {
@@ -211,11 +221,31 @@ class Scheduler implements RunningScheduler {
       const isEarly = this.#queue.active === 0;
       const item = this.#queue.pop();
       if (!item) return;
-      this.#schedule(item);
+      this.#scheduleGuarded(item);
       if (isEarly || performance.now() > end) {
         if (this.#queue.canPop) this.#wake();
         return;
       }
+    }
+  }
+
+  #scheduleGuarded(item: QueuedPodInfo): void {
+    if (!this.#guarded) {
+      this.#schedule(item);
+      return;
+    }
+    const { pod } = item;
+    const key = keyOf(pod);
+    const work = { worker: 'the scheduler', key, object: { type: pods, key }, template: controllerOf(pod)?.uid };
+    if (this.#guarded.skips(work)) {
+      this.#queue.done(pod.metadata.uid);
+      return;
+    }
+    const record = this.#guarded.guard.begin(work);
+    try {
+      this.#schedule(item);
+    } finally {
+      record.end();
     }
   }
 

@@ -39,6 +39,7 @@ const layout: readonly LayoutEntry[] = [
   // Its children are told apart by worker-dirs.ts.
   directory('nodes', undefined),
   file(/(store|shared-flags|manifests-report)\.json/, 'server'),
+  file(/crash-marker|quarantine\.json/, 'server'),
   file(/(admin|node|kube-proxy)\.kubeconfig/, 'server'),
   directory('db', 'server', file(/(data|lock)\.mdb|reader-\d+/, 'server'), tree(/\.rollback|\.build-\w{6}/, 'server')),
   directory(

@@ -55,6 +55,10 @@ export interface ClusterPaths {
   /** The default manifests directory. The user creates it. */
   readonly manifests: string;
   readonly manifestsReport: string;
+  /** What the server is working on. */
+  readonly crashMarker: string;
+  /** What it skips after a crash. */
+  readonly quarantine: string;
   readonly agentDir: string;
   /** Local-path persistent volumes. */
   readonly localVolumes: string;
@@ -106,6 +110,8 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
     grid: join(dataDir, 'grid'),
     manifests: join(dataDir, 'server', 'manifests'),
     manifestsReport: join(dataDir, 'manifests-report.json'),
+    crashMarker: join(dataDir, 'crash-marker'),
+    quarantine: join(dataDir, 'quarantine.json'),
     agentDir,
     localVolumes: resolveSymlinks(join(dataDir, 'volumes')),
     containerd: {

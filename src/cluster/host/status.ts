@@ -11,6 +11,7 @@ import type { CheckResult } from '../../utils/check-result.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { mountOf } from '../../utils/mount-table.ts';
 import { skiffCommit, skiffVersion } from '../../utils/version.ts';
+import { checkQuarantine } from '../crash-guard/check.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
@@ -70,7 +71,8 @@ export async function status(dataDir: string): Promise<StatusReport> {
       failed('cluster', `No cluster in ${paths.dataDir}.`, `Create one: ${commandFor(paths, 'up')}`),
     ]);
   // Processes are found through /proc; elsewhere only the API tells.
-  if (process.platform !== 'linux') return report('running', await checkApi(installation));
+  if (process.platform !== 'linux')
+    return report('running', [...(await checkApi(installation)), ...checkQuarantine(paths.quarantine)]);
   const states = { server: await componentState(paths, 'server'), agent: await componentState(paths, 'agent') };
   if (components.every((component) => states[component].mode === 'stopped'))
     return report('stopped', [
@@ -84,6 +86,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     checkWorkers(paths, workersOf(paths, installation.settings)),
     states.server.pid === undefined ? [] : checkState(paths, states.server.pid),
     states.server.pid === undefined ? [] : checkManifests(paths.manifestsReport),
+    states.server.pid === undefined ? [] : checkQuarantine(paths.quarantine),
     checkDisks(paths),
   ]);
   return report('running', checks.flat());

@@ -10,7 +10,7 @@ export async function runServer(options: ServerOptions & { readonly logLevel: st
   await runComponent(
     'server',
     options.logLevel,
-    (log) => startInDataDir('server', options.dataDir, log, () => startServer({ ...options, log })),
+    (log) => startInDataDir('server', options.dataDir, log, () => startServer({ ...options, log, ownsProcess: true })),
     stopMs,
   );
 }

@@ -8,6 +8,7 @@ import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { addons } from '../addons/catalog.ts';
 import { formatNetworkSettings } from '../addressing/network-settings.ts';
+import { startCrashGuard } from '../crash-guard/crash-guard.ts';
 import { Membership } from '../ha/membership.ts';
 import { type ReloadableServer, reloadWhenInvalidated } from '../ha/reload.ts';
 import { type NetworkConfig, publishNetworkConfig } from '../join/network-config.ts';
@@ -30,14 +31,24 @@ export interface RunningServer {
 const YEAR_MS = 365 * 86_400_000;
 
 /** Starts the API server, controllers, scheduler and add-ons. Servers that share an etcd elect a leader. */
-export function startServer(options: ServerOptions & { readonly log: Logger }): Promise<RunningServer> {
-  const { log } = options;
+export function startServer(
+  options: ServerOptions & {
+    readonly log: Logger;
+    /** The process is this server's alone, so the crash guard may watch and kill it. */
+    readonly ownsProcess?: boolean;
+  },
+): Promise<RunningServer> {
+  const { log, ownsProcess = false } = options;
   const start = (manager: ComponentManager) =>
-    startOnce(readServerConfig(options, log), { manager, clock: realClock, log, registry: new Registry() });
+    startOnce(
+      readServerConfig(options, log),
+      { manager, clock: realClock, log, registry: new Registry() },
+      ownsProcess,
+    );
   return reloadWhenInvalidated(() => ComponentManager.run(start), log);
 }
 
-async function startOnce(config: ServerConfig, runtime: Runtime): Promise<ReloadableServer> {
+async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: boolean): Promise<ReloadableServer> {
   const started = performance.now();
   const { manager, clock, log } = runtime;
   const { flags, paths, shutdownDelayMs } = config;
@@ -69,6 +80,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime): Promise<Reload
   ]);
   health.serviceCreated = true;
   const components = componentConfig(config, storage, identity, api, membership);
+  if (ownsProcess) manager.add('crash-guard', startCrashGuard({ paths, client, clock, log }));
   await startComponents(manager, { ...runtime, ...components, kubernetesService });
   manager.defer('shutdown-delay', async () => {
     health.stopping = true;

@@ -2,6 +2,7 @@ import { isConflict, isNotFound } from '../../api/errors.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
+import type { WorkObject } from '../../client/work-guard.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { quote } from '../../schema/quote.ts';
@@ -42,7 +43,7 @@ export function startGarbageCollector(context: ControllerContext): ControllerHan
   collector.hasSynced.then(
     () => {
       if (stopped) return;
-      const common = { workers: WORKERS, log };
+      const common = { workers: WORKERS, log, objectOf: (key: string) => collector.objectOf(key) };
       running.push(
         runController({ ...common, name: deletions.name, queue: deletions, reconcile: (key) => collector.delete(key) }),
         runController({ ...common, name: orphans.name, queue: orphans, reconcile: (key) => collector.orphan(key) }),
@@ -106,6 +107,12 @@ class GarbageCollector {
   stop(): void {
     this.#catalog.stop();
     this.#monitors.stop();
+  }
+
+  objectOf(key: string): WorkObject | undefined {
+    const identity = this.#graph.get(key)?.identity;
+    const type = identity && this.#catalog.byKind(identity.group, identity.kind);
+    return type && { type, key: identity.namespace ? `${identity.namespace}/${identity.name}` : identity.name };
   }
 
   /** Takes the next step for an object that may be garbage or is in foreground deletion. */

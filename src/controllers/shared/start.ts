@@ -1,14 +1,18 @@
 import type { KubeObject } from '../../api/resource.ts';
 import { type RunningController, runController } from '../../client/controller.ts';
 import type { Informer } from '../../client/informer.ts';
+import { splitKey } from '../../client/store.ts';
+import type { WorkObject } from '../../client/work-guard.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from './context.ts';
+
+type Source = Pick<Informer<KubeObject>, 'hasSynced'> & Partial<Pick<Informer<KubeObject>, 'type' | 'store'>>;
 
 export interface ReconcilerOptions {
   readonly name: string;
   readonly workers: number;
-  /** Work starts when all of these have their first list. */
-  readonly waitFor: readonly Pick<Informer<KubeObject>, 'hasSynced'>[];
+  /** Work starts when all of these have their first list. A key names the object of the first that has one under it. */
+  readonly waitFor: readonly Source[];
   /** Registers event handlers that fill the queue; returns what unregisters them. */
   readonly observe: (queue: WorkQueue) => readonly (() => void)[];
   /** The signal aborts when the controller stops. */
@@ -31,6 +35,7 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
           queue,
           workers,
           log,
+          objectOf: (key) => findObject(options.waitFor, key),
           reconcile: (key, signal) => reconcile(key, queue, signal),
         });
     },
@@ -44,4 +49,10 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
       await controller?.stop();
     },
   };
+}
+
+function findObject(sources: readonly Source[], key: string): WorkObject | undefined {
+  const { namespace, name } = splitKey(key);
+  const type = sources.find(({ store }) => store?.get(namespace, name))?.type;
+  return type && { type, key };
 }

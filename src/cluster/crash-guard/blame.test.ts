@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { configmaps } from '../../api/core/v1.gen.ts';
+import { blame, MAX_SUSPECTS, type Suspect, skipMs } from './blame.ts';
+import type { Cause } from './marker.ts';
+
+/** "a" waits for I/O, "a!" runs, and "loop" names no object. */
+const crash = (known: readonly Suspect[], cause: Cause, ...keys: string[]) =>
+  blame(known, {
+    cause,
+    work: keys.map((text) => {
+      const key = text.replace('!', '');
+      const object = key === 'loop' ? undefined : { type: configmaps, key };
+      return { item: { worker: 'w', key, object }, isRunning: text.endsWith('!') };
+    }),
+  });
+
+/** Seconds for which each is skipped. */
+const verdicts = (suspects: readonly Suspect[]) =>
+  Object.fromEntries(
+    suspects.map(({ item, strikes, isConfirmed }) => [
+      item.key,
+      isConfirmed ? 'until changed' : skipMs(strikes) / 1000,
+    ]),
+  );
+
+test('an ordinary kill costs the running item ten seconds, and the others nothing', () => {
+  expect(verdicts(crash([], 'killed', 'a!', 'b'))).toEqual({ a: 10, b: 0 });
+});
+
+test('a hang confirms the item whose code was running, and blames no other', () => {
+  expect(verdicts(crash([], 'hung', 'a!', 'b'))).toEqual({ a: 'until changed' });
+});
+
+test('a hang after a write skips all that were in progress, and the retry tells them apart', () => {
+  const first = crash([], 'hung', 'a', 'b');
+  expect(verdicts(first)).toEqual({ a: 60, b: 60 });
+  expect(verdicts(crash(first, 'hung', 'b'))).toEqual({ a: 60, b: 'until changed' });
+  expect(verdicts(crash(first, 'hung', 'a', 'b'))).toEqual({ a: 360, b: 360 });
+});
+
+test('a crash during a stall is confirmed only by a second one', () => {
+  const first = crash([], 'stalled', 'a!', 'b');
+  expect(verdicts(first)).toEqual({ a: 360, b: 0 });
+  expect(verdicts(crash(first, 'stalled', 'a!', 'b'))).toEqual({ a: 'until changed', b: 10 });
+});
+
+test('fast crashes on one item back off, and end with the fourth', () => {
+  let suspects: Suspect[] = [];
+  const history = [1, 2, 3, 4].map(() => {
+    suspects = crash(suspects, 'killed', 'a!');
+    return verdicts(suspects).a;
+  });
+  expect(history).toEqual([10, 60, 360, 'until changed']);
+});
+
+test('a key without an object is always retried, at the latest after a day', () => {
+  let suspects: Suspect[] = [];
+  for (let i = 0; i < 20; i++) suspects = crash(suspects, 'hung', 'loop!');
+  expect(verdicts(suspects)).toEqual({ loop: 86_400 });
+});
+
+test('a crash with much work in progress does not displace a confirmed item', () => {
+  const many = Array.from({ length: 200 }, (_, i) => `k${i}`);
+  const suspects = crash(crash([], 'hung', 'a!'), 'hung', ...many);
+  expect(suspects).toHaveLength(MAX_SUSPECTS);
+  expect(verdicts(suspects).a).toBe('until changed');
+});

@@ -1,0 +1,56 @@
+import type { WorkItem } from '../../client/work-guard.ts';
+import type { Crash } from './marker.ts';
+
+/** An item that was in progress when the server died. */
+export interface Suspect {
+  readonly item: WorkItem;
+  /** How strong the evidence is; see `skipMs`. */
+  readonly strikes: number;
+  /** Skipped until its object changes, instead of for a time. */
+  readonly isConfirmed: boolean;
+  /** False once released. Its strikes are remembered for a while. */
+  readonly isSkipped: boolean;
+  /** Of its object, once that has been read. */
+  readonly fingerprint?: string;
+}
+
+/** The strikes that one crash gives at least. */
+export const strikesFor = { inProgress: 1, killedWhileRunning: 2, stalledWithOthers: 3, stalledAlone: 4 } as const;
+
+const FIRST_SKIP_MS = 10_000;
+const LONGEST_SKIP_MS = 24 * 3_600_000;
+export const MAX_SUSPECTS = 64;
+
+/** Not at all, 10 s, 1 min, 6 min, 36 min, and so on. */
+export const skipMs = (strikes: number): number =>
+  strikes < strikesFor.killedWhileRunning ? 0 : Math.min(FIRST_SKIP_MS * 6 ** (strikes - 2), LONGEST_SKIP_MS);
+
+export const idOf = ({ worker, key }: Pick<WorkItem, 'worker' | 'key'>): string => `${worker}\n${key}`;
+
+/**
+ * The suspects after a crash. An ordinary kill looks like a fast crash, so it costs an item seconds at most, and only
+ * repetition adds up. An item is confirmed if its own code hung, or if it is the only candidate again.
+ */
+export function blame(known: readonly Suspect[], { cause, work }: Crash): Suspect[] {
+  const suspects = new Map(known.map((suspect) => [idOf(suspect.item), suspect]));
+  const running = work.filter(({ isRunning }) => isRunning);
+  const candidates = running.length > 0 ? running : work;
+  const isAlone = candidates.length === 1;
+  // A slow leak can end in anybody's code, so those that were waiting get a strike too.
+  for (const entry of cause === 'hung' ? candidates : work) {
+    const { item, isRunning } = entry;
+    const before = known.find((suspect) => idOf(suspect.item) === idOf(item))?.strikes ?? 0;
+    const isCandidate = candidates.includes(entry);
+    const ifKilled = isRunning ? strikesFor.killedWhileRunning : strikesFor.inProgress;
+    const ifStalled = isAlone ? strikesFor.stalledAlone : strikesFor.stalledWithOthers;
+    const strikes = Math.max(before + 1, isCandidate && cause !== 'killed' ? ifStalled : ifKilled);
+    const isRepeated = before >= (cause === 'killed' ? strikesFor.stalledAlone : strikesFor.stalledWithOthers);
+    // Without an object, nothing could release it.
+    const isConfirmed =
+      item.object !== undefined && isCandidate && isAlone && (isRepeated || (cause === 'hung' && isRunning));
+    suspects.set(idOf(item), { item, strikes, isConfirmed, isSkipped: skipMs(strikes) > 0 });
+  }
+  return [...suspects.values()]
+    .sort((a, b) => Number(b.isSkipped) - Number(a.isSkipped) || b.strikes - a.strikes)
+    .slice(0, MAX_SUSPECTS);
+}

@@ -1,0 +1,29 @@
+import { splitKey } from '../../client/store.ts';
+import type { CheckResult } from '../../utils/check-result.ts';
+import { type Suspect, skipMs } from './blame.ts';
+import { readQuarantine } from './quarantine-file.ts';
+
+/** Names of some kinds may contain anything. Others are left out of the command and quoted in the message. */
+const isPlain = (key: string) => /^[\w.:/-]+$/.test(key);
+
+/** What is skipped and what to do about it, for the log, the Event and `skiff status`. */
+export function describeSuspect({ item, strikes, isConfirmed }: Suspect): { message: string; remedy: string } {
+  const { worker, object } = item;
+  const key = object?.key ?? item.key;
+  const what = `${object?.type.kind ?? 'key'} ${isPlain(key) ? key : JSON.stringify(key)}`;
+  const message = `${what} is skipped by ${worker}: the server crashed or hung while working on it`;
+  const seconds = skipMs(strikes) / 1000;
+  const retry = `It is retried about ${seconds < 120 ? `${seconds} s` : `${seconds / 60} min`} after the server's start.`;
+  if (!object) return { message, remedy: `Undo the last change to the objects of ${worker}. ${retry}` };
+  const { namespace, name } = splitKey(key);
+  const resource = [object.type.resource, object.type.group].filter(Boolean).join('.');
+  const command = isPlain(key) ? `: kubectl delete ${resource} ${name}${namespace && ` -n ${namespace}`}` : '';
+  return { message, remedy: `${isConfirmed ? '' : `${retry} `}To release it, correct it or delete it${command}` };
+}
+
+/** One failing check for each item that the running server skips. */
+export function checkQuarantine(file: string): CheckResult[] {
+  return readQuarantine(file)
+    .suspects.filter(({ isSkipped }) => isSkipped)
+    .map((suspect) => ({ name: 'quarantine', healthy: false, ...describeSuspect(suspect) }));
+}
