@@ -9,26 +9,27 @@ import { contains } from '../utils/lookup.ts';
 import { type LabelOperator, readRequirements, SelectorError } from './label-syntax.ts';
 import type { LabelSelector } from './meta/v1.gen.ts';
 import { labelValueProblems, qualifiedNameProblems } from './names.ts';
+import { type Requirement, RequirementIndex } from './requirement-index.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
-export { type LabelOperator, SelectorError };
+export { type LabelOperator, type Requirement, SelectorError };
 
-export interface Requirement {
-  readonly key: string;
-  readonly operator: LabelOperator;
-  readonly values: readonly string[];
-}
+/** A selector with more requirements and values than this is indexed. */
+const MAX_SCANNED = 32;
 
 /** Selects the objects whose labels fulfil every requirement. */
 export class Selector {
   readonly requirements: readonly Requirement[];
   readonly #none: boolean;
+  readonly #index: RequirementIndex | undefined;
 
   /** `none`: selects nothing, whatever the requirements. */
   constructor(requirements: readonly Requirement[], none = false) {
     this.requirements = requirements;
     this.#none = none;
+    const size = requirements.reduce((sum, { values }) => sum + 1 + values.length, 0);
+    this.#index = size > MAX_SCANNED ? new RequirementIndex(requirements) : undefined;
   }
 
   /** Whether it selects everything. */
@@ -38,12 +39,14 @@ export class Selector {
 
   matches(labels: Labels | undefined): boolean {
     if (this.#none) return false;
+    if (this.#index) return this.#index.matches(labels ?? {}, (requirement) => fulfils(requirement, labels));
     for (const requirement of this.requirements) if (!fulfils(requirement, labels)) return false;
     return true;
   }
 
   /** The value that a key must have, where a requirement leaves only one: what an index can look up. */
   exact(key: string): string | undefined {
+    if (this.#index) return this.#index.exact(key);
     for (const { key: k, operator, values } of this.requirements) {
       if (k === key && values.length === 1 && (operator === '=' || operator === '==' || operator === 'in')) {
         return values[0];

@@ -97,9 +97,10 @@ export function podRequests(pod: Pod, nonZero = false): Resources {
       if (container.restartPolicy === 'Always') {
         addTo(total, own);
         addTo(sidecars, own);
-        raiseTo(peak, sidecars);
       } else {
-        addTo(own, sidecars);
+        // What only the sidecars ask for is within the total, and would cost their number for each init container.
+        const shared = [...(own.scalar?.keys() ?? [])].map((name) => [name, amountOf(sidecars, name)] as const);
+        addTo(own, { ...sidecars, scalar: own.scalar && new Map(shared) });
         raiseTo(peak, own);
       }
     }

@@ -22,6 +22,9 @@ export function resourceClaimNameOf(pod: Pod, entry: PodResourceClaim): string |
   return made && (made.resourceClaimName ?? '');
 }
 
+/** A pod with more gets no generated claims and is not scheduled. */
+export const MAX_POD_RESOURCE_CLAIMS = 100;
+
 /** The names of all claims that a pod has, in its namespace: those it names, those made for it, extended resources'. */
 export function resourceClaimNamesOf(pod: Pod): string[] {
   const named = (pod.spec.resourceClaims ?? []).map((entry) => resourceClaimNameOf(pod, entry));

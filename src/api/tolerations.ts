@@ -1,3 +1,4 @@
+import { getOrCreate } from '../utils/get-or-create.ts';
 import type { Taint, Toleration } from './core/v1.gen.ts';
 
 /** Of nodes and of devices, which differ in their effects. */
@@ -25,9 +26,17 @@ function isInteger(text: string | undefined): text is string {
   return text !== undefined && /^-?[0-9]+$/.test(text);
 }
 
+/** Longer lists remember their answers: many nodes have the same taints. */
+const MAX_SCANNED = 32;
+const answers = new WeakMap<readonly Toleration[], Map<string, boolean>>();
+
 /** Whether any of the tolerations is for that taint. */
 export function tolerated(taint: Taint, tolerations: readonly Toleration[] | undefined): boolean {
-  return tolerations?.some((toleration) => tolerates(toleration, taint)) ?? false;
+  if (!tolerations) return false;
+  const scan = () => tolerations.some((toleration) => tolerates(toleration, taint));
+  if (tolerations.length <= MAX_SCANNED) return scan();
+  const known = getOrCreate(answers, tolerations, () => new Map<string, boolean>());
+  return getOrCreate(known, `${taint.key}=${taint.value ?? ''}:${taint.effect}`, scan);
 }
 
 /** The first taint of one of the effects that no toleration is for. */

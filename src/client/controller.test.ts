@@ -1,7 +1,9 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
+import { meterStalls } from '../../test/support/stalls.ts';
 import { errors } from '../api/errors.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
+import { silent } from '../utils/log.ts';
 import { runController } from './controller.ts';
 import { NoResponseError } from './no-response-error.ts';
 import { WorkQueue } from './work-queue.ts';
@@ -52,4 +54,20 @@ test('a key does not wait for long because the server was away, however often', 
   for (let i = 0; i < 60; i++) await clock.advance(1000);
   await controller.stop();
   expect(tries).toBeGreaterThanOrEqual(60);
+});
+
+test('workers whose reconciles never wait for I/O yield to the event loop', async () => {
+  const meter = meterStalls();
+  const queue = new WorkQueue({ name: 'test', clock: new FakeClock() });
+  let done = 0;
+  const reconcile = async () => {
+    await Promise.resolve();
+    meter.spend(5);
+    done++;
+  };
+  for (let i = 0; i < 200; i++) queue.add(`key-${i}`);
+  const controller = runController({ name: 'test', queue, workers: 20, log: silent, reconcile });
+  await settle();
+  await controller.stop();
+  expect([done, meter.longest]).toEqual([200, 10]);
 });

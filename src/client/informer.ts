@@ -3,6 +3,7 @@ import { controllerOf } from '../api/owner-references.ts';
 import type { KubeObject, ResourceType } from '../api/resource.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
+import { timeSlices } from '../utils/time-slices.ts';
 import { Backoff } from './backoff.ts';
 import type { Client, ListOptions, ResourceClient } from './client.ts';
 import { type IndexedPart, Indexer, type IndexFunction, keyOf, type Lister, splitKey } from './store.ts';
@@ -205,6 +206,11 @@ export class Informer<T extends KubeObject> {
     if (this.#abort.signal.aborted) return;
     const before = new Set(this.#indexer.list());
     for (const object of answer.items) {
+      // A later list is applied at once, so that running controllers never see half of it.
+      if (!this.#synced && timeSlices.over) {
+        await timeSlices.enter();
+        if (this.#abort.signal.aborted) return;
+      }
       const old = this.#indexer.get(object.metadata.namespace ?? '', object.metadata.name);
       if (old) before.delete(old);
       if (old && old.metadata.uid !== object.metadata.uid) this.#remove(old);

@@ -1,9 +1,13 @@
 import type { Labels } from '../api/labels.ts';
 import type { KubeObject } from '../api/resource.ts';
+import { getOrCreate } from '../utils/get-or-create.ts';
 import type { Informer } from './informer.ts';
 import { Tally } from './tally.ts';
 
 const INDEX = 'selector';
+
+/** With these cached, a pod that lacks a key costs one look-up however long the selector is. */
+const keys = new WeakMap<Labels, readonly string[]>();
 
 /**
  * Finds the objects of a pod's namespace whose labels to match the pod has, without asking each: selectors are many, but
@@ -14,9 +18,12 @@ export function indexBySelector<T extends KubeObject>(
   informer: Informer<T>,
   matchLabelsOf: (object: T) => Labels | undefined,
 ): (pod: KubeObject) => T[] {
-  const keysOf = (object: T) => Object.keys(matchLabelsOf(object) ?? {});
+  const keysOf = (object: T) => {
+    const labels = matchLabelsOf(object);
+    return labels ? getOrCreate(keys, labels, () => Object.keys(labels)) : [];
+  };
   const textOf = (object: T, labels: Labels) =>
-    keysOf(object).reduce((text, key) => `${text},${key}=${labels[key] ?? '!'}`, object.metadata.namespace ?? '');
+    keysOf(object).reduce((text, key) => `${text},${key}=${labels[key]}`, object.metadata.namespace ?? '');
   const { store } = informer
     .addTally(
       INDEX,
@@ -33,5 +40,9 @@ export function indexBySelector<T extends KubeObject>(
   return ({ metadata: { namespace = '', labels = {} } }) =>
     store.countIn(namespace) === 0
       ? []
-      : store.alike(INDEX, namespace).flatMap(({ one }) => store.byIndex(INDEX, textOf(one, labels)));
+      : store
+          .alike(INDEX, namespace)
+          .flatMap(({ one }) =>
+            keysOf(one).every((key) => Object.hasOwn(labels, key)) ? store.byIndex(INDEX, textOf(one, labels)) : [],
+          );
 }

@@ -160,6 +160,27 @@ describe('the proxy', () => {
     expect(scripts.at(-1)).toContain('10.96.1.7 . tcp');
   });
 
+  test('a Service with too many combinations of port and endpoint gets an event and blocks no other', async () => {
+    const ports = Array.from({ length: 201 }, (_, i) => ({
+      name: `p${i}`,
+      protocol: 'TCP' as const,
+      port: i + 1,
+      targetPort: 1,
+    }));
+    const endpoints = Array.from({ length: 1000 }, (_, i) => ({ ip: `10.244.${i >> 8}.${i & 255}` }));
+    cluster.put(
+      services,
+      makeService('big', { clusterIP: '10.96.1.1', ports }),
+      makeService('a', { clusterIP: '10.96.1.2' }),
+    );
+    cluster.put(endpointslices, makeSlice('big', endpoints, { ports }));
+    await synced();
+    expect(new Set(scripts.join().match(/10\.96\.1\.\d/g))).toEqual(new Set(['10.96.1.2']));
+    expect(events).toEqual([
+      expect.stringMatching(/^big FailedToProgramService .* 201000 combinations .* 200000; split it$/),
+    ]);
+  });
+
   test('with endpoint maps, a changed endpoint is one map element', async () => {
     const slice = (last: string) => makeSlice('a', [{ ip: '10.244.0.1' }, { ip: last }]);
     cluster.put(services, makeService('a', {}));

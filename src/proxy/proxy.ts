@@ -20,7 +20,7 @@ import { readLocalhostListeners } from './listeners.ts';
 import { ProxyMetrics } from './metrics.ts';
 import type { NodeInfo } from './node-info.ts';
 import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS } from './node-rules.ts';
-import { isProxied, servicePorts } from './service-ports.ts';
+import { isProxied, servicePorts, sizeProblem } from './service-ports.ts';
 
 export interface ProxyOptions extends NodeInfo {
   readonly informers: InformerFactory;
@@ -307,7 +307,9 @@ class ServiceProxy implements RunningProxy {
       table.prepare(owners, node, (key) => {
         const service = this.#rejected.has(key) ? undefined : this.#service(key);
         const slices = this.#slices.store.byIndex(SERVICE_INDEX, key);
-        return service ? servicePorts(service, slices, table.family, node.nodeName) : [];
+        const problem = service && sizeProblem(service, slices, table.family);
+        if (problem) this.#warn(key, 'FailedToProgramService', `cannot program the Service: ${problem}`);
+        return service && !problem ? servicePorts(service, slices, table.family, node.nodeName) : [];
       });
     return Promise.all(this.#tables.map(prepare));
   }

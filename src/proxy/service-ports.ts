@@ -1,6 +1,7 @@
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
+import { getOrCreate } from '../utils/get-or-create.ts';
 import { familyOf, familyOfRange, type IPFamily, looseAddress } from '../utils/ip.ts';
 
 /** One address behind a service port. */
@@ -55,6 +56,26 @@ export function isProxied(service: Service): boolean {
   );
 }
 
+/** Keeps one Service from stalling the agent and delaying the rules of all others. */
+const MAX_COMBINATIONS = 200_000;
+
+/** Why a Service is too large to program, if it is. Each port needs rules for every endpoint, address and source range. */
+export function sizeProblem(service: Service, slices: readonly EndpointSlice[], family: IPFamily): string | undefined {
+  if (!isProxied(service)) return undefined;
+  const { ports = [], externalIPs = [] } = service.spec;
+  const addresses = externalIPs.length + (service.status?.loadBalancer?.ingress?.length ?? 0);
+  const ranges = service.spec.type === 'LoadBalancer' ? sourceRangesOf(service, family).length : 0;
+  const count = slices
+    .filter(({ addressType }) => addressType === family)
+    .reduce(
+      (sum, slice) => sum + Math.min(ports.length, slice.ports?.length ?? 0) * (slice.endpoints?.length ?? 0),
+      ports.length * (addresses + ranges),
+    );
+  return count > MAX_COMBINATIONS
+    ? `it has ${count} combinations of a port with an endpoint, external address or source range, and the limit is ${MAX_COMBINATIONS}; split it`
+    : undefined;
+}
+
 /** The ports of a service as the proxy of `family` on node `nodeName` sees them. `slices` are the service's own. */
 export function servicePorts(
   service: Service,
@@ -87,6 +108,7 @@ export function servicePorts(
       spec.sessionAffinity === 'ClientIP' ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? 10_800) : 0,
   };
   const hasNodePorts = spec.type === 'NodePort' || isBalancer;
+  const backends = backendsByPort(slices, family);
   return (spec.ports ?? []).map((port) => {
     const protocol = port.protocol ?? 'TCP';
     return {
@@ -95,7 +117,7 @@ export function servicePorts(
       protocol: protocol.toLowerCase() as Lowercase<typeof protocol>,
       port: port.port,
       nodePort: hasNodePorts ? (port.nodePort ?? 0) : 0,
-      endpoints: endpointsOf(slices, family, nodeName, port.name ?? '', protocol),
+      endpoints: endpointsOf(backends.get(portKey(port)) ?? new Map(), family, nodeName),
     };
   });
 }
@@ -117,19 +139,27 @@ function sourceRangesOf({ spec, metadata }: Service, family: IPFamily): string[]
   });
 }
 
-function endpointsOf(
-  slices: readonly EndpointSlice[],
-  family: IPFamily,
-  nodeName: string,
-  portName: string,
-  protocol: string,
-): ProxyEndpoint[] {
-  const found = new Map<string, ProxyEndpoint>();
+const portKey = ({ name, protocol }: { readonly name?: string; readonly protocol?: string }): string =>
+  `${protocol ?? 'TCP'}/${name ?? ''}`;
+
+/** The slices that have a port, each with its number there. */
+type Backends = Map<EndpointSlice, number | undefined>;
+
+function backendsByPort(slices: readonly EndpointSlice[], family: IPFamily): Map<string, Backends> {
+  const byPort = new Map<string, Backends>();
   for (const slice of slices) {
     if (slice.addressType !== family || slice.metadata.labels?.[HEADLESS_LABEL] !== undefined) continue;
-    const slicePort = slice.ports?.find(
-      (port) => (port.name ?? '') === portName && (port.protocol ?? 'TCP') === protocol,
-    )?.port;
+    for (const port of slice.endpoints?.length ? (slice.ports ?? []) : []) {
+      const backends = getOrCreate(byPort, portKey(port), (): Backends => new Map());
+      if (!backends.has(slice)) backends.set(slice, port.port);
+    }
+  }
+  return byPort;
+}
+
+function endpointsOf(backends: Backends, family: IPFamily, nodeName: string): ProxyEndpoint[] {
+  const found = new Map<string, ProxyEndpoint>();
+  for (const [slice, slicePort] of backends) {
     if (!slicePort) continue;
     for (const endpoint of slice.endpoints ?? []) {
       const ip = normalize(endpoint.addresses[0], family);

@@ -3,7 +3,13 @@ import type { NodeInfo } from './cache/node-info.ts';
 import type { Status } from './framework/types.ts';
 import { CycleState } from './model/cycle-state.ts';
 import type { PodInfo } from './model/pod-info.ts';
-import { type CompiledProfile, firstFilterFailure, scoreNodes, scorersFor } from './runtime/schedule-pod.ts';
+import {
+  type CompiledProfile,
+  firstFilterFailure,
+  limitRefusal,
+  scoreNodes,
+  scorersFor,
+} from './runtime/schedule-pod.ts';
 
 /** What one plugin gives a node, with its weight. */
 export interface PluginScore {
@@ -18,6 +24,8 @@ export type NodeResult =
 
 /** What every plugin says of every node: those that would do first, the best of them at the top. */
 export function explainPlacement(profile: CompiledProfile, pod: PodInfo, nodes: readonly NodeInfo[]): NodeResult[] {
+  const tooLarge = limitRefusal(pod);
+  if (tooLarge) return nodes.map(({ name }) => ({ node: name, refusals: [tooLarge] }));
   const state = new CycleState();
   const filters = new Map(profile.filter.map((plugin) => [plugin.name, plugin]));
   const preFilters: ((node: NodeInfo) => Status | undefined)[] = [];

@@ -256,3 +256,24 @@ test('a Service also answers to its annotated aliases, in its own namespace only
   expect(await ask(`web.${svc}`, 'A')).toEqual([`web.${svc} 30 A 10.96.0.50`]);
   expect(await ask('my_db.other.svc.cluster.local', 'A')).toEqual([NXDOMAIN]);
 });
+
+test('a headless Service with many ports and endpoints yields no more SRV records than a message holds', async () => {
+  const ports = Array.from({ length: 1000 }, (_, i) => ({ name: `p${i}`, protocol: 'TCP' as const, port: i + 1 }));
+  const endpoints = Array.from({ length: 1000 }, (_, i) => ({ ip: `10.244.${i >> 8}.${i & 255}` }));
+  const big = new FakeCluster(new FakeClock());
+  big.put(services, makeService('big', { clusterIP: 'None', clusterIPs: ['None'] }));
+  big.put(endpointslices, makeSlice('big', endpoints, { ports }));
+  const zone = new ClusterZone({
+    services: big.informers.informer(services),
+    slices: big.informers.informer(endpointslices),
+    clusterDomain: 'cluster.local',
+    ranges: [],
+    serverIPs: [],
+    random: () => 0,
+  });
+  big.informers.start();
+  await big.informers.waitForSync();
+  const count = (name: string) => zone.answer(`${name}.default.svc.cluster.local`.split('.'), TYPE.SRV)?.answers.length;
+  expect([count('big'), count('_p7._tcp.big')]).toEqual([4096, 1000]);
+  big.informers.stop();
+});

@@ -4,6 +4,7 @@ import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { IMPORT_NAME_LABEL, SOURCE_CLUSTER_LABEL } from '../../api/multicluster-services.ts';
 import { SERVICE_INDEX, serviceOfSlice } from '../../api/service-slices.ts';
 import type { Informer } from '../../client/informer.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import { canonicalAddress, familyOf, rangeContains } from '../../utils/ip.ts';
 import type { ResourceRecord, Response } from './response.ts';
 import { RCODE, TYPE } from './wire.ts';
@@ -37,10 +38,20 @@ const IMPORT_INDEX = 'import';
 const ALIAS_INDEX = 'dns-alias';
 const MAX_ALIAS_CHAIN = 8;
 
+/** More SRV records than these fit into no DNS message. */
+const MAX_SRV_TARGETS = 4096;
+
+interface PortView {
+  readonly name: string;
+  readonly protocol: string;
+  readonly port: number;
+}
+
 interface EndpointView {
   readonly address: string;
   readonly host: string;
-  readonly ports: readonly { readonly name: string; readonly protocol: string; readonly port: number }[];
+  /** The ports of each slice that has the address. Endpoints share these lists, which may be long. */
+  readonly portLists: Set<readonly PortView[]>;
 }
 
 /** A service as names see it; made when first asked for, forgotten when one of its objects changes. */
@@ -49,7 +60,7 @@ interface ServiceView {
   readonly externalName?: string;
   readonly headless: boolean;
   readonly clusterIPs: readonly string[];
-  readonly ports: readonly { readonly name: string; readonly protocol: string; readonly port: number }[];
+  readonly ports: readonly PortView[];
   readonly endpoints: readonly EndpointView[];
 }
 
@@ -204,7 +215,9 @@ export class ClusterZone {
         view.endpoints.some(({ host }) => host.endsWith(`.${wanted}`)) ? RCODE.NOERROR : RCODE.NXDOMAIN,
       );
     }
-    const ports = view.headless ? view.endpoints.flatMap((endpoint) => endpoint.ports) : view.ports;
+    const ports = view.headless
+      ? [...new Set(view.endpoints.flatMap(({ portLists }) => [...portLists]))].flat()
+      : view.ports;
     const ofProtocol = ports.filter(({ protocol }) => `_${protocol}` === third);
     if (fourth === undefined) return this.#negative(ofProtocol.length > 0 ? RCODE.NOERROR : RCODE.NXDOMAIN);
     const isPort = (port: { name: string; protocol: string }) =>
@@ -219,10 +232,11 @@ export class ClusterZone {
     wanted: (port: { name: string; protocol: string; port: number }) => boolean,
   ): ZoneAnswer {
     const targets = view.headless
-      ? view.endpoints.flatMap(({ host, address, ports }) =>
-          ports.filter(wanted).map(({ port }) => ({ target: `${host}.${view.name}`, port, addresses: [address] })),
-        )
-      : view.ports.filter(wanted).map(({ port }) => ({ target: view.name, port, addresses: view.clusterIPs }));
+      ? [...headlessTargets(view, wanted).take(MAX_SRV_TARGETS)]
+      : view.ports
+          .filter(wanted)
+          .slice(0, MAX_SRV_TARGETS)
+          .map(({ port }) => ({ target: view.name, port, addresses: view.clusterIPs }));
     if (targets.length === 0) return this.#negative();
     const ttl = view.headless ? SHORT_TTL : TTL;
     const weight = Math.max(Math.floor(100 / targets.length), 1);
@@ -335,6 +349,16 @@ export class ClusterZone {
   }
 }
 
+function* headlessTargets({ name, endpoints }: ServiceView, wanted: (port: PortView) => boolean) {
+  const filtered = new Map<readonly PortView[], PortView[]>();
+  for (const { host, address, portLists } of endpoints) {
+    for (const ports of portLists) {
+      for (const { port } of getOrCreate(filtered, ports, () => ports.filter(wanted)))
+        yield { target: `${host}.${name}`, port, addresses: [address] };
+    }
+  }
+}
+
 function positive(answers: readonly ResourceRecord[], additionals?: readonly ResourceRecord[]): ZoneAnswer {
   return { rcode: RCODE.NOERROR, authoritative: true, answers, ...(additionals && { additionals }) };
 }
@@ -363,8 +387,7 @@ function endpointsOf(slices: readonly EndpointSlice[], imported: boolean): Endpo
       if (address === undefined || !familyOf(address) || endpoint.conditions?.ready === false) continue;
       const own = endpoint.hostname || address.replaceAll(/[.:]/g, '-');
       const host = imported ? `${own}.${slice.metadata.labels?.[SOURCE_CLUSTER_LABEL]}` : own;
-      const known = found.get(address);
-      found.set(address, { address, host, ports: known ? [...known.ports, ...ports] : ports });
+      found.set(address, { address, host, portLists: (found.get(address)?.portLists ?? new Set()).add(ports) });
     }
   }
   return [...found.values()].sort((a, b) => (a.address < b.address ? -1 : 1));

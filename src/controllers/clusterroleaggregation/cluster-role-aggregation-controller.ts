@@ -1,6 +1,8 @@
 import { labelSelector } from '../../api/labels.ts';
 import { type ClusterRole, clusterroles, type PolicyRule } from '../../api/rbac/v1.gen.ts';
+import { stableStringify } from '../../api/template-hash.ts';
 import { deepEqual } from '../../schema/equal.ts';
+import { mapInSlices } from '../../utils/time-slices.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 
@@ -29,7 +31,7 @@ export function startClusterRoleAggregationController(context: ControllerContext
     async reconcile(name) {
       const role = roles.store.get('', name);
       if (!role?.aggregationRule) return;
-      const rules = aggregatedRules(role, roles.store.list());
+      const rules = await aggregatedRules(role, roles.store.list());
       if (deepEqual(rules, role.rules ?? [])) return;
       const body = { apiVersion: role.apiVersion, kind: role.kind, metadata: { name }, rules };
       await client
@@ -40,17 +42,16 @@ export function startClusterRoleAggregationController(context: ControllerContext
 }
 
 /** Selector by selector, in the order of the roles' names, each rule once. Throws for an invalid selector. */
-function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): PolicyRule[] {
+async function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): Promise<PolicyRule[]> {
   const others = all
     .filter(({ metadata }) => metadata.name !== role.metadata.name)
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  const rules: PolicyRule[] = [];
-  for (const wanted of role.aggregationRule?.clusterRoleSelectors ?? []) {
+  const selected = await mapInSlices(role.aggregationRule?.clusterRoleSelectors ?? [], (wanted) => {
     const selector = labelSelector(wanted);
-    for (const other of others) {
-      if (!selector.matches(other.metadata.labels)) continue;
-      for (const rule of other.rules ?? []) if (!rules.some((known) => deepEqual(known, rule))) rules.push(rule);
-    }
-  }
-  return rules;
+    return others.filter(({ metadata }) => selector.matches(metadata.labels));
+  });
+  const roles = new Set<ClusterRole>();
+  for (const some of selected) for (const one of some) roles.add(one);
+  const rules = [...roles].flatMap(({ rules = [] }) => rules);
+  return [...new Map(await mapInSlices(rules, (rule) => [stableStringify(rule), rule] as const)).values()];
 }

@@ -2,18 +2,20 @@ import { type ControllerRevision, controllerrevisions, type DaemonSet, daemonset
 import { type Node, nodes, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isFederationTemplate } from '../../api/federation-template.ts';
 import { labelSelector } from '../../api/labels.ts';
-import { untilNextAvailable } from '../../api/pod-status.ts';
+import { isPodActive, isPodReady, untilNextAvailable } from '../../api/pod-status.ts';
 import { claimOwnedObjects, controlledBy, indexByController } from '../../client/controller-ref.ts';
 import type { Informer } from '../../client/informer.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
+import { mapInSlices } from '../../utils/time-slices.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { EXPECTATION_TIMEOUT_MS, Expectations } from '../shared/expectations.ts';
 import { ExpectedPods } from '../shared/expected-pods.ts';
 import { observePods } from '../shared/observe-pods.ts';
 import { PodControl } from '../shared/pod-control.ts';
 import { startReconciler } from '../shared/start.ts';
+import { creatablePods } from '../shared/unready-limit.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { FailedPodBackoff } from './failed-pods.ts';
 import { cleanUpHistory, hashOf, syncHistory } from './history.ts';
@@ -107,9 +109,13 @@ class DaemonSetController {
     if (set.metadata.deletionTimestamp) return;
     const owned = await claimOwnedObjects({ client, objects: this.pods, owner: set, owners: daemonsets, selector });
     const { current, old } = await syncHistory(client, this.revisions, set, owned);
+    const placements = await mapInSlices(this.nodes.store.list(), (node) => ({
+      name: node.metadata.name,
+      ...placement(set, node),
+    }));
     const view = (): DaemonSetState => ({
       set,
-      nodes: this.nodes.store.list(),
+      nodes: placements,
       pods: podsByNode(controlledBy(this.pods, set)),
       hash: hashOf(current),
       now: clock.now(),
@@ -160,7 +166,12 @@ class DaemonSetController {
   }
 
   async #apply(key: string, { set, hash }: DaemonSetState, plan: Plan): Promise<void> {
-    const create = plan.create.slice(0, BURST);
+    const unready = controlledBy(this.pods, set).filter((pod) => isPodActive(pod) && !isPodReady(pod)).length;
+    const wanted = Math.min(plan.create.length, BURST);
+    const create = plan.create.slice(
+      0,
+      creatablePods(this.#context.recorder, set, set.spec.template, { wanted, unready }),
+    );
     const remove = plan.remove.slice(0, BURST);
     if (create.length + remove.length === 0) return;
     this.#expectations.expect(key, create.length, remove.map(keyOf));

@@ -1,8 +1,9 @@
 import type { DaemonSet } from '../../api/apps/v1.gen.ts';
 import type { Node, Pod, PodSpec, Toleration } from '../../api/core/v1.gen.ts';
-import { requiredNodes } from '../../api/node-affinity.ts';
+import { type NodeMatcher, requiredNodes } from '../../api/node-affinity.ts';
 import type { Draft } from '../../api/resource.ts';
 import { untolerated } from '../../api/tolerations.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import { podFromTemplate } from '../shared/pod-control.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
 
@@ -43,13 +44,22 @@ export interface Placement {
   readonly mayStay: boolean;
 }
 
+export interface NodePlacement extends Placement {
+  readonly name: string;
+}
+
+const compiled = new WeakMap<PodSpec, { matches: NodeMatcher | undefined; tolerations: readonly Toleration[] }>();
+
 /** Whether a node is one of those the DaemonSet wants. */
 export function placement(set: DaemonSet, node: Node): Placement {
   const { spec } = set.spec.template;
   const nowhere = { shouldRun: false, mayStay: false };
   if (spec.nodeName && spec.nodeName !== node.metadata.name) return nowhere;
-  if (requiredNodes(spec)?.(node) === false) return nowhere;
-  const tolerations = daemonTolerations(spec);
+  const { matches, tolerations } = getOrCreate(compiled, spec, () => ({
+    matches: requiredNodes(spec),
+    tolerations: daemonTolerations(spec),
+  }));
+  if (matches?.(node) === false) return nowhere;
   const { taints } = node.spec;
   if (!untolerated(taints, tolerations, ['NoExecute', 'NoSchedule'])) return { shouldRun: true, mayStay: true };
   return { shouldRun: false, mayStay: !untolerated(taints, tolerations, ['NoExecute']) };

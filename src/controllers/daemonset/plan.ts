@@ -1,15 +1,15 @@
 import type { DaemonSet } from '../../api/apps/v1.gen.ts';
-import type { Node, Pod } from '../../api/core/v1.gen.ts';
+import type { Pod } from '../../api/core/v1.gen.ts';
 import { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from '../../api/pod-status.ts';
 import { scaledValue } from '../../schema/int-or-string.ts';
 import { byCreation } from '../shared/order.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
-import { placement, targetNode } from './placement.ts';
+import { type NodePlacement, targetNode } from './placement.ts';
 
 /** The input of one reconcile. */
 export interface DaemonSetState {
   readonly set: DaemonSet;
-  readonly nodes: readonly Node[];
+  readonly nodes: readonly NodePlacement[];
   /** The DaemonSet's pods by the node they are on or meant for. */
   readonly pods: ReadonlyMap<string, readonly Pod[]>;
   /** Hash of the current template. */
@@ -64,10 +64,8 @@ export function planPlacement(view: DaemonSetState, failed: (pod: Pod, node: str
   const remove: Pod[] = [];
   const canSurge = surges(view.set);
   const withoutNode = new Map(view.pods);
-  for (const node of view.nodes) {
-    const { name } = node.metadata;
+  for (const { name, shouldRun, mayStay } of view.nodes) {
     withoutNode.delete(name);
-    const { shouldRun, mayStay } = placement(view.set, node);
     const present = view.pods.get(name) ?? [];
     const active = present.filter(isPodActive).sort(byAge);
     // Without surge, a replacement waits until its predecessor is gone from the API.
@@ -129,9 +127,7 @@ function nodeUpdate({ set, pods, hash, now }: DaemonSetState, node: string): Nod
 
 /** The next step of a rolling update. Broken old pods are replaced at once, and serving ones within the limits. */
 export function planUpdate(view: DaemonSetState): Plan {
-  const eligible = new Set(
-    view.nodes.filter((node) => placement(view.set, node).shouldRun).map(({ metadata }) => metadata.name),
-  );
+  const eligible = new Set(view.nodes.filter(({ shouldRun }) => shouldRun).map(({ name }) => name));
   const { surge, unavailable } = updateLimits(view.set, eligible.size);
   const updates = [...new Set([...view.pods.keys(), ...eligible])].map((node) => nodeUpdate(view, node));
   const at = (...stages: Stage[]) => updates.filter(({ stage }) => stages.includes(stage));

@@ -1,7 +1,6 @@
 import type { DaemonSetStatus } from '../../api/apps/v1.gen.ts';
 import { isPodAvailable, isPodReady } from '../../api/pod-status.ts';
 import { REVISION_LABEL } from '../shared/revisions.ts';
-import { placement } from './placement.ts';
 import { byAge, type DaemonSetState } from './plan.ts';
 
 /** `observed`: whether this pass acted upon the DaemonSet's present generation. */
@@ -14,8 +13,8 @@ export function calculateStatus(view: DaemonSetState, observed: boolean): Daemon
   let available = 0;
   let updated = 0;
   for (const node of nodes) {
-    const [pod] = [...(pods.get(node.metadata.name) ?? [])].sort(byAge);
-    if (!placement(set, node).shouldRun) {
+    const [pod] = [...(pods.get(node.name) ?? [])].sort(byAge);
+    if (!node.shouldRun) {
       if (pod) misscheduled++;
       continue;
     }

@@ -76,9 +76,14 @@ export function annotationsFor(
   const previous = present[REVISION];
   if (previous === undefined) return { ...annotations, [REVISION]: String(revision) };
   if (parseRevision(previous) >= revision) return annotations;
-  const history = [...(present[REVISION_HISTORY]?.split(',').filter(Boolean) ?? []), previous];
-  while (history.join(',').length > MAX_HISTORY_LENGTH) history.shift();
-  return { ...annotations, [REVISION]: String(revision), [REVISION_HISTORY]: history.join(',') };
+  const history = [...(present[REVISION_HISTORY]?.split(',').filter(Boolean) ?? []), previous].join(',');
+  return { ...annotations, [REVISION]: String(revision), [REVISION_HISTORY]: newestEntries(history) };
+}
+
+function newestEntries(history: string): string {
+  if (history.length <= MAX_HISTORY_LENGTH) return history;
+  const comma = history.indexOf(',', history.length - MAX_HISTORY_LENGTH - 1);
+  return comma < 0 ? '' : history.slice(comma + 1);
 }
 
 /** Old ReplicaSets beyond the history limit, oldest revision first, that have no pods left and are settled. */

@@ -16,14 +16,15 @@ import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { containerPort, hasOwnName, isEndpoint } from '../endpointslice/endpoint.ts';
+import { hasOwnName, isEndpoint } from '../endpointslice/endpoint.ts';
 import { podsOf, ServiceMembership } from '../endpointslice/membership.ts';
+import { portResolver } from '../endpointslice/ports.ts';
 import { SliceTracker } from '../endpointslice/slice-tracker.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../endpointslice/trigger-time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { endpointsSyncInterval } from '../shared/sync-intervals.ts';
-import { type PodPort, packSubsets, truncate } from './subsets.ts';
+import { type PodPorts, packSubsets, truncate } from './subsets.ts';
 
 const WORKERS = 5;
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';
@@ -107,7 +108,7 @@ class EndpointsController {
     const selected = podsOf(this.pods, service);
     queue.pause(key, endpointsSyncInterval(selected.length));
     const triggerTime = this.#triggers.next(key, service, selected);
-    const all = packSubsets(selected.flatMap((pod) => occurrencesOf(pod, service)));
+    const all = packSubsets(podPortsOf(selected, service));
     const truncated = truncate(all);
     const subsets = truncated ?? all;
     const labels = labelsOf(service);
@@ -159,24 +160,21 @@ class EndpointsController {
   }
 }
 
-function occurrencesOf(pod: Pod, service: Service): PodPort[] {
-  const { publishNotReadyAddresses = false, ports = [], clusterIP } = service.spec;
-  if (!isEndpoint(pod) || (pod.metadata.deletionTimestamp !== undefined && !publishNotReadyAddresses)) return [];
-  const address = addressOf(pod, service);
-  if (!address) return [];
-  const ready = publishNotReadyAddresses || isPodReady(pod);
-  if (ports.length === 0) return clusterIP === 'None' ? [{ address, ready }] : [];
-  return ports.flatMap((port) => {
-    const number = containerPort(pod, port);
-    if (number === undefined) return [];
-    const { name, protocol, appProtocol } = port;
-    return [
-      {
-        address,
-        ready,
-        port: { ...(name && { name }), port: number, protocol, ...(appProtocol !== undefined && { appProtocol }) },
-      },
-    ];
+function podPortsOf(selected: readonly Pod[], service: Service): PodPorts[] {
+  const { publishNotReadyAddresses = false, ports: declared = [], clusterIP } = service.spec;
+  const portsOf = portResolver(service, ({ name, protocol, appProtocol }, port) => ({
+    ...(name && { name }),
+    port,
+    protocol,
+    ...(appProtocol !== undefined && { appProtocol }),
+  }));
+  const needsNoPort = declared.length === 0 && clusterIP === 'None';
+  return selected.flatMap((pod) => {
+    if (!isEndpoint(pod) || (pod.metadata.deletionTimestamp !== undefined && !publishNotReadyAddresses)) return [];
+    const address = addressOf(pod, service);
+    const ports = portsOf(pod);
+    const ready = publishNotReadyAddresses || isPodReady(pod);
+    return address && (ports.length > 0 || needsNoPort) ? [{ address, ready, ports }] : [];
   });
 }
 

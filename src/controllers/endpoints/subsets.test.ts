@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { type PodPort, packSubsets, truncate } from './subsets.ts';
+import { type PodPorts, packSubsets, truncate } from './subsets.ts';
 
-const at = (ip: string, port: number | undefined, ready = true): PodPort => ({
+const at = (ip: string, port: number | undefined, ready = true): PodPorts => ({
   address: { ip },
   ready,
-  ...(port !== undefined && { port: { port, protocol: 'TCP' } }),
+  ports: port === undefined ? [] : [{ port, protocol: 'TCP' }],
 });
 const tcp = (port: number) => ({ port, protocol: 'TCP' });
 

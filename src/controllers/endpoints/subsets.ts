@@ -1,48 +1,60 @@
 import type { EndpointAddress, EndpointPort, EndpointSubset } from '../../api/core/v1.gen.ts';
 import { stableStringify } from '../../api/template-hash.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 
-/** One pod at one port. */
-export interface PodPort {
+/** One pod with its ports. Pods that have the same ports should share the list. */
+export interface PodPorts {
   readonly address: EndpointAddress;
   readonly ready: boolean;
-  /** Absent for headless Services without ports. */
-  readonly port?: EndpointPort;
+  /** Empty for headless Services without ports. */
+  readonly ports: readonly EndpointPort[];
 }
 
 /**
  * Ports that the same addresses serve in the same state, together: the least number of subsets that says it all. The
  * order depends on nothing but the contents, so that equal endpoints are equal objects.
  */
-export function packSubsets(occurrences: readonly PodPort[]): EndpointSubset[] {
-  const byPort = new Map<string, Map<string, PodPort>>();
-  for (const occurrence of occurrences) {
-    const port = occurrence.port ? stableStringify(occurrence.port) : '';
-    const addresses = byPort.get(port) ?? new Map<string, PodPort>();
-    byPort.set(port, addresses);
-    const key = addressKey(occurrence.address);
-    // Not ready trumps ready.
-    if (!addresses.has(key) || !occurrence.ready) addresses.set(key, occurrence);
+export function packSubsets(pods: readonly PodPorts[]): EndpointSubset[] {
+  const groups = [...Map.groupBy(pods, ({ ports }) => ports)];
+  // Ports are compared by the groups that serve them, which are far fewer than the pods.
+  const byPort = new Map<string, { readonly key: string; readonly port?: EndpointPort; readonly groups: number[] }>();
+  for (const [i, [ports]] of groups.entries()) {
+    for (const port of ports.length > 0 ? ports : [undefined]) {
+      const key = port ? stableStringify(port) : '';
+      getOrCreate(byPort, key, () => ({ key, port, groups: [] })).groups.push(i);
+    }
   }
-  const byAddresses = new Map<string, { readonly occurrences: PodPort[]; readonly ports: EndpointPort[] }>();
-  for (const addresses of byPort.values()) {
-    const sorted = [...addresses].sort(([a], [b]) => (a < b ? -1 : 1));
-    const key = JSON.stringify(sorted.map(([address, { ready }]) => [address, ready]));
-    const group = byAddresses.get(key) ?? { occurrences: sorted.map(([, occurrence]) => occurrence), ports: [] };
-    byAddresses.set(key, group);
-    const port = sorted[0]?.[1].port;
-    if (port) group.ports.push(port);
+  const byAddresses = new Map<
+    string,
+    { readonly occurrences: PodPorts[]; readonly ports: Map<string, EndpointPort> }
+  >();
+  for (const alike of Map.groupBy(byPort.values(), (one) => one.groups.join()).values()) {
+    const addresses = new Map<string, PodPorts>();
+    for (const pod of alike[0]?.groups.flatMap((i) => groups[i]?.[1] ?? []) ?? []) {
+      const key = addressKey(pod.address);
+      // Not ready trumps ready.
+      if (!addresses.has(key) || !pod.ready) addresses.set(key, pod);
+    }
+    const sorted = [...addresses].sort(byKey);
+    const subset = getOrCreate(
+      byAddresses,
+      JSON.stringify(sorted.map(([address, { ready }]) => [address, ready])),
+      () => ({
+        occurrences: sorted.map(([, pod]) => pod),
+        ports: new Map<string, EndpointPort>(),
+      }),
+    );
+    for (const { key, port } of alike) if (port) subset.ports.set(key, port);
   }
-  return [...byAddresses]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, group]) => {
-      const addresses = group.occurrences.filter(({ ready }) => ready).map(({ address }) => address);
-      const notReadyAddresses = group.occurrences.filter(({ ready }) => !ready).map(({ address }) => address);
-      return {
-        ...(addresses.length > 0 && { addresses }),
-        ...(notReadyAddresses.length > 0 && { notReadyAddresses }),
-        ...(group.ports.length > 0 && { ports: group.ports.sort(byContents) }),
-      };
-    });
+  return [...byAddresses].sort(byKey).map(([, group]) => {
+    const addresses = group.occurrences.filter(({ ready }) => ready).map(({ address }) => address);
+    const notReadyAddresses = group.occurrences.filter(({ ready }) => !ready).map(({ address }) => address);
+    return {
+      ...(addresses.length > 0 && { addresses }),
+      ...(notReadyAddresses.length > 0 && { notReadyAddresses }),
+      ...(group.ports.size > 0 && { ports: [...group.ports].sort(byKey).map(([, port]) => port) }),
+    };
+  });
 }
 
 /** An Endpoints object may have so many addresses. */
@@ -79,6 +91,4 @@ function addressKey({ ip, targetRef }: EndpointAddress): string {
   return `${ip} ${targetRef?.uid ?? ''}`;
 }
 
-function byContents(a: EndpointPort, b: EndpointPort): number {
-  return stableStringify(a) < stableStringify(b) ? -1 : 1;
-}
+const byKey = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number => (a < b ? -1 : 1);

@@ -1,9 +1,9 @@
 import { isIPv6 } from 'node:net';
-import type { Container, Node, Pod, Service, ServicePort } from '../../api/core/v1.gen.ts';
+import type { Node, Pod, Service } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
-import { isSidecar } from '../../api/pod-containers.ts';
 import { isPodReady, isPodTerminal } from '../../api/pod-status.ts';
-import { stableStringify } from '../../api/template-hash.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
+import { portResolver, portsKey } from './ports.ts';
 
 export type AddressType = EndpointSlice['addressType'];
 
@@ -33,28 +33,22 @@ export function endpointGroups(
   nodeOf: (pod: Pod) => Node | undefined,
 ): EndpointGroup[] {
   const groups = new Map<string, GrowingGroup>();
-  const named = (service.spec.ports ?? []).some(({ targetPort }) => typeof targetPort === 'string');
-  let group: GrowingGroup | undefined;
+  const portsOf = portResolver(service, ({ name = '', protocol, appProtocol }, port): EndpointPort => {
+    return { name, protocol, port, ...(appProtocol !== undefined && { appProtocol }) };
+  });
+  const byList = new Map<readonly EndpointPort[], GrowingGroup>();
   for (const pod of pods) {
     if (!isEndpoint(pod)) continue;
-    // Only names mean different numbers in different pods.
-    if (!group || named) {
-      const ports = endpointPorts(service, pod);
-      const key = portsKey(ports);
-      group = groups.get(key) ?? { ports, endpoints: [] };
-      groups.set(key, group);
-    }
+    const ports = portsOf(pod);
+    const group = getOrCreate(byList, ports, () =>
+      getOrCreate(groups, portsKey(ports), () => ({ ports, endpoints: [] })),
+    );
     const node = nodeOf(pod);
     if (!node && service.spec.publishNotReadyAddresses !== true) continue;
     const endpoint = endpointOf(pod, node, service, addressType);
     if (endpoint.addresses.length > 0) group.endpoints.push(endpoint);
   }
   return [...groups.values()];
-}
-
-/** Pods that resolve a port to the same number share slices, whatever order the ports come in. */
-export function portsKey(ports: readonly EndpointPort[] | undefined): string {
-  return (ports ?? []).map(stableStringify).sort().join();
 }
 
 /** https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/#conditions */
@@ -90,31 +84,4 @@ export function hasOwnName(pod: Pod, service: Service): boolean {
     pod.spec.subdomain === service.metadata.name &&
     service.metadata.namespace === pod.metadata.namespace
   );
-}
-
-/** The Service's ports as this pod serves them; a named port that the pod has not is left out. */
-function endpointPorts(service: Service, pod: Pod): EndpointPort[] {
-  const ports: EndpointPort[] = [];
-  for (const port of service.spec.ports ?? []) {
-    const number = containerPort(pod, port);
-    if (number === undefined) continue;
-    ports.push({
-      name: port.name ?? '',
-      protocol: port.protocol,
-      port: number,
-      ...(port.appProtocol !== undefined && { appProtocol: port.appProtocol }),
-    });
-  }
-  return ports;
-}
-
-/** What a Service's target port is in a pod: its number, or the number of the container port of that name. */
-export function containerPort(pod: Pod, { targetPort, protocol }: ServicePort): number | undefined {
-  if (typeof targetPort === 'number') return targetPort;
-  const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar);
-  for (const container of [...pod.spec.containers, ...sidecars] satisfies Container[]) {
-    const found = container.ports?.find((port) => port.name === targetPort && port.protocol === protocol);
-    if (found) return found.containerPort;
-  }
-  return undefined;
 }

@@ -2,15 +2,18 @@ import { isIPv6 } from 'node:net';
 import type { EndpointAddress, Endpoints } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { deepEqual } from '../../schema/equal.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import { familyOf } from '../../utils/ip.ts';
-import { portsKey } from './endpoint.ts';
 import { MANAGED_BY, type NewSlice, SERVICE_NAME, type SlicePlan } from './plan.ts';
+import { portsKey } from './ports.ts';
 import { TRIGGER_TIME } from './trigger-time.ts';
 
 export const MIRROR = 'endpointslicemirroring-controller.k8s.io';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Addresses of one subset that are mirrored. */
 export const MAX_MIRRORED_ENDPOINTS = 1000;
+/** Each slice repeats the labels and annotations of the Endpoints, so their number is limited. */
+export const MAX_MIRRORED_SLICES = 100;
 /** Of an object. */
 const MAX_NAME_LENGTH = 253;
 
@@ -18,11 +21,13 @@ export interface MirrorPlan extends SlicePlan {
   /** Addresses that are not mirrored: those that are none, and all that are too many. */
   readonly invalid: number;
   readonly skipped: number;
+  /** Addresses that would need more slices than the limit. */
+  readonly overflow: number;
 }
 
 /** What to write so that there is a slice for each set of ports and each family of addresses of the Endpoints. */
 export function planMirror(object: Endpoints, existing: readonly EndpointSlice[]): MirrorPlan {
-  const { wanted, invalid, skipped } = slicesOf(object);
+  const { wanted, invalid, skipped, overflow } = slicesOf(object);
   const create: NewSlice[] = [];
   const update: EndpointSlice[] = [];
   const unchanged: EndpointSlice[] = [];
@@ -55,6 +60,7 @@ export function planMirror(object: Endpoints, existing: readonly EndpointSlice[]
     removed: Math.max(0, -more),
     invalid,
     skipped,
+    overflow,
   };
 }
 
@@ -70,10 +76,12 @@ const sameContents = (known: EndpointSlice, slice: NewSlice): boolean =>
   deepEqual(known.metadata.labels, slice.metadata.labels) &&
   deepEqual(known.metadata.annotations ?? {}, slice.metadata.annotations);
 
-function slicesOf(object: Endpoints): { wanted: NewSlice[]; invalid: number; skipped: number } {
+function slicesOf(object: Endpoints): { wanted: NewSlice[]; invalid: number; skipped: number; overflow: number } {
   const found = new Map<string, NewSlice & { readonly endpoints: Endpoint[] }>();
   let invalid = 0;
   let skipped = 0;
+  let overflow = 0;
+  const metadata = metadataOf(object);
   for (const { ports = [], addresses = [], notReadyAddresses = [] } of object.subsets ?? []) {
     const own = ports.map(({ name = '', port, protocol = 'TCP', appProtocol }): EndpointPort => {
       return { name, port, protocol, ...(appProtocol !== undefined && { appProtocol }) };
@@ -85,15 +93,21 @@ function slicesOf(object: Endpoints): { wanted: NewSlice[]; invalid: number; ski
     const valid = all.filter(({ addresses: [ip = ''] }) => familyOf(ip) !== undefined);
     invalid += all.length - valid.length;
     skipped += all.length - Math.min(valid.length, MAX_MIRRORED_ENDPOINTS);
-    for (const endpoint of valid.slice(0, MAX_MIRRORED_ENDPOINTS)) {
-      const addressType = isIPv6(endpoint.addresses[0] ?? '') ? 'IPv6' : 'IPv4';
+    const byType = Map.groupBy(
+      valid.slice(0, MAX_MIRRORED_ENDPOINTS),
+      ({ addresses: [ip = ''] }): NewSlice['addressType'] => (isIPv6(ip) ? 'IPv6' : 'IPv4'),
+    );
+    for (const [addressType, endpoints] of byType) {
       const key = `${addressType} ${portsKey(own)}`;
-      const slice = found.get(key) ?? { metadata: metadataOf(object), addressType, ports: own, endpoints: [] };
-      found.set(key, slice);
-      if (slice.endpoints.length < MAX_MIRRORED_ENDPOINTS) slice.endpoints.push(endpoint);
+      if (found.size >= MAX_MIRRORED_SLICES && !found.has(key)) {
+        overflow += endpoints.length;
+        continue;
+      }
+      const slice = getOrCreate(found, key, () => ({ metadata, addressType, ports: own, endpoints: [] }));
+      slice.endpoints.push(...endpoints.slice(0, MAX_MIRRORED_ENDPOINTS - slice.endpoints.length));
     }
   }
-  return { wanted: [...found.values()], invalid, skipped };
+  return { wanted: [...found.values()], invalid, skipped, overflow };
 }
 
 function endpointOf({ ip, hostname, nodeName, targetRef }: EndpointAddress, ready: boolean): Endpoint {

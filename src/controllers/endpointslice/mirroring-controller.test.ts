@@ -109,3 +109,14 @@ test('what others change is put right; with informers that are late nothing is m
   await cluster.advance(10_000);
   expect((await slices()).map(({ endpoints: now }) => now)).toEqual([slice?.endpoints]);
 });
+
+test('at most 100 sets of ports are mirrored, and an event says so', async () => {
+  await serve();
+  const subsets = Array.from({ length: 103 }, (_, i) => ({
+    addresses: [{ ip: '192.0.2.1' }],
+    ports: [{ port: i + 1 }],
+  }));
+  await cluster.create(endpoints, { metadata: { name: 'db' }, subsets });
+  expect(await slices()).toHaveLength(100);
+  expect(await cluster.events()).toContainEqual(expect.stringMatching(/^TooManySubsetsToMirror: .* 3 addresses/));
+});

@@ -7,7 +7,7 @@ import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { SliceMetrics } from './metrics.ts';
-import { MAX_MIRRORED_ENDPOINTS, MIRROR, type MirrorPlan, planMirror } from './mirror-plan.ts';
+import { MAX_MIRRORED_ENDPOINTS, MAX_MIRRORED_SLICES, MIRROR, type MirrorPlan, planMirror } from './mirror-plan.ts';
 import { MANAGED_BY, SERVICE_NAME } from './plan.ts';
 import { SliceWriter } from './slice-writer.ts';
 
@@ -120,7 +120,11 @@ class MirroringController {
     await this.#writer.write(key, object.metadata.deletionTimestamp ? { ...plan, create: [] } : plan);
   }
 
-  #recordEvent(object: Endpoints, { invalid, skipped }: MirrorPlan): void {
+  #recordEvent(object: Endpoints, { invalid, skipped, overflow }: MirrorPlan): void {
+    if (overflow > 0) {
+      const what = `At most ${MAX_MIRRORED_SLICES} different sets of ports are mirrored, so ${overflow} addresses were skipped. Create EndpointSlices instead.`;
+      this.#recorder.event(object, 'Warning', 'TooManySubsetsToMirror', what);
+    }
     if (invalid > 0) {
       const what = `Skipped ${invalid} invalid IP addresses when mirroring to EndpointSlices`;
       this.#recorder.event(object, 'Warning', 'InvalidIPAddress', what);

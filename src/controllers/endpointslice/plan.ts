@@ -2,7 +2,8 @@ import type { Service } from '../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointPort, EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
 import { deepEqual } from '../../schema/equal.ts';
-import { type AddressType, type EndpointGroup, portsKey } from './endpoint.ts';
+import type { AddressType, EndpointGroup } from './endpoint.ts';
+import { portsKey } from './ports.ts';
 
 export const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 export const SERVICE_NAME = 'kubernetes.io/service-name';

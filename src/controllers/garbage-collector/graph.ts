@@ -190,9 +190,12 @@ export class Graph {
 
   /** Takes the edges that a dependent has lost out of the index, and wakes the owners that waited for it. */
   #retire(dependent: string, before: readonly Edge[], after: readonly Edge[]): void {
-    for (const { owner } of before) {
-      const isKept = after.some((edge) => edge.owner === owner);
-      const isReleased = !isKept || (blocks(before, owner) && !blocks(after, owner));
+    if (before.length === 0) return;
+    const kept = new Set(after.map(({ owner }) => owner));
+    const blocked = new Set(after.flatMap((edge) => (edge.blocks ? edge.owner : [])));
+    for (const { owner, blocks: didBlock } of before) {
+      const isKept = kept.has(owner);
+      const isReleased = !isKept || (didBlock && !blocked.has(owner));
       if (isReleased && this.#rows.get(owner)?.deletion === 'foreground') this.#sink.attemptToDelete(owner);
       const dependents = this.#index.get(owner)?.dependents;
       if (isKept || !dependents?.delete(dependent) || dependents.size > 0) continue;

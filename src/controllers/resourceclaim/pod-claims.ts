@@ -10,6 +10,7 @@ import {
 import {
   isClaimForPod,
   isReservedForPod,
+  MAX_POD_RESOURCE_CLAIMS,
   podClaimNameAnnotation,
   resourceClaimNameOf,
 } from '../../api/resource-claims.ts';
@@ -52,6 +53,11 @@ export class PodClaims {
   }
 
   async sync(pod: Pod): Promise<void> {
+    if ((pod.spec.resourceClaims?.length ?? 0) > MAX_POD_RESOURCE_CLAIMS) {
+      const message = `the pod has more than ${MAX_POD_RESOURCE_CLAIMS} resource claims; recreate it with fewer`;
+      this.#options.recorder.event(pod, 'Warning', 'FailedResourceClaimCreation', message);
+      return;
+    }
     const made = new Map<string, string>();
     for (const entry of pod.spec.resourceClaims ?? []) {
       try {

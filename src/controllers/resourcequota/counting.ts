@@ -2,6 +2,7 @@ import type { Pod, ResourceQuotaSpec } from '../../api/core/v1.gen.ts';
 import type { ResourceList } from '../../api/pod-resources.ts';
 import { quotaCounts, quotaNameMatches, usageOf } from '../../api/quota/usage.ts';
 import type { GroupResource, KubeObject } from '../../api/resource.ts';
+import { groupResourceName } from '../../api/resource.ts';
 import {
   addQuantities,
   canonicalQuantity,
@@ -10,6 +11,7 @@ import {
   newQuantity,
   parseQuantity,
 } from '../../schema/quantity.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 
 const COUNT = 'count/';
 /** Resources that quotas know by more names than count/RESOURCE. */
@@ -27,6 +29,26 @@ export function countedResource(name: string): GroupResource | undefined {
     return { group: group.join('.'), resource };
   }
   return named.find((resource) => quotaNameMatches(name, resource));
+}
+
+export interface LimitedResource {
+  readonly resource: GroupResource;
+  /** The names in `hard` that are about it. */
+  readonly names: string[];
+}
+
+const limited = new WeakMap<ResourceList, Map<string, LimitedResource>>();
+
+/** Every resource of whose objects a quota limits something, by `groupResourceName`. Asked for each event, so cached. */
+export function limitedResources({ hard = {} }: ResourceQuotaSpec): ReadonlyMap<string, LimitedResource> {
+  return getOrCreate(limited, hard, () => {
+    const found = new Map<string, LimitedResource>();
+    for (const name of Object.keys(hard)) {
+      const resource = countedResource(name);
+      if (resource) getOrCreate(found, groupResourceName(resource), () => ({ resource, names: [] })).names.push(name);
+    }
+    return found;
+  });
 }
 
 /** A pod that should be gone by now, as on a node that is lost, holds nothing but its place in the store. */
@@ -52,10 +74,10 @@ function cachedUsage(resource: GroupResource, object: KubeObject): ResourceList 
 export function usageIn(spec: ResourceQuotaSpec, resource: GroupResource, object: KubeObject): ResourceList {
   if (!quotaCounts(spec, resource, object)) return {};
   const hard = spec.hard ?? {};
-  const limited = Object.entries(cachedUsage(resource, object)).filter(
+  const counted = Object.entries(cachedUsage(resource, object)).filter(
     ([name, quantity]) => Object.hasOwn(hard, name) && compareQuantities(quantity, '0') > 0,
   );
-  return Object.fromEntries(limited);
+  return Object.fromEntries(counted);
 }
 
 /** What all objects of a resource take of a quota: every name it limits that is about the resource, "0" where none does. */
@@ -67,10 +89,7 @@ export function totalUsage(
 ): Record<string, string> {
   // How often each text occurs, by name: thousands of pods differ in few quantities, and only those are added up.
   const tallies = new Map<string, Map<string, number>>();
-  for (const name of Object.keys(spec.hard ?? {})) {
-    const about = countedResource(name);
-    if (about?.group === resource.group && about.resource === resource.resource) tallies.set(name, new Map());
-  }
+  for (const name of limitedResources(spec).get(groupResourceName(resource))?.names ?? []) tallies.set(name, new Map());
   const isPod = resource.group === '' && resource.resource === 'pods';
   for (const object of objects) {
     if (!quotaCounts(spec, resource, object)) continue;

@@ -11,7 +11,7 @@ import { startReconciler } from '../shared/start.ts';
 import { statusSyncInterval } from '../shared/sync-intervals.ts';
 import { PendingCharges } from './charges.ts';
 import { Counters } from './counters.ts';
-import { countedResource, sameResources, totalUsage, usageIn } from './counting.ts';
+import { limitedResources, sameResources, totalUsage, usageIn } from './counting.ts';
 
 const WORKERS = 5;
 /** Every quota is counted again at least that often (--resource-quota-sync-period). */
@@ -154,15 +154,8 @@ function corrected(before: string | undefined, counted: string, pending: string 
   return compareQuantities(before, expected) < 0 ? before : expected;
 }
 
-/** Every resource of whose objects a quota limits something, once. */
-function resourcesOf({ spec }: ResourceQuota): GroupResource[] {
-  const found = new Map<string, GroupResource>();
-  for (const name of Object.keys(spec.hard ?? {})) {
-    const resource = countedResource(name);
-    if (resource) found.set(groupResourceName(resource), resource);
-  }
-  return [...found.values()];
-}
+const resourcesOf = ({ spec }: ResourceQuota): GroupResource[] =>
+  [...limitedResources(spec).values()].map(({ resource }) => resource);
 
-const counts = (quota: ResourceQuota, { group, resource }: GroupResource): boolean =>
-  resourcesOf(quota).some((counted) => counted.group === group && counted.resource === resource);
+const counts = ({ spec }: ResourceQuota, resource: GroupResource): boolean =>
+  limitedResources(spec).has(groupResourceName(resource));

@@ -7,8 +7,13 @@ const INDEX = 'label';
 
 const labelKey = (namespace = '', [key, value]: [string, string]): string => `${namespace}/${key}=${value}`;
 
-const labelKeys = ({ metadata: { namespace, labels = {} } }: Pod): string[] =>
-  Object.entries(labels).map((label) => labelKey(namespace, label));
+/** Pods with more labels are indexed by their namespace alone, and are candidates for every selector. */
+const MAX_INDEXED_LABELS = 100;
+
+function labelKeys({ metadata: { namespace = '', labels = {} } }: Pod): string[] {
+  if (Object.keys(labels).length > MAX_INDEXED_LABELS) return [namespace];
+  return Object.entries(labels).map((label) => labelKey(namespace, label));
+}
 
 /**
  * The pods of a namespace that a selector chooses; only those are looked at that have the rarest of its `matchLabels`.
@@ -17,9 +22,11 @@ const labelKeys = ({ metadata: { namespace, labels = {} } }: Pod): string[] =>
 export function podsSelected(pods: Informer<Pod>, namespace: string, selector: LabelSelector | undefined): Pod[] {
   const { store } = pods.addIndex(INDEX, labelKeys, ({ metadata }) => metadata.labels);
   const [rarest] = Object.entries(selector?.matchLabels ?? {})
+    .slice(0, MAX_INDEXED_LABELS)
     .map((label) => labelKey(namespace, label))
     .sort((a, b) => store.countByIndex(INDEX, a) - store.countByIndex(INDEX, b));
   const chosen = labelSelector(selector);
-  const candidates = rarest === undefined ? store.list(namespace) : store.byIndex(INDEX, rarest);
+  const candidates =
+    rarest === undefined ? store.list(namespace) : store.byIndex(INDEX, rarest).concat(store.byIndex(INDEX, namespace));
   return candidates.filter(({ metadata }) => chosen.matches(metadata.labels));
 }

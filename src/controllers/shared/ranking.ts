@@ -1,4 +1,5 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import { isSidecar } from '../../api/pod-containers.ts';
 import { isPodActive, isPodReady, readySince } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
@@ -45,8 +46,8 @@ function readCandidate(pod: Pod): Candidate {
 }
 
 function mostSidecarRestarts({ spec, status }: Pod): number {
-  const isSidecar = (name: string) => spec.initContainers?.find((c) => c.name === name)?.restartPolicy === 'Always';
-  return mostRestarts(status.initContainerStatuses?.filter(({ name }) => isSidecar(name)));
+  const sidecars = new Set(spec.initContainers?.filter(isSidecar).map(({ name }) => name));
+  return mostRestarts(status.initContainerStatuses?.filter(({ name }) => sidecars.has(name)));
 }
 
 const mostRestarts = (statuses: readonly ContainerStatus[] = []): number =>

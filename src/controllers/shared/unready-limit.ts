@@ -4,12 +4,22 @@ import type { EventRecorder } from '../../client/recorder.ts';
 import { jsonSize } from '../../schema/json-size.ts';
 
 const MAX_UNREADY_MIB = 100;
-/** What a pod costs beyond its template: metadata, status, caches and indexes. */
-const POD_OVERHEAD_BYTES = 4096;
+/** What an object costs beyond its template: metadata, status, caches and indexes. */
+const OBJECT_OVERHEAD_BYTES = 4096;
 
-/** How many pods of a template one owner may have that are not ready. */
-export const unreadyLimit = (template: PodTemplateSpec): number =>
-  Math.floor((MAX_UNREADY_MIB * 2 ** 20) / (jsonSize(template) + POD_OVERHEAD_BYTES));
+/** Approximate memory of one pod and of the claims that are created for it. */
+function bytesPerPod(template: PodTemplateSpec, claimTemplates: readonly object[]): number {
+  const { volumes = [], resourceClaims = [] } = template.spec;
+  const claims = claimTemplates.length + resourceClaims.length + volumes.filter(({ ephemeral }) => ephemeral).length;
+  return jsonSize(template) + jsonSize(claimTemplates) + (1 + claims) * OBJECT_OVERHEAD_BYTES;
+}
+
+interface Demand {
+  readonly wanted: number;
+  /** The owner's active pods that are not ready. */
+  readonly unready: number;
+  readonly claimTemplates?: readonly object[];
+}
 
 /**
  * How many of the `wanted` pods an owner may create now. Ready pods are bounded by the nodes' capacity; without this,
@@ -19,10 +29,11 @@ export function creatablePods(
   recorder: EventRecorder,
   owner: KubeObject,
   template: PodTemplateSpec,
-  { wanted, unready }: { readonly wanted: number; readonly unready: number },
+  { wanted, unready, claimTemplates = [] }: Demand,
 ): number {
   if (wanted === 0) return 0;
-  const room = Math.max(0, unreadyLimit(template) - unready);
+  const limit = Math.max(1, Math.floor((MAX_UNREADY_MIB * 2 ** 20) / bytesPerPod(template, claimTemplates)));
+  const room = Math.max(0, limit - unready);
   if (room === 0) {
     const message = `No more pods are created while the pods that are not ready take ${MAX_UNREADY_MIB} MiB. Add nodes, fix the pods, or ask for fewer.`;
     recorder.event(owner, 'Warning', 'TooManyUnreadyPods', message);

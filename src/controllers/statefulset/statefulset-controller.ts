@@ -177,7 +177,11 @@ class StatefulSetController {
     }
     const { create, remove, outdated } = todo;
     const unready = mine.filter((pod) => isPodActive(pod) && !isPodReady(pod)).length;
-    const count = creatablePods(recorder, set, set.spec.template, { wanted: create.length, unready });
+    const count = creatablePods(recorder, set, set.spec.template, {
+      wanted: create.length,
+      unready,
+      claimTemplates: set.spec.volumeClaimTemplates,
+    });
     const created = await slowStart(count, async (index) => this.#create(set, create[index] ?? 0, revisions));
     if (created.error !== undefined) throw created.error;
     for (const pod of [...remove, ...outdated]) await this.#delete(set, pod);

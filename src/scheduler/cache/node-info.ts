@@ -125,6 +125,10 @@ export class NodeInfo {
   portTaken(p: HostPort): boolean {
     return this.#ports.conflicts(p);
   }
+
+  anyPortTaken(ports: HostPortSet): boolean {
+    return this.#ports.overlaps(ports);
+  }
 }
 
 function sizesByName({ status }: Node): Map<string, number> | undefined {

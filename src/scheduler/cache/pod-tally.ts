@@ -73,6 +73,12 @@ export class DomainCounts {
     return value === undefined ? 0 : (this.#pods.get(value) ?? 0);
   }
 
+  /** The domains that have any, with how many. */
+  get counts(): ReadonlyMap<string, number> {
+    this.#catchUp();
+    return this.#pods;
+  }
+
   /** Nodes of a domain are the same; where each node is one, those with as many are. */
   get classes(): NodeClasses {
     const { hasSingleNodes } = this.topology;

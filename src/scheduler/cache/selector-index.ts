@@ -1,6 +1,8 @@
 import type { PodSelector, Selectable } from '../model/pod-selector.ts';
 
 const EVERYWHERE = '';
+/** Of a selector's namespaces and of its labels, so that the buckets are not their product. */
+const MAX_INDEXED = 8;
 
 /**
  * Finds what has a selector that may choose a pod, without asking every selector: most want labels with one value, and are
@@ -38,8 +40,8 @@ export class SelectorIndex<T> {
 
 /** For each namespace, the buckets of which any would do. */
 function bucketsOf({ namespaces, namespaceSelector, selector }: PodSelector): readonly string[][] {
-  const wanted = selector.requirements.filter(({ key }) => selector.exact(key) !== undefined);
+  const wanted = selector.requirements.filter(({ key }) => selector.exact(key) !== undefined).slice(0, MAX_INDEXED);
   const labels = wanted.length > 0 ? wanted.map(({ key }) => `${key}=${selector.exact(key)}`) : [''];
-  const places = namespaceSelector ? [EVERYWHERE] : [...new Set(namespaces)];
+  const places = namespaceSelector || namespaces.size > MAX_INDEXED ? [EVERYWHERE] : [...namespaces];
   return places.map((namespace) => labels.map((label) => `${namespace}/${label}`));
 }

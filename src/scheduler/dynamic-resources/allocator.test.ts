@@ -225,3 +225,13 @@ test('a search without end is given up', () => {
     'timed out trying to allocate devices',
   );
 });
+
+test('slow selectors end a cycle, and later cycles continue with the cached results', () => {
+  const devices = Array.from({ length: 30 }, (_, i) => ({ name: `gpu-${i}`, attributes: { id: { int: i } } }));
+  const slices = [makeSlice('s', devices)];
+  const request = exactly('r', { selectors: [selector(`device.attributes["${DRIVER}"].id == 29`)] });
+  let ms = 0;
+  const answers = Array.from({ length: 10 }, () => ask({ slices, now: () => (ms += 0.1) }, request));
+  expect(answers[0]).toBe('timed out evaluating device selectors; the next attempt continues');
+  expect(answers.at(-1)).toEqual([['r gpu-29']]);
+});

@@ -6,7 +6,7 @@ import type { NodeDevices, ResourcePools } from './pools.ts';
 import { type ClassLister, requestsOf } from './requests.ts';
 import { DeviceSearch, MAX_DEVICES, SearchTimeoutError } from './search.ts';
 import type { ClaimRequests } from './selection.ts';
-import { AllocationError } from './selectors.ts';
+import { AllocationError, type Evaluate, evaluateWithin } from './selectors.ts';
 
 export interface AllocatorOptions {
   readonly pools: ResourcePools;
@@ -32,12 +32,14 @@ export type Allocation =
  */
 export class DeviceAllocator {
   readonly #options: AllocatorOptions;
+  readonly #evaluate: Evaluate;
   #spent = 0;
   /** What the claims say that were asked about last, where it is the same for all nodes. */
   #read: { readonly claims: readonly ResourceClaim[]; readonly wanted: readonly ClaimRequests[] } | undefined;
 
   constructor(options: AllocatorOptions) {
     this.#options = options;
+    this.#evaluate = evaluateWithin(options.timeouts.total / 2, options.now);
   }
 
   /** Throws AllocationError where something is wrong with a claim or a class, whatever the node. */
@@ -71,7 +73,7 @@ export class DeviceAllocator {
 
   #wantedBy(claims: readonly ResourceClaim[], near: NodeDevices): readonly ClaimRequests[] {
     if (this.#read?.claims === claims) return this.#read.wanted;
-    const wanted = claims.map((claim) => readClaim(claim, this.#options.classes, near));
+    const wanted = claims.map((claim) => readClaim(claim, this.#options.classes, near, this.#evaluate));
     // A request for all devices differs from node to node.
     const isSame = wanted.every(({ requests }) => requests.every((ways) => ways.every(({ all }) => !all)));
     this.#read = isSame ? { claims, wanted } : undefined;
@@ -79,10 +81,10 @@ export class DeviceAllocator {
   }
 }
 
-function readClaim(claim: ResourceClaim, classes: ClassLister, near: NodeDevices): ClaimRequests {
+function readClaim(claim: ResourceClaim, classes: ClassLister, near: NodeDevices, evaluate: Evaluate): ClaimRequests {
   const name = `${claim.metadata.namespace}/${claim.metadata.name}`;
   const { constraints = [] } = claim.spec.devices;
-  const requests = requestsOf(claim, classes, near);
+  const requests = requestsOf(claim, classes, near, evaluate);
   const least: number[] = [0];
   for (const ways of [...requests].reverse()) {
     least.unshift((least[0] ?? 0) + Math.min(...ways.map(({ count }) => count)));

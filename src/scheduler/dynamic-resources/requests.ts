@@ -8,7 +8,7 @@ import type {
 import { tolerates } from '../../api/tolerations.ts';
 import { consumedCapacity } from './consumable-capacity.ts';
 import type { NodeDevices, PoolDevice } from './pools.ts';
-import { AllocationError, selects } from './selectors.ts';
+import { AllocationError, type Evaluate, selects } from './selectors.ts';
 
 /** A request, or one of its alternatives, as it is for one node. */
 export interface Request {
@@ -25,17 +25,23 @@ export interface Request {
   readonly count: number;
   /** All that there are, for who wants all. */
   readonly all: readonly PoolDevice[] | undefined;
+  readonly evaluate: Evaluate;
 }
 
 export type ClassLister = (name: string) => DeviceClass | undefined;
 
 /** What a claim asks for, each time in the order of preference. Throws AllocationError. */
-export function requestsOf(claim: ResourceClaim, classes: ClassLister, near: NodeDevices): Request[][] {
+export function requestsOf(
+  claim: ResourceClaim,
+  classes: ClassLister,
+  near: NodeDevices,
+  evaluate: Evaluate,
+): Request[][] {
   return (claim.spec.devices.requests ?? []).map((request) =>
     request.exactly
-      ? [readRequest(claim, request, request.exactly, request.name, classes, near)]
+      ? [readRequest(claim, request, request.exactly, request.name, classes, near, evaluate)]
       : (request.firstAvailable ?? []).map((own) =>
-          readRequest(claim, request, own, `${request.name}/${own.name}`, classes, near),
+          readRequest(claim, request, own, `${request.name}/${own.name}`, classes, near, evaluate),
         ),
   );
 }
@@ -47,6 +53,7 @@ function readRequest(
   name: string,
   classes: ClassLister,
   near: NodeDevices,
+  evaluate: Evaluate,
 ): Request {
   const claim = `${metadata.namespace}/${metadata.name}`;
   const deviceClass = classes(spec.deviceClassName);
@@ -55,7 +62,7 @@ function readRequest(
     throw new AllocationError(`${whose}: could not retrieve device class ${spec.deviceClassName}`);
   }
   const adminAccess = 'adminAccess' in spec && spec.adminAccess === true;
-  const request = { name, parent, claim, class: deviceClass, spec, adminAccess, count: spec.count ?? 1 };
+  const request = { name, parent, claim, class: deviceClass, spec, adminAccess, count: spec.count ?? 1, evaluate };
   if (spec.allocationMode !== 'All') return { ...request, all: undefined };
   const [unusable] = near.unusable;
   if (unusable) {
@@ -70,8 +77,12 @@ function readRequest(
 }
 
 /** Whether class and request take the device. Throws AllocationError. */
-export const isSelected = ({ class: { metadata, spec }, spec: own, claim }: Omit<Request, 'all'>, device: PoolDevice) =>
-  selects(spec.selectors, device, `class ${metadata.name}`) && selects(own.selectors, device, `claim ${claim}`);
+export const isSelected = (
+  { class: { metadata, spec }, spec: own, claim, evaluate }: Omit<Request, 'all'>,
+  device: PoolDevice,
+) =>
+  selects(spec.selectors, device, `class ${metadata.name}`, evaluate) &&
+  selects(own.selectors, device, `claim ${claim}`, evaluate);
 
 /** Whether the device has no taint that keeps the request away. */
 export const isTolerated = ({ spec }: Request, { spec: { taints = [] } }: PoolDevice): boolean =>

@@ -14,10 +14,33 @@ const MAX_CACHED_RESULTS = 32;
 
 const compiled = new LruMap<string, ReturnType<typeof compileDeviceSelector>>(1000);
 
+/** Runs the evaluation of a selector whose result is not cached. May throw AllocationError instead. */
+export type Evaluate = <T>(evaluation: () => T) => T;
+
+/** Limits the time of one scheduling cycle's evaluations. Results are cached, so the next cycle gets further. */
+export function evaluateWithin(budgetMs: number, now: () => number): Evaluate {
+  let spent = 0;
+  return (evaluation) => {
+    if (spent > budgetMs)
+      throw new AllocationError('timed out evaluating device selectors; the next attempt continues');
+    const began = now();
+    try {
+      return evaluation();
+    } finally {
+      spent += now() - began;
+    }
+  };
+}
+
 /** Whether all selectors take a device. Throws AllocationError; `whose` names the class or claim that has them. */
-export function selects(selectors: readonly DeviceSelector[] = [], device: PoolDevice, whose: string): boolean {
+export function selects(
+  selectors: readonly DeviceSelector[] = [],
+  device: PoolDevice,
+  whose: string,
+  evaluate: Evaluate,
+): boolean {
   for (const [i, { cel }] of selectors.entries()) {
-    const answer = ask(cel?.expression ?? '', device, `${whose}: selector #${i}`);
+    const answer = ask(cel?.expression ?? '', device, `${whose}: selector #${i}`, evaluate);
     if (answer instanceof CelError) {
       throw new AllocationError(`${whose}: selector #${i}: CEL runtime error: ${answer.message}`);
     }
@@ -26,17 +49,17 @@ export function selects(selectors: readonly DeviceSelector[] = [], device: PoolD
   return true;
 }
 
-function ask(expression: string, { pool, spec }: PoolDevice, which: string): boolean | CelError {
+function ask(expression: string, { pool, spec }: PoolDevice, which: string, evaluate: Evaluate): boolean | CelError {
   const known = answers.get(spec) ?? new LruMap(MAX_CACHED_RESULTS);
   const before = known.get(expression);
   if (before !== undefined) return before;
-  const selector = compiled.get(expression) ?? compileDeviceSelector(expression);
+  const selector = compiled.get(expression) ?? evaluate(() => compileDeviceSelector(expression));
   compiled.set(expression, selector);
   if (!('program' in selector)) {
     const why = 'problem' in selector ? selector.problem : 'too complex';
     throw new AllocationError(`${which}: CEL compile error: ${why}`);
   }
-  const answer = deviceMatches(selector.program, pool.driver, spec);
+  const answer = evaluate(() => deviceMatches(selector.program, pool.driver, spec));
   known.set(expression, answer);
   answers.set(spec, known);
   return answer;

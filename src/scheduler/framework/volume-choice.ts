@@ -91,15 +91,17 @@ export function chooseVolumes(needs: VolumeNeeds, node: Node, cache: VolumeCache
     reasons.push("node(s) didn't match PersistentVolume's node affinity");
   const found: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
   const provisioned: PersistentVolumeClaim[] = [];
+  const taken = new Set<PersistentVolume>();
   let why: string | undefined;
   for (const { claim, candidates } of needs.delayed) {
     const selected = claim.metadata.annotations?.[volumeAnnotations.selectedNode];
     // One that is reserved for the claim is the only one that will do.
-    const isNext = (one: PersistentVolume) =>
-      (one.spec.claimRef || isReachableFrom(one, node)) && !found.some((taken) => taken.volume === one);
+    const isNext = (one: PersistentVolume) => !taken.has(one) && (one.spec.claimRef || isReachableFrom(one, node));
     const volume = selected === undefined ? candidates.find(isNext) : undefined;
-    if (volume && isReachableFrom(volume, node)) found.push({ claim, volume });
-    else {
+    if (volume && isReachableFrom(volume, node)) {
+      found.push({ claim, volume });
+      taken.add(volume);
+    } else {
       provisioned.push(claim);
       const isElsewhere = selected !== undefined && selected !== node.metadata.name;
       why ??= isElsewhere ? NO_MATCHING_VOLUME : whyNotProvisioned(claim, node, cache);

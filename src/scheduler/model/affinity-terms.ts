@@ -1,4 +1,5 @@
 import type { Affinity, Pod, PodAffinityTerm, WeightedPodAffinityTerm } from '../../api/core/v1.gen.ts';
+import { countPodTerms, MAX_POD_TERMS } from './pod-limits.ts';
 import { type PodSelector, podSelector, readSelector } from './pod-selector.ts';
 
 /** One term of a pod's affinity to other pods, or of its anti-affinity. */
@@ -22,8 +23,11 @@ const none: AffinityTerms = { affinity: [], antiAffinity: [], preferred: [] };
 /** Pods of one template share their affinity in the process of the API server. */
 const known = new WeakMap<Affinity, { readonly namespace: string; readonly terms: AffinityTerms }>();
 
-export function affinityTerms({ metadata: { namespace = '' }, spec: { affinity } }: Pod): AffinityTerms {
+export function affinityTerms({ metadata: { namespace = '' }, spec }: Pod): AffinityTerms {
+  const { affinity } = spec;
   if (!affinity?.podAffinity && !affinity?.podAntiAffinity) return none;
+  // Such a pod is not scheduled, but it may name its node. Its terms would then slow down the scheduling of all others.
+  if (countPodTerms(spec) > MAX_POD_TERMS) return none;
   const before = known.get(affinity);
   if (before?.namespace === namespace) return before.terms;
   const { podAffinity, podAntiAffinity } = affinity;

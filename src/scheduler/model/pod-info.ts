@@ -4,6 +4,7 @@ import { claimNamesOf } from '../../api/persistent-volumes.ts';
 import { podRequests, type Resources } from '../../api/resource-amounts.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 import { type AffinityTerms, affinityTerms } from './affinity-terms.ts';
+import { exceededLimit } from './pod-limits.ts';
 
 /** A pod with what the plugins ask of it again and again, worked out once. */
 export interface PodInfo {
@@ -19,6 +20,8 @@ export interface PodInfo {
   readonly affinity: AffinityTerms;
   /** The same for pods whose specs say the same to the scheduler. */
   readonly sort: number;
+  /** Why no plugin is asked about it. */
+  readonly exceededLimit?: string;
 }
 
 const noClaims: readonly string[] = [];
@@ -29,7 +32,9 @@ export function podInfo(pod: Pod): PodInfo {
   // Pods of one template may each have a claim of their own.
   const hasClaims = volumes?.some((volume) => volume.persistentVolumeClaim ?? volume.ephemeral);
   const claims = hasClaims ? claimNamesOf(pod) : noClaims;
-  return { pod, priority, requests, nonZero, hostPorts, sort, claims, affinity: affinityTerms(pod) };
+  const info = { pod, priority, requests, nonZero, hostPorts, sort, claims, affinity: affinityTerms(pod) };
+  const exceeded = pod.spec.nodeName ? undefined : exceededLimit(pod.spec, requests.scalar?.size ?? 0);
+  return exceeded ? { ...info, exceededLimit: exceeded } : info;
 }
 
 /** What all pods of a sort have in common, kept once. */

@@ -6,7 +6,7 @@ export interface PodSelector {
   /** The same for selectors that say the same. */
   readonly key: string;
   /** Namespaces by name, and by their own labels; one of the two is enough. */
-  readonly namespaces: readonly string[];
+  readonly namespaces: ReadonlySet<string>;
   readonly namespaceSelector?: Selector;
   readonly selector: Selector;
   /** Leaves out pods that are being deleted. */
@@ -20,10 +20,12 @@ export interface Selectable {
   readonly leaving: boolean;
 }
 
-export function podSelector(options: Omit<PodSelector, 'key'>): PodSelector {
+export function podSelector(
+  options: Omit<PodSelector, 'key' | 'namespaces'> & { readonly namespaces: readonly string[] },
+): PodSelector {
   const { namespaces, namespaceSelector, selector, staying } = options;
   const where = namespaceSelector ? `${namespaces.join()}|${textOf(namespaceSelector)}` : namespaces.join();
-  return { ...options, key: `${where}:${textOf(selector)}${staying ? '' : '+'}` };
+  return { ...options, namespaces: new Set(namespaces), key: `${where}:${textOf(selector)}${staying ? '' : '+'}` };
 }
 
 /** `labelsOf` gives a namespace's labels. */
@@ -33,7 +35,7 @@ export function selectsPod(
   labelsOf: (namespace: string) => Labels | undefined,
 ): boolean {
   if (staying && leaving) return false;
-  if (!namespaces.includes(namespace) && !namespaceSelector?.matches(labelsOf(namespace))) return false;
+  if (!namespaces.has(namespace) && !namespaceSelector?.matches(labelsOf(namespace))) return false;
   return selector.matches(labels);
 }
 

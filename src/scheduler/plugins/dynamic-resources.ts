@@ -22,8 +22,6 @@ import type { CycleState } from '../model/cycle-state.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 
 const plugin = 'DynamicResources';
-/** How many nodes may take all the time that one may take, for one pod: other work of the process waits as long. */
-const SLOW_NODES = 10;
 /** Alternatives that a request may have: the API's FirstAvailableDeviceRequestMaxSize. */
 const MAX_ALTERNATIVES = 8;
 /** How long the informer may take to show a claim that was just made. */
@@ -34,7 +32,7 @@ const refuse = (reason: string): Status => ({ code: 'UnschedulableAndUnresolvabl
 const noClasses: ResourceClasses = new Map();
 
 export interface DynamicResourcesArgs {
-  /** How long it may look for devices on a node; 0: for as long as it takes. */
+  /** How long it may look for a pod's devices; 0: for as long as it takes. */
   readonly filterTimeoutMs: number;
   /** How long drivers may take to make devices ready. */
   readonly bindingTimeoutMs: number;
@@ -49,8 +47,9 @@ export function dynamicResources(
   { filterTimeoutMs, bindingTimeoutMs }: DynamicResourcesArgs,
 ): AnyPlugin {
   // 0: for as long as it takes.
-  const node = filterTimeoutMs || Number.POSITIVE_INFINITY;
-  const timeouts = { node, total: node * SLOW_NODES };
+  const timeoutMs = filterTimeoutMs || Number.POSITIVE_INFINITY;
+  // All nodes share it, because the rest of the process waits meanwhile.
+  const timeouts = { node: timeoutMs, total: timeoutMs };
 
   const attemptOf = (state: CycleState) => state.read<Attempt>(plugin);
 

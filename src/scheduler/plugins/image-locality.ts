@@ -30,22 +30,37 @@ export function imageLocality({ cache }: Pick<Handle, 'cache'>) {
     compares: true,
     preScore(_state, { pod }, nodes) {
       if (!nodes.some(({ images }) => images)) return 'Skip';
-      return imagesOf(pod).some((image) => nodes.some(({ images }) => images?.has(image))) ? undefined : 'Skip';
+      const wanted = countsOf(imagesOf(pod));
+      return nodes.some(({ images }) => common(wanted, images).length > 0) ? undefined : 'Skip';
     },
     score(_state, { pod }, nodes, scores) {
       const images = imagesOf(pod);
+      const wanted = countsOf(images);
       const most = mostPerImage * images.length;
       nodes.forEach((node, i) => {
         let sum = 0;
-        for (const image of images) {
-          const size = node.images?.get(image);
-          if (size) sum += Math.trunc(size * shareOf(image));
-        }
+        for (const image of common(wanted, node.images))
+          sum += (wanted.get(image) ?? 0) * Math.trunc((node.images?.get(image) ?? 0) * shareOf(image));
         const clamped = Math.min(Math.max(sum, least), most);
         scores[i] = Math.trunc((maxNodeScore * (clamped - least)) / (most - least));
       });
     },
   } satisfies AnyPlugin;
+}
+
+function countsOf(images: readonly string[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const image of images) counts.set(image, (counts.get(image) ?? 0) + 1);
+  return counts;
+}
+
+/** The keys that both have. Looks only at those of the smaller: a pod may have thousands of containers. */
+function common(a: ReadonlyMap<string, number>, b: ReadonlyMap<string, number> | undefined): string[] {
+  if (!b) return [];
+  if (b.size < a.size) return common(b, a);
+  const found: string[] = [];
+  for (const key of a.keys()) if (b.has(key)) found.push(key);
+  return found;
 }
 
 const imagesOf = ({ spec: { initContainers = [], containers, volumes = [] } }: Pod): readonly string[] =>

@@ -20,3 +20,21 @@ describe('InterPodAffinity against the rules written plainly', () => {
     }
   });
 });
+
+it('many preferred terms score as their sum does', () => {
+  for (let seed = 0; seed < 25; seed++) {
+    const cluster = new RandomCluster(seed);
+    const plugin = interPodAffinity(cluster.cache, {
+      hardPodAffinityWeight: 1,
+      ignorePreferredTermsOfExistingPods: false,
+    });
+    const terms = Array.from({ length: 60 }, () => cluster.newPod().spec.affinity?.podAntiAffinity).flatMap(
+      (one) => one?.preferredDuringSchedulingIgnoredDuringExecution ?? [],
+    );
+    const many = [...terms, ...terms, ...terms].slice(0, 64);
+    const pod = cluster.newPod();
+    const affinity = { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: many } };
+    const large = { ...pod, spec: { ...pod.spec, affinity } };
+    expect(cluster.evaluate(plugin, large)).toEqual(new ReferenceAffinity(cluster, 1, false).evaluate(large));
+  }
+});

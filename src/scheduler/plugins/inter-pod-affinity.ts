@@ -1,6 +1,9 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
+import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts } from '../cache/pod-tally.ts';
+import type { Topology } from '../cache/topology.ts';
 import { joinClasses } from '../framework/node-classes.ts';
 import { type AnyPlugin, type Handle, maxNodeScore, type Status } from '../framework/types.ts';
 import { affinityTerms } from '../model/affinity-terms.ts';
@@ -12,6 +15,10 @@ const refusal = (code: Status['code'], reason: string): Status => ({ code, plugi
 const notNear = refusal('UnschedulableAndUnresolvable', "node(s) didn't match pod affinity rules");
 const tooNear = refusal('Unschedulable', "node(s) didn't match pod anti-affinity rules");
 const unwanted = refusal('Unschedulable', "node(s) didn't satisfy existing pods anti-affinity rules");
+
+/** With more terms than these, nodes are not asked about each term. */
+const FEW_TERMS = 16;
+const eachNode: NodeClasses = { key: 'each node', of: (node) => node.name };
 
 export interface InterPodAffinityArgs {
   /** What the required affinity of a placed pod adds to the score of places near it; 0 to 100. */
@@ -107,6 +114,7 @@ export function interPodAffinity(
     classes(state, pod) {
       const { wanted, avoided, avoiding, scores } = neighbours(state, pod);
       const all = [...wanted, ...avoided, ...avoiding, ...scores.map(({ pods }) => pods)];
+      if (all.length > FEW_TERMS) return eachNode;
       return all.length > 0 ? joinClasses(all.map(({ classes }) => classes)) : undefined;
     },
     preFilter(state, pod) {
@@ -132,9 +140,28 @@ export function interPodAffinity(
     },
     score(state, pod, nodes, scores) {
       const terms = neighbours(state, pod).scores;
+      if (terms.length <= FEW_TERMS) {
+        nodes.forEach((node, i) => {
+          let sum = 0;
+          for (const { pods, weight } of terms) sum += weight * pods.around(node);
+          scores[i] = sum;
+        });
+        return;
+      }
+      // Placed pods may bring thousands of terms, so they are summed by domain first.
+      const sums = new Map<Topology, Map<string, number>>();
+      for (const { pods, weight } of terms) {
+        for (const [domain, count] of pods.counts) {
+          const byDomain = getOrCreate(sums, pods.topology, () => new Map<string, number>());
+          byDomain.set(domain, (byDomain.get(domain) ?? 0) + weight * count);
+        }
+      }
       nodes.forEach((node, i) => {
         let sum = 0;
-        for (const { pods, weight } of terms) sum += weight * pods.around(node);
+        for (const [topology, byDomain] of sums) {
+          const domain = topology.valueOf(node);
+          if (domain !== undefined) sum += byDomain.get(domain) ?? 0;
+        }
         scores[i] = sum;
       });
     },

@@ -1,3 +1,5 @@
+import { type HostPort, HostPortSet } from '../../api/host-ports.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import type { AnyPlugin, Status } from '../framework/types.ts';
 
 const refusal: Status = {
@@ -6,13 +8,15 @@ const refusal: Status = {
   reasons: ["node(s) didn't have free ports for the requested pod ports"],
 };
 
+const sets = new WeakMap<readonly HostPort[], HostPortSet>();
+
 export const nodePorts = {
   name: 'NodePorts',
   perNode: true,
   events: ['Node/Add', 'AssignedPod/Delete'],
   preFilter: (_state, pod) => (pod.hostPorts.length === 0 ? 'Skip' : undefined),
   filter(_state, pod, node) {
-    for (const port of pod.hostPorts) if (node.portTaken(port)) return refusal;
-    return undefined;
+    const wanted = getOrCreate(sets, pod.hostPorts, () => new HostPortSet(pod.hostPorts));
+    return node.anyPortTaken(wanted) ? refusal : undefined;
   },
 } satisfies AnyPlugin;

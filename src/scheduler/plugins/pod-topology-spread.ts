@@ -1,7 +1,9 @@
+import { hash } from 'node:crypto';
 import type { Pod, PodSpec, TopologySpreadConstraint } from '../../api/core/v1.gen.ts';
 import { labelSet, Selector } from '../../api/labels.ts';
-import { requiredNodes } from '../../api/node-affinity.ts';
+import { type NodeMatcher, requiredNodes } from '../../api/node-affinity.ts';
 import { untolerated } from '../../api/tolerations.ts';
+import { getOrCreate } from '../../utils/get-or-create.ts';
 import type { NodeClasses } from '../cache/node-index.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import type { DomainCounts, PodTally } from '../cache/pod-tally.ts';
@@ -95,13 +97,19 @@ export function podTopologySpread(
     const byTaints = nodeTaintsPolicy === 'Honor';
     const others = topologyKeys.filter((key) => key !== topologyKey);
     if (others.length === 0 && !byAffinity && !byTaints) return counts.topology(topologyKey);
-    const key = JSON.stringify([others, byAffinity && [nodeSelector, required], byTaints && [tolerations]]);
+    const key = JSON.stringify([
+      others,
+      byAffinity && [nodeSelector, required].map(keyOf),
+      byTaints && [keyOf(tolerations)],
+    ]);
     return counts.topology(topologyKey, key, () => {
-      const matches = (byAffinity && requiredNodes(spec)) || (() => true);
-      return (node) =>
-        others.every((label) => node.metadata.labels?.[label] !== undefined) &&
-        matches(node) &&
-        !(byTaints && untolerated(node.spec.taints, tolerations, ['NoSchedule', 'NoExecute']));
+      // Compiled on first use: most of many constraints name labels that no node has.
+      let matches: NodeMatcher | undefined;
+      return (node) => {
+        if (!others.every((label) => node.metadata.labels?.[label] !== undefined)) return false;
+        matches ??= (byAffinity && requiredNodes(spec)) || (() => true);
+        return matches(node) && !(byTaints && untolerated(node.spec.taints, tolerations, ['NoSchedule', 'NoExecute']));
+      };
     });
   }
 
@@ -201,6 +209,12 @@ export function podTopologySpread(
     },
   } satisfies AnyPlugin;
 }
+
+const keys = new WeakMap<object, string>();
+
+/** A short text for a part of a spec that may be large, and that each constraint needs. */
+const keyOf = (part: object | undefined): string | undefined =>
+  part && getOrCreate(keys, part, () => hash('sha256', JSON.stringify(part), 'base64'));
 
 /** To preferred constraints; they also count the domains. */
 const classesFor = ({ topologyKey, pods, domains: { topology } }: Constraint): NodeClasses => ({

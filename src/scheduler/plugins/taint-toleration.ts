@@ -27,7 +27,7 @@ export const taintToleration = {
     return nodes.some(({ softTaints }) => softTaints.length > 0) ? undefined : 'Skip';
   },
   score(_state, { pod }, nodes, scores) {
-    const tolerations = pod.spec.tolerations?.filter((t) => !t.effect || t.effect === 'PreferNoSchedule');
+    const { tolerations } = pod.spec;
     nodes.forEach(({ softTaints }, i) => {
       scores[i] = softTaints.reduce((sum, taint) => sum + (tolerated(taint, tolerations) ? 0 : 1), 0);
     });

@@ -23,7 +23,10 @@ export function volumeRestrictions({ volumes: cache }: Handle): AnyPlugin {
     events: ['Node/Add', 'AssignedPod/Delete', 'PersistentVolumeClaim/Add'],
     preFilter(state, { pod, claims }, nodes) {
       const { namespace = '' } = pod.metadata;
-      const disks = pod.spec.volumes?.flatMap(disksOf) ?? [];
+      /** Whether the pod needs each disk for itself. */
+      const disks = new Map<string, boolean>();
+      for (const { id, exclusive } of pod.spec.volumes?.flatMap(disksOf) ?? [])
+        disks.set(id, disks.get(id) || exclusive);
       const users: ClaimUser[] = [];
       for (const { persistentVolumeClaim } of claims.length > 0 ? (pod.spec.volumes ?? []) : []) {
         if (!persistentVolumeClaim) continue;
@@ -36,15 +39,15 @@ export function volumeRestrictions({ volumes: cache }: Handle): AnyPlugin {
         if (!claim.spec.accessModes?.includes('ReadWriteOncePod')) continue;
         for (const node of nodes) if (node.usesClaim(namespace, claimName)) users.push({ node, claimName });
       }
-      if (disks.length === 0 && users.length === 0) return 'Skip';
+      if (disks.size === 0 && users.length === 0) return 'Skip';
       state.write(name, { disks, users });
       return undefined;
     },
     filter(state, { pod }, node) {
-      const { disks = [], users = [] } = state.read<{ disks: DiskUse[]; users: ClaimUser[] }>(name) ?? {};
-      for (const other of disks.length > 0 ? node.pods.values() : [])
+      const { disks, users = [] } = state.read<{ disks: Map<string, boolean>; users: ClaimUser[] }>(name) ?? {};
+      for (const other of disks?.size ? node.pods.values() : [])
         for (const used of other.pod.spec.volumes?.flatMap(disksOf) ?? [])
-          if (disks.some((disk) => conflict(disk, used))) return diskConflict;
+          if (disks?.has(used.id) && (used.exclusive || disks.get(used.id))) return diskConflict;
       // Asked anew: they may have been taken off their node, to see whether that makes room.
       const { namespace = '' } = pod.metadata;
       return users.some((user) => user.node.usesClaim(namespace, user.claimName)) ? podConflict : undefined;
@@ -69,5 +72,3 @@ function disksOf({ gcePersistentDisk: gce, awsElasticBlockStore: ebs, iscsi, rbd
   if (iscsi) return [use(iscsi.readOnly, 'iscsi', iscsi.iqn)];
   return rbd?.monitors.map((monitor) => use(rbd.readOnly, 'rbd', monitor, rbd.pool, rbd.image)) ?? [];
 }
-
-const conflict = (a: DiskUse, b: DiskUse): boolean => a.id === b.id && (a.exclusive || b.exclusive);

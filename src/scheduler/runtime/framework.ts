@@ -145,7 +145,7 @@ export class Framework {
   runPostFilter(info: PodInfo, { failure, state }: UnschedulableDecision): PostFilterResult {
     const { nodes } = this.#options.cache;
     const message = failureMessage(failure);
-    if (nodes.length === 0) return { message };
+    if (nodes.length === 0 || info.exceededLimit) return { message };
     const { resolvable, preFilter, plugins } = failure;
     const unplaced = {
       nodes,

@@ -47,6 +47,7 @@ export class Rankings {
 
   /** One of the best nodes for the pod; undefined where there is none, or where it takes the long way to find out. */
   best(pod: PodInfo, random: () => number): NodeInfo | undefined {
+    if (pod.exceededLimit) return undefined;
     const state = new CycleState();
     const divisions: NodeClasses[] = [];
     for (const plugin of this.#profile.others) {

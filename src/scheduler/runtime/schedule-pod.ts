@@ -131,6 +131,11 @@ interface Named extends NamedNodes {
   readonly plugins: readonly string[];
 }
 
+export const limitRefusal = ({ exceededLimit }: PodInfo): Status | undefined =>
+  exceededLimit === undefined
+    ? undefined
+    : { code: 'UnschedulableAndUnresolvable', plugin: 'PodLimits', reasons: [exceededLimit] };
+
 /** Asks each plugin what it thinks of the pod, until one refuses it. */
 export function preFilter(
   profile: ExtensionPoints,
@@ -139,6 +144,8 @@ export function preFilter(
   nodes: readonly NodeInfo[],
 ): { readonly skipped: ReadonlySet<string>; readonly refusal?: Status; readonly named?: Named } {
   const skipped = new Set<string>();
+  const refusal = limitRefusal(pod);
+  if (refusal) return { skipped, refusal };
   let named: Named | undefined;
   for (const plugin of profile.preFilter) {
     const result = plugin.preFilter(state, pod, nodes);
