@@ -83,7 +83,8 @@ export async function startHelmController(context: ServerAddonContext): Promise<
     if (retries < (chart.spec.backOffLimit ?? DEFAULT_BACKOFF_LIMIT) || chart.metadata.deletionTimestamp)
       queue.addAfter(key, Math.min(FIRST_RETRY_MS * 2 ** retries, MAX_RETRY_MS));
   }
-  const controller = runController({ name: 'helm', queue, workers: WORKERS, log, reconcile });
+  const objectOf = (key: string) => ({ type: helmcharts, key });
+  const controller = runController({ name: 'helm', queue, workers: WORKERS, log, reconcile, objectOf });
   return {
     async stop() {
       for (const remove of removeHandlers) remove();

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../api/resource.ts';
 import { runController } from '../../../client/controller.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { createEventRecorder } from '../../../client/recorder.ts';
+import { keyOf } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { ComponentManager, type Running } from '../../../component-base/component.ts';
@@ -143,5 +144,9 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
         for (const member of fleet.members.values()) member.resync();
     }
   }
-  manager.add('planner', runController({ name: queue.name, queue, workers: 16, log, reconcile }));
+  function objectOf(key: string) {
+    const type = templates.typeOf(key);
+    return type && { type, key: keyOf({ metadata: parseTemplateKey(key) }) };
+  }
+  manager.add('planner', runController({ name: queue.name, queue, workers: 16, log, reconcile, objectOf }));
 }

@@ -2,6 +2,7 @@ import { isReason } from '../../../api/errors.ts';
 import { controllerOf } from '../../../api/owner-references.ts';
 import { runController } from '../../../client/controller.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
+import { keyOf } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import { QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import type { Workload } from '../api/resources.ts';
@@ -44,17 +45,27 @@ export function startSourceControllers(context: Context): void {
   watch(context, informers.workloadpriorityclasses, retryWithoutPriority);
   watch(context, informers.priorityclasses, retryWithoutPriority);
 
+  function sourceOf(key: string) {
+    const { namespace, kind, name } = parseSourceKey(key);
+    return kind === 'job' ? informers.jobs.store.get(namespace, name) : pods.membersOf(key)[0];
+  }
+
+  function objectOf(key: string) {
+    const object = sourceOf(key);
+    return object && { type: (object.kind === 'Job' ? informers.jobs : informers.pods).type, key: keyOf(object) };
+  }
+
   async function reconcile(key: string): Promise<void> {
     owned.withoutPriority.delete(key);
-    const { namespace, kind, name } = parseSourceKey(key);
+    const { kind } = parseSourceKey(key);
     const retryAt = await (kind === 'job' ? jobs : pods).reconcile(key).catch((error: unknown) => {
       // A webhook or a ResourceQuota can refuse a write for good, and the owner would not know why nothing starts.
-      const object = kind === 'job' ? informers.jobs.store.get(namespace, name) : pods.membersOf(key)[0];
+      const object = sourceOf(key);
       if (object && isReason(error, 'Forbidden', 'Invalid', 'BadRequest'))
         recorder.event(object, 'Warning', 'QueueingFailed', error.message);
       throw error;
     });
     if (retryAt !== undefined) queue.addAfter(key, Math.min(retryAt - clock.now(), 3_600_000));
   }
-  manager.add(queue.name, runController({ name: queue.name, queue, workers: 32, reconcile, log }));
+  manager.add(queue.name, runController({ name: queue.name, queue, workers: 32, reconcile, log, objectOf }));
 }
