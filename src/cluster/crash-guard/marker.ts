@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { WorkItem, WorkRecord } from '../../client/work-guard.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Fields, unlessErrno } from '../data-dir/files.ts';
 import { FixedFile } from './fixed-file.ts';
@@ -48,7 +49,7 @@ export function encodeItem({ worker, key, object, template }: WorkItem): string 
 
 /** Throws if the text is damaged. */
 export function decodeItem(text: string): WorkItem {
-  const fields = new Fields(JSON.parse(text));
+  const fields = new Fields(jsonParse(text));
   const [group = '', version = '', resource = '', kind = '', scope, key] = fields.has('object')
     ? fields.strings('object')
     : [];

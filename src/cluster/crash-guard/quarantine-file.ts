@@ -1,3 +1,4 @@
+import { jsonParse } from '../../utils/json-parse.ts';
 import { Fields, readIfPresent } from '../data-dir/files.ts';
 import { MAX_SUSPECTS, type Suspect } from './blame.ts';
 import { decodeItem, encodeItem } from './marker.ts';
@@ -25,7 +26,7 @@ export const encodeQuarantine = ({ hangs, suspects }: QuarantineState): string =
 /** A damaged file counts as empty: it must not keep the server from starting, and a bad object is found again. */
 export function readQuarantine(path: string): QuarantineState {
   try {
-    const fields = new Fields(JSON.parse(readIfPresent(path) ?? ''));
+    const fields = new Fields(jsonParse(readIfPresent(path) ?? ''));
     const suspects = fields.objects('suspects').map((suspect) => ({
       item: decodeItem(suspect.string('item')),
       strikes: suspect.number('strikes'),

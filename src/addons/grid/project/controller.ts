@@ -91,7 +91,8 @@ export async function startBatchController(
     onDelete: enqueue,
   });
   project.onOpened = (run) => queue.add(run.key);
-  const controller = runController({ name: 'grid-batches', queue, workers: 2, log, reconcile });
+  const objectOf = (key: string) => ({ type: batches, key });
+  const controller = runController({ name: 'grid-batches', queue, workers: 2, log, reconcile, objectOf });
   return {
     stop() {
       removeHandler();
