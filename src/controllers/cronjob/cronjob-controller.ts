@@ -114,8 +114,9 @@ class CronJobController {
 
   /** Notes which Jobs have ended or gone. */
   async #account(cronJob: CronJob, owned: readonly Job[], status: Progress): Promise<void> {
+    const active = new Set(status.active?.map(({ uid }) => uid));
     for (const job of owned) {
-      const listed = isActive(status, job.metadata.uid);
+      const listed = active.has(job.metadata.uid);
       const finished = finishedCondition(job);
       if (!finished) {
         if (!listed) await this.#recordUnexpectedJob(cronJob, job);
@@ -131,8 +132,9 @@ class CronJobController {
       const last = status.lastSuccessfulTime;
       if (!last || timeToMs(completionTime) > timeToMs(last)) status.lastSuccessfulTime = completionTime;
     }
+    const known = new Set<string | undefined>(owned.map(({ metadata }) => metadata.uid));
     for (const reference of status.active ?? []) {
-      if (owned.some((job) => job.metadata.uid === reference.uid)) continue;
+      if (known.has(reference.uid)) continue;
       // The informer may not have it yet.
       if (await this.#get(reference)) continue;
       deactivate(status, reference.uid);

@@ -18,6 +18,7 @@ import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { formatTime } from '../../schema/time.ts';
 import { messageOf } from '../../utils/message-of.ts';
+import { timeSlices } from '../../utils/time-slices.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
@@ -252,6 +253,7 @@ class HorizontalPodAutoscalerController {
     const errors: MetricError[] = [];
     let most: MetricProposal | undefined;
     for (const metric of metrics) {
+      if (timeSlices.over) await timeSlices.enter();
       const started = clock.now();
       const took = (outcome: Outcome) => this.#metrics?.computed(outcome, metric.type, clock.now() - started);
       try {

@@ -64,3 +64,9 @@ test.each([
   const [found] = (await warningsOf(expression, { apiGroups: [''], resources: ['pods'] })) ?? [];
   expect(found?.warning).toContain(words);
 });
+
+test('a rule with a billion combinations of group, version and resource is checked for the one that is served', async () => {
+  const among = (name: string) => [...Array.from({ length: 999 }, (_, i) => `x${i}`), name];
+  const more = { apiGroups: among('apps'), apiVersions: among('v1'), resources: among('deployments') };
+  expect((await warningsOf('object.zz == 1', more))?.[0]?.warning.match(/Kind=\w+/g)).toEqual(['Kind=Deployment']);
+});

@@ -8,6 +8,7 @@ import { model } from '../../api/model.ts';
 import { parseApiVersion } from '../../api/resource.ts';
 import { TypeChecker } from '../../cel/admission.ts';
 import { DYN } from '../../cel/types.ts';
+import { mapInSlices } from '../../utils/time-slices.ts';
 import { type Kind, typesOfKind } from './schema-types.ts';
 
 /** Kinds of one rule that a policy is checked against. */
@@ -17,35 +18,35 @@ const MAX_KINDS = 10;
  * What is wrong with a policy's expressions, given the schemas of the kinds it names; wildcards name none.
  * https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#type-checking
  */
-export function expressionWarnings(
+export async function expressionWarnings(
   { spec }: ValidatingAdmissionPolicy,
   definitions: readonly CustomResourceDefinition[],
-): ExpressionWarning[] {
-  const kinds = matchedKinds(spec.matchConstraints?.resourceRules ?? [], definitions);
-  const checkers = kinds.flatMap((kind) => {
-    const checker = checkerOf(kind, spec, definitions);
-    return checker ? [{ kind, checker }] : [];
-  });
-  const warnings: ExpressionWarning[] = [];
-  const check = (expression: string, fieldRef: string) => {
-    const found = checkers.flatMap(({ kind: { group, version, kind }, checker }) => {
+): Promise<ExpressionWarning[]> {
+  const expressions = (spec.validations ?? []).flatMap(({ expression, messageExpression }, i) => [
+    { expression, fieldRef: `spec.validations[${i}].expression` },
+    ...(messageExpression
+      ? [{ expression: messageExpression, fieldRef: `spec.validations[${i}].messageExpression` }]
+      : []),
+  ]);
+  const found = expressions.map((): string[] => []);
+  for (const { group, version, kind } of await matchedKinds(spec.matchConstraints?.resourceRules ?? [], definitions)) {
+    const checker = await checkerOf({ group, version, kind }, spec, definitions);
+    if (!checker) continue;
+    await mapInSlices(expressions.entries(), ([i, { expression }]) => {
       const issues = checker.issues(expression);
-      return issues === undefined ? [] : [`${group}/${version}, Kind=${kind}: ${issues}\n`];
+      if (issues !== undefined) found[i]?.push(`${group}/${version}, Kind=${kind}: ${issues}\n`);
     });
-    if (found.length > 0) warnings.push({ fieldRef, warning: found.join('\n') });
-  };
-  for (const [i, { expression, messageExpression }] of (spec.validations ?? []).entries()) {
-    check(expression, `spec.validations[${i}].expression`);
-    if (messageExpression) check(messageExpression, `spec.validations[${i}].messageExpression`);
   }
-  return warnings;
+  return expressions.flatMap(({ fieldRef }, i) =>
+    found[i]?.length ? [{ fieldRef, warning: found[i].join('\n') }] : [],
+  );
 }
 
-function checkerOf(
+async function checkerOf(
   kind: Kind,
   { paramKind, variables }: ValidatingAdmissionPolicy['spec'],
   definitions: readonly CustomResourceDefinition[],
-): TypeChecker | undefined {
+): Promise<TypeChecker | undefined> {
   const object = typesOfKind(kind, definitions);
   if (!object) return undefined;
   const gv = paramKind && parseApiVersion(paramKind.apiVersion ?? '');
@@ -55,54 +56,59 @@ function checkerOf(
     ...(gv && { params: params?.type ?? DYN }),
     resolve: (name) => object.resolve(name) ?? params?.resolve(name),
   });
-  for (const { name, expression } of variables ?? []) checker.variable(name, expression);
+  await mapInSlices(variables ?? [], ({ name, expression }) => checker.variable(name, expression));
   return checker;
 }
 
 /** In order of groups, versions and kinds, each once. */
-function matchedKinds(
+async function matchedKinds(
   rules: readonly NamedRuleWithOperations[],
   definitions: readonly CustomResourceDefinition[],
-): readonly Kind[] {
+): Promise<readonly Kind[]> {
+  const served = servedKinds(definitions);
   const found = new Map<string, Kind>();
-  for (const rule of rules) {
-    const [groups = [], versions = []] = [rule.apiGroups, rule.apiVersions];
-    if ([...groups, ...versions].some((name) => name.includes('*'))) continue;
-    const resources = rule.resources?.filter((name) => !/[*/]/.test(name)) ?? [];
-    const kinds = [...groups]
-      .sort()
-      .flatMap((group) =>
-        [...versions]
-          .sort()
-          .flatMap((version) => [...resources].sort().flatMap((name) => kindsOf(group, version, name, definitions))),
-      );
-    for (const kind of kinds.slice(0, MAX_KINDS)) found.set(`${kind.group}/${kind.version}/${kind.kind}`, kind);
+  for (const kinds of await mapInSlices(rules, (rule) => kindsOf(rule, served).slice(0, MAX_KINDS))) {
+    for (const kind of kinds) found.set(`${kind.group}/${kind.version}/${kind.kind}`, kind);
     // Once a rule has that many, the rules after it are not looked at.
-    if (kinds.length >= MAX_KINDS) break;
+    if (kinds.length === MAX_KINDS) break;
   }
   return [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, kind]) => kind);
 }
 
-/** The core group has no name, and where none is given all groups are meant. Resources may go by their singular. */
+interface ServedKind extends Kind {
+  /** Resources may go by their singular. */
+  readonly names: readonly (string | undefined)[];
+}
+
+const servedKinds = (definitions: readonly CustomResourceDefinition[]): ServedKind[] => [
+  ...model.groups
+    .filter(({ addOn }) => !addOn)
+    .flatMap(({ group, version, resources }) =>
+      resources.map(({ kind, resource, singular }) => ({ group, version, kind, names: [resource, singular] })),
+    ),
+  ...definitions.flatMap(({ spec: { group, names, versions } }) =>
+    versions
+      .filter(({ served }) => served)
+      .map(({ name }) => ({ group, version: name, kind: names.kind, names: [names.plural, names.singular] })),
+  ),
+];
+
+/**
+ * Filters the served kinds, because the product of a rule's three lists may be huge. The core group has no name, and
+ * where none is given all groups are meant.
+ */
 function kindsOf(
-  group: string,
-  version: string,
-  resource: string,
-  definitions: readonly CustomResourceDefinition[],
+  { apiGroups = [], apiVersions = [], resources = [] }: NamedRuleWithOperations,
+  served: readonly ServedKind[],
 ): Kind[] {
-  const wanted = resource.toLowerCase();
-  const builtin = model.groups
-    .filter((gv) => !gv.addOn && gv.version === version && (group === '' || gv.group === group))
-    .flatMap((gv) =>
-      gv.resources
-        .filter((data) => data.resource === wanted || data.singular === wanted)
-        .map(({ kind }) => ({ group: gv.group, version, kind })),
-    );
-  const custom = definitions.filter(
-    ({ spec }) =>
-      (group === '' || spec.group === group) &&
-      (spec.names.plural === wanted || spec.names.singular === wanted) &&
-      spec.versions.some(({ name, served }) => served && name === version),
-  );
-  return [...builtin, ...custom.map(({ spec }) => ({ group: spec.group, version, kind: spec.names.kind }))];
+  if ([...apiGroups, ...apiVersions].some((name) => name.includes('*'))) return [];
+  const [groups, versions] = [new Set(apiGroups), new Set(apiVersions)];
+  const wanted = new Set<string | undefined>(resources.map((name) => name.toLowerCase()));
+  const order = ({ group, version, names }: ServedKind) => `${groups.has('') ? '' : group} ${version} ${names[0]}`;
+  return served
+    .filter(
+      ({ group, version, names }) =>
+        (groups.has('') || groups.has(group)) && versions.has(version) && names.some((name) => wanted.has(name)),
+    )
+    .sort((a, b) => (order(a) < order(b) ? -1 : 1));
 }

@@ -32,7 +32,7 @@ export function startValidatingAdmissionPolicyStatusController(context: Controll
       const { apiVersion, kind, metadata, status } = policy;
       const { generation = 0 } = metadata;
       if (generation <= (status?.observedGeneration ?? 0)) return;
-      const warnings = expressionWarnings(policy, definitions.store.list());
+      const warnings = await expressionWarnings(policy, definitions.store.list());
       const typeChecking = warnings.length > 0 ? { expressionWarnings: warnings } : {};
       const body = { apiVersion, kind, metadata: { name }, status: { observedGeneration: generation, typeChecking } };
       await client
