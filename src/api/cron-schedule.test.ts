@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { LocalTime } from '../utils/local-time.ts';
 import { parseSchedule } from './cron-schedule.ts';
 
@@ -58,4 +58,13 @@ test.each([
   ['TZ=Nowhere 0 6 * * *', 'provided bad location Nowhere: unknown time zone Nowhere'],
 ])('%s is no schedule: %s', (schedule, message) => {
   expect(() => parseSchedule(schedule, 'Etc/UTC')).toThrow(message);
+});
+
+test('a rare schedule takes few time zone look-ups', ({ onTestFinished }) => {
+  const lookUps = vi.spyOn(LocalTime.prototype, 'at');
+  onTestFinished(() => lookUps.mockRestore());
+  expect(parseSchedule('59 23 31 12 *', 'Europe/Berlin').next(Date.UTC(2026, 0, 1))).toBe(
+    Date.UTC(2026, 11, 31, 22, 59),
+  );
+  expect(lookUps.mock.calls.length).toBeLessThan(35);
 });

@@ -96,13 +96,28 @@ class CronSchedule implements Schedule {
     while (at <= end) {
       const { year, month, day, hour, minute } = this.#local.at(at);
       // A jump that a change of the clock swallows still has to get on.
-      if (!months.has(month)) at = Math.max(at + MINUTE_MS, this.#local.toMs(year, month + 1, 1));
-      else if (!this.#isDay(year, month, day)) at = Math.max(at + MINUTE_MS, this.#local.toMs(year, month, day + 1));
+      if (!months.has(month))
+        at = Math.max(
+          at + MINUTE_MS,
+          this.#local.toMs(
+            year,
+            firstAfter(month, 13, (next) => months.has(next)),
+            1,
+          ),
+        );
+      else if (!this.#isDay(year, month, day))
+        at = Math.max(at + MINUTE_MS, this.#local.toMs(year, month, this.#nextDay(year, month, day)));
       else if (!hours.has(hour)) at += (60 - minute) * MINUTE_MS;
-      else if (!minutes.has(minute)) at += MINUTE_MS;
+      else if (!minutes.has(minute)) at += (firstAfter(minute, 60, (next) => minutes.has(next)) - minute) * MINUTE_MS;
       else return at;
     }
     return undefined;
+  }
+
+  /** Of this month, or the day after its last. */
+  #nextDay(year: number, month: number, day: number): number {
+    const length = new Date(Date.UTC(year, month, 0)).getUTCDate();
+    return firstAfter(day, length + 1, (next) => this.#isDay(year, month, next));
   }
 
   /** Where both day fields say something, one of them is enough, as cron has it. */
@@ -112,6 +127,13 @@ class CronSchedule implements Schedule {
     const byWeekday = weekdays.values.has(new Date(Date.UTC(year, month - 1, day)).getUTCDay());
     return days.any || weekdays.any ? byDay && byWeekday : byDay || byWeekday;
   }
+}
+
+/** The next wanted value of a field, or `end`. Steps are counted here because each time zone look-up is slow. */
+function firstAfter(value: number, end: number, isWanted: (next: number) => boolean): number {
+  let next = value + 1;
+  while (next < end && !isWanted(next)) next++;
+  return next;
 }
 
 /** "@every 1h30m": a period counted from the last time on, in whole seconds, one at least. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { labelSet } from '../../api/labels.ts';
+import { labelSet, parseLabelSelector } from '../../api/labels.ts';
 import { podInfo } from '../model/pod-info.ts';
 import { podSelector } from '../model/pod-selector.ts';
 import { makeNode, makePod } from '../testing.ts';
@@ -54,4 +54,13 @@ it('knows the domain with the fewest pods while they come and go', () => {
     cache.removePod(pod);
   }
   expect(Math.min(...left)).toBe(0);
+});
+
+it('remembers fewer selectors where each counts many different pods', () => {
+  const { cache, counts } = setUp();
+  for (let i = 0; i < 1000; i++) cache.assume(podInfo(makePod({ labels: { name: `p${i}` } })), 'a');
+  const all = (i: number) => podSelector({ namespaces: ['default'], selector: parseLabelSelector(`!k${i}`) });
+  const tallies = Array.from({ length: 400 }, (_, i) => counts.of(all(i)));
+  expect(counts.of(all(100))).toBe(tallies[100]);
+  expect(counts.of(all(0))).not.toBe(tallies[0]);
 });

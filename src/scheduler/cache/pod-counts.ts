@@ -13,6 +13,9 @@ import { type NodeSet, Topology } from './topology.ts';
 
 /** Selectors whose pods are counted, and ways to divide nodes that are remembered: those asked for last. */
 const MAX_ENTRIES = 10_000;
+/** A selector costs memory, and time for each placed pod, in proportion to the groups and nodes that it counts. */
+const MAX_COUNTED_BYTES = 32 * 2 ** 20;
+const BYTES_PER_COUNT = 100;
 
 /** Pods that no selector tells apart. */
 interface PodGroup extends Selectable {
@@ -30,6 +33,8 @@ export interface PlacedTerm {
 
 interface Counted {
   readonly selectors: readonly PodSelector[];
+  /** The groups and nodes that it had at first. */
+  readonly size: number;
   readonly tally: PodTally;
 }
 
@@ -41,7 +46,7 @@ export class PodCounts {
   readonly #all: NodeSet;
   /** By namespace, then by what else tells pods apart. */
   readonly #groups = new Map<string, Map<string, PodGroup>>();
-  readonly #counted = new LruMap<string, Counted>(MAX_ENTRIES, (counted) => this.#forget(counted));
+  readonly #counted = new LruMap<string, Counted>(MAX_ENTRIES, (counted) => this.#forget(counted), MAX_COUNTED_BYTES);
   readonly #bySelector = new SelectorIndex<Counted>();
   readonly #topologies = new LruMap<string, Topology>(MAX_ENTRIES);
   readonly #terms = new Map<string, PlacedTerm>();
@@ -62,7 +67,7 @@ export class PodCounts {
     let counted = this.#counted.get(key);
     if (!counted) {
       counted = this.#count(selectors);
-      this.#counted.set(key, counted);
+      this.#counted.set(key, counted, key.length + counted.size * BYTES_PER_COUNT);
     }
     return counted.tally;
   }
@@ -164,12 +169,14 @@ export class PodCounts {
 
   #count(selectors: readonly PodSelector[]): Counted {
     const tally = new PodTally();
+    let groups = 0;
     for (const group of this.#groupsFor(selectors)) {
       if (!selectors.every((selector) => this.#chooses(selector, group))) continue;
+      groups++;
       group.tallies.add(tally);
       for (const [node, pods] of group.nodes) tally.add(node, pods);
     }
-    const counted = { selectors, tally };
+    const counted = { selectors, tally, size: groups + tally.nodes };
     const [first] = selectors;
     if (first) this.#bySelector.add(first, counted);
     return counted;

@@ -15,6 +15,11 @@ export class PodTally {
     return this.#onNodes.size === 0;
   }
 
+  /** How many nodes have any. */
+  get nodes(): number {
+    return this.#onNodes.size;
+  }
+
   on(node: NodeInfo): number {
     return this.#onNodes.get(node) ?? 0;
   }
