@@ -1,5 +1,4 @@
 import { isReason } from '../api/errors.ts';
-import { controllerOf } from '../api/owner-references.ts';
 import type { KubeObject, ResourceType } from '../api/resource.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
@@ -8,7 +7,7 @@ import { Backoff } from './backoff.ts';
 import type { Client, ListOptions, ResourceClient } from './client.ts';
 import { type IndexedPart, Indexer, type IndexFunction, keyOf, type Lister, splitKey } from './store.ts';
 import type { Tally } from './tally.ts';
-import { GuardedWork, type WorkRecord } from './work-guard.ts';
+import { GuardedWork, templateOf, type WorkRecord } from './work-guard.ts';
 
 /** Called synchronously, in the order of the changes. Exceptions are logged. */
 export interface ResourceEventHandler<T> {
@@ -275,7 +274,7 @@ export class Informer<T extends KubeObject> {
     let record: WorkRecord | undefined;
     if (this.#guarded && object && listeners.length > 0) {
       const key = keyOf(object);
-      const item = { worker: this.#worker, key, object: { type: this.type, key }, template: controllerOf(object)?.uid };
+      const item = { worker: this.#worker, key, object: { type: this.type, key }, template: templateOf(object) };
       if (this.#guarded.skips(item)) return;
       if (this.#guarded.guard.recordsEvents) record = this.#guarded.guard.begin(item);
     }

@@ -1,4 +1,5 @@
-import type { ResourceType } from '../api/resource.ts';
+import { controllerOf } from '../api/owner-references.ts';
+import type { KubeObject, ResourceType } from '../api/resource.ts';
 
 /** A stored object, by its `keyOf`. */
 export interface WorkObject {
@@ -13,8 +14,15 @@ export interface WorkItem {
   readonly key: string;
   /** Absent if the key names no object. */
   readonly object?: WorkObject;
-  /** Items with the same template share their fate: the UID of a pod's controller. */
+  /** Items with the same `templateOf` are skipped together. */
   readonly template?: string;
+}
+
+/** The same for the pods of one owner and revision, each of which would otherwise cost a crash of its own. */
+export function templateOf(object: KubeObject): string | undefined {
+  const owner = object.kind === 'Pod' ? controllerOf(object) : undefined;
+  const revision = owner && object.metadata.labels?.['controller-revision-hash'];
+  return revision ? `${owner.uid}/${revision}` : owner?.uid;
 }
 
 /** Records what a process is working on, and withholds the items that it died on before. */

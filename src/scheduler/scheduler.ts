@@ -2,12 +2,11 @@ import type { Pod } from '../api/core/v1.gen.ts';
 import { pods } from '../api/core/v1.gen.ts';
 import { type FeatureGates, noGates } from '../api/feature-gates.ts';
 import { isFederationTemplate } from '../api/federation-template.ts';
-import { controllerOf } from '../api/owner-references.ts';
 import type { Client } from '../client/client.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { keyOf, splitKey } from '../client/store.ts';
-import { GuardedWork } from '../client/work-guard.ts';
+import { GuardedWork, templateOf } from '../client/work-guard.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Registry } from '../utils/metrics.ts';
@@ -236,7 +235,7 @@ class Scheduler implements RunningScheduler {
     }
     const { pod } = item;
     const key = keyOf(pod);
-    const work = { worker: 'the scheduler', key, object: { type: pods, key }, template: controllerOf(pod)?.uid };
+    const work = { worker: 'the scheduler', key, object: { type: pods, key }, template: templateOf(pod) };
     if (this.#guarded.skips(work)) {
       this.#queue.done(pod.metadata.uid);
       return;

@@ -17,7 +17,7 @@ import { type SimulatedNodes, startSimulatedNodes } from '../kubelet/simulated/s
 import type { NodeGroup, Simulation } from '../kubelet/simulated/simulation.ts';
 import { readSchedulerConfiguration } from '../scheduler/config/read.ts';
 import { MemoryStore } from '../store/memory.ts';
-import { type Clock, realClock } from '../utils/clock.ts';
+import { type Clock, realClock, settle } from '../utils/clock.ts';
 import { type Logger, silent } from '../utils/log.ts';
 import { startLargeGarbagePacer } from '../utils/memory-reclaimer.ts';
 import { processMemory } from '../utils/process-memory.ts';
@@ -155,6 +155,10 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
     return informers.informer(nodeType).addHandler({ onAdd: onNode, onUpdate: (_, node) => onNode(node) });
   });
 
+  // Controllers are time-sliced, and with a FakeClock a pod would wait for its service account forever.
+  await untilServiceAccount(client, 'default');
+  await settle(1);
+
   // The clock's timers do not keep a script alive while an add-on starts; that of waitFor does.
   for (const { name } of addons)
     await waitFor(() => setAddon(client, name, 'enabled', realClock).then(() => true), 60_000);
@@ -170,17 +174,7 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
     async createNamespace(prefix = 'test') {
       const name = `${prefix}-${++serial}`;
       await client.resource(namespaces).create('', { metadata: { name } });
-      await until((found) => {
-        const watch = client.resource(serviceaccounts).watch(
-          name,
-          { fieldSelector: 'metadata.name=default' },
-          {
-            event: (type) => type === 'ADDED' && found(),
-            end: () => {},
-          },
-        );
-        return () => watch.stop();
-      });
+      await untilServiceAccount(client, name);
       return name;
     },
     async deleteNamespace(name) {
@@ -204,6 +198,15 @@ async function start(options: TestClusterOptions, manager: ComponentManager): Pr
     stop: () => manager.stop(),
   };
 }
+
+const untilServiceAccount = (client: Client, namespace: string): Promise<void> =>
+  until((found) => {
+    const handler = { event: (type: string) => type === 'ADDED' && found(), end: () => {} };
+    const watch = client
+      .resource(serviceaccounts)
+      .watch(namespace, { fieldSelector: 'metadata.name=default' }, handler);
+    return () => watch.stop();
+  });
 
 function addonNamed(name: string): Addon {
   const usable = catalog.filter(({ controlPlane }) => controlPlane);

@@ -110,6 +110,6 @@ export async function settle(rounds = 3): Promise<void> {
   for (let calm = 0; calm < rounds; ) {
     await new Promise<void>((resolve) => setImmediate(resolve));
     // Work is time-sliced by real time, so it takes more iterations on a slow machine.
-    calm = turns.busy ? 0 : calm + 1;
+    if (!turns.busy) calm++;
   }
 }

@@ -65,7 +65,7 @@ test('on a full disk, a hung server is killed and its next start skips the pods 
   const third = start();
   await eventually(() => kubectl('get --raw /readyz'), patience);
   expect(await status()).toMatch(
-    /✗ quarantine +Pod default\/bad-\S+ is skipped by the scheduler.*\n.*kubectl delete pods bad-/,
+    /✗ quarantine +Pod default\/bad-\S+ is skipped by the scheduler.*\n.*kubectl describe pods bad-/,
   );
   rmSync(filler);
   await eventually(

@@ -25,6 +25,10 @@ export const MAX_SUSPECTS = 64;
 export const skipMs = (strikes: number): number =>
   strikes < strikesFor.killedWhileRunning ? 0 : Math.min(FIRST_SKIP_MS * 6 ** (strikes - 2), LONGEST_SKIP_MS);
 
+/** Whether the other pods of its template are skipped with it. An ordinary kill is not enough for that. */
+export const coversTemplate = ({ item, strikes }: Suspect): boolean =>
+  item.template !== undefined && strikes >= strikesFor.stalledWithOthers;
+
 export const idOf = ({ worker, key }: Pick<WorkItem, 'worker' | 'key'>): string => `${worker}\n${key}`;
 
 /**

@@ -1,13 +1,14 @@
 import { splitKey } from '../../client/store.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
-import { type Suspect, skipMs } from './blame.ts';
+import { coversTemplate, type Suspect, skipMs } from './blame.ts';
 import { readQuarantine } from './quarantine-file.ts';
 
 /** Names of some kinds may contain anything. Others are left out of the command and quoted in the message. */
 const isPlain = (key: string) => /^[\w.:/-]+$/.test(key);
 
 /** What is skipped and what to do about it, for the log, the Event and `skiff status`. */
-export function describeSuspect({ item, strikes, isConfirmed }: Suspect): { message: string; remedy: string } {
+export function describeSuspect(suspect: Suspect): { message: string; remedy: string } {
+  const { item, strikes, isConfirmed } = suspect;
   const { worker, object } = item;
   const key = object?.key ?? item.key;
   const what = `${object?.type.kind ?? 'key'} ${isPlain(key) ? key : JSON.stringify(key)}`;
@@ -17,8 +18,12 @@ export function describeSuspect({ item, strikes, isConfirmed }: Suspect): { mess
   if (!object) return { message, remedy: `Undo the last change to the objects of ${worker}. ${retry}` };
   const { namespace, name } = splitKey(key);
   const resource = [object.type.resource, object.type.group].filter(Boolean).join('.');
-  const command = isPlain(key) ? `: kubectl delete ${resource} ${name}${namespace && ` -n ${namespace}`}` : '';
-  return { message, remedy: `${isConfirmed ? '' : `${retry} `}To release it, correct it or delete it${command}` };
+  const command = (verb: string) =>
+    isPlain(key) ? `: kubectl ${verb} ${resource} ${name}${namespace && ` -n ${namespace}`}` : '';
+  const action = coversTemplate(suspect)
+    ? `To release it and the other pods of its owner, correct or delete their workload. See "Controlled By"${command('describe')}`
+    : `To release it, correct it or delete it${command('delete')}`;
+  return { message, remedy: isConfirmed ? action : `${retry} ${action}` };
 }
 
 /** One failing check for each item that the running server skips. */

@@ -42,7 +42,7 @@ async function setUp(suspect: Partial<Suspect>) {
 test('a confirmed object is skipped through time and status writes, until it is changed', async () => {
   const { cluster, skips, resume, label, saved } = await setUp({});
   expect(await cluster.events()).toEqual([
-    'Quarantined: Pod test/bad is skipped by w: the server crashed or hung while working on it. To release it, correct it or delete it: kubectl delete pods bad -n test',
+    'Quarantined: Pod test/bad is skipped by w: the server crashed or hung while working on it. To release it and the other pods of its owner, correct or delete their workload. See "Controlled By": kubectl describe pods bad -n test',
   ]);
   await cluster.ready();
   await cluster.advance(7_200_000);
@@ -62,6 +62,31 @@ test('deleting the object forgets it', async () => {
   await cluster.client.resource(pods).delete(NAMESPACE, 'bad');
   await cluster.quiet();
   expect(resume).toHaveBeenCalledOnce();
+  expect(saved()).toEqual([]);
+});
+
+test('the pods of a template stay skipped until the last of them is deleted', async () => {
+  const { cluster, skips, resume, saved } = await setUp({});
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'o', uid: 'uid-of-owner', controller: true },
+  ];
+  const spec = { containers: [{ name: 'c', image: 'i' }] };
+  for (const name of ['a', 'b']) await cluster.create(pods, { metadata: { name, ownerReferences }, spec });
+  await cluster.create(pods, {
+    metadata: { name: 'c', ownerReferences, labels: { 'controller-revision-hash': 'new' } },
+    spec,
+  });
+  const remove = async (name: string) => {
+    await cluster.client.resource(pods).delete(NAMESPACE, name);
+    await cluster.quiet();
+  };
+  for (const name of ['bad', 'a']) {
+    await remove(name);
+    expect(skips(itemOf('b'))).toBe(true);
+  }
+  expect(saved()).toMatchObject([{ item: itemOf('b'), isConfirmed: true }]);
+  expect(resume).not.toHaveBeenCalled();
+  await remove('b');
   expect(saved()).toEqual([]);
 });
 

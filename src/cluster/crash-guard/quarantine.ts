@@ -1,16 +1,16 @@
 import { createHash } from 'node:crypto';
 import { isNotFound } from '../../api/errors.ts';
 import { escapeValue } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/resource.ts';
+import type { KubeObject, ResourceType } from '../../api/resource.ts';
 import { stableStringify } from '../../api/template-hash.ts';
 import type { Client } from '../../client/client.ts';
 import { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
-import { splitKey } from '../../client/store.ts';
-import type { WorkItem, WorkObject } from '../../client/work-guard.ts';
+import { keyOf, splitKey } from '../../client/store.ts';
+import { templateOf, type WorkItem, type WorkObject } from '../../client/work-guard.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
-import { idOf, type Suspect, skipMs, strikesFor } from './blame.ts';
+import { coversTemplate, type Suspect, skipMs, strikesFor } from './blame.ts';
 import { describeSuspect } from './check.ts';
 import { recordedKeys } from './marker.ts';
 
@@ -48,42 +48,44 @@ function fingerprintOf(object: KubeObject): string {
 /** Skips the suspects of earlier crashes until their time is over or their objects change. */
 export class Quarantine {
   readonly #options: QuarantineOptions;
-  readonly #cases = new Map<string, Case>();
+  readonly #cases = new Set<Case>();
   /** The skipped cases by worker, so that the usual answer of `skips` takes one look-up. */
   #skipped = new Map<string, Case[]>();
+  #isStopped = false;
 
   constructor(suspects: readonly Suspect[], options: QuarantineOptions) {
     this.#options = options;
-    for (const suspect of suspects)
-      this.#cases.set(idOf(suspect.item), { suspect, completions: 0, waiting: new Set() });
+    for (const suspect of suspects) this.#cases.add({ suspect, completions: 0, waiting: new Set() });
     this.#changed();
-    for (const [i, one] of [...this.#cases.values()].entries()) this.#open(one, i * RETRY_SPACING_MS);
+    for (const [i, one] of [...this.#cases].entries()) this.#open(one, i * RETRY_SPACING_MS);
   }
 
   get suspects(): Suspect[] {
-    return [...this.#cases.values()].map(({ suspect }) => suspect);
+    return [...this.#cases].map(({ suspect }) => suspect);
   }
 
   skips({ worker, key, template }: WorkItem, resume: () => void): boolean {
-    const found = this.#skipped
-      .get(worker)
-      ?.find(
-        ({ suspect: { item, strikes } }) =>
-          recordedKeys(key).includes(item.key) ||
-          (template !== undefined && template === item.template && strikes >= strikesFor.stalledWithOthers),
-      );
+    const covers = ({ suspect }: Case) =>
+      recordedKeys(key).includes(suspect.item.key) || (coversTemplate(suspect) && template === suspect.item.template);
+    const found = this.#skipped.get(worker)?.find(covers);
     found?.waiting.add(resume);
     return found !== undefined;
   }
 
   completed(item: WorkItem): void {
-    const found = this.#cases.size > 0 ? this.#cases.get(idOf(item)) : undefined;
+    const found =
+      this.#cases.size > 0
+        ? this.#cases
+            .values()
+            .find(({ suspect }) => suspect.item.key === item.key && suspect.item.worker === item.worker)
+        : undefined;
     if (found && found.suspect.strikes < strikesFor.stalledWithOthers && ++found.completions >= COMPLETIONS_TO_CLEAR)
       this.#forget(found);
   }
 
   stop(): void {
-    for (const { timer, informer } of this.#cases.values()) {
+    this.#isStopped = true;
+    for (const { timer, informer } of this.#cases) {
       timer?.stop();
       informer?.stop();
     }
@@ -91,32 +93,40 @@ export class Quarantine {
 
   #open(one: Case, spacingMs: number): void {
     const { clock, log } = this.#options;
-    const { item, strikes, isSkipped, isConfirmed } = one.suspect;
+    const { item, isSkipped, isConfirmed } = one.suspect;
     if (!isSkipped) {
       one.timer = clock.after(PROBATION_MS, () => this.#forget(one));
       return;
     }
     const { message, remedy } = describeSuspect(one.suspect);
     log.warn(`${message}. ${remedy}`);
-    const startTimer = () => {
-      one.timer ??= clock.after(skipMs(strikes) + spacingMs, () => this.#release(one, 'retrying'));
-    };
-    if (!isConfirmed) startTimer();
-    if (item.object) this.#follow(one, item.object, startTimer);
+    if (!isConfirmed) this.#startTimer(one, spacingMs);
+    if (item.object) this.#follow(one, item.object, true);
   }
 
-  #follow(one: Case, { type, key }: WorkObject, startTimer: () => void): void {
+  #startTimer(one: Case, spacingMs: number): void {
+    const delay = skipMs(one.suspect.strikes) + spacingMs;
+    one.timer ??= this.#options.clock.after(delay, () => this.#release(one, 'retrying'));
+  }
+
+  /** `mayBeMissing`: nobody has read the object since the crash. */
+  #follow(one: Case, { type, key }: WorkObject, mayBeMissing: boolean): void {
     const { client, recorder, clock, log } = this.#options;
     const { namespace, name } = splitKey(key);
+    const onDeleted = () => {
+      informer.stop();
+      void this.#passOn(one, type, namespace);
+    };
     const onMissing = () => {
       if (!one.suspect.isSkipped) return;
-      if (one.suspect.fingerprint !== undefined) return this.#forget(one);
+      if (!mayBeMissing || one.suspect.fingerprint !== undefined) return onDeleted();
       // It may be its deletion that crashes, or it is an object of another cluster.
       this.#update(one, { isConfirmed: false });
-      startTimer();
+      this.#startTimer(one, 0);
     };
     const onSeen = (object: KubeObject, isInitial: boolean) => {
       if (!one.suspect.isSkipped) return;
+      if (object.metadata.deletionTimestamp && coversTemplate(one.suspect)) return onDeleted();
       const fingerprint = fingerprintOf(object);
       const known = one.suspect.fingerprint ?? (isInitial ? fingerprint : undefined);
       if (fingerprint !== known) return this.#release(one, 'the object has changed');
@@ -131,16 +141,35 @@ export class Quarantine {
       { clock, log, onSyncError: (error) => isNotFound(error) && onMissing() },
     );
     one.informer = informer;
-    informer.addHandler({
-      onAdd: onSeen,
-      onUpdate: (_, object) => onSeen(object, false),
-      onDelete: () => this.#forget(one),
-    });
+    informer.addHandler({ onAdd: onSeen, onUpdate: (_, object) => onSeen(object, false), onDelete: onDeleted });
     informer.hasSynced.then(
       () => informer.store.size === 0 && onMissing(),
       () => {}, // stopped before the first list
     );
     informer.start();
+  }
+
+  /** After the object's deletion, another pod of its template takes its place: they are deleted one by one. */
+  async #passOn(one: Case, type: ResourceType, namespace: string): Promise<void> {
+    const { item, isSkipped } = one.suspect;
+    let next: KubeObject | undefined;
+    try {
+      const list =
+        isSkipped && coversTemplate(one.suspect)
+          ? await this.#options.client.resource(type).list(namespace)
+          : undefined;
+      next = list?.items.find((other) => templateOf(other) === item.template && !other.metadata.deletionTimestamp);
+    } catch (error) {
+      this.#options.log.warn({ err: error, key: item.key }, 'cannot list the other pods of a quarantined pod');
+    }
+    if (this.#isStopped) return;
+    if (!next || !one.suspect.isSkipped) {
+      this.#forget(one);
+      return;
+    }
+    const object = { type, key: keyOf(next) };
+    this.#update(one, { item: { ...item, key: object.key, object }, fingerprint: undefined });
+    this.#follow(one, object, false);
   }
 
   /** Keeps the strikes, so that another crash is conclusive. */
@@ -159,7 +188,7 @@ export class Quarantine {
     if (one.suspect.isSkipped) this.#release(one, 'the object is gone');
     one.timer?.stop();
     one.informer?.stop();
-    this.#cases.delete(idOf(one.suspect.item));
+    this.#cases.delete(one);
     this.#changed();
   }
 
@@ -169,7 +198,7 @@ export class Quarantine {
   }
 
   #changed(): void {
-    const skipped = [...this.#cases.values()].filter(({ suspect }) => suspect.isSkipped);
+    const skipped = [...this.#cases].filter(({ suspect }) => suspect.isSkipped);
     this.#skipped = Map.groupBy(skipped, ({ suspect }) => suspect.item.worker);
     this.#options.save(this.suspects);
   }
