@@ -1,9 +1,13 @@
 import type { ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
 import { formatTime } from '../../schema/time.ts';
+import { lookupBy } from '../../utils/lookup.ts';
 import { withAllocation } from '../allocation/allocation.ts';
 import { sameRequirements } from '../allocation/amounts.ts';
 
 type Containers = Pod['spec']['containers'];
+
+const containerNamed = lookupBy<Containers[number]>(({ name }) => name);
+const statusNamed = lookupBy<ContainerStatus>(({ name }) => name);
 type Type = 'PodResizePending' | 'PodResizeInProgress';
 
 const ofResizes = ({ type }: PodCondition): boolean => type.startsWith('PodResize');
@@ -43,7 +47,7 @@ export function resizeStep(pod: Pod, refuse: () => string | undefined, now: numb
     change: (status: ContainerStatus, resources: Containers[number]['resources']) => ContainerStatus,
   ) => {
     const each = (containers: Containers = [], all: readonly ContainerStatus[] = []) =>
-      all.map((one) => change(one, containers.find(({ name }) => name === one.name)?.resources ?? {}));
+      all.map((one) => change(one, containerNamed(containers, one.name)?.resources ?? {}));
     const init = status.initContainerStatuses && each(spec.initContainers, status.initContainerStatuses);
     return {
       ...(init && { initContainerStatuses: init }),
@@ -60,7 +64,7 @@ export function resizeStep(pod: Pod, refuse: () => string | undefined, now: numb
   }
   const asksFor = (containers: Containers = [], all: readonly ContainerStatus[] = []) =>
     containers.some(({ name, resources }) => {
-      const known = all.find((one) => one.name === name);
+      const known = statusNamed(all, name);
       return known !== undefined && !sameRequirements(known.resources, resources);
     });
   if (
