@@ -220,6 +220,9 @@ describe('workloads with volumes, and Jobs', () => {
     const { has, patch, editPolicy, unmanaged } = await scenario(ns);
     await hub.client.resource(statefulsets).create(ns, database('db', 3));
     await has(a, pods, ['db-0', 'db-1', 'db-2']);
+    await expect
+      .poll(async () => (await find(a, statefulsets, ns, 'db'))?.spec.persistentVolumeClaimRetentionPolicy?.whenScaled)
+      .toBe('Delete');
     await patch(statefulsets, 'db', { spec: { replicas: 2 } });
     await has(a, persistentvolumeclaims, ['data-db-0', 'data-db-1']);
     const annotations = { 'federation.skiff.dev/move-volumes': 'true' };
@@ -227,6 +230,24 @@ describe('workloads with volumes, and Jobs', () => {
     await has(b, pods, ['db-0', 'db-1']);
     await has(a, pods, []);
     await expect.poll(unmanaged).toEqual(['a db Kept']);
+    expect(await a.names(persistentvolumeclaims, ns)).toEqual(['data-db-0', 'data-db-1']);
+  });
+
+  test('a StatefulSet that adopts orphaned pods keeps the claims of those beyond its share', async () => {
+    const ns = 'surplus';
+    const { has, editPolicy } = await scenario(ns);
+    await editPolicy({ metadata: { annotations: { 'federation.skiff.dev/move-volumes': 'true' } } });
+    await hub.client.resource(statefulsets).create(ns, database('db', 2));
+    await has(a, pods, ['db-0', 'db-1']);
+    await hub.client.resource(statefulsets).delete(ns, 'db', { propagationPolicy: 'Orphan' });
+    await has(a, statefulsets, []);
+    await expect.poll(() => find(hub, statefulsets, ns, 'db')).toBeUndefined();
+    await editPolicy({ spec: { placement: { clusterAffinity: null } } });
+    await hub.client.resource(statefulsets).create(ns, database('db', 2));
+    await has(a, pods, ['db-0']);
+    await expect
+      .poll(async () => (await find(a, statefulsets, ns, 'db'))?.spec.persistentVolumeClaimRetentionPolicy?.whenScaled)
+      .toBe('Delete');
     expect(await a.names(persistentvolumeclaims, ns)).toEqual(['data-db-0', 'data-db-1']);
   });
 

@@ -106,7 +106,7 @@ export const placementCrd = defineCrd(placements, {
         assignments: s.list('The clusters that have a copy.', assignment),
         formerClusters: s.list(
           'Members that have lost their assignment and may still have a copy.',
-          s.object('', { cluster: s.string(), action: s.string('Move, Withdraw or Keep.') }),
+          s.object('', { cluster: s.string(), action: s.string('Move, Withdraw, Release or Keep.') }),
         ),
         home: s.map('The shares without failover.', s.integer()),
         failedOver: s.list('Home clusters whose share has moved elsewhere.', s.string()),

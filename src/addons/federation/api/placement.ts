@@ -34,8 +34,11 @@ export interface Assignment {
 /** A member that has lost its assignment and may still have a copy. */
 export interface FormerCluster {
   readonly cluster: string;
-  /** Move: the scheduler put the object elsewhere. Withdraw: the user took it out of the federation. Keep: the copy stays. */
-  readonly action: 'Move' | 'Withdraw' | 'Keep';
+  /**
+   * Move: the scheduler put the object elsewhere. Withdraw: the user took it out of the federation.
+   * Release: the same under `preserveResourcesOnDeletion`. Keep: the copy stays.
+   */
+  readonly action: 'Move' | 'Withdraw' | 'Release' | 'Keep';
 }
 
 export interface ClusterStatus {

@@ -7,7 +7,7 @@ export interface FormerInput {
   /** What becomes of the copy in a cluster that loses its assignment. */
   readonly onUnassigned: FormerCluster['action'];
   /** The user has withdrawn the object from this cluster, or deleted the workload that needed it there. */
-  isWithdrawn(cluster: string): boolean;
+  withdrawal(cluster: string): 'Withdraw' | 'Release' | undefined;
   /** The member has carried out the recorded action. */
   isDone(cluster: string): boolean;
   /** False only if the member is known to have no copy. */
@@ -25,7 +25,7 @@ export function formerClusters(input: FormerInput): readonly FormerCluster[] | u
   ];
   const former = all
     .filter(({ cluster }) => members.includes(cluster) && !assigned.includes(cluster))
-    .map((one) => (input.isWithdrawn(one.cluster) ? { cluster: one.cluster, action: 'Withdraw' as const } : one))
+    .map(({ cluster, action }) => ({ cluster, action: input.withdrawal(cluster) ?? action }))
     .filter(({ cluster, action }) => action !== 'Keep' || input.mayHaveCopy(cluster));
   return former.length > 0 ? former : undefined;
 }

@@ -15,7 +15,8 @@ export interface PlanInput extends History {
   /** Members that might have a copy which the hub has not seen yet. */
   readonly unlisted: readonly string[];
   /** Clusters from which the user has withdrawn the template, or the workload that needed it. */
-  readonly withdrawnFrom: readonly string[];
+  readonly withdrawnFrom: ReadonlyMap<string, 'Withdraw' | 'Release'>;
+  hasWritten(cluster: string): boolean;
   /** The member has carried out the action in `previous.formerClusters`. */
   isRemoved(cluster: string): boolean;
   /** Clusters with a workload that references the template. */
@@ -107,9 +108,10 @@ export function plan(input: PlanInput): Plan {
     assigned: assignments.map(({ cluster }) => cluster),
     members: clusters.map(({ name }) => name),
     onUnassigned: holdsData ? 'Keep' : claim ? 'Move' : 'Withdraw',
-    isWithdrawn: (cluster) => !pinned && input.withdrawnFrom.includes(cluster),
+    withdrawal: (cluster) => (pinned ? undefined : input.withdrawnFrom.get(cluster)),
     isDone: input.isRemoved,
-    mayHaveCopy: (cluster) => input.unlisted.includes(cluster) || input.copy(cluster) !== undefined,
+    mayHaveCopy: (cluster) =>
+      input.unlisted.includes(cluster) || input.hasWritten(cluster) || input.copy(cluster) !== undefined,
   });
   for (const { cluster, action } of former ?? [])
     if (action === 'Keep') reasons.set(cluster, `${reasons.get(cluster)}; its copy is kept`);

@@ -6,6 +6,7 @@ import type { KubeObject, ResourceType } from '../../../api/resource.ts';
 import type { Informer } from '../../../client/informer.ts';
 import type { EventRecorder } from '../../../client/recorder.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
+import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { within } from '../../../utils/hedge.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
 import type { Claim, Placement } from '../api/placement.ts';
@@ -57,7 +58,7 @@ export class Planner {
   readonly #targets = new Map<string, ReadonlyMap<string, Rendered>>();
   readonly #removals: Removals;
   /** Clusters to withdraw an object from when it is next planned. A crash loses them, and the copies are then kept. */
-  readonly #withdrawals = new Map<string, readonly string[]>();
+  readonly #withdrawals = new Map<string, Map<string, 'Withdraw' | 'Release'>>();
   /** What is left of Placements that users have deleted, until their successors are stored. */
   readonly #resets = new Map<string, Placement['spec']>();
   readonly #startedAt: number;
@@ -123,19 +124,17 @@ export class Planner {
       this.#resets.set(key, { template, templateUid, formerClusters, dependencies, ...kept });
       return true;
     }
-    if (result.outcome === 'cascaded') this.#withdraw(result.spec, clustersOf(result.spec));
+    if (result.outcome === 'cascaded')
+      for (const cluster of clustersOf(result.spec)) this.#withdraw(result.spec, cluster, 'Withdraw');
     this.#forget(key);
     return true;
   }
 
-  /** Takes a workload's dependencies out of the clusters that the user has taken it out of. */
-  #withdraw({ dependencies = [], claim }: Placement['spec'], clusters: readonly string[]): void {
-    const { placements, fleet } = this.#options;
-    for (const key of dependencies) {
-      // A copy that `preserveResourcesOnDeletion` has not reached yet would be deleted instead of released.
-      const covered = clusters.filter((name) => !claim?.preserve || fleet.members.get(name)?.copies.get(key)?.preserve);
-      if (covered.length === 0 || !placements.get(key)) continue;
-      this.#withdrawals.set(key, [...(this.#withdrawals.get(key) ?? []), ...covered]);
+  /** Takes a workload's dependencies out of a cluster that the user has taken it out of. */
+  #withdraw({ dependencies = [], claim }: Placement['spec'], cluster: string, action: 'Withdraw' | 'Release'): void {
+    for (const key of dependencies.filter((one) => this.#options.placements.get(one))) {
+      const actions = getOrCreate(this.#withdrawals, key, () => new Map<string, 'Withdraw' | 'Release'>());
+      if (actions.get(cluster) !== 'Release') actions.set(cluster, claim?.preserve ? 'Release' : action);
       this.#options.requeue(key);
     }
   }
@@ -199,7 +198,9 @@ export class Planner {
     const stored = placements.get(key);
     const previous = this.#previous(key, template);
     const isWithdrawn = !claim && !stored && previous !== undefined;
-    const withdrawnFrom = isWithdrawn ? clustersOf(previous) : (this.#withdrawals.get(key) ?? []);
+    const withdrawnFrom = isWithdrawn
+      ? new Map(clustersOf(previous).map((cluster) => [cluster, 'Withdraw' as const]))
+      : (this.#withdrawals.get(key) ?? new Map<string, 'Withdraw'>());
     this.#withdrawals.delete(key);
     const copy = (cluster: string) =>
       deletions.pending(key, cluster) ? undefined : fleet.members.get(cluster)?.copies.get(key);
@@ -217,6 +218,7 @@ export class Planner {
       unlisted: unlisted.map(({ name }) => name),
       withdrawnFrom,
       copy,
+      hasWritten: (cluster) => fleet.members.get(cluster)?.applier.hasWritten(key) ?? false,
       isRemoved: (cluster) => this.#removals.isDone(key, cluster),
       neededIn: this.#demand.clustersOf(key),
       siblingsIn: group ? this.#demand.clustersOf(group) : [],
@@ -269,9 +271,9 @@ export class Planner {
     if (!reports) return;
     this.#resets.delete(key);
     this.#removals.set(key, decided.spec);
-    const isWithdrawal = (name: string) =>
-      formerClusters.some(({ cluster, action }) => cluster === name && action === 'Withdraw');
-    if (previous) this.#withdraw(previous, clustersOf(previous).filter(isWithdrawal));
+    for (const { cluster, action } of formerClusters)
+      if (previous && clustersOf(previous).includes(cluster) && (action === 'Withdraw' || action === 'Release'))
+        this.#withdraw(previous, cluster, action);
     this.#publish(
       key,
       targets,

@@ -67,6 +67,7 @@ export class Applier implements Running {
   readonly #controller: Running;
   /** The last apply of each key. */
   readonly #applied = new Map<string, Applied>();
+  readonly #applying = new Set<string>();
   readonly #problems = new Map<string, string>();
 
   constructor(options: ApplierOptions) {
@@ -89,6 +90,11 @@ export class Applier implements Running {
     return { applied, problem: applied ? undefined : this.#problems.get(key) };
   }
 
+  /** Whether the hub has written a copy, or is writing one, which the cache may not show yet. */
+  hasWritten(key: string): boolean {
+    return this.#applying.has(key) || this.#applied.has(key);
+  }
+
   stop(): Promise<void> | void {
     return this.#controller.stop();
   }
@@ -102,7 +108,10 @@ export class Applier implements Running {
     try {
       if (type && 'action' in wanted) await this.#remove(key, type, wanted);
       else if (absent && 'action' in wanted) wanted.done?.();
-      else if (type && 'manifest' in wanted) await this.#apply(key, type, wanted);
+      else if (type && 'manifest' in wanted) {
+        this.#applying.add(key);
+        await this.#apply(key, type, wanted).finally(() => this.#applying.delete(key));
+      }
     } catch (error) {
       problem = messageOf(error);
       if (problem !== this.#problems.get(key)) log.warn({ key, error: problem }, 'failed to update a copy, retrying');

@@ -12,7 +12,10 @@ const FIELD = 'persistentVolumeClaimRetentionPolicy';
  * replicas that a move, an override or a restored template takes away, so it returns once their pods are gone.
  */
 export function mustRetainClaims({ manifest, scaledFrom = 0 }: Target, copy: Copy | undefined): boolean {
-  if (!copy?.retention || valueAt(manifest, 'spec', FIELD, 'whenScaled') !== 'Delete') return false;
+  if (valueAt(manifest, 'spec', FIELD, 'whenScaled') !== 'Delete') return false;
+  // A new copy adopts orphaned pods, and its share may be smaller than their number.
+  if (!copy) return true;
+  if (!copy.retention) return false;
   const { replicas = 0, generation = 0, status } = copy;
   const annotations = objectAt(manifest, 'metadata', 'annotations');
   // A restored backup can hold a scale-down that the copy has long been through.

@@ -4,8 +4,8 @@ import type { Copy } from './copies.ts';
 
 /** A stored reason to take a copy out of a member. Without one, a copy stays. */
 export interface Removal {
-  /** Delete: the template was deleted. Move and Withdraw: see `FormerCluster`. */
-  readonly action: 'Delete' | 'Move' | 'Withdraw';
+  /** Delete: the template was deleted. The others: see `FormerCluster`. */
+  readonly action: 'Delete' | 'Move' | 'Withdraw' | 'Release';
   /** Only the copy of this template is covered. */
   readonly templateUid?: string;
   readonly propagationPolicy?: Cascade;
@@ -26,7 +26,7 @@ export function removalStep(kind: string, copy: Copy, removal: Removal): Removal
   if (templateUid && templateUid !== (copy.templateUid ?? templateUid)) return undefined;
   if (action === 'Delete') return removal.preserve || copy.preserve ? 'release' : propagationPolicy;
   if (volumeKinds.has(kind)) return undefined;
-  if (action === 'Withdraw' && copy.preserve) return 'release';
+  if (action === 'Release' || (action === 'Withdraw' && copy.preserve)) return 'release';
   if (copy.hasVolumes && !removal.moveVolumes) return undefined;
   // Deleting these would, or might, delete claims.
   if (!isBuiltIn(kind) || copy.retention?.whenDeleted === 'Delete') return copy.replicas ? 'stop' : undefined;
