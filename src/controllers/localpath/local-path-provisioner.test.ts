@@ -362,3 +362,29 @@ test("a claim's annotations do not override its StorageClass", async () => {
   expect(events).toContain('node "b" is not in its allowedTopologies');
   expect(events).toContain('"missing": no such StorageClass');
 });
+
+test('a class with Immediate binding gets a Ready node within its allowedTopologies, once there is one', async () => {
+  const setReady = async (name: string) => {
+    const body = { status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+    await cluster.client.resource(nodes).patch('', name, { type: 'merge', body }, { subresource: 'status' });
+  };
+  await cluster.node('c');
+  await cluster.create(storageclasses, {
+    metadata: { name: 'now' },
+    provisioner: PROVISIONER,
+    allowedTopologies: [{ matchLabelExpressions: [{ key: 'kubernetes.io/hostname', values: ['b', 'c'] }] }],
+  });
+  await setReady('a');
+  const first = await claim('first', { storageClassName: 'now' });
+  await cluster.advance(1000);
+  expect((await cluster.events()).join()).toContain('"now": no eligible node is Ready');
+
+  for (const name of ['b', 'c']) await setReady(name);
+  await cluster.advance(15_000);
+  const second = await claim('second', { storageClassName: 'now' });
+  await claim('block', { storageClassName: 'now', volumeMode: 'Block' });
+  await cluster.advance(1000);
+  expect([...directories]).toEqual([`b pvc-${first.metadata.uid}`, `c pvc-${second.metadata.uid}`]);
+  expect((await cluster.get(persistentvolumeclaims, 'second')).status.phase).toBe('Bound');
+  expect((await cluster.events()).join()).toContain('do not support volumeMode Block');
+});

@@ -23,17 +23,20 @@ import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import { allowsTopologyOf, storageClassOf } from '../../api/storage-class.ts';
 import type { Informer } from '../../client/informer.ts';
 import { referenceTo } from '../../client/recorder.ts';
+import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/equal.ts';
 import { quote } from '../../schema/quote.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { nextStep, type VolumeState } from './next-step.ts';
-import { inferNode, nodeTerm } from './volume-node.ts';
+import { inferNode, nodeTerm, pickNode } from './volume-node.ts';
 
 /** Keeps a volume until its data is deleted, whoever deletes it; external-provisioner's name for it. */
 const FINALIZER = 'external-provisioner.volume.kubernetes.io/finalizer';
 const BY_VOLUME = 'volume name';
+const BY_NODE = 'local-path selected node';
 const ORDERS = 'local-path orders';
+const SELECT_RETRY_MS = 15_000;
 
 const volumeNameOf = (claim: PersistentVolumeClaim): string => `pvc-${claim.metadata.uid}`;
 
@@ -58,7 +61,10 @@ class LocalPathProvisioner {
     const { informers, recorder } = context;
     this.#context = context;
     this.#recorder = recorder.as(PROVISIONER);
-    this.#claims = informers.informer(persistentvolumeclaims).addIndex(BY_VOLUME, (claim) => [volumeNameOf(claim)]);
+    this.#claims = informers
+      .informer(persistentvolumeclaims)
+      .addIndex(BY_VOLUME, (claim) => [volumeNameOf(claim)])
+      .addIndex(BY_NODE, ({ metadata }) => [metadata.annotations?.[volumeAnnotations.selectedNode] ?? '']);
     this.#volumes = informers.informer(persistentvolumes);
     this.#nodes = informers.informer(nodes).addIndex(ORDERS, (node) => [...ordersOf(node).keys()]);
     this.#classes = informers.informer(storageclasses);
@@ -92,11 +98,11 @@ class LocalPathProvisioner {
           }),
         ];
       },
-      reconcile: (name) => this.#reconcile(name),
+      reconcile: (name, queue) => this.#reconcile(name, queue),
     });
   }
 
-  async #reconcile(name: string): Promise<void> {
+  async #reconcile(name: string, queue: WorkQueue): Promise<void> {
     const [claim] = this.#claims.store.byIndex(BY_VOLUME, name);
     const volume = this.#volumes.store.get('', name);
     const orders = new Map(
@@ -105,6 +111,9 @@ class LocalPathProvisioner {
     const state: VolumeState = { name, claim, volume, orders };
     const step = nextStep(state);
     switch (step.do) {
+      case 'select node':
+        if (claim) await this.#selectNode(claim, queue);
+        return;
       case 'create directory':
         if (claim) await this.#requestDirectory(name, claim, step.node);
         return;
@@ -151,14 +160,32 @@ class LocalPathProvisioner {
       await this.#ask(node, name, 'create');
       return;
     }
+    this.#reportFailure(claim, why);
+    // The scheduler looks for another node.
+    await this.#setSelectedNode(claim, null);
+  }
+
+  /** With WaitForFirstConsumer, the scheduler does this. */
+  async #selectNode(claim: PersistentVolumeClaim, queue: WorkQueue): Promise<void> {
+    if (this.#classes.store.get('', storageClassOf(claim) ?? '')?.volumeBindingMode !== 'Immediate') return;
+    const all = this.#nodes.store.list();
+    const reasons = all.map(({ metadata }) => this.#whyNot(claim, metadata.name));
+    const eligible = all.filter((_, i) => reasons[i] === undefined);
+    const node = pickNode(eligible, (name) => this.#claims.store.byIndex(BY_NODE, name).length);
+    if (node !== undefined) return this.#setSelectedNode(claim, node);
+    this.#reportFailure(claim, (eligible.length === 0 && reasons[0]) || 'no eligible node is Ready');
+    queue.addAfter(volumeNameOf(claim), SELECT_RETRY_MS);
+  }
+
+  async #setSelectedNode({ metadata }: PersistentVolumeClaim, node: string | null): Promise<void> {
+    const { namespace = '', name, resourceVersion } = metadata;
+    const body = { metadata: { resourceVersion, annotations: { [volumeAnnotations.selectedNode]: node } } };
+    await this.#context.client.resource(persistentvolumeclaims).patch(namespace, name, { type: 'merge', body });
+  }
+
+  #reportFailure(claim: PersistentVolumeClaim, why: string): void {
     const message = `failed to provision volume with StorageClass ${quote(storageClassOf(claim) ?? '')}: ${why}`;
     this.#recorder.event(claim, 'Warning', 'ProvisioningFailed', message);
-    // The scheduler looks for another node.
-    const body = { metadata: { annotations: { [volumeAnnotations.selectedNode]: null } } };
-    const { namespace = '' } = claim.metadata;
-    await this.#context.client
-      .resource(persistentvolumeclaims)
-      .patch(namespace, claim.metadata.name, { type: 'merge', body });
   }
 
   /** The claim's author can write its annotations, so the StorageClass has to confirm them. */

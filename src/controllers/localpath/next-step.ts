@@ -24,7 +24,7 @@ export type Step =
   | { readonly do: 'create directory' | 'delete directory' | 'cancel order' | 'clear order'; readonly node: string }
   | { readonly do: 'create volume'; readonly node: string; readonly path: string }
   /** "keep data": the PersistentVolume is being deleted without having been released with the Delete policy. */
-  | { readonly do: 'record node' | 'delete volume' | 'keep data' | 'resize' | 'wait' };
+  | { readonly do: 'select node' | 'record node' | 'delete volume' | 'keep data' | 'resize' | 'wait' };
 
 const WAIT: Step = { do: 'wait' };
 
@@ -35,9 +35,11 @@ export function nextStep(state: VolumeState): Step {
   // The volume may exist without being in the cache yet. Its directory is left alone, but must not be erased.
   if (claim?.spec.volumeName === name)
     return cancelOrders(new Map([...orders].filter(([, o]) => o === 'delete'))) ?? WAIT;
-  const node = claim && nodeFor(claim);
+  const waiting = claim && awaitsVolume(claim) ? claim : undefined;
+  const node = waiting?.metadata.annotations?.[volumeAnnotations.selectedNode];
   const stray = cancelOrders(orders, node);
-  if (stray || node === undefined) return stray ?? WAIT;
+  if (stray) return stray;
+  if (node === undefined) return waiting ? { do: 'select node' } : WAIT;
   const order = orders.get(node) ?? '';
   if (order === 'create') return WAIT;
   return isVolumePath(order, name) ? { do: 'create volume', node, path: order } : { do: 'create directory', node };
@@ -72,12 +74,10 @@ function cancelOrders(orders: VolumeState['orders'], except?: string): Step | un
   return undefined;
 }
 
-/** The node selected for a claim that waits for a local-path volume. */
-function nodeFor({ metadata, spec }: PersistentVolumeClaim): string | undefined {
-  if (metadata.deletionTimestamp || spec.volumeName) return undefined;
-  if (metadata.annotations?.[volumeAnnotations.storageProvisioner] !== PROVISIONER) return undefined;
-  return metadata.annotations[volumeAnnotations.selectedNode];
-}
+const awaitsVolume = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
+  !metadata.deletionTimestamp &&
+  !spec.volumeName &&
+  metadata.annotations?.[volumeAnnotations.storageProvisioner] === PROVISIONER;
 
 /** The object is being deleted, and will not be released with the Delete policy any more. */
 function isDeletedWithoutData(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): boolean {

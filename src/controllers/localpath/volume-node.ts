@@ -1,4 +1,5 @@
 import type { Node, NodeSelectorTerm, PersistentVolume } from '../../api/core/v1.gen.ts';
+import { isNodeReady } from '../../api/node-conditions.ts';
 import { isReachableFrom } from '../../api/persistent-volumes.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
@@ -22,4 +23,14 @@ export function inferNode(volume: PersistentVolume, nodes: readonly Node[]): str
   if (nodes.some(({ metadata }) => metadata.name === hostname)) return hostname;
   const [node, other] = nodes.filter((one) => isReachableFrom(volume, one));
   return other ? undefined : (node?.metadata.name ?? hostname);
+}
+
+/** The node for a volume that has no pod yet: a Ready one, preferably one that any pod may use, with the fewest volumes. */
+export function pickNode(nodes: readonly Node[], volumesOn: (node: string) => number): string | undefined {
+  const ready = nodes.filter(isNodeReady);
+  const open = ready.filter(
+    ({ spec }) => !spec.unschedulable && !spec.taints?.some(({ effect }) => effect !== 'PreferNoSchedule'),
+  );
+  const names = (open.length > 0 ? open : ready).map(({ metadata }) => metadata.name);
+  return names.sort((a, b) => volumesOn(a) - volumesOn(b))[0];
 }
