@@ -120,6 +120,22 @@ test('a volume that is recycled is emptied by a pod and can be bound again', asy
   expect(await cluster.events()).toEqual(['VolumeRecycled: Volume recycled']);
 });
 
+test("another pod with the recycler's name is neither deleted nor believed", async () => {
+  await volume('disk', '1Gi', { persistentVolumeReclaimPolicy: 'Recycle' });
+  await claim('data', '1Gi');
+  const { uid = '' } = (await cluster.get(persistentvolumes, 'disk')).spec.claimRef ?? {};
+  const api = cluster.client.resource(pods);
+  const other = await api.create('default', {
+    metadata: { name: 'recycler-for-disk', annotations: { 'skiff.dev/recycles-after': uid } },
+    spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'app' }] },
+  });
+  await api.updateStatus({ ...other, status: { ...other.status, phase: 'Succeeded' } });
+  await remove('data');
+  expect(await phases()).toEqual({ disk: 'Failed' });
+  expect((await api.get('default', 'recycler-for-disk')).metadata.deletionTimestamp).toBeUndefined();
+  expect((await cluster.events()).join()).toContain("is not this volume's recycler");
+});
+
 test.each<[string, Draft<PersistentVolume['spec']>, Draft<PersistentVolumeClaim['spec']>]>([
   ['its class', { storageClassName: 'gold' }, {}],
   ['its access modes', {}, { accessModes: ['ReadWriteOncePod'] }],

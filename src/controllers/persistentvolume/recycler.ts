@@ -3,6 +3,7 @@ import { isNotFound } from '../../api/errors.ts';
 import type { Draft } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
+import { deepEqual } from '../../schema/equal.ts';
 
 const NAMESPACE = 'default';
 /** The claim that a pod scrubs a volume after: what an earlier one left behind says nothing about this time. */
@@ -29,6 +30,9 @@ export class Recycler {
       await this.#client.resource(pods).create(NAMESPACE, recyclerPod(volume));
       return 'running';
     }
+    // Anyone who may create pods there can take the name. Such a pod has emptied nothing, and is not Skiff's to delete.
+    if (!mountsVolume(pod, volume))
+      return { failed: `pod ${NAMESPACE}/${pod.metadata.name} is not this volume's recycler; delete it` };
     const { phase, message } = pod.status;
     const isEarlier = pod.metadata.annotations?.[AFTER] !== volume.spec.claimRef?.uid;
     if (!isEarlier && phase !== 'Succeeded' && phase !== 'Failed') return 'running';
@@ -53,6 +57,9 @@ const recyclerPodName = ({ metadata }: PersistentVolume): string => `${PREFIX}${
 /** The name of the volume that a pod empties; undefined for other pods. */
 export const recycledVolume = ({ metadata }: Pod): string | undefined =>
   metadata.namespace === NAMESPACE && metadata.name.startsWith(PREFIX) ? metadata.name.slice(PREFIX.length) : undefined;
+
+const mountsVolume = (pod: Pod, { spec: { hostPath, nfs } }: PersistentVolume): boolean =>
+  pod.spec.volumes?.some((one) => (hostPath ? one.hostPath?.path === hostPath.path : deepEqual(one.nfs, nfs))) ?? false;
 
 function recyclerPod(volume: PersistentVolume): Draft<Pod> {
   const { hostPath, nfs, claimRef } = volume.spec;

@@ -108,7 +108,7 @@ export async function deleteClaim(client: Client, claim: ResourceClaim): Promise
       const finalizers = current.metadata.finalizers?.filter((finalizer) => finalizer !== deleteProtectionFinalizer);
       return resource.update({ ...current, metadata: { ...current.metadata, finalizers } });
     });
-    await resource.delete(namespace, name);
+    await resource.delete(namespace, name, { preconditions: { uid: claim.metadata.uid } });
   } catch (error) {
     if (!isNotFound(error)) throw error;
   }
