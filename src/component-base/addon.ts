@@ -130,6 +130,25 @@ export interface NodeServices {
   readonly logFile: (name: 'ingress') => string;
   /** Routes the node's cluster DNS traffic to `server`, or stops doing so. */
   readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
+  /** Keeps Services and pods off the ingress proxy's ports. Replaces the earlier reservations, and answers each request. */
+  readonly reservePorts: (requests: readonly PortRequest[]) => Promise<readonly PortAnswer[]>;
+}
+
+export interface PortRequest {
+  readonly protocol: 'tcp' | 'udp';
+  /** Absent: every address. */
+  readonly address?: string;
+  readonly port: number;
+  /** The namespaces that chose the port; none if an administrator did. */
+  readonly namespaces: readonly string[];
+  /** It has the port already, and so keeps it against pods and Services. */
+  readonly isServed: boolean;
+}
+
+export interface PortAnswer {
+  readonly refusal: string | undefined;
+  /** The address is another node's, which decides for itself. */
+  readonly isRemote: boolean;
 }
 
 export interface NodeDnsServer {

@@ -12,3 +12,6 @@ export const dnsServiceIP = (serviceClusterIpRange: string): string => inPrimary
  * it, or fail to start later. A fixed port keeps the rules valid while the agent restarts.
  */
 export const NODE_DNS_PORT = 10053;
+
+/** The default port of the proxy's /healthz, as in kube-proxy. */
+export const PROXY_HEALTH_PORT = 10256;

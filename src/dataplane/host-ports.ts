@@ -1,4 +1,4 @@
-import type { Pod } from '../api/core/v1.gen.ts';
+import type { ObjectReference, Pod } from '../api/core/v1.gen.ts';
 import { isPodTerminal } from '../api/pod-status.ts';
 import { canonicalAddress, familyOf } from '../utils/ip.ts';
 
@@ -9,6 +9,9 @@ export interface HostPort {
   readonly hostPort: number;
   readonly podIP: string;
   readonly podPort: number;
+  readonly pod?: ObjectReference;
+  /** Without a hostIP: addresses at which the host keeps the port. */
+  readonly exceptAt?: readonly string[];
 }
 
 const PROTOCOLS = { TCP: 'tcp', UDP: 'udp', SCTP: 'sctp' } as const;
@@ -20,13 +23,15 @@ export function hostPortsOf(pod: Pod): HostPort[] {
   const sandbox = pod.status.conditions?.find(({ type }) => type === 'PodReadyToStartContainers');
   if (sandbox?.status === 'False') return [];
   const podIPs = (pod.status.podIPs?.map(({ ip }) => ip) ?? [pod.status.podIP ?? '']).filter(familyOf);
+  const { namespace, name, uid } = pod.metadata;
+  const reference = { apiVersion: 'v1', kind: 'Pod', namespace, name, uid };
   const sidecars = (pod.spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   return [...sidecars, ...pod.spec.containers]
     .flatMap(({ ports = [] }) => ports)
     .flatMap(({ hostPort, hostIP, containerPort, protocol }) => {
       if (!hostPort) return [];
       const address = hostIP ? canonicalAddress(hostIP) : undefined;
-      const port = { protocol: PROTOCOLS[protocol], hostPort, podPort: containerPort };
+      const port = { protocol: PROTOCOLS[protocol], hostPort, podPort: containerPort, pod: reference };
       // Also drops a hostIP that is no address: the API does not validate it, and it ends up in a rule.
       return podIPs
         .filter((podIP) => address === undefined || familyOf(address) === familyOf(podIP))

@@ -5,7 +5,7 @@ import type { ContainerRef, KubeletBackend } from './backend/types.ts';
 import type { PodCgroups } from './cgroups/pod-cgroups.ts';
 import { podUid } from './container/pod.ts';
 import type { RuntimePod } from './container/state.ts';
-import { mirroredUid } from './container/static-pod.ts';
+import { mirroredBy, mirroredUid } from './container/static-pod.ts';
 import type { StatusManager } from './pods/status-manager.ts';
 import type { PodWorkers } from './pods/workers.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
@@ -36,7 +36,7 @@ export function createBackend(options: BackendOptions): KubeletBackend {
     pod: (namespace, name) => {
       const stored = informer.store.get(namespace, name);
       const staticUid = stored && mirroredUid(stored);
-      const pod = staticUid ? workers.get(staticUid)?.pod : stored;
+      const pod = staticUid ? mirroredBy(stored, workers.get(staticUid)?.pod) : stored;
       return pod && statuses.current(pod);
     },
     container: (pod, name, previous) => containerRef(pod, cache.get(podUid(pod)), name, previous ?? false),

@@ -12,13 +12,13 @@ export type UdpFrontends = Map<string, ReadonlySet<string>>;
 
 export function serviceFrontends(ports: readonly ServicePortInfo[], nodeIPs: readonly string[]): UdpFrontends {
   const frontends: UdpFrontends = new Map();
-  for (const { protocol, endpoints, clusterIP, externalIPs, loadBalancerIPs, port, nodePort } of ports) {
+  for (const { protocol, endpoints, clusterIP, externalIPs, loadBalancerIPs, balanced, port, nodePort } of ports) {
     if (protocol !== 'udp') continue;
     const serving = endpoints.filter((endpoint) => endpoint.ready || (endpoint.serving && endpoint.terminating));
     const targets = new Set(serving.map((endpoint) => `${endpoint.ip} ${endpoint.port}`));
     for (const address of [clusterIP, ...externalIPs, ...loadBalancerIPs]) frontends.set(`${address} ${port}`, targets);
     const family = familyOf(clusterIP);
-    if (loadBalancerIPs.length > 0 && family === 'IPv4') frontends.set(`${LOCALHOST} ${port}`, targets);
+    if (balanced && family === 'IPv4') frontends.set(`${LOCALHOST} ${port}`, targets);
     for (const address of nodePort > 0 ? [...nodeIPs, LOCALHOST] : []) {
       if (familyOf(address) === family) frontends.set(`${address} ${nodePort}`, targets);
     }

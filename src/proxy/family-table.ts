@@ -46,11 +46,11 @@ export class FamilyTable {
   }
 
   /** `owners` are Services ("namespace/name") and NODE_OWNERS. */
-  async prepare(
+  prepare(
     owners: ReadonlySet<string>,
     node: NodeInfo,
     portsOf: (service: string) => readonly ServicePortInfo[],
-  ): Promise<TableUpdate> {
+  ): TableUpdate {
     const { family } = this;
     const fragments = new Map<string, Fragment | undefined>();
     const frontends = new Map<string, UdpFrontends>();
@@ -67,7 +67,7 @@ export class FamilyTable {
     // Selectors are few, and stay until the agent restarts.
     for (const selector of selectors) fragments.set(`~${selector}`, selectorFragment(family, selector));
     if (owners.has(HOST_PORTS)) frontends.set(HOST_PORTS, hostPortFrontends(this.#nodeRules.hostPorts(family, node)));
-    await this.#nodeRules.addTo(family, fragments, owners, node);
+    this.#nodeRules.addTo(family, fragments, owners, node);
 
     const withConntrack = (plan: Plan): Plan => ({
       text: plan.text,
@@ -83,7 +83,7 @@ export class FamilyTable {
       findRejected: async () => {
         const common = new Map<string, Fragment | undefined>([[BASE, baseFragment(family, node)]]);
         for (const selector of selectors) common.set(selector, selectorFragment(family, selector));
-        await this.#nodeRules.addTo(family, common, new Set(NODE_OWNERS), node);
+        this.#nodeRules.addTo(family, common, new Set(NODE_OWNERS), node);
         return findRejected(this.#run, family, [...common], services);
       },
     };

@@ -29,7 +29,7 @@ export function hostPortFragment(
     ['host-ports', { rules: lookUps }],
   ]);
   const elements = new Map<string, string>();
-  for (const { protocol, hostIP, hostPort, podIP, podPort } of ports) {
+  for (const { protocol, hostIP, hostPort, podIP, podPort, exceptAt = [] } of ports) {
     const chain = `host-port-${protocol}-${podIP.replaceAll(':', '.')}-${podPort}`;
     const key = `${protocol} . ${hostPort}`;
     chains.set(chain, { rules: [`meta l4proto ${protocol} dnat to ${joinHostPort(podIP, podPort)}`] });
@@ -37,6 +37,7 @@ export function hostPortFragment(
       hostIP ? elementKey('host-ip-ports', `${hostIP} . ${key}`) : elementKey('host-ports', key),
       `goto ${chain}`,
     );
+    for (const kept of exceptAt) elements.set(elementKey('host-ip-ports', `${kept} . ${key}`), 'accept');
     elements.set(elementKey('hairpin', `${podIP} . ${podIP}`), '');
     const local = hostIP ?? LOCALHOST;
     if (onLocalhost && local.startsWith('127.')) publishOnLocalhost({ chains, elements }, key, chain, local);

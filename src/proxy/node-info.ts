@@ -14,6 +14,8 @@ export interface NodeInfo extends NodeTopology {
   readonly dns?: { readonly address: string; readonly port: number };
   /** The overlay whose packets are accepted only from nodes. */
   readonly vxlan?: VxlanIdentity;
+  /** The ports ("tcp . 10256") of the agent's own servers, with their use. */
+  readonly reservedPorts?: ReadonlyMap<string, string>;
   /** Enables localhost ports and MSS clamping. */
   readonly canRewritePackets?: boolean;
   /** A host port without a hostIP answers at `nodeIPs` and localhost, not at every local address. */

@@ -3,7 +3,8 @@ import type { HostPort } from '../dataplane/host-ports.ts';
 import { familyOf, type IPFamily } from '../utils/ip.ts';
 import { clusterTrafficFragment } from './cluster-traffic.ts';
 import { hostPortFragment } from './host-ports.ts';
-import { localhostFragment, localhostPortsOf } from './localhost.ts';
+import type { Listeners } from './listeners.ts';
+import { LOCALHOST, localhostFragment, localhostPortsOf } from './localhost.ts';
 import { localhostSource, type NodeInfo } from './node-info.ts';
 import type { ServicePortInfo } from './service-ports.ts';
 
@@ -17,18 +18,11 @@ const DNS_PORT = 53;
 
 /** The rules that do not come from Services: host ports, firewall marks and localhost. */
 export class NodeRules {
+  /** Those that the pods may have. */
   podHostPorts: readonly HostPort[] = [];
   peerIPs: readonly string[] = [];
+  listeners: Listeners = new Map();
   readonly #localhostPorts = new Map<string, readonly string[]>();
-  readonly #readListeners: () => Promise<ReadonlySet<string>>;
-
-  constructor(readListeners: () => Promise<ReadonlySet<string>>) {
-    this.#readListeners = readListeners;
-  }
-
-  get publishesOnLocalhost(): boolean {
-    return this.#localhostPorts.size > 0;
-  }
 
   /** The pods' host ports, and port 53 of the node's DNS server for queries from other nodes. */
   hostPorts(family: IPFamily, node: NodeInfo): readonly HostPort[] {
@@ -39,12 +33,12 @@ export class NodeRules {
   }
 
   /** Adds the fragments of the `dirty` owners to `fragments`, which holds those of the changed Services. */
-  async addTo(
+  addTo(
     family: IPFamily,
     fragments: Map<string, Fragment | undefined>,
     dirty: ReadonlySet<string>,
     node: NodeInfo,
-  ): Promise<void> {
+  ): void {
     const source = family === 'IPv4' ? localhostSource(node) : undefined;
     if (dirty.has(HOST_PORTS)) {
       const onlyAt = node.hostPortsOnNodeIPs ? node.nodeIPs.find((ip) => familyOf(ip) === family) : undefined;
@@ -60,8 +54,10 @@ export class NodeRules {
       else this.#localhostPorts.delete(owner);
     }
     if (!changed) return;
-    const listeners = this.publishesOnLocalhost ? await this.#readListeners() : undefined;
-    const taken = [...this.#localhostPorts.values()].flat().filter((port) => listeners?.has(port));
+    const answersOnLocalhost = (address: string) => [LOCALHOST, '0.0.0.0', '::'].includes(address);
+    const taken = [...this.#localhostPorts.values()]
+      .flat()
+      .filter((port) => this.listeners.get(port)?.some(answersOnLocalhost));
     fragments.set(
       LISTENERS,
       source === undefined ? undefined : localhostFragment(source, taken, node.localhostPriority),

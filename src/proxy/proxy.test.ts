@@ -20,7 +20,7 @@ let events: string[];
 let present: boolean;
 let hold: Promise<void> | undefined;
 let flows: string;
-let listeners: Set<string>;
+let listeners: Map<string, string[]>;
 
 const MARKER = 'add chain ip skiff agent-transaction\ndelete chain ip skiff agent-transaction\n';
 
@@ -52,7 +52,7 @@ beforeEach(() => {
   present = true;
   hold = undefined;
   flows = '';
-  listeners = new Set();
+  listeners = new Map();
 });
 
 const recorder: EventRecorder = {
@@ -298,7 +298,10 @@ describe('the proxy', () => {
 
   test('a program that listens on localhost keeps its port for as long as it does', async () => {
     const proxy = await synced();
-    listeners = new Set(['tcp . 80', 'tcp . 22']);
+    listeners = new Map([
+      ['tcp . 80', ['127.0.0.1']],
+      ['tcp . 22', ['0.0.0.0']],
+    ]);
     cluster.put(
       services,
       makeService('a', { type: 'LoadBalancer' }, { status: { loadBalancer: { ingress: [{ ip: '192.0.2.10' }] } } }),
@@ -307,7 +310,7 @@ describe('the proxy', () => {
     await clock.advance(20_000);
     expect(scripts).toHaveLength(2);
     expect(scripts[1]).toContain('add element ip skiff localhost-listeners { tcp . 80 }');
-    listeners = new Set();
+    listeners = new Map();
     await clock.advance(5010);
     expect(scripts[2]).toBe('delete element ip skiff localhost-listeners { tcp . 80 }\n');
     await proxy.stop();

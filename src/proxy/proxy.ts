@@ -1,9 +1,11 @@
 import { type Service, services } from '../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../api/discovery/v1.gen.ts';
+import type { PortGrants } from '../api/port-grants.ts';
 import { SERVICE_INDEX, serviceOfSlice } from '../api/service-slices.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { keyOf } from '../client/store.ts';
+import type { PortAnswer, PortRequest } from '../component-base/addon.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
 import { TRANSACTION_MARKER } from '../dataplane/names.ts';
 import { createNft, deleteTableScript, type Nft } from '../dataplane/nft.ts';
@@ -12,21 +14,23 @@ import type { Plan } from '../dataplane/table.ts';
 import { deepEqual } from '../schema/equal.ts';
 import type { Clock, Timer } from '../utils/clock.ts';
 import { familiesOf } from '../utils/ip.ts';
+import { localAddresses } from '../utils/local-addresses.ts';
 import type { Logger } from '../utils/log.ts';
 import { poll } from '../utils/poll.ts';
 import { FamilyTable, type TableUpdate } from './family-table.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
-import { readLocalhostListeners } from './listeners.ts';
+import { type Listeners, readListeners } from './listeners.ts';
 import { ProxyMetrics } from './metrics.ts';
 import type { NodeInfo } from './node-info.ts';
 import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS } from './node-rules.ts';
+import { PublishedPorts } from './published-ports.ts';
 import { isProxied, servicePorts, sizeProblem } from './service-ports.ts';
 
 export interface ProxyOptions extends NodeInfo {
   readonly informers: InformerFactory;
   /** The first transaction waits for this, so that it does not remove host ports that an earlier agent set up. */
   readonly inputsReady?: Promise<void>;
-  readonly readListeners?: () => Promise<ReadonlySet<string>>;
+  readonly readListeners?: () => Promise<Listeners>;
   /** Gets a warning for each Service that cannot be programmed. */
   readonly recorder?: EventRecorder;
   readonly clock: Clock;
@@ -45,6 +49,9 @@ export interface RunningProxy {
   setHostPorts(ports: readonly HostPort[]): void;
   /** The addresses of the other nodes. */
   setPeers(ips: readonly string[]): void;
+  setPortGrants(grants: PortGrants): void;
+  /** See `NodeServices.reservePorts`. */
+  reservePorts(requests: readonly PortRequest[]): Promise<readonly PortAnswer[]>;
   /** Rewrites the whole table. */
   resync(): void;
   /** Rewrites the table if it has been flushed. */
@@ -59,7 +66,7 @@ type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | '
 const MIN_SYNC_MS = 10;
 const FIRST_RETRY_MS = 1000;
 const LAST_RETRY_MS = 8000;
-/** The kernel has no event for a new listening socket. Polled only while ports are published on localhost. */
+/** The kernel has no event for a new listening socket. Polled only while ports are published. */
 const LISTENERS_POLL_MS = 5000;
 /** A backstop: changes to the table normally arrive as events (network/rule-repair.ts). */
 const CHECK_MS = 60_000;
@@ -82,7 +89,9 @@ class ServiceProxy implements RunningProxy {
   #options: ProxyOptions;
   readonly #nft: Nft;
   readonly #healthChecks: HealthCheckServers;
-  readonly #nodeRules: NodeRules;
+  readonly #nodeRules = new NodeRules();
+  readonly #published: PublishedPorts;
+  readonly #inputs: Promise<unknown>;
   readonly #tables: readonly FamilyTable[];
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
@@ -108,7 +117,6 @@ class ServiceProxy implements RunningProxy {
     const { clock } = options;
     this.#options = options;
     this.#nft = options.nft ?? createNft(options.run);
-    this.#nodeRules = new NodeRules(options.readListeners ?? readLocalhostListeners);
     const families = familiesOf(options.serviceCIDRs);
     this.#tables = families.map((family) => new FamilyTable(family, options, this.#nodeRules, options.run ?? run));
     this.metrics = new ProxyMetrics(families, clock);
@@ -123,9 +131,21 @@ class ServiceProxy implements RunningProxy {
     });
     this.#services = options.informers.informer(services);
     this.#slices = options.informers.informer(endpointslices).addIndex(SERVICE_INDEX, serviceOfSlice);
+    this.#published = new PublishedPorts({
+      services: this.#services,
+      slices: this.#slices,
+      readListeners: options.readListeners ?? readListeners,
+      localAddresses,
+      onRefusal: (of, why) => {
+        const problem = `does not forward a port: ${why}`;
+        if (typeof of === 'string') this.#warn(of, 'PortUnavailable', problem);
+        else options.recorder?.event(of, 'Warning', 'PortUnavailable', `Node ${options.nodeName} ${problem}`);
+      },
+    });
     this.#unsubscribe = options.externalProxy ? [] : this.#watchServices();
     // Partial state must not replace the rules that an earlier agent left.
-    Promise.all([this.#services.hasSynced, this.#slices.hasSynced, options.inputsReady]).then(
+    this.#inputs = Promise.all([this.#services.hasSynced, this.#slices.hasSynced, options.inputsReady]);
+    this.#inputs.then(
       () => {
         this.#listed = true;
         this.#schedule(0);
@@ -177,15 +197,28 @@ class ServiceProxy implements RunningProxy {
   }
 
   setHostPorts(ports: readonly HostPort[]): void {
-    if (deepEqual(ports, this.#nodeRules.podHostPorts)) return;
-    this.#nodeRules.podHostPorts = ports;
+    if (deepEqual(ports, this.#published.podHostPorts)) return;
+    this.#published.podHostPorts = ports;
     this.#mark(HOST_PORTS);
   }
 
   setPeers(ips: readonly string[]): void {
     if (deepEqual(ips, this.#nodeRules.peerIPs)) return;
     this.#nodeRules.peerIPs = ips;
+    this.#published.peerIPs = new Set(ips);
     this.#mark(PEERS);
+  }
+
+  setPortGrants(grants: PortGrants): void {
+    this.#published.grants = grants;
+    this.#mark(LISTENERS);
+  }
+
+  async reservePorts(requests: readonly PortRequest[]): Promise<readonly PortAnswer[]> {
+    if (requests.length > 0) await this.#inputs;
+    const { answers, changed } = this.#published.reserveForIngress(requests, this.#options);
+    if (changed) this.#mark(LISTENERS);
+    return answers;
   }
 
   get rewroteRecently(): boolean {
@@ -301,7 +334,7 @@ class ServiceProxy implements RunningProxy {
     return this.#services.store.get(key.slice(0, slash), key.slice(slash + 1));
   }
 
-  #prepare(owners: ReadonlySet<string>): Promise<TableUpdate[]> {
+  #prepare(owners: ReadonlySet<string>): TableUpdate[] {
     const node = this.#options;
     const prepare = (table: FamilyTable) =>
       table.prepare(owners, node, (key) => {
@@ -309,16 +342,21 @@ class ServiceProxy implements RunningProxy {
         const slices = this.#slices.store.byIndex(SERVICE_INDEX, key);
         const problem = service && sizeProblem(service, slices, table.family);
         if (problem) this.#warn(key, 'FailedToProgramService', `cannot program the Service: ${problem}`);
-        return service && !problem ? servicePorts(service, slices, table.family, node.nodeName) : [];
+        const ports = service && !problem ? servicePorts(service, slices, table.family, node.nodeName) : [];
+        return this.#published.servicePorts(key, table.family, ports);
       });
-    return Promise.all(this.#tables.map(prepare));
+    return this.#tables.map(prepare);
   }
 
   /** Writes the rules of `owners`. Services whose rules are refused are left out, so that they do not block the others. */
-  async #write(owners: ReadonlySet<string>, full: boolean): Promise<void> {
+  async #write(changed: ReadonlySet<string>, full: boolean): Promise<void> {
+    const owners = new Set(changed);
+    await this.#published.refresh(owners, this.#options);
+    this.#nodeRules.listeners = this.#published.listeners;
+    if (owners.has(HOST_PORTS)) this.#nodeRules.podHostPorts = this.#published.hostPorts();
     const apply = (updates: readonly TableUpdate[]) =>
       full ? this.#replaceAll(updates) : this.#apply(updates.map((update) => update.incremental()));
-    const updates = await this.#prepare(owners);
+    const updates = this.#prepare(owners);
     try {
       await apply(updates);
     } catch (error) {
@@ -329,7 +367,7 @@ class ServiceProxy implements RunningProxy {
         this.#rejected.add(key);
         this.#warn(key, 'FailedToProgramService', `cannot program the Service: ${cause}`);
       }
-      await apply(await this.#prepare(owners));
+      await apply(this.#prepare(owners));
     }
   }
 
@@ -362,7 +400,7 @@ class ServiceProxy implements RunningProxy {
       this.#rejected.clear();
       void this.verify();
     });
-    if (!this.#nodeRules.publishesOnLocalhost) return;
+    if (this.#published.isEmpty) return;
     this.#listenersPoll ??= clock.after(LISTENERS_POLL_MS, () => {
       this.#listenersPoll = undefined;
       this.#mark(LISTENERS);

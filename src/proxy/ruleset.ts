@@ -40,7 +40,7 @@ class FragmentBuilder implements ServiceFragment {
 
   port(port: ServicePortInfo): void {
     const { cluster, local, any } = categorizeEndpoints(port, this.#node);
-    const hasExternal = port.nodePort > 0 || port.externalIPs.length > 0 || port.loadBalancerIPs.length > 0;
+    const hasExternal = port.nodePort > 0 || port.externalIPs.length > 0 || port.balanced;
     const usesCluster = cluster.length > 0 && (!port.internalLocal || hasExternal);
     const usesLocal = local.length > 0 && (port.internalLocal || (hasExternal && port.externalLocal));
     for (const endpoint of [...(usesCluster ? cluster : []), ...(usesLocal ? local : [])]) {
@@ -115,12 +115,12 @@ class FragmentBuilder implements ServiceFragment {
     if (to.cluster.length > 0) this.#localhost(port, to.clusterChain);
   }
 
-  #localhost({ protocol, port, nodePort, loadBalancerIPs, sourceRanges }: ServicePortInfo, target: string): void {
+  #localhost({ protocol, port, nodePort, balanced, sourceRanges }: ServicePortInfo, target: string): void {
     const source = localhostSource(this.#node);
     if (this.#family !== 'IPv4' || source === undefined) return;
     if (nodePort > 0) publishOnLocalhost(this, `${protocol} . ${nodePort}`, target);
     const admitsNode = (range: string) => rangeContains(range, source) || rangeContains(range, LOCALHOST);
-    if (loadBalancerIPs.length > 0 && (sourceRanges.length === 0 || sourceRanges.some(admitsNode))) {
+    if (balanced && (sourceRanges.length === 0 || sourceRanges.some(admitsNode))) {
       publishOnLocalhost(this, `${protocol} . ${port}`, target);
     }
   }

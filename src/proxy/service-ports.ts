@@ -1,6 +1,6 @@
 import type { Service } from '../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../api/discovery/v1.gen.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
+import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../api/load-balancer.ts';
 import { getOrCreate } from '../utils/get-or-create.ts';
 import { familyOf, familyOfRange, type IPFamily, looseAddress } from '../utils/ip.ts';
 
@@ -30,6 +30,8 @@ export interface ServicePortInfo {
   readonly nodePort: number;
   readonly externalIPs: readonly string[];
   readonly loadBalancerIPs: readonly string[];
+  /** The port has a load balancer, even if `loadBalancerIPs` has no address that this node translates. */
+  readonly balanced: boolean;
   /** A node holds the load balancer's addresses, which are not the node's own. */
   readonly held: boolean;
   /** Empty: any. Those of the family only. */
@@ -109,10 +111,14 @@ export function servicePorts(
   };
   const hasNodePorts = spec.type === 'NodePort' || isBalancer;
   const backends = backendsByPort(slices, family);
+  const isAssigned = assignedPorts(service);
   return (spec.ports ?? []).map((port) => {
+    const loadBalancerIPs = isAssigned(port) ? shared.loadBalancerIPs : [];
     const protocol = port.protocol ?? 'TCP';
     return {
       ...shared,
+      loadBalancerIPs,
+      balanced: loadBalancerIPs.length > 0,
       portName: port.name ?? '',
       protocol: protocol.toLowerCase() as Lowercase<typeof protocol>,
       port: port.port,

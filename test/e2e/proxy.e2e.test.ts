@@ -61,7 +61,7 @@ describe.skipIf(reason !== undefined)('rules in the kernel', () => {
     const started = startProxy({
       canRewritePackets: true,
       useEndpointMaps: await supportsNumgenKeys(node),
-      readListeners: async () => new Set(),
+      readListeners: async () => new Map(),
       informers: cluster.informers,
       nodeName: 'node',
       nodeIPs: ['192.0.2.10', '127.0.0.1'],

@@ -42,6 +42,9 @@ export const ingress: Addon = {
       kubeSystem: [{ ...status, verbs: [...watch, 'patch'] }],
     },
     start: async (context) => (await import('./node/activation.ts')).startOnDemand(context, sources),
-    cleanUp: async (services) => (await import('./node/teardown.ts')).removeDataPlane(services),
+    cleanUp: async (services) => {
+      await (await import('./node/teardown.ts')).removeDataPlane(services);
+      await services.reservePorts([]);
+    },
   },
 };

@@ -27,6 +27,7 @@ import { allOrderedPlugins, type PluginName } from './names.ts';
 import { namespaceAutoProvision, namespaceExists } from './namespace-existence.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeDeclaredFeatureValidator } from './node-declared-features.ts';
+import { loadBalancerProtection, portGrantValidation } from './node-ports.ts';
 import { nodeRestriction } from './node-restriction/node-restriction.ts';
 import { ownerReferencesPermissionEnforcement } from './owner-references.ts';
 import { podGroupProtection, podGroupWorkloadExists } from './pod-groups.ts';
@@ -129,6 +130,8 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
     parts.beforeValidation,
     // Guards of Skiff's own components. They cannot be disabled.
     localPathProtection(readers, authorizer),
+    loadBalancerProtection(),
+    portGrantValidation(),
     ...made(allOrderedPlugins.slice(validating)),
   ];
 }

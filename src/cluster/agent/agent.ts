@@ -32,7 +32,10 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
   return ComponentManager.run(async (manager) => {
     const context = await connectAgent(flags, options.log, manager);
     const addonsReady = Promise.withResolvers<void>();
-    const network = manager.add('network', await startNodeNetwork({ ...context, addonsReady: addonsReady.promise }));
+    const network = manager.add(
+      'network',
+      await startNodeNetwork({ ...context, kubeletPort: kubelet.config.port, addonsReady: addonsReady.promise }),
+    );
     const policy = await startNodePolicy(context, manager);
     context.informers.start();
     const { nodeName, clusterCidr, serviceClusterIpRange, clusterDomain, resolvConf, metrics } = context;
@@ -49,6 +52,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
       resolvConf,
       metrics,
       setDnsServer,
+      reservePorts: network.reservePorts,
     });
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);
     manager.add('tunnels', startNodeTunnels(context));

@@ -3,7 +3,7 @@ import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
-import type { NodeDnsServer } from '../../component-base/addon.ts';
+import type { NodeDnsServer, NodeServices } from '../../component-base/addon.ts';
 import { NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
 import { CLUSTER_TRAFFIC_MARK, kernelNames } from '../../dataplane/names.ts';
@@ -20,6 +20,7 @@ import { type NetworkPaths, predatesRecord } from '../../network/record.ts';
 import { startRuleRepair } from '../../network/rule-repair.ts';
 import { vxlanIdentity } from '../../network/vxlan.ts';
 import { deleteFlows } from '../../proxy/conntrack.ts';
+import { portKey } from '../../proxy/listeners.ts';
 import { startProxy } from '../../proxy/proxy.ts';
 import { startStatusServers } from '../../proxy/status-servers.ts';
 import type { Clock } from '../../utils/clock.ts';
@@ -31,6 +32,7 @@ import type { HostAddress } from '../addressing/addresses.ts';
 import { splitRanges } from '../addressing/ip-range.ts';
 import type { NetworkSettings } from '../addressing/network-settings.ts';
 import { followNodeIPs } from './node-addresses.ts';
+import { watchPortGrants } from './port-grants.ts';
 import { type ProxyFlags, readProxyFlags } from './proxy-flags.ts';
 
 export interface NodeNetworkOptions extends ProxyFlags {
@@ -39,6 +41,7 @@ export interface NodeNetworkOptions extends ProxyFlags {
   /** In the cluster's primary IP family. */
   readonly address: HostAddress;
   readonly nodeIp?: string;
+  readonly kubeletPort: number;
   readonly serviceClusterIpRange: string;
   readonly networkSettings: NetworkSettings;
   /** The first rules and the CNI configuration wait for this, so that they include the DNS server. */
@@ -59,6 +62,7 @@ export interface NodeNetwork {
   /** Reports the address of each pod whose veth has disappeared. */
   onPodLinkLost(listener: (address: string) => void): void;
   readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
+  readonly reservePorts: NodeServices['reservePorts'];
   /** Rules and routes stay, so that connections survive a restart of the agent. */
   stop(): Promise<void>;
 }
@@ -162,7 +166,15 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     }
   }
 
-  const lists = [pods, informers.informer(services), informers.informer(endpointslices)];
+  const grants = watchPortGrants({ client, clock, log }, (data) => proxy.setPortGrants(data));
+  const reservedPorts = new Map([
+    [portKey('tcp', options.kubeletPort), 'the kubelet'],
+    [portKey('tcp', NODE_DNS_PORT), 'cluster DNS'],
+    [portKey('udp', NODE_DNS_PORT), 'cluster DNS'],
+  ]);
+  if (bindAddresses.healthz && !externalProxy)
+    reservedPorts.set(portKey('tcp', bindAddresses.healthz.port), "the proxy's health check");
+  const lists = [pods, grants, informers.informer(services), informers.informer(endpointslices)];
   const proxy = startProxy({
     ...common,
     nodeIPs,
@@ -172,6 +184,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     hostPortsOnNodeIPs: options.hostPortAddresses === 'node',
     localhostPriority: options.localhostPriority,
     useEndpointMaps,
+    reservedPorts,
     recorder,
     inputsReady: Promise.all([options.addonsReady, view.synced, ...lists.map((informer) => informer.hasSynced)]).then(
       () => {
@@ -219,8 +232,9 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
       dns = server;
       if (listed) await routing.sync();
     },
+    reservePorts: (requests) => proxy.reservePorts(requests),
     async stop() {
-      const watchers = [addresses, view, pods, cniConfig, monitor, status];
+      const watchers = [addresses, view, pods, grants, cniConfig, monitor, status];
       const loops = [repair, loadBalancers, bandwidth, routing, podServices, portmap];
       await Promise.all([...watchers, ...loops].map((part) => part?.stop()));
       await proxy.stop();

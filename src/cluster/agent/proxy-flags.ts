@@ -1,3 +1,4 @@
+import { PROXY_HEALTH_PORT } from '../../component-base/service-addresses.ts';
 import type { ListenAddress } from '../../proxy/http-listener.ts';
 import { parseBindAddress } from '../addressing/bind-address.ts';
 import type { AgentOptions } from './options.ts';
@@ -12,7 +13,7 @@ export function readProxyFlags(flags: ProxyFlags): { healthz?: ListenAddress; me
   const everywhere = flags.clusterCidr.includes(':') ? '::' : '0.0.0.0';
   const { proxyHealthzBindAddress = everywhere, proxyMetricsBindAddress = '127.0.0.1' } = flags;
   return {
-    healthz: parseBindAddress(proxyHealthzBindAddress, 'proxy-healthz-bind-address', 10256),
+    healthz: parseBindAddress(proxyHealthzBindAddress, 'proxy-healthz-bind-address', PROXY_HEALTH_PORT),
     metrics: parseBindAddress(proxyMetricsBindAddress, 'proxy-metrics-bind-address', 10249),
   };
 }

@@ -3,7 +3,8 @@
 import { join } from 'node:path';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { isConflict, isNotFound, isReason } from '../../api/errors.ts';
-import { rolebindings, roles } from '../../api/rbac/v1.gen.ts';
+import { PORT_GRANTS } from '../../api/port-grants.ts';
+import { type PolicyRule, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import { DEFAULT_CLUSTER_DOMAIN, parseClusterDomain } from '../../component-base/cluster-domain.ts';
 import { canonicalRange } from '../../network/host-state.ts';
@@ -41,19 +42,11 @@ export type NetworkConfig = Readonly<Record<keyof typeof networkFlags, string>>;
 
 type Data = Readonly<Record<string, string | undefined>>;
 
-/** Creates or updates the ConfigMap, and lets nodes read it. */
+/** Creates or updates the ConfigMap, and lets nodes read it and the port grants. */
 export async function publishNetworkConfig(client: Client, config: NetworkConfig): Promise<void> {
-  const apiGroup = 'rbac.authorization.k8s.io';
-  const metadata = { name: 'skiff:network-config' };
-  const rules = [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs: ['get'] }];
-  const roleRef = { apiGroup, kind: 'Role', name: metadata.name };
   await Promise.all([
-    ensure(client, roles, namespace, { metadata, rules }),
-    ensure(client, rolebindings, namespace, {
-      metadata,
-      roleRef,
-      subjects: [{ apiGroup, kind: 'Group', name: 'system:nodes' }],
-    }),
+    allowNodes(client, 'skiff:network-config', { resourceNames: [name], verbs: ['get'] }),
+    allowNodes(client, 'skiff:port-grants', { resourceNames: [PORT_GRANTS.name], verbs: ['list', 'watch'] }),
     ensure(client, configmaps, namespace, { metadata: { name }, data: config }),
   ]);
   const live = await client.resource(configmaps).get(namespace, name);
@@ -65,6 +58,23 @@ export async function publishNetworkConfig(client: Client, config: NetworkConfig
       // Another server of the cluster has just done the same.
       if (!isConflict(error)) throw error;
     });
+}
+
+async function allowNodes(
+  client: Client,
+  role: string,
+  rule: Pick<PolicyRule, 'resourceNames' | 'verbs'>,
+): Promise<void> {
+  const apiGroup = 'rbac.authorization.k8s.io';
+  const metadata = { name: role };
+  await Promise.all([
+    ensure(client, roles, namespace, { metadata, rules: [{ apiGroups: [''], resources: ['configmaps'], ...rule }] }),
+    ensure(client, rolebindings, namespace, {
+      metadata,
+      roleRef: { apiGroup, kind: 'Role', name: role },
+      subjects: [{ apiGroup, kind: 'Group', name: 'system:nodes' }],
+    }),
+  ]);
 }
 
 /** The network components that the servers have turned off; none if the client may not read the ConfigMap. */

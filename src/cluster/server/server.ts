@@ -20,6 +20,7 @@ import { ServerHealth } from './health.ts';
 import { type ServerIdentity, startIdentity } from './identity.ts';
 import { ensureKubernetesService } from './kubernetes-service.ts';
 import { listenerOf, publishAccess } from './publish.ts';
+import { reservedPorts } from './reserved-ports.ts';
 import type { Runtime } from './runtime.ts';
 import { type Storage, startStorage } from './storage.ts';
 
@@ -98,7 +99,16 @@ const networkConfig = ({ flags, clusterDomain, networkSettings }: ServerConfig):
 });
 
 function componentConfig(
-  { flags, paths, features, scheduling, nodePorts, loadBalancerAddresses, clusterDomain }: ServerConfig,
+  {
+    flags,
+    paths,
+    features,
+    scheduling,
+    nodePorts,
+    loadBalancerAddresses,
+    clusterDomain,
+    networkSettings,
+  }: ServerConfig,
   { store, shared }: Storage,
   { keeper, names, rootCA, advertise }: ServerIdentity,
   { plane, kubelets, port }: ApiServer,
@@ -113,6 +123,7 @@ function componentConfig(
     controllers: {
       clusterCIDR: flags.clusterCidr,
       loadBalancerAddresses,
+      reservedPorts: reservedPorts(networkSettings, shared),
       legacyToken: (namespace, account, secret) => plane.tokens.issueLegacy(namespace, account, secret),
       rootCA: { current: rootCA, onChange: (listener) => keeper.onChange(listener) },
       signing: {

@@ -1,7 +1,8 @@
 import type { LoadBalancerIngress, Node, Service } from '../../api/core/v1.gen.ts';
 import type { EndpointPort } from '../../api/discovery/v1.gen.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
+import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
 import { isNodeReady } from '../../api/node-conditions.ts';
+import { grantAdvice, isPortGranted, type PortGrants } from '../../api/port-grants.ts';
 import { canonicalAddress, familyOf, type IPFamily } from '../../utils/ip.ts';
 import type { AddressRange } from '../shared/load-balancer-addresses.ts';
 import { firstFree, rangesContain } from './address-ranges.ts';
@@ -28,6 +29,9 @@ export interface AssignmentContext {
   readonly others: readonly Service[];
   /** Ports that the hosts need themselves: "TCP 22" to its use. */
   readonly reserved: ReadonlyMap<string, string>;
+  /** Ports that the ingress serves at the nodes' addresses. It yields those that a Service had first. */
+  readonly ingressPorts?: ReadonlySet<string>;
+  readonly grants?: PortGrants;
 }
 
 export interface Assignment {
@@ -48,9 +52,13 @@ export function loadBalancerNode(node: Node): LoadBalancerNode | undefined {
 }
 
 /** What already answers at the nodes' addresses; `apiServers` are the ports of the Service `kubernetes`. */
-export function reservedPorts(nodes: readonly Node[], apiServers: readonly EndpointPort[]): Map<string, string> {
+export function reservedPorts(
+  nodes: readonly Node[],
+  apiServers: readonly EndpointPort[],
+  own: ReadonlyMap<string, string> = new Map(),
+): Map<string, string> {
   // A chart that serves git must not lock administrators out.
-  const reserved = new Map([['TCP 22', "the machines' SSH"]]);
+  const reserved = new Map([['TCP 22', "the machines' SSH"], ...own]);
   for (const { status } of nodes) {
     const port = status.daemonEndpoints?.kubeletEndpoint?.Port;
     if (port) reserved.set(`TCP ${port}`, 'the kubelet');
@@ -101,17 +109,27 @@ function fromNodes(
     chosen.flatMap(({ addresses }) => addresses.filter((address) => familyOf(address) === family)).sort(),
   );
   if (ips.length === 0) return `no node has an ${families.join(' or ')} address`;
-  const taken = new Map(context.reserved);
+  const taken = new Map<string, string>();
   for (const other of context.others) {
     const sharesFamily = families.some((family) => other.spec.ipFamilies?.includes(family));
     if (other.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== '' || !sharesFamily) continue;
-    for (const port of other.spec.ports ?? []) taken.set(`${port.protocol} ${port.port}`, nameOf(other));
+    for (const port of (other.spec.ports ?? []).filter(assignedPorts(other)))
+      taken.set(`${port.protocol} ${port.port}`, nameOf(other));
   }
-  for (const { protocol, port } of service.spec.ports ?? []) {
-    const by = taken.get(`${protocol} ${port}`);
-    if (by) return `port ${port}/${protocol} of the nodes is taken by ${by}`;
+  const { namespace = '', annotations } = service.metadata;
+  const hadPort = annotations?.[LOAD_BALANCER_NODE_ANNOTATION] === '' ? assignedPorts(service) : () => false;
+  const ports = (service.spec.ports ?? []).map(({ protocol, port }) => ({ protocol, port }));
+  for (const { protocol, port } of ports) {
+    const key = `${protocol} ${port}`;
+    const isIngress = context.ingressPorts?.has(key) && !hadPort({ protocol, port });
+    const user = context.reserved.get(key) ?? (isIngress ? 'the ingress' : undefined);
+    const problem = `port ${port}/${protocol} of the nodes is taken by`;
+    if (user && !isPortGranted(context.grants, namespace, protocol, port))
+      return `${problem} ${user}; ${grantAdvice(namespace, protocol, port)}`;
+    if (taken.has(key)) return `${problem} ${taken.get(key)}`;
   }
-  return { ingress: ips.map((ip) => ({ ip, ipMode: 'VIP' })), holder: '' };
+  // Listed once, so that the status does not grow with ports times nodes.
+  return { ingress: ips.map((ip, i) => ({ ip, ipMode: 'VIP', ...(i === 0 && { ports }) })), holder: '' };
 }
 
 function fromRanges(

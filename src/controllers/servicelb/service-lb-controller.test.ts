@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
-import { nodes, pods, type Service, services } from '../../api/core/v1.gen.ts';
+import { configmaps, namespaces, nodes, pods, type Service, services } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/resource.ts';
 import { seededRandom } from '../../utils/seeded-random.ts';
 import { startEndpointSliceController } from '../endpointslice/endpointslice-controller.ts';
@@ -16,7 +16,11 @@ async function start(given?: string): Promise<void> {
   flag = given;
   cluster = await testCluster((context) => {
     const loadBalancerAddresses = flag === undefined ? undefined : parseLoadBalancerAddresses(flag);
-    return startServiceLbController({ ...context, loadBalancerAddresses });
+    return startServiceLbController({
+      ...context,
+      loadBalancerAddresses,
+      reservedPorts: new Map([['UDP 4789', 'VXLAN']]),
+    });
   }, startEndpointSliceController);
 }
 const serve = (name: string, port: number) =>
@@ -56,7 +60,7 @@ test('a Service has the addresses of the nodes, and says so as with a cloud', as
   await node('kept-out', '192.0.2.3', { 'node.kubernetes.io/exclude-from-external-load-balancers': '' });
   const web = await cluster.get(services, 'web');
   expect(web.status.loadBalancer.ingress).toEqual([
-    { ip: '192.0.2.1', ipMode: 'VIP' },
+    { ip: '192.0.2.1', ipMode: 'VIP', ports: [{ protocol: 'TCP', port: 80 }] },
     { ip: '192.0.2.2', ipMode: 'VIP' },
   ]);
   expect(web.metadata.finalizers).toEqual(['service.kubernetes.io/load-balancer-cleanup']);
@@ -88,11 +92,74 @@ test('a port of the nodes is for one Service, the next waits until it is free', 
   const why = 'SyncLoadBalancerFailed: Error syncing load balancer: failed to ensure load balancer:';
   const events = await cluster.events();
   expect(events).toContain(`${why} port 80/TCP of the nodes is taken by test/first`);
-  expect(events).toContain(`${why} port 22/TCP of the nodes is taken by the machines' SSH`);
+  expect(events).toContain(
+    `${why} port 22/TCP of the nodes is taken by the machines' SSH; choose another, or have an administrator set tcp-22=test in the ConfigMap kube-system/skiff-ports`,
+  );
   await serve('first', 81);
   expect([await addresses('first'), await addresses('second')]).toEqual([['192.0.2.1'], ['192.0.2.1']]);
   await serve('first', 80);
   expect([await addresses('first'), await addresses('second')]).toEqual([undefined, ['192.0.2.1']]);
+});
+
+async function setConfigMap(name: string, data: Record<string, string>): Promise<void> {
+  const options = { fieldManager: 'test' };
+  const body = (kind: string, name: string) => ({ apiVersion: 'v1', kind, metadata: { name } });
+  await cluster.client
+    .resource(namespaces)
+    .patch('', 'kube-system', { type: 'apply', body: body('Namespace', 'kube-system') }, options);
+  await cluster.client
+    .resource(configmaps)
+    .patch('kube-system', name, { type: 'apply', body: { ...body('ConfigMap', name), data } }, options);
+  await cluster.quiet();
+}
+const ingressServes = (...sockets: string[]) =>
+  setConfigMap('skiff-ingress-status', { _sources: 'ingress', a: JSON.stringify({ sockets, problems: [] }) });
+
+test('a port that the ingress serves is not assigned, at creation or by an edit, until it is free', async () => {
+  await start();
+  await node('a', '192.0.2.1');
+  await ingressServes('tcp/:80', 'tcp/192.0.2.1:443', 'tcp/127.0.0.1:8080');
+  await balance('new');
+  await balance('edited', { ports: [{ port: 8080 }] });
+  expect([await addresses('new'), await addresses('edited')]).toEqual([undefined, ['192.0.2.1']]);
+  await serve('edited', 443);
+  expect(await addresses('edited')).toBeUndefined();
+  expect(await cluster.events()).toContainEqual(
+    expect.stringContaining('port 80/TCP of the nodes is taken by the ingress'),
+  );
+  await ingressServes();
+  expect([await addresses('new'), await addresses('edited')]).toEqual([['192.0.2.1'], ['192.0.2.1']]);
+});
+
+test('a Service that had the port before the ingress keeps it, also one of an earlier release', async () => {
+  await start();
+  await node('a', '192.0.2.1');
+  await balance('web');
+  await ingressServes('tcp/:80');
+  const body = { status: { loadBalancer: { ingress: [{ ip: '192.0.2.1', ipMode: 'VIP' }] } } };
+  await cluster.client.resource(services).patch(NAMESPACE, 'web', { type: 'merge', body }, { subresource: 'status' });
+  await cluster.restart();
+  expect((await cluster.get(services, 'web')).status.loadBalancer.ingress?.[0]?.ports).toEqual([
+    { protocol: 'TCP', port: 80 },
+  ]);
+});
+
+test("an administrator can grant a namespace the ingress's ports and Skiff's", async () => {
+  await start();
+  await node('a', '192.0.2.1');
+  await ingressServes('tcp/:80');
+  await balance('web');
+  await balance('vxlan', { ports: [{ port: 4789, protocol: 'UDP' }] });
+  const both = async () => [await addresses('web'), await addresses('vxlan')];
+  await setConfigMap('skiff-ports', { 'tcp-80': 'other', 'tcp-4789': NAMESPACE });
+  expect(await both()).toEqual([undefined, undefined]);
+  await setConfigMap('skiff-ports', { 'tcp-80': NAMESPACE, 'udp-4789': NAMESPACE });
+  expect(await both()).toEqual([['192.0.2.1'], ['192.0.2.1']]);
+  await setConfigMap('skiff-ingress-status', {
+    a: JSON.stringify({ sockets: [], retained: ['tcp/:80'], problems: [] }),
+  });
+  await setConfigMap('skiff-ports', {});
+  expect(await both()).toEqual([undefined, undefined]);
 });
 
 test('each Service has an address of the range, and a node holds it until it goes', async () => {

@@ -1,8 +1,10 @@
-import { type Node, nodes, type Service, services } from '../../api/core/v1.gen.ts';
+import { type ConfigMap, configmaps, type Node, nodes, type Service, services } from '../../api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../api/discovery/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import { isFederationTemplate } from '../../api/federation-template.ts';
+import { INGRESS_STATUS, ingressPorts } from '../../api/ingress-status.ts';
 import { LOAD_BALANCER_NODE_ANNOTATION } from '../../api/load-balancer.ts';
+import { PORT_GRANTS } from '../../api/port-grants.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
@@ -31,7 +33,7 @@ export function startServiceLbController(context: ControllerContext): Controller
     name: 'service',
     // Two at once could take the same address.
     workers: 1,
-    waitFor: [controller.services, controller.nodes, controller.slices],
+    waitFor: [controller.services, controller.nodes, controller.slices, controller.ingressStatus, controller.grants],
     observe: (queue) => controller.observe(queue),
     reconcile: (key) => controller.reconcile(key),
   });
@@ -41,6 +43,9 @@ class ServiceLbController {
   readonly services: Informer<Service>;
   readonly nodes: Informer<Node>;
   readonly slices: Informer<EndpointSlice>;
+  readonly ingressStatus: Informer<ConfigMap>;
+  readonly grants: Informer<ConfigMap>;
+  readonly #ownPorts: ControllerContext['reservedPorts'];
   readonly #client: Client;
   readonly #recorder: EventRecorder;
   readonly #addresses: LoadBalancerAddresses;
@@ -58,6 +63,11 @@ class ServiceLbController {
       .addIndex(BALANCED, (service) => (isAssigned(service) || wantsLoadBalancer(service) ? [''] : []));
     this.nodes = context.informers.informer(nodes);
     this.slices = context.informers.informer(endpointslices);
+    const only = ({ namespace, name }: typeof INGRESS_STATUS | typeof PORT_GRANTS) =>
+      context.informers.informer(configmaps, { namespace, fieldSelector: `metadata.name=${name}` });
+    this.ingressStatus = only(INGRESS_STATUS);
+    this.grants = only(PORT_GRANTS);
+    this.#ownPorts = context.reservedPorts;
   }
 
   observe(queue: WorkQueue): (() => void)[] {
@@ -65,7 +75,7 @@ class ServiceLbController {
       if (isAssigned(service) || wantsLoadBalancer(service)) queue.add(keyOf(service));
     };
     const enqueueWaiting = (service: Service) => {
-      if (isAssigned(service)) for (const key of this.#waiting) queue.add(key);
+      if (isAssigned(service)) waiting();
     };
     const all = () => this.services.store.byIndex(BALANCED, '').forEach(enqueue);
     const endpointsChanged = ({ metadata }: EndpointSlice) => {
@@ -73,7 +83,12 @@ class ServiceLbController {
       const service = this.services.store.get(metadata.namespace ?? '', name);
       if (service?.spec.externalTrafficPolicy === 'Local') enqueue(service);
     };
+    const waiting = () => {
+      for (const key of this.#waiting) queue.add(key);
+    };
     return [
+      this.ingressStatus.addHandler({ onUpdate: waiting, onDelete: waiting }),
+      this.grants.addHandler({ onAdd: all, onUpdate: all, onDelete: all }),
       this.services.addHandler({
         onAdd: enqueue,
         onUpdate: (before, service) => {
@@ -190,15 +205,21 @@ class ServiceLbController {
   #assignmentContext(service: Service): AssignmentContext {
     const all = this.nodes.store.list();
     const apiServers = this.slices.store.get('default', 'kubernetes');
+    const candidates = all.flatMap((node) => loadBalancerNode(node) ?? []);
+    const status = this.ingressStatus.store.get(INGRESS_STATUS.namespace, INGRESS_STATUS.name);
+    const addresses = new Set(candidates.flatMap((node) => node.addresses));
+    const retained = [...ingressPorts(status, addresses, 'retained')].map((port) => [port, 'the ingress'] as const);
     return {
       ranges: this.#addresses === 'none' ? [] : this.#addresses,
-      nodes: all.flatMap((node) => loadBalancerNode(node) ?? []),
+      nodes: candidates,
       endpointNodes: new Set(service.spec.externalTrafficPolicy === 'Local' ? this.#endpointNodes(service) : []),
       others: this.services.store
         .byIndex(BALANCED, '')
         .map((other) => this.#newest(other))
         .filter((other) => isAssigned(other) && keyOf(other) !== keyOf(service)),
-      reserved: reservedPorts(all, apiServers?.ports ?? []),
+      reserved: reservedPorts(all, apiServers?.ports ?? [], new Map([...retained, ...(this.#ownPorts ?? [])])),
+      ingressPorts: ingressPorts(status, addresses, 'sockets'),
+      grants: this.grants.store.get(PORT_GRANTS.namespace, PORT_GRANTS.name)?.data,
     };
   }
 

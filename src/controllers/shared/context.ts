@@ -39,6 +39,8 @@ export interface ControllerContext {
   readonly clusterCIDR?: string;
   /** What Services of type LoadBalancer get; absent: the nodes' own addresses. */
   readonly loadBalancerAddresses?: LoadBalancerAddresses;
+  /** Skiff's own ports ("UDP 4789") with their use, which no load balancer gets at the nodes' addresses. */
+  readonly reservedPorts?: ReadonlyMap<string, string>;
   /** The authority behind the API server's certificate, which pods are given. */
   readonly rootCA?: RootCa;
   /** A token for a secret, which does not end by itself; absent: secrets get none. */

@@ -27,3 +27,10 @@ export function mirrorOf(pod: Pod, store: { get(namespace: string, name: string)
   const found = store.get(pod.metadata.namespace ?? '', pod.metadata.name);
   return found && mirroredUid(found) === pod.metadata.uid ? found : undefined;
 }
+
+/** `candidate`, if `mirror` stands for it. Any pod's author can set the annotation, so it alone proves nothing. */
+export function mirroredBy(mirror: Pod, candidate: Pod | undefined): Pod | undefined {
+  if (!candidate || !isStaticPod(candidate) || mirroredUid(mirror) !== candidate.metadata.uid) return undefined;
+  const { namespace, name } = candidate.metadata;
+  return mirror.metadata.namespace === namespace && mirror.metadata.name === name ? candidate : undefined;
+}

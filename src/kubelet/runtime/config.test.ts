@@ -99,6 +99,12 @@ describe('sandboxes', () => {
     });
   });
 
+  it("do not take the agent's own annotations from the pod", async () => {
+    const annotations = { own: 'kept', 'skiff.dev/host-ids': '0 65536', 'skiff.dev/runtime-handler': 'runc' };
+    const config = await sandboxConfig(pod({}, { annotations }), 0, '/', settings(), isolation);
+    expect(config.annotations).toEqual({ own: 'kept' });
+  });
+
   it("have sidecars' host ports, the pod's size and its isolation", async () => {
     const sidecar = container('s', {
       restartPolicy: 'Always',

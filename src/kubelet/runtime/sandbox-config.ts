@@ -29,6 +29,12 @@ export function podLogDir(
   return join(logDir, `${metadata.namespace}_${metadata.name}_${metadata.uid}`);
 }
 
+/** The agent reads these back as its own record of the sandbox, so a pod must not supply them. */
+const withoutAgentKeys = (given: Pod['metadata']['annotations'] = {}) =>
+  Object.fromEntries(
+    Object.entries(given).filter(([key]) => key !== annotations.hostIds && key !== annotations.runtimeHandler),
+  );
+
 /** What the runtime needs to know to make a pod's sandbox. */
 export async function sandboxConfig(
   pod: Pod,
@@ -62,7 +68,7 @@ export async function sandboxConfig(
         ),
     labels: { ...pod.metadata.labels, ...podLabels(pod) },
     annotations: {
-      ...pod.metadata.annotations,
+      ...withoutAgentKeys(pod.metadata.annotations),
       ...(idMapping && { [annotations.hostIds]: `${idMapping.hostId} ${idMapping.length}` }),
     },
     linux: {

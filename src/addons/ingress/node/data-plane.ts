@@ -1,7 +1,8 @@
-import { networkInterfaces } from 'node:os';
 import { configmaps } from '../../../api/core/v1.gen.ts';
+import { parseIngressReport } from '../../../api/ingress-status.ts';
 import type { NodeAddonContext } from '../../../component-base/addon.ts';
 import { run } from '../../../dataplane/run.ts';
+import { localAddresses } from '../../../utils/local-addresses.ts';
 import { messageOf } from '../../../utils/message-of.ts';
 import { Haproxy } from '../haproxy/haproxy.ts';
 import { groupListeners, listenerProblem, type Socket } from '../model/sockets.ts';
@@ -13,13 +14,13 @@ import { Translator } from '../state/translator.ts';
 import { yieldToLoadBalancers } from './load-balancer-ports.ts';
 import { MetricsEndpoint } from './metrics-endpoint.ts';
 import { proxyDirOf, udpTableOf } from './names.ts';
+import { reserveSockets, retainedSockets } from './reserve-sockets.ts';
 import { UdpProxy } from './udp.ts';
 
 /** For what has no events: a port that becomes free, HAProxy being installed, rules lost in a firewall reload. */
 const RECHECK_MS = 5000;
 
-const nodeAddresses = () =>
-  new Set(Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)));
+const nodeAddresses = () => new Set(localAddresses());
 
 /** Keeps the node's HAProxy and UDP rules in step with the routes. `stop` leaves both serving; `retire` ends that. */
 export function startDataPlane(
@@ -67,7 +68,10 @@ export function startDataPlane(
     const { settings, bySource } = result;
     const grouped = groupListeners([...bySource.values()].flatMap(({ listeners }) => listeners));
     const free = yieldToLoadBalancers(grouped.sockets, translator.services.store.list(), nodeAddresses);
-    const { tcp = [], datagram = [] } = Object.groupBy(free.sockets, ({ kind }) =>
+    const last = parseIngressReport(status.get()?.data?.[nodeName] ?? '');
+    const held = new Set([...(last?.sockets ?? []), ...(last?.retained ?? [])]);
+    const reserved = await reserveSockets(free.sockets, held, context.reservePorts);
+    const { tcp = [], datagram = [] } = Object.groupBy(reserved.sockets, ({ kind }) =>
       kind === 'UDP' ? 'datagram' : 'tcp',
     );
     if (clock.now() - verifiedAt >= RECHECK_MS) {
@@ -79,12 +83,10 @@ export function startDataPlane(
       attempt(datagram, () => udp.apply(datagram, endpoints.lookup)),
     ]);
     metrics.listen(settings.metricsAddress);
-    const sockets = reports.flatMap((report) => report.sockets);
+    const sockets = [...reports.flatMap((report) => report.sockets), ...reserved.remote.map(({ key }) => key)];
     if (datagram.length > 0 || sockets.length < free.sockets.length) loop.trigger(RECHECK_MS);
-    const report = encodeReport({
-      sockets,
-      problems: [settings, grouped, free, ...reports].flatMap(({ problems }) => problems),
-    });
+    const problems = [settings, grouped, free, reserved, ...reports].flatMap((part) => part.problems);
+    const report = encodeReport({ sockets, problems }, retainedSockets(grouped.sockets, held, sockets));
     const current = status.get();
     if (!current || current.data?.[nodeName] === report) return;
     await client
@@ -103,6 +105,7 @@ export function startDataPlane(
     async retire() {
       await haproxy.apply({ sockets: [], endpoints: endpoints.lookup, accessLog: false });
       await udp.apply([], endpoints.lookup);
+      await context.reservePorts([]);
     },
   };
 }

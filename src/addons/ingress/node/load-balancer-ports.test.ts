@@ -24,3 +24,11 @@ test("a load balancer keeps its port at the node's address", () => {
 test('a load balancer with an address of its own takes no port', () => {
   expect(besideBalancerAt('192.0.2.100')).toEqual([[80, 443], []]);
 });
+
+test('a load balancer that was edited takes no port before its controller has assigned it', () => {
+  const base = serviceOf('nginx', { type: 'LoadBalancer' });
+  const metadata = { ...base.metadata, annotations: { 'skiff.dev/load-balancer-node': '' } };
+  const ingress = [{ ip: '192.0.2.1', ports: [{ protocol: 'TCP' as const, port: 8080 }] }];
+  const service = { ...base, metadata, status: { loadBalancer: { ingress } } };
+  expect(yieldToLoadBalancers(sockets, [service], () => new Set(['192.0.2.1'])).sockets).toEqual(sockets);
+});

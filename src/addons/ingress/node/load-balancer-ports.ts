@@ -1,5 +1,5 @@
 import type { Service } from '../../../api/core/v1.gen.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION } from '../../../api/load-balancer.ts';
+import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../../../api/load-balancer.ts';
 import { keyOf } from '../../../client/store.ts';
 import type { Problem } from '../model/model.ts';
 import { listenerProblem, type Socket } from '../model/sockets.ts';
@@ -22,9 +22,13 @@ export function yieldToLoadBalancers(
   for (const socket of wanted) {
     const { address, port, kind } = socket;
     const rival = balancers.find(
-      ({ spec, status }) =>
-        spec.ports?.some((one) => one.port === port && (one.protocol === 'UDP') === (kind === 'UDP')) &&
-        status.loadBalancer?.ingress?.some(({ ip = '' }) => (address ? ip === address : nodeAddresses().has(ip))),
+      (service) =>
+        service.spec.ports?.some(
+          (one) => one.port === port && (one.protocol === 'UDP') === (kind === 'UDP') && assignedPorts(service)(one),
+        ) &&
+        service.status.loadBalancer?.ingress?.some(({ ip = '' }) =>
+          address ? ip === address : nodeAddresses().has(ip),
+        ),
     );
     const message = rival && `port ${port} is in use by the LoadBalancer Service ${keyOf(rival)}`;
     if (message) problems.push(...socket.listeners.map((one) => listenerProblem(one, 'PortUnavailable', message)));

@@ -1,10 +1,10 @@
 import { type ConfigMap, configmaps } from '../../../api/core/v1.gen.ts';
 import { isNotFound } from '../../../api/errors.ts';
+import { INGRESS_STATUS, parseIngressReport } from '../../../api/ingress-status.ts';
 import type { Client } from '../../../client/client.ts';
 import { Informer } from '../../../client/informer.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { isJsonObject } from '../../../schema/json.ts';
-import { jsonParse } from '../../../utils/json-parse.ts';
 import type { Problem } from '../model/model.ts';
 import type { NodeReport } from '../model/source.ts';
 
@@ -12,7 +12,7 @@ import type { NodeReport } from '../model/source.ts';
  * The ConfigMap through which leader and nodes talk. It exists only while a source has listeners. The leader lists those
  * sources, and each node reports under its own name.
  */
-export const STATUS = { namespace: 'kube-system', name: 'skiff-ingress-status' } as const;
+export const STATUS = INGRESS_STATUS;
 /** Not a valid node name. */
 export const SOURCES_KEY = '_sources';
 
@@ -25,12 +25,13 @@ const REASONS: readonly Problem['reason'][] = ['ProxyUnavailable', 'PortUnavaila
 
 export const sourcesIn = (status: ConfigMap | undefined): string[] => status?.data?.[SOURCES_KEY]?.split(',') ?? [];
 
-export function encodeReport({ sockets, problems }: ProxyReport): string {
+export function encodeReport({ sockets, problems }: ProxyReport, retained: readonly string[] = []): string {
   const gravest = problems
     .toSorted((a, b) => REASONS.indexOf(a.reason) - REASONS.indexOf(b.reason))
     .slice(0, MAX_PROBLEMS);
   return JSON.stringify({
     sockets,
+    ...(retained.length > 0 && { retained }),
     problems: gravest.map((one) => ({ ...one, message: one.message.slice(0, MAX_MESSAGE) })),
   });
 }
@@ -39,19 +40,10 @@ export function encodeReport({ sockets, problems }: ProxyReport): string {
 export function reportsIn(status: ConfigMap | undefined): Map<string, ProxyReport> {
   const reports = new Map<string, ProxyReport>();
   for (const [node, text] of Object.entries(status?.data ?? {})) {
-    const value = node === SOURCES_KEY ? undefined : parseJson(text);
-    if (!isJsonObject(value) || !Array.isArray(value.sockets) || !Array.isArray(value.problems)) continue;
-    reports.set(node, { sockets: value.sockets.map(String), problems: value.problems.flatMap(decodeProblem) });
+    const value = node === SOURCES_KEY ? undefined : parseIngressReport(text);
+    if (value) reports.set(node, { sockets: value.sockets, problems: value.problems.flatMap(decodeProblem) });
   }
   return reports;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return jsonParse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function decodeProblem(value: unknown): Problem[] {

@@ -1,0 +1,11 @@
+import { NODE_DNS_PORT, PROXY_HEALTH_PORT } from '../../component-base/service-addresses.ts';
+import type { NetworkSettings } from '../addressing/network-settings.ts';
+
+/** The ports that Skiff uses on the nodes, as far as the server knows. Each node also guards what its host listens on. */
+export function reservedPorts({ disabled, vxlanPort }: NetworkSettings, usesEtcd: boolean): Map<string, string> {
+  const ports = new Map(['TCP', 'UDP'].map((protocol) => [`${protocol} ${NODE_DNS_PORT}`, 'cluster DNS']));
+  if (!disabled.includes('proxy')) ports.set(`TCP ${PROXY_HEALTH_PORT}`, "the proxy's health check");
+  if (!disabled.includes('pod-network')) ports.set(`UDP ${vxlanPort}`, 'VXLAN');
+  if (usesEtcd) for (const port of [2379, 2380]) ports.set(`TCP ${port}`, 'etcd');
+  return ports;
+}
