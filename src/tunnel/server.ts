@@ -14,6 +14,7 @@ interface Tunnel {
   readonly socket: WebSocket;
   readonly multiplexer: Multiplexer;
   readonly openedAt: number;
+  readonly from: string | undefined;
 }
 
 /** The tunnels that agents have opened to this server. */
@@ -28,8 +29,14 @@ export class TunnelServer {
   }
 
   /** Takes over a connection whose client has been authenticated as `node`. */
-  accept(node: string, socket: WebSocket): void {
-    const tunnel = { id: randomUUID(), socket, multiplexer: new Multiplexer(socket), openedAt: this.#clock.now() };
+  accept(node: string, socket: WebSocket, from?: string): void {
+    const tunnel = {
+      id: randomUUID(),
+      socket,
+      multiplexer: new Multiplexer(socket),
+      openedAt: this.#clock.now(),
+      from,
+    };
     const tunnels = this.#tunnels.get(node) ?? [];
     this.#tunnels.set(node, tunnels);
     tunnels.push(tunnel);
@@ -53,6 +60,11 @@ export class TunnelServer {
       multiplexer.isOpen && this.#clock.now() - openedAt < LIFETIME_MS;
     const tunnel = this.#tunnels.get(node)?.findLast(isUsable);
     return tunnel && { id: tunnel.id, open: (host, port) => this.#open(tunnel, node, host, port) };
+  }
+
+  /** The address that the node's newest tunnel comes from. */
+  originOf(node: string): string | undefined {
+    return this.#tunnels.get(node)?.at(-1)?.from;
   }
 
   stop(): void {

@@ -29,6 +29,8 @@ export interface ApiServer {
   readonly kubelets: NodeConnector;
   /** The port in use, which differs from --secure-port if that is 0. */
   readonly port: number;
+  /** The address that a node's tunnel comes from. */
+  tunnelOrigin(node: string): string | undefined;
 }
 
 export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<ApiServer> {
@@ -67,7 +69,7 @@ export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<
   runtime.manager.defer('listener', () => http.close());
   runtime.manager.add('tunnels', tunnels);
   identity.onTlsChange(() => http.reload(identity.tls()));
-  return { plane, kubelets, port };
+  return { plane, kubelets, port, tunnelOrigin: (node) => tunnels.originOf(node) };
 }
 
 async function startPlane(

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
 import { ComponentManager } from '../../component-base/component.ts';
 import { kubernetesServiceIP } from '../../component-base/service-addresses.ts';
+import { reservedHostAddresses } from '../../controllers/csrapproving/serving-names.ts';
 import { realClock } from '../../utils/clock.ts';
 import { localAddresses } from '../../utils/local-addresses.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -111,7 +112,7 @@ function componentConfig(
   }: ServerConfig,
   { store, shared }: Storage,
   { keeper, names, rootCA, advertise }: ServerIdentity,
-  { plane, kubelets, port }: ApiServer,
+  { plane, kubelets, port, tunnelOrigin }: ApiServer,
   membership: Membership | undefined,
 ): Omit<ComponentConfig, keyof Runtime> {
   const { serviceClusterIpRange, disable: disabled = [] } = flags;
@@ -129,11 +130,11 @@ function componentConfig(
       signing: {
         authority: () => keeper.current.ca,
         duration: flags.clusterSigningDuration ?? YEAR_MS,
-        reservedNames: () => [
+        reservedNames: (node) => [
           `.${clusterDomain}`,
           ...names().dns,
           ...names().ips,
-          ...localAddresses(),
+          ...reservedHostAddresses(localAddresses(), tunnelOrigin(node)),
           ...(membership?.addresses ?? []),
         ],
       },

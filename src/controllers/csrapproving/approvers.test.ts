@@ -7,7 +7,7 @@ import { formatMicroTime } from '../../schema/time.ts';
 import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
 import { parseRequest, signers } from '../csrsigning/requests.ts';
 import { startCsrApprovingController } from './csr-approving-controller.ts';
-import { requestsOnlyOwnNames } from './serving-names.ts';
+import { requestsOnlyOwnNames, reservedHostAddresses } from './serving-names.ts';
 
 let cluster: TestCluster;
 let permitted: string;
@@ -155,3 +155,9 @@ test.each<[string, string, boolean]>([
     expect(requestsOnlyOwnNames(object, parseRequest(object), all, reserved, ['10.96.0.0/16'])).toBe(expected);
   },
 );
+
+test("only a node that connects from the server's host may have that host's addresses", () => {
+  const own = ['192.0.2.1', '192.0.2.2'];
+  expect(reservedHostAddresses(own, '::ffff:192.0.2.1')).toEqual([]);
+  for (const origin of ['192.0.2.9', undefined]) expect(reservedHostAddresses(own, origin)).toEqual(own);
+});

@@ -7,6 +7,7 @@ import { startReconciler } from '../shared/start.ts';
 import { approve } from './approve.ts';
 import { requestsOnlyOwnNames } from './serving-names.ts';
 
+const RECHECK_FOR_MS = 60_000;
 const message = 'Auto approving kubelet serving certificate: its SANs are addresses of the requesting node.';
 
 /**
@@ -47,7 +48,7 @@ export function startKubeletServingApprover(context: ControllerContext): Control
         }),
       ];
     },
-    async reconcile(name) {
+    async reconcile(name, queue) {
       const object = requests.store.get('', name);
       if (!object || object.status.certificate || isDecided(object)) return;
       const request = parseRequest(object);
@@ -56,8 +57,12 @@ export function startKubeletServingApprover(context: ControllerContext): Control
         ...(context.clusterCIDR?.split(',') ?? []),
         ...serviceRanges.store.list().flatMap(({ spec }) => spec?.cidrs ?? []),
       ];
-      if (requestsOnlyOwnNames(object, request, known.store.list(), signing.reservedNames?.() ?? [], ranges))
-        await approve(client, object, message);
+      const reserved = signing.reservedNames?.(request.subject.commonName.slice(nodeUserPrefix.length)) ?? [];
+      if (requestsOnlyOwnNames(object, request, known.store.list(), reserved, ranges))
+        return approve(client, object, message);
+      // What is reserved depends on the node's tunnel, which may open after the request.
+      const age = context.clock.now() - Date.parse(object.metadata.creationTimestamp);
+      if (age < RECHECK_FOR_MS) queue.addAfter(name, Math.max(age, 1000));
     },
   });
 }

@@ -40,3 +40,7 @@ const isReservedName = (name: string, reserved: readonly string[]): boolean =>
 const normalized = (texts: readonly string[]): string[] => texts.flatMap((text) => looseAddress(text) ?? []);
 
 const ipsOf = ({ status }: Node): string[] => normalized((status.addresses ?? []).map(({ address }) => address));
+
+/** The addresses of the server's host are reserved, except for a node that connects from one of them. */
+export const reservedHostAddresses = (own: readonly string[], origin = ''): readonly string[] =>
+  normalized(own).includes(looseAddress(origin) ?? '') ? [] : own;

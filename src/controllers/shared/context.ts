@@ -69,8 +69,8 @@ export interface CertificateSigning {
   authority(): KeyPair;
   /** The longest life of a certificate: --cluster-signing-duration. Milliseconds. */
   readonly duration: number;
-  /** Names, domains (".cluster.local") and addresses that no node may serve under. */
-  reservedNames?(): readonly string[];
+  /** Names, domains (".cluster.local") and addresses that the node may not serve under. */
+  reservedNames?(node: string): readonly string[];
 }
 
 export interface ControllerHandle {

@@ -6,7 +6,7 @@ import { authorize } from '../request/authorize.ts';
 import type { Request } from '../request/request.ts';
 
 /** Takes over the connection of a node. */
-export type AcceptTunnel = (node: string, socket: WebSocket) => void;
+export type AcceptTunnel = (node: string, socket: WebSocket, from: string) => void;
 
 /** Serves nodes/NAME/tunnel. Whoever holds a tunnel receives the node's traffic, so only the node itself may. */
 export async function serveNodeTunnel(request: Request, authorizer: Authorizer, accept: AcceptTunnel): Promise<void> {
@@ -20,5 +20,9 @@ export async function serveNodeTunnel(request: Request, authorizer: Authorizer, 
   if (!upgrade || exchange.headers['sec-websocket-protocol'] !== TUNNEL_PROTOCOL) {
     throw errors.badRequest(`a WebSocket upgrade with the subprotocol ${TUNNEL_PROTOCOL} is required`);
   }
-  accept(info.name, await upgrade.webSocket(TUNNEL_PROTOCOL, MAX_TUNNEL_MESSAGE_BYTES));
+  accept(
+    info.name,
+    await upgrade.webSocket(TUNNEL_PROTOCOL, MAX_TUNNEL_MESSAGE_BYTES),
+    exchange.connection.remoteAddress,
+  );
 }
