@@ -1,8 +1,12 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync } from 'node:fs';
+import { addAbortSignal, type Readable } from 'node:stream';
 import { isJsonObject } from '../../schema/json.ts';
 import type { Clock } from '../../utils/clock.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
+import { openOutputPipe } from '../../utils/output-pipe.ts';
 import type { KubeconfigSection } from './kubeconfig.ts';
 
 const TIMEOUT_MS = 60_000;
@@ -64,27 +68,37 @@ function readPlugin({ document, title, fields: { exec } }: KubeconfigSection): (
   };
 }
 
-/** Input and error output are not Node's sockets, which a script cannot open as /dev/stdin or /dev/stderr. */
-function outputOf(program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
-    const stop = () => {
-      child.kill();
-      child.stdout.destroy();
-      reject(new Error('over its time or output limit'));
-    };
-    const timer = setTimeout(stop, TIMEOUT_MS);
-    let output = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      output += text;
-      if (Buffer.byteLength(output) > MAX_OUTPUT_BYTES) stop();
-    });
-    child.on('error', reject).on('close', (code) => {
-      clearTimeout(timer);
-      if (code === 0) resolve(output);
-      else reject(new Error(`exit code ${code}`));
-    });
-  });
+/** No stream is one of Node's sockets, which a script cannot open as /dev/stdin, /dev/stdout or /dev/stderr. */
+async function outputOf(program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<string> {
+  const pipe = await openOutputPipe();
+  let child: ChildProcess | undefined;
+  try {
+    try {
+      child = spawn(program, args, { env, stdio: ['ignore', pipe?.writeFd ?? 'pipe', 'inherit'] });
+    } finally {
+      if (pipe) closeSync(pipe.writeFd);
+    }
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const stdout = pipe?.reader ?? child.stdout;
+    const [[code], output] = await Promise.all([
+      once(child, 'exit', { signal }),
+      stdout ? readOutput(addAbortSignal(signal, stdout)) : '',
+    ]);
+    if (code !== 0) throw new Error(`exit code ${code}`);
+    return output;
+  } finally {
+    if (child?.pid) child.kill();
+    (pipe?.reader ?? child?.stdout)?.destroy();
+  }
+}
+
+async function readOutput(stream: Readable): Promise<string> {
+  let output = '';
+  for await (const text of stream.setEncoding('utf8')) {
+    output += text;
+    if (Buffer.byteLength(output) > MAX_OUTPUT_BYTES) throw new Error('over its output limit');
+  }
+  return output;
 }
 
 function readCredential({ document, title }: KubeconfigSection, output: string, now: number): Credential {

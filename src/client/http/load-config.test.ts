@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { ClientConfig } from './config.ts';
 import { inClusterConfig, loadConfig } from './load-config.ts';
 
@@ -71,7 +71,21 @@ printf '{"status": {"token": "%s", "expirationTimestamp": "${expiry}"}}' "$1-$E"
   expect(readFileSync(join(dir, 'plugin.runs'), 'utf8')).toHaveLength(runs);
 });
 
+test('an exec plugin can open /dev/stdout', async () => {
+  const plugin = `#!/bin/sh\nsleep 0.1; echo '{"status": {"token": "t"}}' > /dev/stdout`;
+  const dir = directory({ config: kubeconfig(exec), plugin });
+  expect(await tokenOf(loadConfig({ kubeconfig: join(dir, 'config') }))).toBe('t');
+});
+
+test('an exec plugin runs without a temporary directory', async () => {
+  const dir = directory({ config: kubeconfig(exec), plugin: `#!/bin/sh\necho '{"status": {"token": "t"}}'` });
+  vi.stubEnv('TMPDIR', join(dir, 'missing'));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await tokenOf(loadConfig({ kubeconfig: join(dir, 'config') }))).toBe('t');
+});
+
 test.each([
+  [{ plugin: '#!/bin/sh\nexec yes' }, 'exec plugin ./plugin failed'],
   [{}, 'exec plugin ./plugin was not found'],
   [{ plugin: '#!/bin/sh\nexit 1' }, 'exec plugin ./plugin failed'],
   [{ plugin: '#!/bin/sh\necho "$1"' }, 'exec plugin printed no status.token'],
