@@ -109,6 +109,7 @@ export async function startNodeKubelet(
       log: volumesLog,
       csi: csi.volumes,
       places: hostPaths,
+      localVolumesDir: paths.localVolumes,
     }),
     devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths },
     resolveEnv: createEnvResolver({ client, services: informers.informer(services), allocatable }),

@@ -17,6 +17,7 @@ import type { ExclusiveVolumes } from './exclusive-volumes.ts';
 import { checkHostPath, type PathAliases, resolveHostPath } from './host-path.ts';
 import { setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
+import { withCurrentPath } from './local-path-location.ts';
 import {
   configMapPayload,
   DEFAULT_MODE,
@@ -55,6 +56,7 @@ export interface SetUpOptions extends PayloadSources {
   readonly clock: Clock;
   readonly csi: CsiVolumes | undefined;
   readonly places: PathAliases;
+  readonly localVolumesDir: string | undefined;
   readonly exclusive: ExclusiveVolumes;
 }
 
@@ -148,7 +150,12 @@ export class VolumeSetUp {
     const { claim, persistent } = await boundVolume(this.#options.client, pod, volume, isMounted);
     await this.#options.exclusive.acquire(pod, claim, persistent);
     const { name, annotations } = persistent.metadata;
-    const { local, mountOptions = [], nfs, volumeMode } = persistent.spec;
+    const failed = (error: unknown): never => {
+      throw new VolumeError(SET_UP, name, error);
+    };
+    const { localVolumesDir } = this.#options;
+    const spec = localVolumesDir ? await withCurrentPath(persistent, localVolumesDir).catch(failed) : persistent.spec;
+    const { local, mountOptions = [], nfs, volumeMode } = spec;
     const isClaimReadOnly = volume.persistentVolumeClaim?.readOnly ?? false;
     const gid = annotations?.['pv.beta.kubernetes.io/gid'] ?? '';
     const group = /^\d+$/.test(gid) ? Number(gid) : undefined;
@@ -163,9 +170,7 @@ export class VolumeSetUp {
     }
     const readOnly = isClaimReadOnly || nfs?.readOnly === true || options.includes('ro');
     const request = { ...this.#options, pod, name, mountOptions, readOnly, signal };
-    const path = await setUpHostVolume(request, persistent.spec).catch((error: unknown) => {
-      throw new VolumeError(SET_UP, name, error);
-    });
+    const path = await setUpHostVolume(request, spec).catch(failed);
     if (path === undefined) throw noPlugin(volume.name);
     return {
       ...mounted(path),

@@ -67,6 +67,7 @@ function newManager(log: Logger = silent): VolumeManager {
     log,
     random: () => 0,
     mounter,
+    localVolumesDir: join(podsDir, 'current'),
   });
 }
 
@@ -624,6 +625,36 @@ describe('a claim', () => {
     const on = (nodeName: string) => mount({ ...claimed, spec: { ...claimed.spec, nodeName } });
     await expect(on('b')).rejects.toThrow('PV "pv-1" is on node "a"');
     await on('a');
+  });
+
+  describe('of a local-path volume that was provisioned in another directory', () => {
+    const at = (dir: string) => join(podsDir, dir, 'pv-1');
+    const mountedPath = async () => (await (await mount(claimed)).mountsFor('main', none)).mounts[0]?.hostPath;
+    beforeEach(async () => {
+      await create({ local: { path: at('recorded') } });
+      const body = { metadata: { annotations: { 'pv.kubernetes.io/provisioned-by': 'skiff.dev/local-path' } } };
+      await fixture.client.resource(persistentvolumes).patch('', 'pv-1', { type: 'merge', body });
+    });
+
+    it.each(['recorded', 'current'])('is mounted from the %s path if only that exists', async (dir) => {
+      await mkdir(at(dir), { recursive: true });
+      expect(await mountedPath()).toBe(at(dir));
+    });
+
+    it('is mounted if a symlink joins the paths', async () => {
+      await mkdir(at('current'), { recursive: true });
+      await symlink('current', join(podsDir, 'recorded'));
+      expect(await mountedPath()).toBe(at('current'));
+    });
+
+    it('is refused while there are two copies', async () => {
+      for (const dir of ['recorded', 'current']) await mkdir(at(dir), { recursive: true });
+      await expect(mount(claimed)).rejects.toThrow(
+        `the volume exists at "${at('recorded')}" and at "${at('current')}"`,
+      );
+      await rm(at('recorded'), { recursive: true });
+      expect(await mountedPath()).toBe(at('current'));
+    });
   });
 
   it('leads to a device', async () => {

@@ -39,6 +39,8 @@ export interface VolumeManagerOptions {
   /** Absent: the node has no volumes of CSI drivers. */
   readonly csi?: CsiVolumes;
   readonly places?: PathAliases;
+  /** Where this node keeps local-path volumes. */
+  readonly localVolumesDir?: string;
 }
 
 const INITIAL_RETRY_MS = 10_000;
@@ -115,6 +117,7 @@ class NodeVolumes implements VolumeManager {
       tokens: this.#tokens,
       csi,
       places,
+      localVolumesDir: options.localVolumesDir,
       exclusive: this.#exclusive,
     });
   }
