@@ -1,4 +1,15 @@
-import { chmodSync, chownSync, lstatSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import {
+  chmodSync,
+  chownSync,
+  lstatSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -50,6 +61,23 @@ it("keeps another cluster's context of the same name, and makes it current again
   expect([add(), add()]).toEqual([`${paths.instance}-2`, `${paths.instance}-2`]);
   remove();
   expect(parse(readFileSync(file, 'utf8'))).toEqual(parse(foreign(paths.instance)));
+});
+
+it("waits for kubectl's lock, and keeps what was written under it", () => {
+  const { add, file, home, paths } = setUp();
+  writeFileSync(`${file}.lock`, '');
+  spawn('sh', ['-c', 'sleep 0.3; printf %s "$1" >"$0"; rm "$0.lock"', file, foreign('other')]);
+  add();
+  expect(parse(readFileSync(file, 'utf8')).contexts).toMatchObject([{ name: 'other' }, { name: paths.instance }]);
+  expect(listTree(home)).toEqual(['config']);
+});
+
+it('names a stale lock, and leaves it and the kubeconfig alone', () => {
+  const { add, file, home } = setUp();
+  writeFileSync(`${file}.lock`, '');
+  utimesSync(`${file}.lock`, 0, 0);
+  expect(() => add()).toThrow(`${file}.lock exists: delete it`);
+  expect(listTree(home)).toEqual(['config.lock']);
 });
 
 it('does not shadow a context in a later file of KUBECONFIG', () => {

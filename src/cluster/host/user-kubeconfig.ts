@@ -18,6 +18,7 @@ import {
   nameOwner,
   withCurrentContext,
 } from './kubeconfig-context.ts';
+import { withKubeconfigLock } from './kubeconfig-lock.ts';
 import { asAccount, sudoUser } from './sudo-user.ts';
 
 const listedFiles = (env: NodeJS.ProcessEnv) =>
@@ -54,12 +55,16 @@ function edit(file: string, change: (text: string) => string): void {
   if (!before) {
     const parent = statSync(dirname(missingPaths(file).at(-1) ?? file));
     const forInvoker = parent.uid === Number(process.env.SUDO_UID);
-    asAccount(forInvoker ? parent : { uid: 0, gid: 0 }, () => updateKubeconfigFile(target, change));
+    asAccount(forInvoker ? parent : { uid: 0, gid: 0 }, () =>
+      withKubeconfigLock(file, () => updateKubeconfigFile(target, change)),
+    );
     return;
   }
-  updateKubeconfigFile(target, change);
-  unlessErrno(['EPERM'], () => chownSync(target, before.uid, before.gid));
-  chmodSync(target, before.mode & 0o007 ? 0o600 : before.mode & 0o770);
+  withKubeconfigLock(file, () => {
+    updateKubeconfigFile(target, change);
+    unlessErrno(['EPERM'], () => chownSync(target, before.uid, before.gid));
+    chmodSync(target, before.mode & 0o007 ? 0o600 : before.mode & 0o770);
+  });
 }
 
 function isUpToDate(file: string, context: string, paths: ClusterPaths): boolean {
