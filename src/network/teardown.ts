@@ -66,6 +66,14 @@ export async function tearDownNetwork(
   await syncAcceptRules(await readFirewall(execute, families), table, 'absent');
   await removePortmapLeftovers(execute, table, predatesRecord(stateDir));
 
+  await removeNetworkFiles(paths);
+}
+
+/** Removes the cluster's CNI configuration, leases and records, and changes nothing in the kernel. */
+export async function removeNetworkFiles(paths: NetworkPaths): Promise<void> {
+  const { cniStateDir: stateDir } = paths;
+  await removeCniConfig(paths.cniConfDir);
+  await new Sysctls(stateDir).forget();
   await removeTree(leasesDir(stateDir));
   await removeNetworkRecord(stateDir);
   // Fails, as it should, where a directory holds somebody else's files.

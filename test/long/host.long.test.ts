@@ -133,6 +133,16 @@ describe.skipIf(reason !== undefined)('clusters on one host', () => {
     await sh(`test -e /etc/systemd/system/${instance}-server.service; mv saved second; skiff reset --yes ${second}`);
   });
 
+  it('neither replaces nor removes the network of a running namesake in a container', async () => {
+    const container = `unshare --pid --fork --mount --mount-proc sh -c 'mount -t tmpfs none /run && cp -ax "my cluster" second &&
+      mount --bind second "my cluster" && skiff $0 --data-dir "my cluster"; status=$?; umount "my cluster"; rm -r second; exit $status'`;
+    const kernel = () => sh('ip -brief link; nft list tables');
+    const before = await kernel();
+    expect(await sh(`! ${container} up 2>&1`)).toContain('Another Skiff agent in this network namespace');
+    expect(await sh(`${container} down`)).toContain('Kept the interfaces and nftables tables');
+    expect(await kernel()).toBe(before);
+  });
+
   it('resets a copy of a data directory without touching the original', async () => {
     const before = await clientState();
     await sh('cp -ax "my cluster" second; skiff reset --yes --data-dir second; test ! -e second');

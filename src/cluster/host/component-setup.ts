@@ -1,3 +1,4 @@
+import { lockKernelNames } from '../../network/name-lock.ts';
 import { realClock } from '../../utils/clock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { copyLogTo, type Logger } from '../../utils/log.ts';
@@ -30,6 +31,7 @@ export async function startInDataDir<T>(
   if (component === 'agent') {
     checkNode();
     refuseSecondAgent(paths);
+    await lockKernelNames(paths.clusterId);
   }
   const { preexisting } = claimDataDir(paths, component);
   const rotate = (file: string) =>

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
+import { areKernelNamesLocked } from '../../network/name-lock.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import type { Progress } from '../../utils/progress.ts';
@@ -16,7 +17,7 @@ import { refuseWorkerDataDir } from '../nodes/topology.ts';
 import { findInstallation, type Installation, nodeIdentity, startCommand } from '../supervisor/installation.ts';
 import { stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, removeUnits } from '../supervisor/systemd.ts';
-import { mayOwnNetwork, tearDownNode } from './node-teardown.ts';
+import { firstNodeNetwork, tearDownNode } from './node-teardown.ts';
 import { removeDataDir } from './remove-data-dir.ts';
 import { removeUserContexts } from './user-kubeconfig.ts';
 import { allWorkers, stopWorker } from './workers.ts';
@@ -139,13 +140,16 @@ export async function stopInstallation(installation: Installation, progress: Pro
       const agents = [installation, ...workers].map((node) => () => stopComponent(node.paths, 'agent'));
       await progress.step(workers.length > 0 ? 'Node agents' : 'Node agent', () => runAll(agents));
       await progress.step('Containers and network', async () => {
-        const ownsNetwork = mayOwnNetwork(paths);
+        const network = await firstNodeNetwork(paths);
         // At once, so that the containers' grace periods overlap.
-        await runAll([() => tearDownNode(paths, ownership), ...workers.map((node) => () => stopWorker(node))]).finally(
-          () => ownsNetwork && removeNodeNetwork(paths),
-        );
+        await runAll([
+          () => tearDownNode(paths, ownership, network),
+          ...workers.map((node) => () => stopWorker(node)),
+        ]).finally(() => network === 'own' && removeNodeNetwork(paths));
         removeRuntimeDirs(paths);
       });
+      if (await areKernelNamesLocked(paths.clusterId))
+        progress.say('Kept the interfaces and nftables tables: another Skiff agent with the same name uses them.');
     }
   } finally {
     if (components.join() !== 'agent') await progress.step('Control plane', () => stopComponent(paths, 'server'));

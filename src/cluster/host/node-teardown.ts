@@ -11,8 +11,9 @@ import { CriClient } from '../../kubelet/cri/client.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
 import { criReady } from '../../kubelet/runtime/connect.ts';
 import { restoreInhibitDelay } from '../../kubelet/shutdown/logind.ts';
+import { areKernelNamesLocked } from '../../network/name-lock.ts';
 import { hasExternalPodNetwork } from '../../network/record.ts';
-import { tearDownNetwork } from '../../network/teardown.ts';
+import { removeNetworkFiles, tearDownNetwork } from '../../network/teardown.ts';
 import { removePolicyTable } from '../../network-policy/table-writer.ts';
 import { realClock } from '../../utils/clock.ts';
 import { killAll } from '../../utils/kill-all.ts';
@@ -36,23 +37,29 @@ const DRAIN_TIMEOUT_MS = 60_000;
 const KILL_TIMEOUT_MS = 10_000;
 
 /**
+ * Whose links and tables have the cluster's names in this network namespace. A worker's go with its own namespace. Foreign
+ * ones are those of another Skiff, such as one in a container with the host's network.
+ */
+type NodeNetwork = 'own' | 'worker' | 'foreign';
+
+/**
  * Stops the node's containers and removes its processes, mounts, interfaces, rules and cgroups. The agent must be
  * stopped. Safe to repeat after a failure, a crash or a reboot.
  */
 export async function tearDownNode(
   paths: ClusterPaths,
   ownership: OwnershipRecord | undefined,
-  { ownNamespace = false } = {},
+  network: NodeNetwork,
 ): Promise<void> {
-  await removeDataPlane(paths, { keepRules: ownNamespace });
+  await removeDataPlane(paths, { keepRules: network !== 'own' });
   await stopContainers(paths);
   killAll(runtimeProcesses(paths.containerd.socket));
   const busyCgroups = await emptyCgroups(paths);
   if (ownership) await unmountPodVolumes(ownership);
   await unmountBelow(paths.runDir, { keepSelf: true });
-  // A worker node's links and rules go with its namespace. The host's belong to the first node.
-  if (ownNamespace) for (const dir of [paths.cniConfDir, paths.cniStateDir]) await removeTree(dir);
-  else if (mayOwnNetwork(paths)) {
+  if (network === 'worker') for (const dir of [paths.cniConfDir, paths.cniStateDir]) await removeTree(dir);
+  else if (network === 'foreign') await removeNetworkFiles(paths);
+  else {
     await removePolicyTable(kernelNames(paths.clusterId), run);
     await tearDownNetwork(paths);
   }
@@ -63,12 +70,11 @@ export async function tearDownNode(
     throw new Error(`Processes in ${busyCgroups[0]} survived SIGKILL, probably blocked on I/O. Try again, or reboot.`);
 }
 
-/**
- * False after a completed teardown. Links and tables with the cluster's names then belong to another Skiff in this network
- * namespace, such as one in a container with the host's network.
- */
-export const mayOwnNetwork = (paths: ClusterPaths): boolean =>
-  [paths.runDir, paths.cniStateDir, paths.cniConfDir].some((dir) => existsSync(dir));
+/** The node's agent must be stopped. The names are foreign after a completed teardown, and while another agent has them. */
+export async function firstNodeNetwork(paths: ClusterPaths): Promise<Exclude<NodeNetwork, 'worker'>> {
+  const wasStarted = [paths.runDir, paths.cniStateDir, paths.cniConfDir].some((dir) => existsSync(dir));
+  return wasStarted && !(await areKernelNamesLocked(paths.clusterId)) ? 'own' : 'foreign';
+}
 
 /** A broken runtime must not block the teardown: what it leaves running is killed by cgroup. */
 async function stopContainers(paths: ClusterPaths): Promise<void> {

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { nodes } from '../../api/core/v1.gen.ts';
+import { requireKernelNamesFree } from '../../network/name-lock.ts';
 import { findConflict, type UsedRange } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { type Progress, silentProgress } from '../../utils/progress.ts';
@@ -138,6 +139,7 @@ async function prepareCluster(
       `A ${componentTitles[active]} is already running on ${paths.dataDir}. Stop it first: ${commandFor(paths, 'down')}`,
     );
   }
+  if (states[components.indexOf('agent')]?.mode === 'stopped') await requireKernelNamesFree(paths.clusterId);
   const stored = found?.settings;
   const running = states.some(({ mode }) => mode !== 'stopped');
   if (running && stored) await refuseToStrandJoinedNodes(paths, stored, options.settings);

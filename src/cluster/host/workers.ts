@@ -110,7 +110,7 @@ export async function stopWorker(node: WorkerNode): Promise<void> {
   // "rm -rf" under a running node takes the marker, but not the pods' mount points.
   if (isAttached(node)) markWorkerDir(paths.dataDir);
   try {
-    await tearDownNode(paths, findOwnership(paths), { ownNamespace: true });
+    await tearDownNode(paths, findOwnership(paths), 'worker');
   } finally {
     // The namespace first, or the first node's agent would restore the link.
     await removeNamespaces(node);
