@@ -137,6 +137,8 @@ describe('the manager', () => {
   let log: string[];
   let present: Set<string>;
   let manager: EvictionManager;
+  /** Bytes of disk by pod. Once it is set, reclaiming frees nothing. */
+  let disk: Record<string, number> | undefined;
   const pods = [
     one('calm', { memory: '1Gi' }),
     one('greedy', {}, { terminationGracePeriodSeconds: 90 }),
@@ -145,7 +147,7 @@ describe('the manager', () => {
 
   function configure(fields: Partial<KubeletConfig>, whileMeasuring = () => {}) {
     clock = new FakeClock();
-    [seen, log, present] = [{}, [], new Set(['greedy'])];
+    [seen, log, present, disk] = [{}, [], new Set(['greedy']), undefined];
     manager = new EvictionManager({
       config: kubeletConfig(fields),
       podsMemory: async () => seen['allocatableMemory.available'],
@@ -161,14 +163,14 @@ describe('the manager', () => {
       observe: () => seen,
       async measure() {
         whileMeasuring();
-        return new Map(pods.map((p) => [p.metadata.uid ?? '', uses(500 * MIB)]));
+        return new Map(pods.map((p) => [p.metadata.uid ?? '', uses(500 * MIB, disk?.[p.metadata.name])]));
       },
       pods: () => pods.filter((p) => p.metadata.name !== 'greedy' || present.has('greedy')),
       evict: (p, why) => void log.push(`evict ${p.metadata.name} in ${why.maxGraceSeconds} s`),
       isPresent: (uid) => present.has(uid),
       reclaimDisk: async () => {
         log.push('reclaim');
-        seen = {};
+        if (!disk) seen = {};
       },
     });
     manager.start();
@@ -256,6 +258,38 @@ describe('the manager', () => {
     seen = { 'nodefs.available': { available: 1, capacity: 100 } };
     await clock.advance(10_000);
     expect(log).toEqual(['EvictionThresholdMet', 'reclaim']);
+  });
+
+  async function withFreeDisk(...mebibytes: number[]) {
+    for (const free of mebibytes) {
+      seen = { 'nodefs.available': { available: free * MIB, capacity: 20 * GIB } };
+      await clock.advance(10_000);
+    }
+    return evictions();
+  }
+
+  it('evicts no small pod from a disk that something else has filled', async () => {
+    disk = { greedy: 10 * MIB, calm: MIB };
+    expect(await withFreeDisk(9000, 0, 0, 0, 1000, 9000, 500, 495)).toEqual([]);
+    expect(manager.has('DiskPressure')).toBe(true);
+    seen = { 'nodefs.inodesFree': { available: 0, capacity: 1000 } };
+    await clock.advance(20_000);
+    expect(evictions()).toEqual([]);
+  });
+
+  it('evicts a pod that uses 1 % of the disk threshold, and spares the small one after it', async () => {
+    disk = { greedy: 11 * MIB };
+    expect(await withFreeDisk(0)).toEqual(['evict greedy in 1 s']);
+    present.clear();
+    expect(await withFreeDisk(11, 11, 11)).toEqual(['evict greedy in 1 s']);
+  });
+
+  it('evicts small pods for as long as the disk keeps filling', async () => {
+    disk = { greedy: MIB };
+    expect(await withFreeDisk(900, 895)).toEqual([]);
+    expect(await withFreeDisk(889)).toEqual(['evict greedy in 1 s']);
+    present.clear();
+    expect(await withFreeDisk(885, 885, 885)).toEqual(['evict greedy in 1 s']);
   });
 
   it('keeps others away, for five minutes more', async () => {

@@ -9,7 +9,7 @@ import { milliseconds } from '../config/setting.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import { isCritical, podDescription, podUid } from '../container/pod.ts';
 import type { Termination } from '../container/termination.ts';
-import { evictionMessage, exceededStorageLimit, hasStorageLimits, rank } from './ranking.ts';
+import { evictionMessage, exceededStorageLimit, freesDisk, hasStorageLimits, negligibleDisk, rank } from './ranking.ts';
 import {
   configuredThresholds,
   type MetThreshold,
@@ -55,6 +55,8 @@ export class EvictionManager {
   readonly #thresholds: readonly Threshold[];
   #met: readonly MetThreshold[] = [];
   #podsMemory: Observation | undefined;
+  /** The most that was free on the disk since its pressure began, or since the last eviction. */
+  #diskPeak: Pick<MetThreshold, 'signal' | 'available'> | undefined;
   #timer: Timer | undefined;
   #stopped = false;
   #evicted: { readonly uid: string; readonly waitUntil: number; readonly isSoft: boolean } | undefined;
@@ -112,6 +114,7 @@ export class EvictionManager {
     const { log, node, pods, podsMemory, recorder, reclaimDisk } = this.#options;
     this.#podsMemory = await podsMemory();
     const [first] = this.observe();
+    if (first?.condition !== 'DiskPressure') this.#diskPeak = undefined;
     if ((await this.#enforceStorageLimits()) || !first || this.#awaitsLastVictim(first)) return;
     recorder.event(node, 'Warning', 'EvictionThresholdMet', `Attempting to reclaim ${first.resource}`);
     if (first.condition === 'DiskPressure') {
@@ -123,13 +126,22 @@ export class EvictionManager {
     // Measuring can take minutes, in which the pressure may have passed.
     this.#podsMemory = await podsMemory();
     if (!this.observe().some(({ signal, kind }) => signal === first.signal && kind === first.kind)) return;
-    const [victim] = rank(candidates, usage, first);
+    // While the disk keeps filling, any pod may be the cause: volumes and deleted open files are not measured.
+    const evictsAny = first.condition !== 'DiskPressure' || this.#isDiskFilling(first);
+    const victim = rank(candidates, usage, first).find((pod) => evictsAny || freesDisk(usage.get(podUid(pod)), first));
     if (!victim) {
-      log.warn({ resource: first.resource }, 'eviction threshold met, but no pod can be evicted');
+      log.warn({ resource: first.resource }, 'eviction threshold met, but no eviction would help');
       return;
     }
+    this.#diskPeak = undefined;
     const message = evictionMessage(victim, usage.get(podUid(victim)), first);
     this.#evict(victim, { message, disruption: message }, first.kind === 'soft');
+  }
+
+  #isDiskFilling(shortage: MetThreshold): boolean {
+    if (this.#diskPeak?.signal !== shortage.signal || this.#diskPeak.available < shortage.available)
+      this.#diskPeak = shortage;
+    return this.#diskPeak.available - shortage.available >= negligibleDisk(shortage);
   }
 
   /** A hard threshold does not wait out the grace period of a soft eviction. */

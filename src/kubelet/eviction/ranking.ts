@@ -51,6 +51,14 @@ export function rank(pods: readonly Pod[], usage: ReadonlyMap<string, PodUsage>,
     .map(({ pod }) => pod);
 }
 
+/** Bytes or inodes that are too few to matter for a shortage of disk. Every pod has a few files. */
+export const negligibleDisk = ({ resource, least }: MetThreshold): number =>
+  Math.max(least / 100, resource === 'inodes' ? 100 : 2 ** 20);
+
+/** Whether evicting the pod would free a noticeable part of the disk. */
+export const freesDisk = (usage: PodUsage | undefined, shortage: MetThreshold): boolean =>
+  ((shortage.resource === 'inodes' ? usage?.inodes : usage?.disk) ?? 0) >= negligibleDisk(shortage);
+
 /** Why that pod, in the kubelet's words (with the space at their end). */
 export function evictionMessage(pod: Pod, usage: PodUsage | undefined, shortage: MetThreshold): string {
   const { resource, least, available } = shortage;
