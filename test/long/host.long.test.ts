@@ -88,6 +88,13 @@ describe.skipIf(reason !== undefined)('clusters on one host', () => {
     expect(await sh('cat "my cluster/cluster.json"')).not.toContain('missing.csv');
   });
 
+  it('warns of a full disk before it waits for anything', async () => {
+    await sh('mkdir full; mount -t tmpfs -o size=1m,nr_inodes=10000 tmpfs full; head -c 980K /dev/zero >full/filler');
+    const { stdout } = await attempt('skiff up --data-dir full --server-flag token-auth-file=missing.csv');
+    await sh('skiff reset --yes --data-dir full; umount full');
+    expect(stdout).toMatch(/^Warning: only 0\.0 GiB \(\d%\) free in .*full\. Delete files/);
+  });
+
   it("configures the invoking user's kubectl under sudo, and keeps secrets private under umask 000", async () => {
     const output = await sh(`umask 000; SUDO_UID=1234 SUDO_USER=user skiff up ${first}`);
     expect(output).toContain(`sudo skiff status --data-dir '${dir}/my cluster'`);

@@ -50,7 +50,7 @@ export function checkDisk(
     return failed('disk', `${dir} is on a read-only file system`, 'Look for disk errors in "dmesg", then remount it.');
   const gibibytes = ((usage.bavail * usage.bsize) / 2 ** 30).toFixed(1);
   const free = `${gibibytes} GiB (${Math.floor((100 * usage.bavail) / (usage.blocks || 1))}%) free in ${dir}`;
-  const remedy = `Delete files on that file system: below ${MIN_FREE_FRACTION * 100}% the node evicts pods.`;
+  const remedy = `Delete files on that file system: below ${MIN_FREE_FRACTION * 100}% the node admits no pods and may evict some.`;
   if (usage.bavail < usage.blocks * MIN_FREE_FRACTION) return failed('disk', `only ${free}`, remedy);
   if (usage.ffree < usage.files * MIN_FREE_FRACTION)
     return failed('disk', `only ${usage.ffree} of ${usage.files} inodes free in ${dir}`, remedy);

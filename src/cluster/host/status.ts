@@ -1,4 +1,3 @@
-import { existsSync, statfsSync, statSync } from 'node:fs';
 import { checkIngress } from '../../addons/ingress/explain/health.ts';
 import { getStatus } from '../../addons/ingress/state/status.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
@@ -9,7 +8,6 @@ import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import type { CheckResult } from '../../utils/check-result.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { mountOf } from '../../utils/mount-table.ts';
 import { skiffCommit, skiffVersion } from '../../utils/version.ts';
 import { checkQuarantine } from '../crash-guard/check.ts';
 import { commandFor } from '../data-dir/invocation.ts';
@@ -31,7 +29,8 @@ import {
 import { isSuspended } from '../supervisor/process.ts';
 import { type ComponentState, componentState } from '../supervisor/supervision.ts';
 import { checkBuild } from './build-check.ts';
-import { checkDisk, checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from './checks.ts';
+import { checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from './checks.ts';
+import { checkDisks } from './disk-checks.ts';
 import { externalRuntimeSocket } from './external-runtime.ts';
 import { failureMessage, recentLines } from './log-reader.ts';
 import { checkNetwork } from './network-checks.ts';
@@ -196,15 +195,4 @@ async function checkRuntime({ paths, launches }: Installation): Promise<CheckRes
   } finally {
     cri.close();
   }
-}
-
-/** One check per file system: parts of the data directory may be on other disks. */
-function checkDisks(paths: ClusterPaths): Promise<CheckResult[]> {
-  const dirs = [paths.dataDir, paths.database, paths.agentDir, paths.containerd.dir, paths.localVolumes].filter(
-    existsSync,
-  );
-  const devices = dirs.map((dir) => statSync(dir).dev);
-  const check = async (dir: string) =>
-    checkDisk(dir, statfsSync(dir), (await mountOf(dir))?.options.includes('ro') ?? false);
-  return Promise.all(dirs.filter((dir, i) => devices.indexOf(statSync(dir).dev) === i).map(check));
 }

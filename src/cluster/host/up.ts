@@ -15,6 +15,7 @@ import { launchOf, localKubeconfig, nodeIdentity } from '../supervisor/installat
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, writeUnit } from '../supervisor/systemd.ts';
 import { checkBuild } from './build-check.ts';
+import { checkDisks } from './disk-checks.ts';
 import { stopInstallation } from './down.ts';
 import { fileSize } from './log-reader.ts';
 import { checkNetwork } from './network-checks.ts';
@@ -34,6 +35,9 @@ export const up = (options: UpOptions): Promise<void> =>
 
 export async function startInstallation(installation: Prepared, progress: Progress): Promise<void> {
   const { paths, settings, components } = installation;
+  // On a full disk the node never becomes ready, and cannot log why.
+  for (const disk of await checkDisks(paths))
+    if (!disk.healthy) progress.say(`Warning: ${disk.message}. ${disk.remedy}`);
   const started = await startComponents(installation, progress);
   const access = settings && `https://127.0.0.1:${settings.securePort}, ${configureKubectl(installation, started)}`;
   if (started && components.includes('agent')) await progress.step('Pod network and DNS', () => waitForDataPath(paths));
