@@ -16,3 +16,13 @@ test('resources may be called what every object has', () => {
     ['valueOf', '2'],
   ]);
 });
+
+test('an init container counts beside the sidecars before it, also among 20,000 distinct resources', () => {
+  const asking = (requests: Record<string, string>) => ({ name: 'c', resources: { requests } });
+  const sidecar = (cpu: string) => ({ ...asking({ cpu }), restartPolicy: 'Always' });
+  const many = Array.from({ length: 20_000 }, (_, i) => asking({ [`example.com/r${i}`]: '1' }));
+  const initContainers = [sidecar('1'), ...many, asking({ cpu: '5', memory: '1Gi' }), sidecar('2')];
+  const totals = podTotals({ containers: [asking({ cpu: '1', memory: '2Gi' }), ...many], initContainers }, 'requests');
+  expect(totals).toMatchObject({ cpu: '6', memory: '2Gi', 'example.com/r19999': '1' });
+  expect(Object.keys(totals)).toHaveLength(20_002);
+});

@@ -8,40 +8,43 @@ export type ResourceList = Readonly<Record<string, string>>;
 export const quantityOf = (list: ResourceList, name: string): string | undefined =>
   Object.hasOwn(list, name) ? list[name] : undefined;
 
-export function addResources(a: ResourceList, b: ResourceList): Record<string, string> {
-  const sum: Record<string, string> = { ...a };
-  for (const [name, quantity] of Object.entries(b)) {
-    const own = quantityOf(sum, name);
-    sum[name] = own === undefined ? quantity : formatQuantity(addQuantities(own, quantity));
-  }
+type Totals = Record<string, string>;
+
+const plus = (own: string | undefined, quantity: string): string =>
+  own === undefined ? quantity : formatQuantity(addQuantities(own, quantity));
+
+function addTo(sum: Totals, list: ResourceList): Totals {
+  for (const [name, quantity] of Object.entries(list)) sum[name] = plus(quantityOf(sum, name), quantity);
   return sum;
 }
 
-export function maxResources(a: ResourceList, b: ResourceList): Record<string, string> {
-  const max: Record<string, string> = { ...a };
-  for (const [name, quantity] of Object.entries(b)) {
-    const own = quantityOf(max, name);
-    if (own === undefined || compareQuantities(quantity, own) > 0) max[name] = quantity;
-  }
+function raise(max: Totals, name: string, quantity: string): void {
+  const own = quantityOf(max, name);
+  if (own === undefined || compareQuantities(quantity, own) > 0) max[name] = quantity;
+}
+
+export const addResources = (a: ResourceList, b: ResourceList): Totals => addTo({ ...a }, b);
+
+export function maxResources(a: ResourceList, b: ResourceList): Totals {
+  const max = { ...a };
+  for (const [name, quantity] of Object.entries(b)) raise(max, name, quantity);
   return max;
 }
 
-/** What a pod's containers need at their peak. */
-export function containerTotals(spec: PodSpec, kind: 'requests' | 'limits'): Record<string, string> {
-  let running: Record<string, string> = {};
-  for (const { resources } of spec.containers) running = addResources(running, resources?.[kind] ?? {});
-  let sidecars: Record<string, string> = {};
-  let starting: Record<string, string> = {};
-  for (const container of spec.initContainers ?? []) {
-    const own = container.resources?.[kind] ?? {};
-    if (container.restartPolicy === 'Always') {
-      sidecars = addResources(sidecars, own);
-      starting = maxResources(starting, sidecars);
-    } else {
-      starting = maxResources(starting, addResources(sidecars, own));
+/** What a pod's containers need at their peak. Sums are updated in place, since a copy per container is quadratic. */
+export function containerTotals(spec: PodSpec, kind: 'requests' | 'limits'): Totals {
+  const running: Totals = {};
+  for (const { resources } of spec.containers) addTo(running, resources?.[kind] ?? {});
+  const sidecars: Totals = {};
+  const starting: Totals = {};
+  for (const { resources, restartPolicy } of spec.initContainers ?? []) {
+    for (const [name, quantity] of Object.entries(resources?.[kind] ?? {})) {
+      const withSidecars = plus(quantityOf(sidecars, name), quantity);
+      if (restartPolicy === 'Always') sidecars[name] = withSidecars;
+      raise(starting, name, withSidecars);
     }
   }
-  return maxResources(addResources(running, sidecars), starting);
+  return maxResources(addTo(running, sidecars), starting);
 }
 
 /**
