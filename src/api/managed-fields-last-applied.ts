@@ -11,12 +11,11 @@ import { getOwn, isJsonObject, type JsonObject, parseJson, setOwn } from '../sch
 import type { ObjectSchema } from '../schema/model.ts';
 import { shapeOf } from '../schema/shape.ts';
 import { fieldSetOf } from '../schema/typed-value.ts';
+import { MAX_ANNOTATION_BYTES } from './annotations.ts';
 
 const ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
 /** The manager's name that `kubectl apply --server-side` has unless told otherwise; others are no such migration. */
 export const MIGRATING_MANAGER = 'kubectl';
-/** All annotations of an object together. */
-const MAX_ANNOTATION_BYTES = 256 * 1024;
 
 function annotationsOf(object: JsonObject): JsonObject | undefined {
   const annotations = isJsonObject(object.metadata) ? object.metadata.annotations : undefined;

@@ -16,10 +16,12 @@ const units: Readonly<Record<string, bigint>> = {
 const TERM = /(?!$)([0-9]*)(?:\.([0-9]*))?([^0-9.]*)/g;
 /** Digits of a fraction that count. */
 const PRECISION = 18;
+const MAX_LENGTH = 1024;
 
 /** Nanoseconds. Throws in the words of Go's time.ParseDuration. */
 export function parseDuration(text: string): bigint {
   const fail = (problem: string) => new Error(`time: ${problem} ${quote(text)}`);
+  if (text.length > MAX_LENGTH) throw fail(`more than ${MAX_LENGTH} characters in duration`);
   const terms = text.replace(/^[+-]/, '');
   if (terms === '0') return 0n;
   const amounts = Array.from(terms.matchAll(TERM), ([, whole = '', fraction = '', unit = '']) => {

@@ -15,17 +15,17 @@ function textOf(value: unknown): string {
   return `map[${parts.join(' ')}]`;
 }
 
-const escapes: Readonly<Record<string, string>> = {
+const escapes = Object.entries({
   '<': '\\u003c',
   '>': '\\u003e',
   '&': '\\u0026',
   '\u2028': '\\u2028',
   '\u2029': '\\u2029',
-};
+});
 
 /** As encoding/json writes a value: what HTML or JavaScript would take for its own is escaped. */
-export const goJson = (value: unknown, indent?: number): string =>
-  (JSON.stringify(value, null, indent) ?? 'null').replace(
-    /[<>&\u2028\u2029]/g,
-    (character) => escapes[character] ?? character,
-  );
+export function goJson(value: unknown, indent?: number): string {
+  let text = JSON.stringify(value, null, indent) ?? 'null';
+  for (const [character, escaped] of escapes) if (text.includes(character)) text = text.split(character).join(escaped);
+  return text;
+}

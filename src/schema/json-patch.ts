@@ -3,6 +3,7 @@
  * `replace` adds a missing member, `test` holds for a missing member and null, and `copy` of one makes null.
  */
 
+import { atOnce, type Steps } from '../utils/turns.ts';
 import { deepEqual } from './equal.ts';
 import { cloneJson, DepthError, getOwn, isJsonContainer, isJsonObject, type JsonObject } from './json.ts';
 import { countValues, excesses, MAX_VALUES } from './json-limits.ts';
@@ -27,7 +28,11 @@ interface Document {
  * The patched value; inputs stay as they are. `lenient`: only what operations need is looked at, as Kubernetes does where
  * nobody wants fields validated. Throws PatchError.
  */
-export function applyJsonPatch(original: unknown, operations: unknown, lenient = false): unknown {
+export const applyJsonPatch = (original: unknown, operations: unknown, lenient = false): unknown =>
+  atOnce(applyingJsonPatch(original, operations, lenient));
+
+/** The same, with a pause after each operation. */
+export function* applyingJsonPatch(original: unknown, operations: unknown, lenient: boolean): Steps<unknown> {
   if (operations === null) return original;
   checkOperations(operations, lenient);
   if (operations.length > MAX_OPERATIONS) {
@@ -36,7 +41,10 @@ export function applyJsonPatch(original: unknown, operations: unknown, lenient =
   }
   try {
     const document = { root: cloneJson(original), copied: 0, copiedValues: 0, shifted: 0 };
-    for (const operation of operations) apply(document, operation);
+    for (const operation of operations) {
+      yield;
+      apply(document, operation);
+    }
     return document.root;
   } catch (error) {
     if (error instanceof DepthError) throw new PatchError('bad', error.message);

@@ -114,6 +114,8 @@ function compareScaled(a: bigint, aScale: number, b: bigint, bScale: number): -1
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
+const ZEROS = 10n ** 18n;
+
 /** The canonical form: no precision lost, no fraction, the exponent as large as possible. */
 export function formatQuantity(q: Quantity): string {
   if (q.value === 0n) return '0';
@@ -132,6 +134,7 @@ export function formatQuantity(q: Quantity): string {
   }
   let amount = q.value;
   let exponent = q.scale;
+  for (; amount % ZEROS === 0n; exponent += 18) amount /= ZEROS;
   while (amount % 10n === 0n) {
     amount /= 10n;
     exponent++;
@@ -168,6 +171,8 @@ export function canonicalQuantity(text: string): string {
   if (result === undefined) {
     const parsed = parseQuantity(text);
     result = keptAsWritten(text) ? text : formatQuantity(parsed);
+    // Trailing zeros can move the exponent out of range, and what is stored must parse.
+    parseQuantity(result);
     if (canonical.size >= CANONICAL_LIMIT) canonical.clear();
     if (text.length <= 64) canonical.set(text, result);
   }

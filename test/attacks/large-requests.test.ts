@@ -194,3 +194,18 @@ it.each(['identity', 'gzip'])('a table of large objects is made in several turns
   expect(table.rows.length).toBe(4);
   expect(turns.given - before).toBeGreaterThanOrEqual(3);
 });
+
+it('text that is parsed item by item has a length limit', async () => {
+  const template = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+  const create = async (schedule: string) => {
+    const cronJob = { metadata: { generateName: 'c-' }, spec: { schedule, jobTemplate: { spec: { template } } } };
+    return (await server.ask('POST', '/apis/batch/v1/namespaces/default/cronjobs', cronJob)).body.message;
+  };
+  expect(await create(`${'1,'.repeat(500)}1 * * * *`)).toBeUndefined();
+  expect(await create(`${'1,'.repeat(600)}1 * * * *`)).toContain('may not be more than 1024 bytes');
+});
+
+it('a quantity whose canonical form is out of range is a bad request', async () => {
+  const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu: `1${'0'.repeat(400)}e500` } } }];
+  expect((await server.ask('POST', PODS, pod('quantity', { containers }))).status).toBe(400);
+});

@@ -31,6 +31,7 @@ const endpoints = inNamespace('/api/v1', 'endpoints');
 const roles = inNamespace('/apis/rbac.authorization.k8s.io/v1', 'roles');
 const bindings = inNamespace('/apis/rbac.authorization.k8s.io/v1', 'rolebindings');
 const widgets = inNamespace('/apis/growth.example.com/v1', 'widgets');
+const cronJobs = inNamespace('/apis/batch/v1', 'cronjobs');
 const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 const CRD_NAME = 'larges.growth.example.com';
@@ -193,6 +194,16 @@ export const combinations: Readonly<Record<string, Combination>> = {
       type: 'kubernetes.io/tls',
       stringData: { 'tls.crt': '-----BEGIN A-----\n'.repeat(n), 'tls.key': '' },
     }),
+  ]),
+  'text/schedule': on(cronJobs, 1_400_000, (n) => [
+    post(cronJobs, { metadata, spec: { schedule: `${'1,'.repeat(n)}1 * * * *` } }),
+  ]),
+  'text/tolerations': on(pods, 900_000, (n) => {
+    const annotations = { 'scheduler.alpha.kubernetes.io/tolerations': JSON.stringify(times(n, () => ({}))) };
+    return [post(pods, { ...pod({}), metadata: { ...metadata, annotations } })];
+  }),
+  'text/large-integers': on(widgets, 140_000, (n) => [
+    post(widgets, JSON.stringify(widget({ free: { list: times(n, () => 0) } })).replaceAll('0', '9007199254740993')),
   ]),
   'metadata/controllers': on(configMaps, 20_000, (n) => {
     const ownerReferences = names(n, 'o').map((name) => ({

@@ -80,7 +80,7 @@ function rise(values: readonly number[]): number {
   return most;
 }
 
-/** Coverage does not see inside these, so a call counts as the length of its array. */
+/** Coverage does not see inside these, so a call counts as the elements that it may touch. */
 const linearMethods = ['includes', 'indexOf', 'splice', 'unshift'] as const;
 
 /** Counts the blocks that the request path executes. Call it before that code is loaded. */
@@ -94,8 +94,10 @@ export async function countingMeter(): Promise<Meter> {
     const method = Array.prototype[name];
     Object.defineProperty(Array.prototype, name, {
       value(this: unknown[], ...args: unknown[]): unknown {
-        scanned += this.length;
-        return Reflect.apply(method, this, args);
+        const result: unknown = Reflect.apply(method, this, args);
+        const found = name === 'indexOf' && typeof result === 'number' && result >= 0;
+        scanned += found ? result - Number(args[1] ?? 0) : this.length;
+        return result;
       },
     });
   }

@@ -1,6 +1,8 @@
+import { MAX_ANNOTATION_BYTES } from '../../api/annotations.ts';
 import type * as v1 from '../../api/autoscaling/v1.gen.ts';
 import type * as v2 from '../../api/autoscaling/v2.gen.ts';
 import type * as core from '../../api/core/v1.gen.ts';
+import { errors } from '../../api/errors.ts';
 import type * as events from '../../api/events/v1.gen.ts';
 import { model } from '../../api/model.ts';
 import { groupResourceName, type KubeObject, type Mutable, parseApiVersion } from '../../api/resource.ts';
@@ -232,6 +234,8 @@ const eachOf =
 /** An annotation that this file wrote; anything else counts as absent, and validation sees what is left. */
 function parsed<T>(text: string | undefined, read: (value: unknown) => T): T | undefined {
   if (text === undefined) return undefined;
+  if (text.length > MAX_ANNOTATION_BYTES)
+    throw errors.entityTooLarge(`an annotation has more than ${MAX_ANNOTATION_BYTES} bytes; use autoscaling/v2`);
   try {
     return read(jsonParse(text));
   } catch {

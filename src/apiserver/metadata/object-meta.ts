@@ -1,3 +1,4 @@
+import { MAX_ANNOTATION_BYTES } from '../../api/annotations.ts';
 import type { ObjectMeta, OwnerReference } from '../../api/meta/v1.gen.ts';
 import { qualifiedNameProblems } from '../../api/names.ts';
 import { type Mutable, parseApiVersion } from '../../api/resource.ts';
@@ -26,9 +27,6 @@ const paths = {
   deletionTimestamp: METADATA.child('deletionTimestamp'),
   deletionGracePeriodSeconds: METADATA.child('deletionGracePeriodSeconds'),
 };
-
-/** All annotations of an object together. */
-const MAX_ANNOTATION_BYTES = 256 * 1024;
 
 export const ORPHAN_FINALIZER = 'orphan';
 export const FOREGROUND_FINALIZER = 'foregroundDeletion';

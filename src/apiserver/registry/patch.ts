@@ -10,7 +10,7 @@ import { withFloatLiterals } from '../../schema/float-literals.ts';
 import { goText } from '../../schema/go-text.ts';
 import { getOwn, isJsonObject, type JsonObject, setOwn } from '../../schema/json.ts';
 import { jsonHead } from '../../schema/json-head.ts';
-import { applyJsonPatch } from '../../schema/json-patch.ts';
+import { applyingJsonPatch } from '../../schema/json-patch.ts';
 import { applyMergePatch } from '../../schema/merge-patch.ts';
 import { MAX_SHOWN_VALUE } from '../../schema/message-limits.ts';
 import { PatchError } from '../../schema/patch-error.ts';
@@ -43,11 +43,11 @@ export function* patchedObject(
   warn: (message: string) => void,
 ): Steps<Mutable<KubeObject>> {
   const patching: Patching = { expected, original, patch };
-  const value = apply(patching, fieldValidation === 'Ignore');
+  const value = yield* apply(patching, fieldValidation === 'Ignore');
   checkType(patching, value);
   try {
     yield;
-    yield* checkFloatLiterals(patching);
+    if (patch.text !== undefined) yield* checkFloatLiterals(patching);
     const { object, unknown } = decodePatched(patching, value);
     yield;
     if (fieldValidation !== 'Ignore') {
@@ -77,7 +77,7 @@ function* checkFloatLiterals({ expected, original, patch }: Patching): Steps<voi
   // Tests have passed already, with the numbers.
   const value = patch.type === 'json' && Array.isArray(literal) ? literal.filter(({ op }) => op !== 'test') : literal;
   yield;
-  const patched = apply({ expected, original, patch: { ...patch, value } }, true);
+  const patched = yield* apply({ expected, original, patch: { ...patch, value } }, true);
   yield;
   decodeExpected({ ...expected, setDefaults: undefined }, patched);
   yield;
@@ -212,11 +212,11 @@ const rejected = (): ApiError =>
     code: 422,
   });
 
-function apply({ expected, original, patch }: Patching, lenient: boolean): unknown {
+function* apply({ expected, original, patch }: Patching, lenient: boolean): Steps<unknown> {
   try {
     switch (patch.type) {
       case 'json':
-        return applyJsonPatch(original, patch.value, lenient);
+        return yield* applyingJsonPatch(original, patch.value, lenient);
       case 'merge':
         return applyMergePatch(original, patch.value, lenient);
       case 'strategic':

@@ -2,7 +2,7 @@ import { errors } from '../../api/errors.ts';
 import type { KubeObject, Mutable } from '../../api/resource.ts';
 import type { Model } from '../../schema/resolve.ts';
 import type { Clock } from '../../utils/clock.ts';
-import { paced, type Steps } from '../../utils/turns.ts';
+import { paced } from '../../utils/turns.ts';
 import type { PatchBody, PatchParameters, RequestContext, Target } from '../interfaces/core.ts';
 import { appliedObject, reportDuplicateFields } from './apply.ts';
 import { checkManagedFields } from './custom-field-managers.ts';
@@ -41,15 +41,15 @@ export function patcher(
   const warn = (message: string) => {
     if (!warned) context.warn(message);
   };
-  const value = { ...patch, type };
-  function* patched(original: KubeObject | undefined): Steps<Mutable<KubeObject>> {
-    if (!original) throw errors.notFound(groupResourceOf(target.resource), target.name);
-    if (patch.refusal) throw patch.refusal;
-    yield;
-    const object = yield* patchedObject(expected, original, value, options.fieldValidation, warn);
+  const finish = (object: Mutable<KubeObject>) => {
     warned = true;
     checkIdentity(object, target);
     return object;
-  }
-  return (original) => paced(patched(original));
+  };
+  return (original) => {
+    if (!original) throw errors.notFound(groupResourceOf(target.resource), target.name);
+    if (patch.refusal) throw patch.refusal;
+    const object = paced(patchedObject(expected, original, { ...patch, type }, options.fieldValidation, warn));
+    return object instanceof Promise ? object.then(finish) : finish(object);
+  };
 }

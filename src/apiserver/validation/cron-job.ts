@@ -1,6 +1,14 @@
 import type { CronJob } from '../../api/batch/v1.gen.ts';
 import { parseSchedule } from '../../api/cron-schedule.ts';
-import { invalid, invalidIf, oneOf, required, satisfies, unsupported } from '../../api/validation/constraints.ts';
+import {
+  invalid,
+  invalidIf,
+  maxBytes,
+  oneOf,
+  required,
+  satisfies,
+  unsupported,
+} from '../../api/validation/constraints.ts';
 import { maxCharacters, nonNegative } from '../../api/validation/formats.ts';
 import {
   define,
@@ -32,7 +40,7 @@ const timeZone = define<string>(() =>
   firstError(
     invalidIf(isEmpty, 'timeZone must be nil or non-empty string'),
     invalidIf(
-      (zone) => !zone.split('/').every(isZoneSegment),
+      (zone) => zone.length > MAX_SCHEDULE_BYTES || !zone.split('/').every(isZoneSegment),
       (zone) => `unknown time zone ${zone}`,
     ),
     [
@@ -45,10 +53,17 @@ const timeZone = define<string>(() =>
   ),
 );
 
+/** Listing every minute, hour, day and month takes 400 bytes. A longer schedule that is stored already may stay. */
+const MAX_SCHEDULE_BYTES = 1024;
+
 const cronJob = define<CronJob, Write<CronJob>>(() => ({
   spec: {
     schedule: required([
-      satisfies(scheduleProblem),
+      when(
+        ({ length }) => length <= MAX_SCHEDULE_BYTES,
+        satisfies(scheduleProblem),
+        when((schedule, _, { old }) => schedule !== old?.spec.schedule, maxBytes(MAX_SCHEDULE_BYTES)),
+      ),
       when(
         (schedule) => schedule.includes('TZ'),
         whenParent(

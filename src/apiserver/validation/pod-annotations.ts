@@ -1,6 +1,6 @@
 /** Pod annotations that Kubernetes interprets. Most predate the fields that replaced them. */
 
-import { MIRROR_ANNOTATION } from '../../api/annotations.ts';
+import { MAX_ANNOTATION_BYTES, MIRROR_ANNOTATION } from '../../api/annotations.ts';
 import type {
   AppArmorProfile,
   Pod,
@@ -47,6 +47,7 @@ const LOCALHOST = 'localhost/';
 
 /** The tolerations, or why they cannot be decoded. Nothing reads this annotation any more. */
 function readTolerations(text: string): readonly Toleration[] | string {
+  if (text.length > MAX_ANNOTATION_BYTES) return `may not be more than ${MAX_ANNOTATION_BYTES} bytes`;
   const wrong = jsonSyntaxError(text);
   if (wrong !== undefined) return wrong;
   const list: unknown = jsonParse(text) ?? [];

@@ -1,5 +1,6 @@
 /** https://kubernetes.io/docs/concepts/services-networking/service/ */
 
+import { MAX_ANNOTATION_BYTES } from '../../api/annotations.ts';
 import type { Service, ServicePort } from '../../api/core/v1.gen.ts';
 import {
   between,
@@ -106,7 +107,8 @@ const goPort = (port: ServicePort) => ({
 });
 
 const trafficPolicy = oneOf('Cluster', 'Local');
-const splitRanges = (text = ''): readonly string[] => (text.trim() === '' ? [] : text.split(','));
+const splitRanges = (text = ''): readonly string[] =>
+  text.length > MAX_ANNOTATION_BYTES || text.trim() === '' ? [] : text.split(',');
 
 /** Padding has always been allowed, and stored ranges may stay as they are. */
 function sourceRange(stored: (old: Service) => readonly string[] | undefined): Rule<string, Write<Service>> {

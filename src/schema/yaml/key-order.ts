@@ -1,9 +1,13 @@
-/** An object's entries in natural order, as in Kubernetes' YAML output: punctuation, numbers by value, then letters. */
-export function sortedEntries(object: object): [string, unknown][] {
-  return Object.entries(object)
-    .map((entry) => ({ entry, order: collationKey(entry[0]) }))
-    .sort((a, b) => (a.order < b.order ? -1 : 1))
-    .map(({ entry }) => entry);
+import type { Steps } from '../../utils/turns.ts';
+
+/** Keys are prepared in batches of this size. */
+const BATCH = 2000;
+
+/** An object's keys in natural order, as in Kubernetes' YAML output: punctuation, numbers by value, then letters. */
+export function* sortingKeys(object: object): Steps<string[]> {
+  const keys: { readonly key: string; readonly order: string }[] = [];
+  for (const key of Object.keys(object)) if (keys.push({ key, order: collationKey(key) }) % BATCH === 0) yield;
+  return keys.sort((a, b) => (a.order < b.order ? -1 : 1)).map(({ key }) => key);
 }
 
 const sortable = (length: number): string => String(length).padStart(8, '0');

@@ -114,5 +114,5 @@ export function render(json: Buffer, rep: Representation): Buffer {
 export const isRendered = (rep: Representation): boolean => rep.pretty || rep.mediaType === 'application/yaml';
 
 /** The same piece by piece. */
-export const renderedParts = (json: Buffer, rep: Representation): Iterable<string> =>
+export const renderedParts = (json: Buffer, rep: Representation): Iterable<Part> =>
   rep.mediaType === 'application/yaml' ? yamlParts(parseExactJson(json.toString())) : indentJson(json.toString());

@@ -1,8 +1,9 @@
 import { stringify } from 'yaml';
 import { LargeInt } from '../../../schema/int64.ts';
 import { isJsonContainer } from '../../../schema/json.ts';
-import { sortedEntries } from '../../../schema/yaml/key-order.ts';
+import { sortingKeys } from '../../../schema/yaml/key-order.ts';
 import { yamlKey, yamlScalar } from '../../../schema/yaml/scalar.ts';
+import { PAUSE, type Part } from '../transport/chunks.ts';
 
 /**
  * Plain values as YAML the way sigs.k8s.io/yaml writes it: keys sorted, sequences not indented, no anchors, text as
@@ -13,17 +14,17 @@ export const yamlText = (value: unknown): string => [...yamlParts(value)].join('
 const PART_LENGTH = 16 * 1024;
 
 /** The same piece by piece. */
-export function* yamlParts(value: unknown): Generator<string, void> {
+export function* yamlParts(value: unknown): Generator<Part, void> {
   if (!isJsonContainer(value) || isEmptyOrScalar(value)) return yield scalarDocument(value);
   const out: string[] = [];
   let length = 0;
-  const open = [blockOf(value, '')];
+  const open = [yield* blockOf(value, '')];
   for (let block = open.at(-1); block; block = open.at(-1)) {
     const written = out.length;
     const inner = writeNext(block, out);
     for (let i = written; i < out.length; i++) length += out[i]?.length ?? 0;
     if (block.next === block.items.length) open.pop();
-    if (inner) open.push(inner);
+    if (inner) open.push(yield* blockOf(inner.value, inner.indent));
     if (length < PART_LENGTH) continue;
     length = 0;
     yield out.splice(0).join('');
@@ -58,14 +59,16 @@ interface Block {
   next: number;
 }
 
-function blockOf(value: object, indent: string): Block {
+function* blockOf(value: object, indent: string): Generator<Part, Block> {
   if (Array.isArray(value)) return { keys: undefined, items: value, indent, next: 0 };
-  const entries = sortedEntries(value);
-  return { keys: entries.map(([key]) => key), items: entries.map(([, item]) => item), indent, next: 0 };
+  const sorting = sortingKeys(value);
+  let step = sorting.next();
+  for (; !step.done; step = sorting.next()) yield PAUSE;
+  return { keys: step.value, items: step.value.map((key) => Reflect.get(value, key)), indent, next: 0 };
 }
 
 /** Writes the next item, or returns it as a block. A block's first line follows what stands there already. */
-function writeNext(block: Block, out: string[]): Block | undefined {
+function writeNext(block: Block, out: string[]): { readonly value: object; readonly indent: string } | undefined {
   const { indent } = block;
   const key = block.keys?.[block.next];
   const item = block.items[block.next];
@@ -78,7 +81,7 @@ function writeNext(block: Block, out: string[]): Block | undefined {
   else {
     const inner = key !== undefined && Array.isArray(item) ? indent : `${indent}  `;
     out.push(key === undefined ? name : `${name.trimEnd()}\n${inner}`);
-    return blockOf(item, inner);
+    return { value: item, indent: inner };
   }
   return undefined;
 }

@@ -48,10 +48,21 @@ function keyOf(text: string): KeyObject | string {
     return `tls: failed to find PEM block with type ending in "PRIVATE KEY" in key input after skipping PEM blocks of the following types: ${skipped(blocks)}`;
   }
   try {
-    return createPrivateKey(first.pem);
+    if (isTlsKey(first.pem)) return createPrivateKey(first.pem);
   } catch {
-    return 'tls: failed to parse private key';
+    // Reported below.
   }
+  return 'tls: failed to parse private key';
+}
+
+/** In hexadecimal DER: PKCS #1, SEC 1, or PKCS #8 with the OID of RSA, EC or Ed25519. */
+const tlsKeyStart =
+  /^30(?:[0-7].|81..|82....)02010[01](?:02|04|30..06(?:092a864886f70d010101|072a8648ce3d0201|032b6570))/;
+
+/** Go reads only these. Of a DSA or DH key, OpenSSL would compute the public key, which takes minutes if it is large. */
+function isTlsKey(pem: string): boolean {
+  const base64 = pem.split('-----')[2] ?? '';
+  return tlsKeyStart.test(Buffer.from(base64.slice(0, 256), 'base64').toString('hex'));
 }
 
 const skipped = (blocks: readonly { readonly type: string }[]): string =>
