@@ -209,3 +209,26 @@ it('a quantity whose canonical form is out of range is a bad request', async () 
   const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu: `1${'0'.repeat(400)}e500` } } }];
   expect((await server.ask('POST', PODS, pod('quantity', { containers }))).status).toBe(400);
 });
+
+it('a CRD may have 128 versions, and a policy 500 expressions', async () => {
+  const crd = (count: number) => {
+    const schema = { openAPIV3Schema: { type: 'object' } };
+    const versions = times(count, (i) => ({ name: `v${i + 1}`, served: true, storage: i === 0, schema }));
+    const spec = { group: 'example.com', scope: 'Cluster', names: { plural: 'as', kind: 'A' }, versions };
+    return server.ask('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions?dryRun=All', {
+      metadata: { name: 'as.example.com' },
+      spec,
+    });
+  };
+  const policy = (count: number) => {
+    const resourceRules = [{ apiGroups: ['a'], apiVersions: ['v1'], resources: ['a'], operations: ['CREATE'] }];
+    const spec = { matchConstraints: { resourceRules }, validations: times(count, () => ({ expression: 'true' })) };
+    return server.ask('POST', '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies?dryRun=All', {
+      metadata: { name: 'p' },
+      spec,
+    });
+  };
+  expect([(await crd(128)).status, (await policy(500)).status]).toEqual([201, 201]);
+  expect((await crd(129)).body.message).toContain('must have at most 128 items');
+  expect((await policy(501)).body.message).toContain('split the policy');
+});

@@ -14,20 +14,27 @@ const MERGE = patchType('merge-patch+json');
 const MAX_INT32 = 2 ** 31 - 1;
 const MAX_PATCH_OPERATIONS = 9999;
 
-/** The largest size at which the site fits a request, with room for defaults. */
-export function largestSize({ sample }: Kind, site: Site, maxItems: number): number {
+function estimatedSize({ sample }: Kind, site: Site, maxItems: number): number {
   if (site.shape === 'number') return MAX_INT32;
   const room = defaultLimits.bodyBytes * 0.85;
   if (site.shape === 'string') return Math.min(Math.floor(room), maxItems * 100);
   const probe = 1000;
   const { object, value } = grow(sample, site, probe);
   const byBytes = (room / bytesOf(object).length) * 0.8;
-  // Defaults make a container of 3 values one of 10.
-  const defaults =
-    site.shape !== 'empty' && (site.siblings ?? site.path.slice(-1)).some(({ name }) => /ontainers$/.test(name));
-  const byValues = (MAX_VALUES * 0.95) / (countValues(object) + (defaults ? 10 * probe : 0));
+  const byValues = (MAX_VALUES * 0.95) / countValues(object);
   const byKeys = Array.isArray(value) && !site.siblings ? maxItems : MAX_KEYS - 10;
   return Math.min(maxItems, byKeys, Math.floor(Math.min(byBytes, byValues) * probe));
+}
+
+/** Smaller objects fit whatever their defaults are. */
+const SAFE_SIZE = 5000;
+
+/** About the largest size at which the site fits a request and, with its defaults, an object. */
+export async function largestSize(send: Send, kind: Kind, site: Site, maxItems: number): Promise<number> {
+  let size = estimatedSize(kind, site, maxItems);
+  const dryRun = () => send('POST', `${kind.collection}?dryRun=All`, bytesOf(grow(kind.sample, site, size).object));
+  while (size > SAFE_SIZE && site.shape !== 'number' && (await dryRun()).status === 413) size = Math.floor(size * 0.6);
+  return size;
 }
 
 function jsonPatch({ pointer, value }: Grown): JsonObject[] {

@@ -26,7 +26,7 @@ const bench = { send, meter, verbs: options.verbs };
 const generated = kinds.flatMap((kind) =>
   sitesOf(kind.kind, kind.schema, kind.sample).map((site) => ({
     id: kind.id + siteName(site),
-    largest: () => largestSize(kind, site, options.items),
+    largest: () => largestSize(send, kind, site, options.items),
     run: (size: number) => runScenario(bench, kind, site, size),
   })),
 );
@@ -42,7 +42,7 @@ const chosen = [...new Set([...all.filter(({ id }) => options.also && id.match(o
 
 for (const { id, largest, run } of chosen.filter(({ id }, i) => i % shards === shard && !done.has(id))) {
   await tell({ started: id });
-  const size = largest();
+  const size = await largest();
   const small = await run(Math.floor(size / 10));
   const large = await run(size);
   await tell({ result: { id, size, small, large } });

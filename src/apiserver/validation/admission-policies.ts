@@ -174,15 +174,37 @@ const nothingToDo = define<unknown>(() =>
   required([], 'validations or auditAnnotations must contain at least one item'),
 );
 
+/** All are compiled within one turn of the event loop. */
+const MAX_EXPRESSIONS = 500;
+
+const expressionsOf = (spec: Policy['spec']): number =>
+  [
+    spec.matchConditions,
+    spec.variables,
+    'validations' in spec ? spec.validations : [],
+    'mutations' in spec ? spec.mutations : [],
+  ].reduce((count, list) => count + (list?.length ?? 0), 0);
+
+/** A stored policy may keep the expressions that it has. */
+const fewExpressions = define<Policy['spec'], Write<Policy>>(() =>
+  forbiddenIf(
+    (spec, _, { old }) => expressionsOf(spec) > Math.max(MAX_EXPRESSIONS, old ? expressionsOf(old.spec) : 0),
+    `may not have more than ${MAX_EXPRESSIONS} match conditions, variables, validations and mutations; split the policy`,
+  ),
+);
+
 export const validateValidatingPolicy = writeValidator<ValidatingAdmissionPolicy>(() => ({
-  spec: withContext(scopeOf(false), [
-    policySpec([]),
-    when(
-      (spec) => spec.validations?.length || spec.auditAnnotations?.length,
-      { validations: each(validation), auditAnnotations },
-      { validations: nothingToDo, auditAnnotations: nothingToDo },
-    ),
-  ]),
+  spec: firstError(
+    fewExpressions,
+    withContext(scopeOf(false), [
+      policySpec([]),
+      when(
+        (spec) => spec.validations?.length || spec.auditAnnotations?.length,
+        { validations: each(validation), auditAnnotations },
+        { validations: nothingToDo, auditAnnotations: nothingToDo },
+      ),
+    ]),
+  ),
 }));
 
 export const validateValidatingPolicyStatus = validator<ValidatingAdmissionPolicy>(() => ({
@@ -223,13 +245,16 @@ const mutation = define<Mutation, PolicyScope>(() =>
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/mutating-admission-policy/ */
 export const validateMutatingPolicy = writeValidator<MutatingAdmissionPolicy>(() => ({
-  spec: withContext(scopeOf(true), [
-    policySpec(mutableOperations),
-    {
-      mutations: required(each(mutation), 'mutations must contain at least one item'),
-      reinvocationPolicy: required(reinvocationPolicy),
-    },
-  ]),
+  spec: firstError(
+    fewExpressions,
+    withContext(scopeOf(true), [
+      policySpec(mutableOperations),
+      {
+        mutations: required(each(mutation), 'mutations must contain at least one item'),
+        reinvocationPolicy: required(reinvocationPolicy),
+      },
+    ]),
+  ),
 }));
 
 const nameOrSelector = define<unknown, unknown, ParamRef>(() =>

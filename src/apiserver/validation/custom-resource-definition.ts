@@ -18,6 +18,7 @@ import {
   immutable,
   invalid,
   invalidIf,
+  maxItems,
   missing,
   missingIf,
   oneOf,
@@ -280,7 +281,15 @@ const approval = define<Definition, Write<Definition>>(() =>
   ),
 );
 
-const ownSpec = define<Definition, Write<Definition>>(() => ({ spec: withContext(scopeOf, spec) }));
+/** Each version is a served resource and an APIService. Real CRDs have fewer than twenty. */
+const MAX_VERSIONS = 128;
+
+const ownSpec = define<Definition, Write<Definition>>(() => ({
+  spec: firstError(
+    { versions: when(({ length }, _, { old }) => length > (old?.spec.versions?.length ?? 0), maxItems(MAX_VERSIONS)) },
+    withContext(scopeOf, spec),
+  ),
+}));
 
 const statusAndPolicy = define<Definition, Write<Definition>>(() => [
   { status: { acceptedNames: crdNames, storedVersions } },
