@@ -1,5 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
+import { hasFinished, hasRun, KILLED } from './history.ts';
 import { containerHash } from './labels.ts';
 import { restartsAfterExit, shouldStart } from './pod.ts';
 import { restartsAll } from './restart-all.ts';
@@ -45,9 +46,6 @@ interface Step {
   readonly unblocks?: boolean;
 }
 
-/** The exit code of a killed container, as restart rules see it. */
-const KILLED = 137;
-
 /**
  * Decides what a running pod needs, without I/O. Backoff is not applied, so a container to start may still have to wait.
  * `resizes` are the IDs of containers that must restart to get their allocated resources.
@@ -82,7 +80,9 @@ export function computePodActions(
   // Sidecars and ephemeral containers do not keep a pod alive.
   const killPod = !foreground.some(({ start, status }) => start || status?.state === 'running');
   const sidecars = init.slice(0, position).filter(({ container }) => isSidecar(container));
-  const ephemeral = (pod.spec.ephemeralContainers ?? []).filter(({ name }) => !findContainer(runtime, name));
+  const ephemeral = (pod.spec.ephemeralContainers ?? []).filter(
+    (c) => !findContainer(runtime, c.name) && !hasFinished(pod, c),
+  );
   const steps = [...sidecars, ...foreground];
   return {
     killPod,
@@ -115,10 +115,11 @@ function initPosition(init: readonly Step[]): number {
 function firstInNewSandbox(pod: Pod, runtime: RuntimePod | undefined): readonly AnyContainer[] {
   const { containers, initContainers = [], restartPolicy } = pod.spec;
   const runsOnce = restartPolicy === 'Never' && !containers.some((c) => c.restartPolicy || c.restartPolicyRules);
-  if (runsOnce && runtime?.sandboxes.length && runtime.containers.length) return [];
+  if (runsOnce && (hasRun(pod) || (runtime?.sandboxes.length && runtime.containers.length))) return [];
   const unfinished = containers.filter((container) => {
     const status = findContainer(runtime, container.name);
-    return status?.state !== 'exited' || restartsAfterExit(pod, container, status.exitCode);
+    if (!status) return !hasFinished(pod, container);
+    return status.state !== 'exited' || restartsAfterExit(pod, container, status.exitCode);
   });
   return unfinished.length > 0 && initContainers.length > 0 ? initContainers.slice(0, 1) : unfinished;
 }
@@ -131,7 +132,8 @@ function idleStep(pod: Pod, role: Role, container: AnyContainer, status: Runtime
     if (status.exitCode === 0) return { ...step, unblocks: true };
     return { ...step, start: restartsAfterExit(pod, container, status.exitCode) };
   }
-  if (role === 'main' && !shouldStart(pod, container, status)) return step;
+  if (role === 'main' && (!shouldStart(pod, container, status) || (!status && hasFinished(pod, container))))
+    return step;
   return { ...step, start: true, kill: status?.state === 'unknown' ? unknown(container, status) : undefined };
 }
 

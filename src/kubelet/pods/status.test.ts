@@ -185,3 +185,14 @@ it('drops the address of a pod that waits for a new sandbox', () => {
   expect(status(waiting, undefined).podIP).toBeUndefined();
   expect(status(waiting, undefined, { terminal: true }).podIP).toBe('10.0.0.5');
 });
+
+it("shares 12 KiB of termination messages among a pod's containers, and bounds waiting messages", () => {
+  const containers = Array.from({ length: 12 }, (_, i) => container(`c${i}`));
+  const exits = containers.map((c) => instance(c, 'exited', { message: 'é'.repeat(2048) }));
+  const waiting = new Map([['c0', { reason: 'CreateContainerError', message: 'x'.repeat(1_000_000) }]]);
+  const [first, second] = status(pod({ containers }), exits, { waiting }).containerStatuses ?? [];
+  expect([first?.lastState.terminated?.message, second?.state.terminated?.message]).toEqual(
+    Array(2).fill('é'.repeat(512)),
+  );
+  expect(first?.state.waiting?.message).toHaveLength(8192);
+});

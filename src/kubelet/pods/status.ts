@@ -3,9 +3,11 @@ import { type AnyContainer, isSidecar } from '../../api/pod-containers.ts';
 import { qosClass } from '../../api/pod-qos.ts';
 import { formatTime } from '../../schema/time.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
+import { hasFinished } from '../container/history.ts';
 import { restartsAfterExit, shouldStart } from '../container/pod.ts';
 import { ALL_RESTARTING, hasRestartAllRule, planRestartAll, removedForRestart } from '../container/restart-all.ts';
 import { findContainer, isStopped, type RuntimeContainer, type RuntimePod } from '../container/state.ts';
+import { limitMessages } from './limit-messages.ts';
 import { containerResourcesStatus, podResourcesStatus } from './resources-status.ts';
 import { volumeMountStatus } from './volume-mount-status.ts';
 
@@ -40,10 +42,13 @@ export function podStatus(input: StatusInput): PodStatus {
   if (input.rejected) return rejectedStatus(input);
   const lists = (specs: readonly AnyContainer[] | undefined, before: readonly ContainerStatus[] | undefined) =>
     (specs ?? []).map((spec) =>
-      containerStatus(
-        input,
-        spec,
-        before?.find((s) => s.name === spec.name),
+      limitMessages(
+        pod,
+        containerStatus(
+          input,
+          spec,
+          before?.find((s) => s.name === spec.name),
+        ),
       ),
     );
   const init = lists(pod.spec.initContainers, old.initContainerStatuses);
@@ -107,7 +112,7 @@ function containerStatus(input: StatusInput, spec: AnyContainer, old: ContainerS
     started: false,
     ...volumeMountStatus(spec, newest),
   };
-  if (!newest) return withoutInstance(input, base, old, isInit);
+  if (!newest) return withoutInstance(input, base, old, isInit, hasFinished(pod, spec));
 
   let state = stateOf(newest);
   let lastState: ContainerState = before
@@ -148,6 +153,7 @@ function withoutInstance(
   base: Omit<ContainerStatus, 'state'>,
   old: ContainerStatus | undefined,
   isInit: boolean,
+  isFinished: boolean,
 ): ContainerStatus {
   const { pod, runtime, waiting, terminal } = input;
   const unknown = {
@@ -167,9 +173,9 @@ function withoutInstance(
       lastState: { terminated: { ...removedForRestart, exitCode: 137 } },
     };
   // What was already seen to end stays ended, though its remains are gone.
-  if (old?.state.terminated && (terminal || isInit)) return { ...old, ready: isInit && old.ready };
+  if (old?.state.terminated && (terminal || isInit || isFinished)) return { ...old, ready: isInit && old.ready };
   const hasRun = old !== undefined && (!old.state.waiting || old.lastState.terminated !== undefined);
-  if (terminal && (hasRun || !waitsForInit(input, base.name)))
+  if (isFinished || (terminal && (hasRun || !waitsForInit(input, base.name))))
     return { ...base, ...(old && { lastState: old.lastState }), state: unknown };
   const initialized = pod.spec.containers.some((c) => runtime?.containers.some((r) => r.name === c.name));
   const fallback = pod.spec.initContainers?.length && !initialized ? 'PodInitializing' : 'ContainerCreating';

@@ -34,3 +34,11 @@ it('accepts any HTTP status, and falls back from HTTPS without credentials', asy
 
 it('fails a tcpSocket hook', () =>
   expect(runHook({ tcpSocket: { port: 1 } }, context)).rejects.toThrow('not supported'));
+
+it("reports only the end of a failed hook's output", async () => {
+  const stderr = Buffer.from(`${'x'.repeat(3_000_000)}the cause`);
+  const cri = { execSync: async () => ({ exitCode: 1, stdout: Buffer.alloc(0), stderr }) };
+  const message = await runHook({ exec: { command: ['c'] } }, { ...context, cri }).catch(String);
+  expect(message).toContain('the cause');
+  expect(message?.length).toBeLessThan(5000);
+});

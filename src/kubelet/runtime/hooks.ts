@@ -16,6 +16,11 @@ export interface HookContext {
   readonly signal: AbortSignal;
 }
 
+/** The output goes into the pod's status, which the API server refuses if it is too large. */
+const MAX_OUTPUT_BYTES = 2048;
+
+const tail = (output: Buffer) => output.subarray(-MAX_OUTPUT_BYTES).toString();
+
 /**
  * Runs a postStart or preStop handler to its end. Rejects with the words of the event (FailedPostStartHook,
  * FailedPreStopHook). https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/
@@ -29,9 +34,9 @@ export async function runHook(handler: LifecycleHandler, context: HookContext): 
     try {
       const { exitCode, stdout, stderr } = await cri.execSync(containerId, command, 0);
       if (exitCode === 0) return;
-      const output = Buffer.concat([stdout, stderr]).toString();
+      const output = tail(Buffer.concat([stdout, stderr]));
       throw new Error(
-        `${where} - error: command '${command.join(' ')}' exited with ${exitCode}: ${stderr}, message: ${JSON.stringify(output)}`,
+        `${where} - error: command '${command.join(' ')}' exited with ${exitCode}: ${tail(stderr)}, message: ${JSON.stringify(output)}`,
       );
     } catch (error) {
       if (error instanceof Error && error.message.startsWith(where)) throw error;

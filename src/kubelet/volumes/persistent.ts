@@ -10,11 +10,13 @@ import { localPathNodeOf } from '../../api/local-path-orders.ts';
 import { claimNameOf, ephemeralClaimProblem } from '../../api/persistent-volumes.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/quote.ts';
+import { hasRun } from '../container/history.ts';
 import { UnresolvedVolumeError } from './util/errors.ts';
 
 /**
  * The claim behind a volume of a pod (its own or the one made for it), and the persistent volume that it is bound to.
- * Claims that are being deleted are for pods that have them already. Rejects with UnresolvedVolumeError.
+ * Claims that are being deleted are for pods that have them already, also from before an agent restart.
+ * Rejects with UnresolvedVolumeError.
  */
 export async function boundVolume(
   client: Client,
@@ -35,7 +37,7 @@ export async function boundVolume(
   }
   const foreign = volume.ephemeral && ephemeralClaimProblem(pod, claim);
   if (foreign) throw fail(foreign);
-  if (claim.metadata.deletionTimestamp && !isMounted) throw fail('PVC is being deleted');
+  if (claim.metadata.deletionTimestamp && !isMounted && !hasRun(pod)) throw fail('PVC is being deleted');
   const bound = claim.spec.volumeName;
   if (claim.status?.phase !== 'Bound' || !bound) throw fail('PVC is not bound');
   const persistent = await client

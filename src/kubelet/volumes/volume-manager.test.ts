@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type CoreFixture, coreFixture } from '../../../test/support/core-fixture.ts';
 import type { TokenRequest } from '../../api/authentication/v1.gen.ts';
@@ -23,6 +24,7 @@ import { type Logger, silent } from '../../utils/log.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import type { VolumeManager } from './types.ts';
 import { type FakeMounter, fakeMounter } from './util/fake-mounter.ts';
+import { ServiceAccountTokens } from './util/tokens.ts';
 import { createVolumeManager } from './volume-manager.ts';
 
 const root = process.getuid?.() === 0;
@@ -331,6 +333,22 @@ describe('secrets and projections', () => {
     await eventually(async () => (await text('projected', 'token')) === 'token-2');
   });
 
+  it('back off while a token cannot be renewed', async () => {
+    const { clock } = fixture;
+    const tokens = new ServiceAccountTokens(withTokens(fixture.client), clock, () => 0);
+    const get = () => tokens.get(withToken(), '', 1000);
+    let { refreshAt } = await get();
+    issued = () => Promise.reject(new Error('no server'));
+    const waits: number[] = [];
+    for (let i = 0; i < 6; i++) {
+      await clock.advance(refreshAt - clock.now());
+      ({ refreshAt } = await get());
+      waits.push((refreshAt - clock.now()) / 1000);
+    }
+    // The last wait ends when the token expires.
+    expect(waits).toEqual([10, 20, 40, 60, 60, 10]);
+  });
+
   it('do not start without a token', async () => {
     issued = () => Promise.reject(new Error('no server'));
     expect(await mountFails(withToken())).toBe(
@@ -352,6 +370,16 @@ describe('a refresh that fails', () => {
   const of = pod([
     { name: 'v', projected: { sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'c' } }] } },
   ]);
+
+  it('is logged with one component key', async () => {
+    const lines: string[] = [];
+    manager = newManager(pino({}, { write: (line) => void lines.push(line) }).child({ component: 'volumes' }));
+    await createConfigMap('c', { a: '1' });
+    await mount(of);
+    await fixture.client.resource(configmaps).delete('default', 'c');
+    await eventually(async () => lines.length > 0);
+    expect(lines[0]?.match(/"component":/g)).toHaveLength(1);
+  });
 
   it('is no warning if the source was deleted, and backs off although the token is overdue', async () => {
     const log = silent.child({});
@@ -578,6 +606,18 @@ describe('a claim', () => {
     await mount(claimed);
     const second = await mount({ ...claimed, metadata: { ...claimed.metadata, uid: 'uid-2' } });
     expect((await second.mountsFor('main', none)).mounts[0]?.hostPath).toBe(podsDir);
+  });
+
+  it('that is being deleted is mounted only for a pod that has run, also by a new agent', async () => {
+    await create({ local: { path: podsDir } });
+    const api = fixture.client.resource(persistentvolumeclaims);
+    await api.patch('default', 'data', { type: 'merge', body: { metadata: { finalizers: ['example.com/hold'] } } });
+    await api.delete('default', 'data');
+    await expect(mount(claimed)).rejects.toThrow('PVC is being deleted');
+    const crashed = { name: 'main', image: '', imageID: '', ready: false, restartCount: 0, lastState: {} };
+    const containerStatuses = [{ ...crashed, state: { terminated: { exitCode: 1 } } }];
+    const volumes = await mount({ ...claimed, status: { containerStatuses } });
+    expect((await volumes.mountsFor('main', none)).mounts[0]?.hostPath).toBe(podsDir);
   });
 
   it('is read-only with the mount option ro', async () => {

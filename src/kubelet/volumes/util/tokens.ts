@@ -9,7 +9,8 @@ const MAX_TOKEN_AGE_MS = 24 * 3600 * 1000;
 const JITTER = 10_000;
 /** Of its life a token is used this much before another is fetched. */
 const USED = 0.8;
-const RETRY = 10_000;
+const INITIAL_RETRY_MS = 10_000;
+const MAX_RETRY_MS = 60_000;
 
 interface Issued {
   readonly token: string;
@@ -17,6 +18,8 @@ interface Issued {
   readonly expires: number;
   readonly refreshAt: number;
   readonly fetchedAt: number;
+  /** Failed renewals. */
+  readonly failures?: number;
 }
 
 /**
@@ -63,7 +66,11 @@ export class ServiceAccountTokens {
       const why = messageOf(error);
       if (!known) throw new Error(`failed to fetch token: ${why}`, { cause: error });
       if (now >= known.expires) throw new Error(`token ${key} expired and refresh failed: ${why}`, { cause: error });
-      return { ...known, refreshAt: now + RETRY };
+      const { failures = 0 } = known;
+      const wait = Math.min(INITIAL_RETRY_MS * 2 ** failures, MAX_RETRY_MS);
+      const kept = { ...known, failures: failures + 1, refreshAt: Math.min(now + wait, known.expires) };
+      this.#issued.get(uid)?.set(key, kept);
+      return kept;
     }
   }
 
@@ -79,6 +86,6 @@ export class ServiceAccountTokens {
     const jitter = this.#random() * JITTER;
     const due = expires - life + Math.min(life * USED, MAX_TOKEN_AGE_MS) - jitter;
     // Where the server's clock is far from ours it would be due at once, over and over.
-    return { token, expires, fetchedAt: now, refreshAt: Math.max(due, now + RETRY) };
+    return { token, expires, fetchedAt: now, refreshAt: Math.max(due, now + INITIAL_RETRY_MS) };
   }
 }
