@@ -49,7 +49,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     statuses: core.statuses,
     executor: await createExecutor(core, managers, images, terminator),
     probes: new ProbeManager({
-      run: runProbe(cri),
+      run: runProbe(cri, clock),
       recorder,
       clock,
       random,

@@ -34,6 +34,8 @@ export interface LabelFilter {
 const CALL_TIMEOUT = 120_000;
 /** The image manager aborts a pull that stands still much earlier. */
 const PULL_TIMEOUT = 3_600_000;
+/** 68 years. Much longer ones overflow Go's time.Duration, and the runtime then kills at once. */
+const MAX_GRACE_SECONDS = 2 ** 31 - 1;
 
 /** A container runtime, asked over gRPC (CRI v1) on a UNIX socket. Connects lazily and again after a loss. */
 export class CriClient {
@@ -136,8 +138,8 @@ export class CriClient {
 
   /** Sends the stop signal, and SIGKILL after `timeoutSeconds`; answers when the container has ended. */
   async stopContainer(containerId: string, timeoutSeconds: number): Promise<void> {
-    const request = { containerId, timeout: Math.ceil(timeoutSeconds) };
-    await this.#call(this.#runtime, 'StopContainer', request, CALL_TIMEOUT + timeoutSeconds * 1000);
+    const timeout = Math.min(Math.ceil(timeoutSeconds), MAX_GRACE_SECONDS);
+    await this.#call(this.#runtime, 'StopContainer', { containerId, timeout }, CALL_TIMEOUT + timeout * 1000);
   }
 
   async removeContainer(containerId: string): Promise<void> {
@@ -167,11 +169,12 @@ export class CriClient {
     await this.#call(this.#runtime, 'ReopenContainerLog', { containerId });
   }
 
-  /** Runs a command in a container to its end. `timeoutSeconds` 0 is no limit but that of the call. */
+  /** Runs a command in a container to its end. `timeoutSeconds` 0 is no limit. */
   execSync(containerId: string, cmd: readonly string[], timeoutSeconds: number): Promise<ExecResult> {
     const request = { containerId, cmd, timeout: Math.ceil(timeoutSeconds) };
     // The runtime kills the command in time; the call's own deadline is the backstop for a runtime that hangs.
-    return this.#call(this.#runtime, 'ExecSync', request, (timeoutSeconds || 3600) * 1000 + CALL_TIMEOUT);
+    const timeoutMs = timeoutSeconds ? timeoutSeconds * 1000 + CALL_TIMEOUT : Number.POSITIVE_INFINITY;
+    return this.#call(this.#runtime, 'ExecSync', request, timeoutMs);
   }
 
   /** URLs of a streaming server in the runtime, good for one connection. */

@@ -1,8 +1,9 @@
 import { createServer, type Server } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { FakeClock } from '../../utils/clock.ts';
 import { container, pod } from '../container/fixtures.ts';
-import { probeHttp, probeTcp, resolvePort } from './handlers.ts';
+import { probeGrpc, probeHttp, probeTcp, resolvePort } from './handlers.ts';
 import { runProbe } from './manager.ts';
 
 const c = container('a', { ports: [{ name: 'web', containerPort: 8080, protocol: 'TCP' }] });
@@ -73,7 +74,7 @@ describe('HTTP', () => {
   });
 
   it.each([9_999_999, 2 ** 31 - 1])('accepts timeoutSeconds %i', async (timeoutSeconds) => {
-    const run = runProbe({ execSync: () => Promise.reject(new Error('unused')) });
+    const run = runProbe({ execSync: vi.fn(), version: vi.fn() }, new FakeClock());
     const target = { pod: pod(), container: c, containerId: 'c', podIP: '127.0.0.1' };
     for (const handler of [{ httpGet: { port } }, { tcpSocket: { port } }])
       expect((await run({ ...handler, timeoutSeconds }, target)).result).toBe('success');
@@ -119,4 +120,22 @@ it('finds ports by number and name', () => {
   expect(resolvePort('81', c)).toBe(81);
   const message = 'couldn\'t find port: "nope" in container: "a"';
   expect(resolvePort('nope', c)).toEqual({ result: 'unknown', message });
+});
+
+it('a gRPC probe connects to the pod anew each time, and never through a proxy', async () => {
+  const connections = { pod: 0, proxy: 0 };
+  const listen = async (name: keyof typeof connections) => {
+    const listener = createTcpServer((socket) => {
+      connections[name]++;
+      socket.destroy();
+    });
+    await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => void listener.close());
+    return Number(Object(listener.address()).port);
+  };
+  const action = { port: await listen('pod'), service: '' };
+  vi.stubEnv('grpc_proxy', `http://127.0.0.1:${await listen('proxy')}`).stubEnv('no_grpc_proxy', 'other.test');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  for (let i = 0; i < 2; i++) expect(await probeGrpc(action, '127.0.0.1', 10_000)).toMatchObject({ result: 'failure' });
+  expect(connections).toEqual({ pod: 2, proxy: 0 });
 });

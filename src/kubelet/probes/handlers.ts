@@ -244,7 +244,13 @@ export function probeGrpc(action: GRPCAction, podIP: string, timeoutMs: number):
   }
   const method = healthCheck;
   const address = hostPort(podIP, action.port);
-  const client = new Client(address, credentials.createInsecure(), { 'grpc.enable_retries': 0 });
+  const client = new Client(address, credentials.createInsecure(), {
+    'grpc.enable_retries': 0,
+    // The agent's proxy variables are for image pulls, and a proxy cannot reach pods.
+    'grpc.enable_http_proxy': 0,
+    // A shared connection would carry an earlier probe's failure and reconnect backoff.
+    'grpc.use_local_subchannel_pool': 1,
+  });
   return new Promise((resolve) => {
     client.makeUnaryRequest(
       method.path,

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Container, Probe } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { container, instance, pod, runtime } from '../container/fixtures.ts';
@@ -211,12 +211,16 @@ it('does not count probes that the runtime could not run', async () => {
 
 it('expands variables in the command of an exec probe', async () => {
   const commands: (readonly string[])[] = [];
-  const run = runProbe({
-    execSync: async (_, command) => {
-      commands.push(command);
-      return { exitCode: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };
+  const run = runProbe(
+    {
+      version: vi.fn(),
+      execSync: async (_, command) => {
+        commands.push(command);
+        return { exitCode: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };
+      },
     },
-  });
+    clock,
+  );
   const c = container('a', { env: [{ name: 'PORT', value: '80' }] });
   const target = { pod: pod({ containers: [c] }), container: c, containerId: 'id', podIP: '10.0.0.5' };
   await run({ exec: { command: ['check', '$(PORT)', '$$(PORT)', '$(date)'] } }, target);
@@ -224,10 +228,12 @@ it('expands variables in the command of an exec probe', async () => {
 });
 
 it.each([
-  ['failed to exec in container: timeout 1s exceeded: context deadline exceeded', 'failure'],
-  ['Deadline exceeded after 121.001s,LB pick: 0.001s', 'unknown'],
-])('an exec probe that ends with "%s" is a %s', async (message, result) => {
-  const run = runProbe({ execSync: () => Promise.reject(new Error(message)) });
-  const target = { pod: pod(), container: container('a'), containerId: 'c', podIP: '' };
-  expect(await run(probe('x'), target)).toMatchObject({ result });
+  [1_000, false],
+  [5_000, undefined],
+])('a liveness probe with a timeout of 1 s that fails after %i ms has the result %s', async (ms, result) => {
+  const run = () => clock.sleep(ms).then((): ProbeOutcome => ({ result: 'failure', message: 'timeout' }));
+  manager = new ProbeManager({ clock, random: () => 0, recorder: { event: vi.fn(), as: vi.fn() }, onChange() {}, run });
+  const id = start({ livenessProbe: { tcpSocket: { port: 80 }, timeoutSeconds: 1, failureThreshold: 1 } });
+  await clock.advance(6_000);
+  expect(manager.liveness(id)).toBe(result);
 });

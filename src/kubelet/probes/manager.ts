@@ -6,10 +6,9 @@ import { messageOf } from '../../utils/message-of.ts';
 import type { ProbeResults } from '../container/actions.ts';
 import { containerReference, podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
-import type { CriClient } from '../cri/client.ts';
 import type { ProbeMetrics } from '../metrics/probe-metrics.ts';
 import { expand } from '../util/expand.ts';
-import { rpcMessage } from '../util/grpc.ts';
+import { type ExecRuntime, probeExec } from './exec.ts';
 import { type ProbeOutcome, probeGrpc, probeHttp, probeTcp } from './handlers.ts';
 
 export type ProbeType = 'startup' | 'liveness' | 'readiness';
@@ -202,10 +201,11 @@ class ProbeWorker {
   async #ask(): Promise<void> {
     const { clock, metrics } = this.#options;
     const askedAt = clock.now();
-    const outcome = await this.#options
+    const answer = await this.#options
       .run(this.#probe, this.#target)
       .catch((error: unknown): ProbeOutcome => ({ result: 'unknown', message: messageOf(error) }));
     if (this.#stopped) return;
+    const outcome = discountStall(this.#probe, answer, clock.now() - askedAt);
     const { pod, container } = this.#target;
     metrics?.observe(pod, container.name, this.#type, outcome.result, clock.now() - askedAt);
     this.#recordEvent(outcome);
@@ -242,30 +242,28 @@ class ProbeWorker {
   }
 }
 
+/** How much later than its timeout a probe may end before the agent counts as having stalled. */
+const STALL_MS = 250;
+
+/** After a stall, the agent's timers fire before it reads the responses that arrived in time. Exec probes are timed by the runtime. */
+function discountStall(probe: Probe, outcome: ProbeOutcome, elapsedMs: number): ProbeOutcome {
+  const lateMs = elapsedMs - (probe.timeoutSeconds ?? 1) * 1000;
+  if (probe.exec || outcome.result !== 'failure' || lateMs <= STALL_MS) return outcome;
+  return { result: 'unknown', message: `the node agent stalled during the probe: ${outcome.message}` };
+}
+
 /** 23 days. Node's timers overflow at 2^31 ms, and then fire at once. */
 const MAX_TIMEOUT_SECONDS = 2_000_000;
 
 /** Probes as they are run on a node. */
-export function runProbe(cri: Pick<CriClient, 'execSync'>): RunProbe {
+export function runProbe(cri: ExecRuntime, clock: Clock): RunProbe {
   return async (probe, { container, containerId, podIP }) => {
     const timeoutMs = Math.min(probe.timeoutSeconds ?? 1, MAX_TIMEOUT_SECONDS) * 1000;
     if (probe.exec) {
       // As in Kubernetes, `valueFrom` is not resolved here.
       const env = new Map(container.env?.map(({ name, value = '' }) => [name, value]));
       const command = (probe.exec.command ?? []).map((word) => expand(word, env));
-      try {
-        const answer = await cri.execSync(containerId, command, timeoutMs / 1000);
-        const message = Buffer.concat([answer.stdout, answer.stderr]).toString('utf8', 0, 10 * 1024);
-        return { result: answer.exitCode === 0 ? 'success' : 'failure', message };
-      } catch (error) {
-        // The runtime's words for a slow command. gRPC's "Deadline exceeded" means that the runtime did not answer.
-        const timedOut = /context deadline exceeded|timeout .* exceeded/.test(rpcMessage(error));
-        if (!timedOut) return { result: 'unknown', message: rpcMessage(error) };
-        return {
-          result: 'failure',
-          message: `command timed out: ${JSON.stringify(command.join(' '))} timed out after ${timeoutMs / 1000}s`,
-        };
-      }
+      return probeExec(cri, clock, containerId, command, timeoutMs);
     }
     if (probe.httpGet) return probeHttp(probe.httpGet, podIP, container, timeoutMs);
     if (probe.tcpSocket) return probeTcp(probe.tcpSocket, podIP, container, timeoutMs);
