@@ -3,9 +3,7 @@ import { milliseconds } from './config/setting.ts';
 import type { KubeletCore } from './core.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
-import { PullRecords } from './images/pull-records.ts';
 import { pullSecrets } from './images/pull-secrets.ts';
-import { verificationPolicy } from './images/verification-policy.ts';
 import type { NodeManagers } from './node-managers.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { ProbeManager, runProbe } from './probes/manager.ts';
@@ -28,7 +26,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
   const { client, volumes, random = Math.random } = options;
   const { allocation, observer } = managers;
   const hostIPs = () => core.nodeIPs;
-  const images = await createImageManager(core, managers);
+  const images = createImageManager(core, managers);
   const { snapshotter } = core.runtime;
   const imageVolumes = new ImageVolumes({ cri, images, mounter: systemMounter, snapshotter, podsDir });
   const terminator = new Terminator({ cri, recorder, clock, hostIPs });
@@ -81,18 +79,15 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
   };
 }
 
-async function createImageManager(
-  { options, cri, runtime, recorder, clock, log }: KubeletCore,
-  { credentialProviders }: NodeManagers,
-): Promise<ImageManager> {
-  const file = join(options.rootDir, 'image-pulls.json');
-  const reportCorruption = corruptionReporter(recorder, options.nodeName);
-  const policy = verificationPolicy(options.config);
+function createImageManager(
+  { options, cri, runtime, recorder, clock }: KubeletCore,
+  { credentialProviders, pullRecords }: NodeManagers,
+): ImageManager {
   return new ImageManager({
     cri,
     recorder,
     clock,
-    pullRecords: await PullRecords.open({ file, cri, store: runtime.imageStore, policy, log, reportCorruption }),
+    pullRecords,
     providers: credentialProviders,
     async progress() {
       const { transferProgress } = await import('./containerd/transfer-progress.ts');

@@ -129,3 +129,10 @@ test.each([
   expect(readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8'))).toEqual(expected);
   expect(readFileSync(logPath, 'utf8')).toBe(expected[0]);
 });
+
+test('of an external runtime, only images that the node added are removed', async () => {
+  const ownImages = { hasAdded: (id: string) => id === 'pulled', removed: vi.fn(async (_id: string) => {}) };
+  const { collector, removeImage } = setUp({ imageMinimumGCAge: '0s' }, { ownImages });
+  await collector.reclaim();
+  expect([removeImage.mock.calls, ownImages.removed.mock.calls]).toEqual([[['pulled']], [['pulled']]]);
+});

@@ -14,6 +14,7 @@ import type { RuntimePod } from './container/state.ts';
 import type { ImageStore } from './containerd/image-store.ts';
 import type { CriClient } from './cri/client.ts';
 import { isLoaded } from './images/loaded.ts';
+import type { PullRecords } from './images/pull-records.ts';
 import { withDefaultTag } from './oci/image-name.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
 import { removeTerminationLog } from './runtime/pod-files.ts';
@@ -33,6 +34,8 @@ export interface GarbageOptions {
     | 'reopenContainerLog'
   >;
   readonly imageStore: Pick<ImageStore, 'list'>;
+  /** For an external runtime, whose other images are not this node's to remove. */
+  readonly ownImages?: Pick<PullRecords, 'hasAdded' | 'removed'> | undefined;
   readonly cache: Pick<RuntimeCache, 'pods' | 'refresh'>;
   readonly clock: Clock;
   readonly log: Logger;
@@ -121,7 +124,7 @@ export class GarbageCollector {
 
   /** Removes unused images, least recently used first, while the disk is too full, past their maximum age, or `all`. Loaded images stay. */
   async collectImages(all = false): Promise<void> {
-    const { cri, clock, config, imageStore, node, recorder } = this.#options;
+    const { cri, clock, config, imageStore, node, ownImages, recorder } = this.#options;
     const now = clock.now();
     const resolved = new Map<string, string | undefined>();
     const used = await this.#usedImages(resolved);
@@ -140,6 +143,7 @@ export class GarbageCollector {
     if (toFree <= 0 && !images.some(({ id }) => isExpired(id))) return;
     const records = await imageStore.list();
     const candidates = images
+      .filter((i) => ownImages?.hasAdded(i.id) ?? true)
       .filter((i) => !i.pinned && !isUsed(i, used) && !isLoaded(i, records))
       .filter((i) => now - age(i.id).since >= milliseconds(config.imageMinimumGCAge))
       .sort((a, b) => age(a.id).lastUsed - age(b.id).lastUsed || age(a.id).since - age(b.id).since);
@@ -150,6 +154,7 @@ export class GarbageCollector {
       await cri.removeImage(image.id).then(
         () => {
           toFree -= Number(image.size);
+          return ownImages?.removed(image.id);
         },
         this.#warn('remove an unused image', { image: image.id }),
       );

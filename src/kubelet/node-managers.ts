@@ -1,4 +1,4 @@
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { nodes, type Pod, serviceaccounts } from '../api/core/v1.gen.ts';
 import { Checkpoints } from './allocation/checkpoints.ts';
 import { AllocationManager } from './allocation/manager.ts';
@@ -16,6 +16,8 @@ import type { NodeDevices } from './devices/node-devices.ts';
 import { EvictionManager } from './eviction/manager.ts';
 import { measurePods } from './eviction/usage.ts';
 import { GarbageCollector } from './gc.ts';
+import { PullRecords } from './images/pull-records.ts';
+import { verificationPolicy } from './images/verification-policy.ts';
 import { AllocatableEnforcer } from './node/allocatable-enforcer.ts';
 import { observations, pidCapacity } from './node/machine.ts';
 import { NodeAgent } from './node/node-agent.ts';
@@ -40,6 +42,7 @@ export interface NodeManagers {
   readonly enforcer: AllocatableEnforcer;
   readonly credentialProviders: CredentialProviders;
   readonly devices: NodeDevices;
+  readonly pullRecords: PullRecords;
   readonly garbage: GarbageCollector;
   readonly eviction: EvictionManager;
   readonly observer: NodeObserver;
@@ -67,7 +70,8 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     pressure: (pod) => shutdown.refusal() ?? eviction.refuses(pod),
     onChange: (uid) => workers.wake(uid),
   });
-  const garbage = createGarbageCollector(core);
+  const pullRecords = await openPullRecords(core);
+  const garbage = createGarbageCollector(core, pullRecords);
   const eviction: EvictionManager = createEvictionManager(core, allocation, garbage, enforcer);
   const observer = new NodeObserver({
     cri,
@@ -89,6 +93,7 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     devices,
     enforcer,
     credentialProviders,
+    pullRecords,
     garbage,
     eviction,
     observer,
@@ -162,7 +167,18 @@ function createCredentialProviders({ options, recorder, clock, log }: KubeletCor
   });
 }
 
-function createGarbageCollector(core: KubeletCore): GarbageCollector {
+function openPullRecords({ options, cri, runtime, recorder, log }: KubeletCore): Promise<PullRecords> {
+  return PullRecords.open({
+    file: join(options.rootDir, 'image-pulls.json'),
+    cri,
+    store: runtime.imageStore,
+    policy: verificationPolicy(options.config),
+    log,
+    reportCorruption: corruptionReporter(recorder, options.nodeName),
+  });
+}
+
+function createGarbageCollector(core: KubeletCore, pullRecords: PullRecords): GarbageCollector {
   const { cri, cache, clock, log, recorder, imageDir, workers } = core;
   return new GarbageCollector({
     config: core.options.config,
@@ -174,6 +190,7 @@ function createGarbageCollector(core: KubeletCore): GarbageCollector {
     node: nodeReference(core.options.nodeName),
     imageDir,
     imageStore: core.runtime.imageStore,
+    ownImages: core.runtime.containerd ? undefined : pullRecords,
     podsDir: core.podsDir,
     activePods: () => workers.activePods(),
   });

@@ -32,6 +32,7 @@ export function startStaticPods(manager: ComponentManager, core: KubeletCore, co
           add: (pod) => workers.track(pod, context),
           remove: (uid) => workers.get(uid)?.remove(),
           removeOrphans: (isOrphan) => workers.removeOrphans(context, isOrphan),
+          hasOrphans: async (isOrphan) => (await workers.untracked(context)).some(isOrphan),
         },
         report: reporter('InvalidStaticPod'),
         onChange: () => mirrors.wake(),

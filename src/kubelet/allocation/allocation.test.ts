@@ -229,6 +229,14 @@ describe('grants', () => {
     ]);
   });
 
+  it('are not checkpointed again once teardown has begun', async () => {
+    admit(one('a', sized({ cpu: '500m' })));
+    expect([...(await checkpoints.load()).keys()]).toEqual(['a']);
+    manager.ended('a');
+    resize(one('a', sized({ cpu: '1' }), {}, 2));
+    expect([...(await checkpoints.load()).keys()]).toEqual([]);
+  });
+
   it('wait for room, those of higher priority first', () => {
     admit(one('big', sized({ cpu: '1500m' })));
     admit(one('a', sized({ cpu: '200m' })));

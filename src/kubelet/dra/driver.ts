@@ -1,6 +1,7 @@
 import type { Clock } from '../../utils/clock.ts';
 import { PluginConnection } from '../plugins/connection.ts';
 import type { Plugin } from '../plugins/watcher.ts';
+import { retryDelays } from '../util/backoff.ts';
 import { type Methods, rpcMessage } from '../util/grpc.ts';
 import { DeviceHealth } from './health.ts';
 import {
@@ -14,7 +15,8 @@ import {
 } from './schema.ts';
 
 const TIMEOUT_MS = 45_000;
-const HEALTH_RETRY_MS = 5_000;
+const INITIAL_HEALTH_RETRY_MS = 5_000;
+const MAX_HEALTH_RETRY_MS = 30_000;
 
 export interface DriverEvents {
   readonly onConnectivityChange: () => void;
@@ -81,10 +83,11 @@ export class DraDriver {
     const service = healthService();
     const { signal } = this.#closed;
     const onMessage = ({ devices }: { devices: HealthReport[] }) => this.health.update(devices);
+    const delays = retryDelays(clock, INITIAL_HEALTH_RETRY_MS, MAX_HEALTH_RETRY_MS);
     while (!signal.aborted) {
       await this.#connection.stream(service, 'NodeWatchResources', onMessage);
       this.health.clear();
-      await clock.sleep(HEALTH_RETRY_MS, signal);
+      await clock.sleep(delays.next(), signal);
     }
   }
 }

@@ -112,3 +112,25 @@ test.each([
 test.each(['app:1', 'r.example/*/x', '*', 'r.example/app@sha256:a', ''])('the allowlist refuses %j', (pattern) => {
   expect(() => policyOf('NeverVerifyAllowlistedImages', [pattern])).toThrow('must be a repository');
 });
+
+test.each([undefined, owner])(
+  'an image counts as added only if the runtime lacked it before the pull: %#',
+  async (by) => {
+    const present = [image];
+    const other = criImage('sha256:2', 'r.example/app:2');
+    const cri = { listImages: async () => [...present] };
+    const reopen = () => PullRecords.open({ file, cri, store: { list: async () => [] }, policy, log: silent });
+    const added = () => [image, other].map(({ id }) => id).filter((id) => records.hasAdded(id));
+    let records = await reopen();
+    await records.record(name, by, async () => image);
+    await records.record(name, by, async () => {
+      present.push(other);
+      return other;
+    });
+    records = await reopen();
+    expect(added()).toEqual([other.id]);
+    await records.removed(other.id);
+    records = await reopen();
+    expect(added()).toEqual([]);
+  },
+);

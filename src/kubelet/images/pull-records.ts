@@ -27,12 +27,16 @@ interface State {
   readonly grants: Map<string, readonly string[]>;
   /** Repositories with an authenticated pull under way, or interrupted by a crash. */
   readonly intents: string[];
+  /** IDs of the images that were not in the runtime before this node pulled them. */
+  readonly added: Set<string>;
 }
 
 const ANYONE = 'anyone';
 const ALL_REPOSITORIES = '*';
 /** Per image. A pod whose grant was dropped authenticates again. */
 const MAX_GRANTS = 200;
+
+const emptyState = (intents: string[]): State => ({ grants: new Map(), intents, added: new Set() });
 
 /**
  * Remembers which credentials pulled each image, so that a pod without them cannot use the cached copy.
@@ -51,18 +55,28 @@ export class PullRecords {
   static async open(options: PullRecordsOptions): Promise<PullRecords> {
     const { file, cri, log } = options;
     const text = await readFile(file, 'utf8').catch(ignoreErrno('ENOENT'));
-    const stored = text === undefined ? { grants: new Map(), intents: [] } : decode(text);
+    const stored = text === undefined ? emptyState([]) : decode(text);
     if (!stored) {
       const recovery = 'pulled images will be verified with their registries';
       log.warn({ file }, `image pull records are damaged; ${recovery}`);
       options.reportCorruption?.(file, recovery);
     }
-    const { grants, intents }: State = stored ?? { grants: new Map(), intents: [ALL_REPOSITORIES] };
+    const { grants, intents, added } = stored ?? emptyState([ALL_REPOSITORIES]);
     // Whatever an interrupted pull may have left counts as private.
     for (const image of intents.length > 0 ? await cri.listImages() : []) {
       if (isIntended(image, intents) && !grants.has(image.id)) grants.set(image.id, []);
     }
-    return new PullRecords(options, { grants, intents: [] });
+    return new PullRecords(options, { grants, intents: [], added });
+  }
+
+  /** Whether the image is in the runtime because this node pulled it. */
+  hasAdded(id: string): boolean {
+    return this.#state.added.has(id);
+  }
+
+  /** Call after removing an image: someone else may pull it next. Its grants stay, in case a pull is under way. */
+  async removed(id: string): Promise<void> {
+    if (this.#state.added.delete(id)) await this.#save();
   }
 
   /** Whether a pod may use a cached image without asking the registry. `credentials` is called for private ones only. */
@@ -81,8 +95,8 @@ export class PullRecords {
   async record(name: string, credential: Credential | undefined, pull: () => Promise<Image>): Promise<Image> {
     const { grants, intents } = this.#state;
     if (credential?.ownerUid === undefined) {
-      const image = await pull();
-      if (grants.get(image.id)?.includes(ANYONE)) return image;
+      const { image, isNew } = await this.#pull(pull);
+      if (!isNew && grants.get(image.id)?.includes(ANYONE)) return image;
       await this.#grant(image, [ANYONE]);
       await this.#save();
       return image;
@@ -91,13 +105,21 @@ export class PullRecords {
     intents.push(repository);
     try {
       await this.#save();
-      const image = await pull();
+      const { image } = await this.#pull(pull);
       await this.#grant(image, grantsOf(credential));
       return image;
     } finally {
       intents.splice(intents.indexOf(repository), 1);
       await this.#save();
     }
+  }
+
+  async #pull(pull: () => Promise<Image>): Promise<{ image: Image; isNew: boolean }> {
+    const before = await this.#options.cri.listImages();
+    const image = await pull();
+    const isNew = !before.some(({ id }) => id === image.id);
+    if (isNew) this.#state.added.add(image.id);
+    return { image, isNew };
   }
 
   /** Also drops the records of removed images. */
@@ -108,13 +130,19 @@ export class PullRecords {
     const before = new Map(grants);
     const present = new Set((await this.#options.cri.listImages()).map(({ id }) => id));
     // A record that changed meanwhile is newer than the list.
-    for (const [id, old] of before) if (!present.has(id) && grants.get(id) === old) grants.delete(id);
+    for (const [id, old] of before) if (!present.has(id) && grants.get(id) === old) this.#drop(id);
+  }
+
+  #drop(id: string): void {
+    this.#state.grants.delete(id);
+    this.#state.added.delete(id);
   }
 
   #save(): Promise<void> {
     const { file } = this.#options;
     const write = async () => {
-      const text = JSON.stringify({ grants: Object.fromEntries(this.#state.grants), intents: this.#state.intents });
+      const { grants, intents, added } = this.#state;
+      const text = JSON.stringify({ grants: Object.fromEntries(grants), intents, added: [...added] });
       await writeFile(`${file}.new`, text, { mode: 0o600, flush: true });
       await rename(`${file}.new`, file);
     };
@@ -141,7 +169,7 @@ function decode(text: string): State | undefined {
     const value: unknown = jsonParse(text);
     if (!isJsonObject(value) || !isJsonObject(value.grants)) return undefined;
     const grants = new Map(Object.entries(value.grants).map(([id, list]) => [id, strings(list)]));
-    return { grants, intents: strings(value.intents) };
+    return { grants, intents: strings(value.intents), added: new Set(strings(value.added)) };
   } catch {
     return undefined;
   }

@@ -3,9 +3,6 @@ import type { AnyContainer } from '../../api/pod-containers.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
 import { timeToMs } from '../../schema/time.ts';
 import type { Timer } from '../../utils/clock.ts';
-import { messageOf } from '../../utils/message-of.ts';
-import { untilAborted } from '../../utils/until-aborted.ts';
-import { amountsOf } from '../allocation/amounts.ts';
 import { isEmptyPlan, planResize, type ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { computePodActions, type PodActions } from '../container/actions.ts';
@@ -15,6 +12,8 @@ import { isStopped, type RuntimePod } from '../container/state.ts';
 import { gracePeriod, type Termination, terminationReason } from '../container/termination.ts';
 import { StartGate } from '../support/start-gate.ts';
 import { logFieldsOf } from '../util/grpc.ts';
+import { applyResize } from './apply-resize.ts';
+import { PodKiller } from './killer.ts';
 import { Retries } from './retries.ts';
 import { SandboxEvents } from './sandbox-events.ts';
 import { type ReadySandbox, setUpSandbox } from './set-up-sandbox.ts';
@@ -39,6 +38,7 @@ export class PodWorker {
   readonly #gate: StartGate;
   readonly #retries: Retries;
   readonly #sandboxEvents: SandboxEvents;
+  readonly #killer: PodKiller;
   #pod: Pod;
   #removed = false;
   #stage: 'running' | 'terminating' | 'terminated' = 'running';
@@ -55,8 +55,6 @@ export class PodWorker {
   #stopped = false;
   #gone = false;
   #step = new AbortController();
-  /** The grace period in seconds of the kill in progress. */
-  #killing: { grace: number } | undefined;
   #cleaned = false;
   /** Set once the node has decided to end the pod. */
   #evicted: Termination | undefined;
@@ -68,6 +66,7 @@ export class PodWorker {
     this.#gate = new StartGate(context);
     this.#retries = new Retries(context.clock);
     this.#sandboxEvents = new SandboxEvents(context);
+    this.#killer = new PodKiller(context, this.#retries, this.#sandboxEvents);
   }
 
   get pod(): Pod {
@@ -130,6 +129,7 @@ export class PodWorker {
   /** Stops syncing. The pod keeps running. */
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#killer.stop();
     this.#timer?.stop();
     this.#step.abort(new Error('the kubelet is stopping'));
     await this.#busy;
@@ -236,7 +236,7 @@ export class PodWorker {
 
     let current = runtime;
     if (runtime && ((actions.killPod && !isStopped(runtime)) || actions.kill.length)) {
-      const wait = await this.#kill(pod, runtime, actions);
+      const wait = await this.#killer.kill(pod, runtime, actions, this.#podIPs(runtime), signal);
       if (wait > 0) return this.#untilDeadline(pod, wait);
       current = await cache.refresh(this.#uid);
       this.#dirty ||= !actions.createSandbox; // what was ended decides what comes next
@@ -264,23 +264,6 @@ export class PodWorker {
     return this.#untilDeadline(pod, again, ...waits);
   }
 
-  /** Returns the remaining backoff, having done nothing, if the same kill was tried a moment ago. */
-  async #kill(pod: Pod, runtime: RuntimePod, actions: PodActions): Promise<number> {
-    const { recorder, terminator } = this.#context;
-    const operation = `kill ${actions.killPod ? runtime.sandboxes[0]?.id : actions.kill.map(({ id }) => id)}`;
-    const wait = this.#retries.remaining(operation);
-    if (wait > 0) return wait;
-    if (actions.createSandbox)
-      recorder.event(pod, 'Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
-    if (actions.killPod) this.#sandboxEvents.stopping(pod, runtime, 'no container is left to run');
-    const kills = actions.killPod
-      ? [terminator.killPod(pod, runtime)]
-      : actions.kill.map((kill) => terminator.kill(pod, kill, this.#podIPs(runtime)));
-    // A concurrent deletion may shorten the grace period, so the wait is abortable.
-    await untilAborted(Promise.all(kills), this.#step.signal).finally(() => this.#retries.backOff(operation));
-    return 0;
-  }
-
   /** Kills without grace or hooks, and removes; the next step finds an empty sandbox. Returns the remaining backoff. */
   async #restartAll(pod: Pod, { trigger, remove }: RestartAllPlan): Promise<number | undefined> {
     const { cache, crashes, executor, statuses, terminator } = this.#context;
@@ -303,25 +286,13 @@ export class PodWorker {
     return undefined;
   }
 
-  /** Applies the allocated resources to running containers. Returns the retry delay on failure. */
+  /** Returns the retry delay on failure. */
   async #resize(pod: Pod, plan: ResizePlan): Promise<number | undefined> {
-    const { allocation, cgroups, resize } = this.#context;
-    const wait = this.#retries.remaining('resize');
-    if (wait > 0) return wait;
-    let again: number | undefined;
-    try {
-      await resize(pod, plan);
-      if (pod.spec.resources) allocation.setActuatedPod(this.#uid, amountsOf(pod.spec.resources));
-      // The resize is complete once the next sync sees it in the runtime.
-      this.#dirty = true;
-    } catch (error) {
-      const why = messageOf(error);
-      this.#context.log.warn({ why, pod: podDescription(pod) }, 'failed to resize pod, retrying');
-      allocation.failed(pod, why);
-      again = this.#retries.backOff('resize');
-    }
+    const again = await applyResize(this.#context, this.#retries, pod, plan);
+    // The resize is complete once the next sync sees it in the runtime.
+    if (again === undefined) this.#dirty = true;
     const runtime = await this.#context.cache.refresh(this.#uid);
-    this.#limits = await cgroups.current(pod);
+    this.#limits = await this.#context.cgroups.current(pod);
     this.#report(pod, runtime);
     return again;
   }
@@ -392,35 +363,15 @@ export class PodWorker {
   }
 
   async #terminate(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
-    if (!runtime || isStopped(runtime)) return this.#killing ? undefined : this.#finish(pod, runtime);
-    const { log, terminator } = this.#context;
+    if (!runtime || isStopped(runtime)) return this.#killer.isTerminating ? undefined : this.#finish(pod, runtime);
     if (!this.#removed) this.#report(pod, runtime);
-    const grace = gracePeriod(pod, runtime, this.#evicted);
-    if (this.#killing) {
-      if (grace >= this.#killing.grace) return undefined;
-      this.#killing.grace = grace;
-      await terminator.shortenGracePeriod(runtime, grace);
-      return undefined;
-    }
-    const wait = this.#retries.remaining('terminate');
-    if (wait > 0) return wait;
-    this.#sandboxEvents.stopping(pod, runtime, terminationReason(pod, this.#failed, this.#removed));
     const unasked = pod.metadata.deletionGracePeriodSeconds === undefined;
-    this.#killing = { grace };
-    // A kill takes up to the grace period, so the worker keeps syncing meanwhile.
-    void terminator
-      .killPod(pod, runtime, this.#evicted || (unasked && this.#removed) ? grace : undefined)
-      .catch((error: unknown) => {
-        // A stopping kubelet closes the runtime's connection under the kill.
-        if (!this.#stopped)
-          log.warn({ ...logFieldsOf(error), pod: podDescription(pod) }, 'failed to stop pod, retrying');
-      })
-      .finally(() => {
-        this.#killing = undefined;
-        this.#retries.backOff('terminate');
-        this.wake();
-      });
-    return undefined;
+    return this.#killer.terminate(pod, runtime, {
+      grace: gracePeriod(pod, runtime, this.#evicted),
+      overridesGrace: this.#evicted !== undefined || (unasked && this.#removed),
+      why: terminationReason(pod, this.#failed, this.#removed),
+      onSettled: () => this.wake(),
+    });
   }
 
   /** All containers have stopped: reports the final status and cleans up. */

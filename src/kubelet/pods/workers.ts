@@ -2,8 +2,8 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Informer } from '../../client/informer.ts';
 import { podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
-import { mirroredUid, staticSourceOf } from '../container/static-pod.ts';
-import { Retries } from './retries.ts';
+import { mirroredUid } from '../container/static-pod.ts';
+import { removeDeletedPods } from './orphans.ts';
 import { PodWorker } from './worker.ts';
 import type { WorkerContext } from './worker-context.ts';
 
@@ -51,10 +51,7 @@ export class PodWorkers {
     };
   }
 
-  /**
-   * Keeps a worker for each pod of the informer. Resolves when orphaned pods have been dealt with. `listPods` must be
-   * a consistent read: the informer's first list may come from an API server that lags behind.
-   */
+  /** Keeps a worker for each pod of the informer. Resolves when orphaned pods have been dealt with. */
   async follow(
     informer: Informer<Pod>,
     context: WorkerContext,
@@ -70,19 +67,7 @@ export class PodWorkers {
       onDelete: (pod) => this.get(podUid(pod))?.remove(),
     });
     await informer.hasSynced;
-    const retries = new Retries(context.clock);
-    while (!signal.aborted) {
-      try {
-        const existing = new Set((await listPods()).map(podUid));
-        return await this.removeOrphans(
-          context,
-          ({ uid }) => !signal.aborted && !existing.has(uid) && !staticSourceOf(uid),
-        );
-      } catch (error) {
-        if (!signal.aborted) context.log.warn({ err: error }, 'failed to list orphaned pods, retrying');
-        await context.clock.sleep(retries.backOff('orphans'), signal);
-      }
-    }
+    await removeDeletedPods(context, listPods, (isOrphan) => this.removeOrphans(context, isOrphan), signal);
   }
 
   /** Starts or updates the pod's worker. A mirror pod has none: its static pod does. */
@@ -103,15 +88,19 @@ export class PodWorkers {
 
   /** Pods deleted while the agent was down. Each gets a worker, which retries until the cleanup succeeds. */
   async removeOrphans(context: WorkerContext, isOrphan: (pod: RuntimePod) => boolean): Promise<void> {
-    const { cache, cgroups, devices, log, volumes } = context;
-    const uids = [...cache.pods().map(({ uid }) => uid), ...(await volumes.mountedPods()), ...(await cgroups.pods())];
-    for (const uid of [...uids, ...devices.pods()]) {
-      if (this.get(uid) || !POD_UID.test(uid)) continue;
-      const runtime = cache.get(uid) ?? { uid, namespace: '', name: '', sandboxes: [], containers: [] };
-      if (!isOrphan(runtime)) continue;
-      log.info({ uid }, 'removing an orphaned pod');
+    for (const runtime of await this.untracked(context)) {
+      if (this.get(runtime.uid) || !isOrphan(runtime)) continue;
+      context.log.info({ uid: runtime.uid }, 'removing an orphaned pod');
       this.#add(orphanPod(runtime), context).remove();
     }
+  }
+
+  /** Pods without a worker of which something is left on the node. */
+  async untracked({ cache, cgroups, devices, volumes }: WorkerContext): Promise<RuntimePod[]> {
+    const uids = [...cache.pods().map(({ uid }) => uid), ...(await volumes.mountedPods()), ...(await cgroups.pods())];
+    return [...new Set([...uids, ...devices.pods()])]
+      .filter((uid) => !this.get(uid) && POD_UID.test(uid))
+      .map((uid) => cache.get(uid) ?? { uid, namespace: '', name: '', sandboxes: [], containers: [] });
   }
 }
 

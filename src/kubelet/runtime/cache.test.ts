@@ -112,3 +112,28 @@ it('asks once per exit for an OOM kill that the runtime missed, and reports it f
   for (let i = 0; i < 2; i++) expect((await cache.refresh('u1'))?.containers).toMatchObject([{ reason: 'OOMKilled' }]);
   expect(asked).toEqual(['u1']);
 });
+
+it('resubscribes to a failing event stream with backoff', async () => {
+  const clock = new FakeClock(0);
+  const attempts: number[] = [];
+  const cache = new RuntimeCache({
+    cri: {
+      listPodSandbox: async () => [],
+      listContainers: async () => [],
+      podSandboxStatus: () => Promise.reject(new Error('there is no sandbox')),
+      containerStatus: () => Promise.reject(new Error('there is no container')),
+      subscribeEvents(_filters, _onEvent, ended) {
+        attempts.push(clock.now());
+        ended(new Error('unimplemented'));
+        return () => {};
+      },
+    },
+    clock,
+    log: silent,
+    onChange() {},
+  });
+  await cache.start();
+  await clock.advance(12_000);
+  cache.stop();
+  expect(attempts).toEqual([0, 500, 1500, 3500, 7500, 11_500]);
+});

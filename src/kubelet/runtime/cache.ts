@@ -1,4 +1,5 @@
 import { open } from 'node:fs/promises';
+import type { Backoff } from '../../client/backoff.ts';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import { familyOf, type IPFamily } from '../../utils/ip.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -7,12 +8,14 @@ import { annotations, labels } from '../container/labels.ts';
 import type { RuntimeContainer, RuntimeContainerState, RuntimePod, RuntimeSandbox } from '../container/state.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
 import type { Container, ContainerStatus, PodSandbox } from '../cri/types.ts';
+import { retryDelays } from '../util/backoff.ts';
 import { readLogTail } from './log-tail.ts';
 import { OOM_KILLED } from './oom-kills.ts';
 
 /** A full look is only the fallback: changes come as events. */
 const RELIST_INTERVAL_MS = 10_000;
-const RESUBSCRIBE_AFTER = 1_000;
+const INITIAL_RESUBSCRIBE_MS = 500;
+const MAX_RESUBSCRIBE_MS = 4_000;
 /** Waits between looks at a container that has ended, until the runtime says so too. */
 const EXIT_POLL_DELAYS_MS = [5, 10, 20, 50, 100, 200, 400, 800, 1600];
 /** https://kubernetes.io/docs/tasks/debug/debug-application/determine-reason-pod-failure/ */
@@ -54,6 +57,7 @@ export class RuntimeCache {
   readonly #disconnected = new WeakSet<RuntimeSandbox>();
   /** Pods with an exit that `onChange` has not reported, because some other caller of `refresh` saw it first. */
   readonly #unreported = new Set<string>();
+  readonly #resubscribe: Backoff;
   #timer: Timer | undefined;
   #unsubscribe: (() => void) | undefined;
   #stopped = false;
@@ -61,6 +65,7 @@ export class RuntimeCache {
 
   constructor(options: RuntimeCacheOptions) {
     this.#options = options;
+    this.#resubscribe = retryDelays(options.clock, INITIAL_RESUBSCRIBE_MS, MAX_RESUBSCRIBE_MS);
   }
 
   /** Resolves when the first look is done. Rejects when the runtime cannot be asked. */
@@ -316,7 +321,7 @@ export class RuntimeCache {
       (error) => {
         if (this.#stopped) return;
         log.debug({ err: error }, 'the containerd event stream ended');
-        clock.after(RESUBSCRIBE_AFTER, () => {
+        clock.after(this.#resubscribe.next(), () => {
           if (this.#stopped) return;
           this.#subscribe();
           this.relist().catch(() => {}); // the fallback comes anyway

@@ -3,6 +3,7 @@ import type { Server, Socket } from 'node:net';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import { isErrno } from '../../utils/errno.ts';
 import type { Logger } from '../../utils/log.ts';
+import { retryDelays } from '../util/backoff.ts';
 
 export interface ListenerOptions {
   /** Default: all addresses. */
@@ -16,7 +17,8 @@ export interface ListenerOptions {
 }
 
 const KUBELET_PORT = 10250;
-const RETRY = 1_000;
+const INITIAL_RETRY_MS = 1_000;
+const MAX_RETRY_MS = 8_000;
 
 /** Makes a server listen and follow the node address. `close` resolves when its connections have ended. */
 export async function listen(
@@ -39,6 +41,7 @@ export async function listen(
   let closed = false;
   let moved = Promise.resolve();
   let retry: Timer | undefined;
+  const delays = retryDelays(clock, INITIAL_RETRY_MS, MAX_RETRY_MS);
   const move = () => {
     moved = moved.then(async () => {
       retry?.stop();
@@ -47,7 +50,7 @@ export async function listen(
       for (const socket of sockets) socket.destroy();
       await bind(bound.port, wanted).catch((error: unknown) => {
         log.warn({ err: error, address: wanted }, 'cannot listen on the new node address; retrying');
-        retry = clock.after(RETRY, move);
+        retry = clock.after(delays.next(), move);
       });
     });
   };

@@ -3,6 +3,7 @@ import { type Node, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isConflict, isNotFound, isReason } from '../../api/errors.ts';
 import { isPodTerminal } from '../../api/pod-status.ts';
 import type { Draft } from '../../api/resource.ts';
+import type { Backoff } from '../../client/backoff.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { Clock } from '../../utils/clock.ts';
@@ -10,6 +11,7 @@ import type { Logger } from '../../utils/log.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { podUid } from '../container/pod.ts';
 import { mirroredUid, mirrorOf } from '../container/static-pod.ts';
+import { retryDelays } from '../util/backoff.ts';
 import { SyncLoop } from '../util/sync-loop.ts';
 
 export interface MirrorPodsOptions {
@@ -28,18 +30,21 @@ export interface MirrorPodsOptions {
   readonly log: Logger;
 }
 
-const RETRY_MS = 10_000;
+const INITIAL_RETRY_MS = 10_000;
+const MAX_RETRY_MS = 60_000;
 const RESYNC_MS = 600_000;
 
 /** Keeps one mirror pod in the API for each static pod. Deleting a mirror pod does not affect its static pod. */
 export class MirrorPods {
   readonly #options: MirrorPodsOptions;
   readonly #loop: SyncLoop;
+  readonly #delays: Backoff;
   #problems = new Set<string>();
   #isSynced = false;
 
   constructor(options: MirrorPodsOptions) {
     this.#options = options;
+    this.#delays = retryDelays(options.clock, INITIAL_RETRY_MS, MAX_RETRY_MS);
     this.#loop = new SyncLoop(options, 'cannot delete a mirror pod', () => this.#sync());
   }
 
@@ -92,7 +97,7 @@ export class MirrorPods {
     }
     for (const problem of problems) if (!this.#problems.has(problem)) report(problem);
     this.#problems = problems;
-    return problems.size > 0 ? RETRY_MS : RESYNC_MS;
+    return problems.size > 0 ? this.#delays.next() : RESYNC_MS;
   }
 
   async #create(pod: Pod, node: Node): Promise<void> {

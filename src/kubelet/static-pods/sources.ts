@@ -1,6 +1,6 @@
-import { type FSWatcher, statSync, watch } from 'node:fs';
+import { type FSWatcher, type Stats, statSync, watch } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { messageOf } from '../../utils/message-of.ts';
 import { decodeText, MAX_FILE_BYTES, readBounded } from '../../utils/text-file.ts';
 import { milliseconds } from '../config/setting.ts';
@@ -16,20 +16,31 @@ export interface ManifestSource {
   close?(): void;
 }
 
+/** The source is not there, which need not be a request to remove its pods. */
+export class MissingSourceError extends Error {}
+
 const FETCH_TIMEOUT_MS = 10_000;
 
 export const manifestSources = (config: KubeletConfig): ManifestSource[] => [fileSource(config), urlSource(config)];
 
-/** A file, or those in a directory that are not hidden. A missing path has no pods, and may appear later. */
+/** A file, or those in a directory that are not hidden. The path may appear later. */
 function fileSource({ staticPodPath: path, fileCheckFrequency }: KubeletConfig): ManifestSource {
   let watcher: FSWatcher | undefined;
+  /** The path when it last had manifests. */
+  let last: Stats | undefined;
   return {
     kind: 'file',
     intervalMs: path ? milliseconds(fileCheckFrequency) : undefined,
     async read(changed) {
       watcher?.close();
-      const found = path ? statSync(path, { throwIfNoEntry: false }) : undefined;
-      if (!found) return new Map();
+      if (!path) return new Map();
+      const found = statSync(path, { throwIfNoEntry: false });
+      if (!found) {
+        if (last?.isFile() && statSync(dirname(path), { throwIfNoEntry: false })?.dev === last.dev) return new Map();
+        throw new MissingSourceError(
+          `${path} does not exist. To remove its static pods, create it as an empty directory`,
+        );
+      }
       try {
         // Anew each time, because the path may have been replaced.
         watcher = watch(path, { persistent: false }, changed).on('error', changed);
@@ -37,8 +48,16 @@ function fileSource({ staticPodPath: path, fileCheckFrequency }: KubeletConfig):
         // Out of inotify watches: the periodic check remains.
       }
       const names = found.isDirectory() ? (await readdir(path)).filter((name) => !name.startsWith('.')) : [''];
-      const files = names.sort().map((name) => join(path, name));
-      return new Map(files.filter(mayBeManifest).map((file) => [file, () => readBounded(file)]));
+      const files = names
+        .sort()
+        .map((name) => join(path, name))
+        .filter(mayBeManifest);
+      if (files.length > 0) last = found;
+      else if (last && last.dev !== found.dev)
+        throw new MissingSourceError(
+          `${path} is empty and on another file system, as after an unmount. To remove its static pods, restart the agent`,
+        );
+      return new Map(files.map((file) => [file, () => readBounded(file)]));
     },
     close: () => watcher?.close(),
   };

@@ -10,7 +10,7 @@ import { silent } from '../../utils/log.ts';
 import { kubeletConfig } from '../config/load.ts';
 import { staticSourceOf } from '../container/static-pod.ts';
 import { parseManifest } from './manifest.ts';
-import { manifestSources } from './sources.ts';
+import { MissingSourceError, manifestSources } from './sources.ts';
 import { StaticPods } from './static-pods.ts';
 
 const manifest = (image = 'a', spec = '', name = 'web') =>
@@ -53,9 +53,9 @@ describe('a manifest', () => {
 });
 
 describe('static pods', () => {
-  async function setUp(initial: Record<string, string>, leftovers: Pod[] = []) {
+  async function setUp(initial: Record<string, string>, leftovers: Pod[] = [], isMissing = false) {
     const clock = new FakeClock();
-    const state = { files: initial, isDown: false, workers: leftovers, log: [] as string[] };
+    const state = { files: initial, isDown: false, isMissing, workers: leftovers, log: [] as string[] };
     const name = (uid: string) => state.workers.find((pod) => pod.metadata.uid === uid)?.spec.containers[0]?.image;
     const remove = (uid: string) => void state.log.push(`remove ${name(uid)}`);
     const pods = new StaticPods({
@@ -67,6 +67,7 @@ describe('static pods', () => {
         intervalMs: 1000,
         async read() {
           if (state.isDown) throw new Error('unavailable');
+          if (state.isMissing) throw new MissingSourceError('missing');
           return new Map(Object.entries(state.files).map(([file, text]) => [file, () => text]));
         },
       },
@@ -77,6 +78,7 @@ describe('static pods', () => {
           state.log.push(`add ${name(pod.metadata.uid)}`);
         },
         remove,
+        hasOrphans: async () => leftovers.length > 0,
         removeOrphans: async (isOrphan) =>
           leftovers
             .map(({ metadata: { uid, namespace = '', name } }) => ({ uid, namespace, name }))
@@ -121,6 +123,20 @@ describe('static pods', () => {
     expect(await step({ files: {} })).toEqual(['remove old']);
   });
 
+  test('a missing directory keeps its pods, and is reported only if it has some', async () => {
+    const step = await setUp({ f: manifest('a') }, [], true);
+    expect(await step()).toEqual([]);
+    expect(await step({ isMissing: false })).toEqual(['add a']);
+    expect(await step({ isMissing: true })).toEqual(['static pods are kept: missing']);
+    expect(await step({ isMissing: false })).toEqual([]);
+  });
+
+  test('a directory that is missing when the agent starts keeps the pods of the last agent', async () => {
+    const step = await setUp({}, parse(manifest('old')), true);
+    expect(await step()).toEqual(['static pods are kept: missing']);
+    expect(await step({ isMissing: false })).toEqual(['remove old']);
+  });
+
   test('a pod whose manifest changed while the agent was down is replaced', async () => {
     const step = await setUp({ f: manifest('new') }, parse(manifest('old')));
     expect(await step()).toEqual(['remove old']);
@@ -142,9 +158,32 @@ describe('sources', () => {
     for (const name of ['b', 'a.yaml', '.a.yaml.swp', 'sub/c']) writeFileSync(join(dir, name), name);
     expect(await read(0, { staticPodPath: dir })).toEqual(['a.yaml', 'b']);
     expect(await read(0, { staticPodPath: join(dir, 'b') })).toEqual(['b']);
-    expect(await read(0, { staticPodPath: join(dir, 'missing') })).toEqual([]);
+    await expect(read(0, { staticPodPath: join(dir, 'missing') })).rejects.toThrow(MissingSourceError);
     symlinkSync('loop', join(dir, 'loop'));
     await expect(read(0, { staticPodPath: dir })).rejects.toThrow('loop');
+  });
+
+  test('a deleted file is a removal; a deleted directory or an empty one on another file system is not', async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'manifests-'));
+    const elsewhere = mkdtempSync('/dev/shm/manifests-');
+    const path = join(dir, 'manifests');
+    const [source] = manifestSources(kubeletConfig({ staticPodPath: path }));
+    onTestFinished(() => {
+      source?.close?.();
+      for (const one of [dir, elsewhere]) rmSync(one, { recursive: true });
+    });
+    const count = async () => (await source?.read(() => {}))?.size;
+    writeFileSync(path, '');
+    expect(await count()).toBe(1);
+    rmSync(path);
+    expect(await count()).toBe(0);
+    writeFileSync(join(elsewhere, 'a'), '');
+    symlinkSync(elsewhere, path);
+    expect(await count()).toBe(1);
+    rmSync(path);
+    await expect(count()).rejects.toThrow('does not exist');
+    mkdirSync(path);
+    await expect(count()).rejects.toThrow('as after an unmount');
   });
 
   test('a URL is read with its headers', async () => {

@@ -6,7 +6,9 @@ import { podUid } from '../container/pod.ts';
 import type { RuntimePod } from '../container/state.ts';
 import { isStaticPod, staticSourceOf } from '../container/static-pod.ts';
 import { SyncLoop } from '../util/sync-loop.ts';
-import type { ManifestSource } from './sources.ts';
+import { type ManifestSource, MissingSourceError } from './sources.ts';
+
+type IsOrphan = (pod: Pick<RuntimePod, 'uid' | 'namespace' | 'name'>) => boolean;
 
 export interface StaticPodsOptions {
   readonly source: ManifestSource;
@@ -18,7 +20,8 @@ export interface StaticPodsOptions {
     add(pod: Pod): void;
     remove(uid: string): void;
     /** Removes what an earlier agent left of such pods. */
-    removeOrphans(isOrphan: (pod: Pick<RuntimePod, 'uid' | 'namespace' | 'name'>) => boolean): Promise<void>;
+    removeOrphans(isOrphan: IsOrphan): Promise<void>;
+    hasOrphans(isOrphan: IsOrphan): Promise<boolean>;
   };
   /** Called once for each new problem. */
   readonly report: (problem: string) => void;
@@ -78,10 +81,13 @@ export class StaticPods {
 
   async #sync(): Promise<number> {
     const { clock, source, workers } = this.#options;
-    const readers = await source.read(() => {
-      this.#settle?.stop();
-      this.#settle = clock.after(SETTLE_MS, () => this.#loop.wake());
-    });
+    const readers = await source
+      .read(() => {
+        this.#settle?.stop();
+        this.#settle = clock.after(SETTLE_MS, () => this.#loop.wake());
+      })
+      .catch((error: unknown) => this.#withoutSource(error));
+    if (!readers) return source.intervalMs ?? 0;
     this.#parse(readers);
     if (!this.#isRead) {
       // A manifest that this agent has never been able to read may define any pod that an earlier agent started.
@@ -99,6 +105,21 @@ export class StaticPods {
     this.#reconcile();
     if (source.intervalMs === undefined) this.#loop.stop();
     return source.intervalMs ?? 0;
+  }
+
+  /** A missing source counts as empty only if that removes no pod. Otherwise reports it and returns undefined. */
+  async #withoutSource(error: unknown): Promise<Map<string, never> | undefined> {
+    if (!(error instanceof MissingSourceError)) throw error;
+    const { report, source, workers } = this.#options;
+    if (
+      this.#desired.length === 0 &&
+      (this.#isRead || !(await workers.hasOrphans(({ uid }) => staticSourceOf(uid) === source.kind)))
+    )
+      return new Map<string, never>();
+    const problem = `static pods are kept: ${error.message}`;
+    if (!this.#problems.has(problem)) report(problem);
+    this.#problems = new Set([problem]);
+    return undefined;
   }
 
   #parse(readers: ReadonlyMap<string, () => string>): void {

@@ -1,3 +1,4 @@
+import { Backoff } from '../../client/backoff.ts';
 import type { Clock } from '../../utils/clock.ts';
 
 interface Entry {
@@ -68,6 +69,11 @@ export class KeyedBackoff {
   #expired(entry: Entry, eventTime: number): boolean {
     return eventTime - entry.lastUpdate > 2 * this.#maximumMs;
   }
+}
+
+/** Doubling delays for one retry loop, which start over after twice the longest. No jitter: the peer is on this node, or the loop is slow. */
+export function retryDelays(clock: Clock, initialMs: number, maximumMs: number): Backoff {
+  return new Backoff({ clock, random: () => 0, initialMs, maximumMs, resetMs: 2 * maximumMs });
 }
 
 /** Go's time.Duration as its String prints whole seconds: "10s", "1m20s", "5m0s". */

@@ -184,3 +184,13 @@ it('serves the pod resources API', async () => {
     expect(await node.podResources('GetAllocatableResources')).toEqual({ devices, cpuIds: [] }),
   );
 });
+
+it('injects no CDI device for a start that the deletion of the pod has abandoned', async () => {
+  await register({ respond: () => ({ cdiDevices: [{ name: 'example.com/gpu=a' }] }) });
+  const p = pod('p');
+  expect((await node.run(p))?.cdiDevices).toEqual(['example.com/gpu=a']);
+  const deletion = new AbortController();
+  const edits = node.devices.containerEdits(p, 'main', deletion.signal);
+  deletion.abort(new Error('the pod is being deleted'));
+  await expect(edits).rejects.toThrow('the pod is being deleted');
+});

@@ -1,5 +1,6 @@
 import type { Clock, Timer } from '../../../utils/clock.ts';
 import type { Logger } from '../../../utils/log.ts';
+import { retryDelays } from '../../util/backoff.ts';
 import type { DevicePluginClient, PluginOptions } from './client.ts';
 import type { Device } from './schema.ts';
 
@@ -7,7 +8,8 @@ import type { Device } from './schema.ts';
 export const RESTART_GRACE_MS = 30_000;
 /** Capacity outlasts a plugin by this much; allocatable does not. */
 const ABSENCE_GRACE_MS = 300_000;
-const RECONNECT_MS = 2_000;
+const INITIAL_RECONNECT_MS = 2_000;
+const MAX_RECONNECT_MS = 30_000;
 
 export interface Amounts {
   readonly capacity: number;
@@ -91,6 +93,7 @@ export class DeviceResource {
 
   async #follow(plugin: ConnectedPlugin): Promise<void> {
     const { clock, log } = this.#options;
+    const delays = retryDelays(clock, INITIAL_RECONNECT_MS, MAX_RECONNECT_MS);
     while (this.#plugin === plugin) {
       const error = await plugin.client.watch((devices) => this.#update(devices));
       if (this.#plugin !== plugin) return;
@@ -98,7 +101,7 @@ export class DeviceResource {
         log.warn({ resource: this.name, why: error?.message }, 'device plugin disconnected');
         this.#lost();
       }
-      await clock.sleep(RECONNECT_MS);
+      await clock.sleep(delays.next());
     }
   }
 

@@ -1,0 +1,20 @@
+import { expect, it, vi } from 'vitest';
+import { coreFixture } from '../../../../test/support/core-fixture.ts';
+import { nodes } from '../../../api/core/v1.gen.ts';
+import { Informer } from '../../../client/informer.ts';
+import { silent } from '../../../utils/log.ts';
+import { Drivers } from './registration.ts';
+
+it('retries the CSINode with backoff while the Node is missing', async () => {
+  await using fixture = coreFixture();
+  const { client, clock } = fixture;
+  const log = silent.child({});
+  const start = clock.now();
+  const failures: number[] = [];
+  vi.spyOn(log, 'warn').mockImplementation(() => void failures.push((clock.now() - start) / 1000));
+  const informer = new Informer(client.resource(nodes), {}, { clock, log: silent });
+  const drivers = new Drivers({ client, clock, log, nodes: informer, nodeName: 'missing' });
+  await clock.advance(125_000);
+  await drivers.stop();
+  expect(failures).toEqual([30, 32, 36, 44, 60, 90, 120]);
+});
