@@ -19,6 +19,7 @@ import { defaultTolerationSeconds } from './default-toleration-seconds.ts';
 import { denyServiceExternalIPs } from './deny-service-external-ips.ts';
 import { eventRateLimit } from './event-rate-limit.ts';
 import { extendedResourceToleration } from './extended-resource-toleration.ts';
+import { federationRights } from './federation-rights.ts';
 import type { AdmissionSettings } from './flags.ts';
 import { imagePolicyWebhook } from './image-policy.ts';
 import { limitRanger } from './limit-ranger.ts';
@@ -132,6 +133,7 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
     localPathProtection(readers, authorizer),
     loadBalancerProtection(),
     portGrantValidation(),
+    federationRights(authorizer, parts.resources),
     ...made(allOrderedPlugins.slice(validating)),
   ];
 }

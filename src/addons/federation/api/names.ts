@@ -1,7 +1,10 @@
+import { FEDERATION_GROUP, FEDERATION_POLICY_GROUP } from '../../../api/federation-rights.ts';
 import type { ResourceType } from '../../../api/resource.ts';
 
-export const GROUP = 'federation.skiff.dev';
-export const POLICY_GROUP = 'policy.karmada.io';
+export { MOVE_VOLUMES_ANNOTATION } from '../../../api/federation-rights.ts';
+
+export const GROUP = FEDERATION_GROUP;
+export const POLICY_GROUP = FEDERATION_POLICY_GROUP;
 /** Holds ClusterProfiles, member credentials, and the Placements of cluster-scoped templates. */
 export const HUB_NAMESPACE = 'kube-system';
 export const FIELD_MANAGER = 'skiff-federation';
@@ -14,8 +17,6 @@ export const TEMPLATE_ANNOTATION = `${GROUP}/template`;
 export const PRESERVE_ANNOTATION = `${GROUP}/preserve`;
 /** On a member's own namespace: its administrator lets the hub write there. */
 export const OPEN_LABEL = `${GROUP}/open`;
-/** On a policy: its workloads may move although they have volumes. */
-export const MOVE_VOLUMES_ANNOTATION = `${GROUP}/move-volumes`;
 /** On a template: an autoscaler in the members owns the copies' replica counts. */
 export const RETAIN_REPLICAS_LABEL = 'resourcetemplate.karmada.io/retain-replicas';
 

@@ -12,6 +12,8 @@ export interface Claim {
   readonly policy: string;
   readonly rules: PlacementRules;
   readonly propagateDeps: boolean;
+  /** Kinds that do not follow the workload, because the policy's author may not write them. */
+  readonly withheld?: readonly string[];
   readonly preserve: boolean;
   readonly moveVolumes: boolean;
 }

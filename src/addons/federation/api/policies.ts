@@ -1,17 +1,10 @@
 import type { Toleration } from '../../../api/core/v1.gen.ts';
+import type { FederationPolicy, ResourceSelector } from '../../../api/federation-rights.ts';
 import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import type { ResourceType } from '../../../api/resource.ts';
 import { POLICY_GROUP } from './names.ts';
 
 // The subset of Karmada's policy API that Skiff implements. policy-crds.ts describes the fields.
-
-export interface ResourceSelector {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly namespace?: string;
-  readonly name?: string;
-  readonly labelSelector?: LabelSelector;
-}
 
 export interface ClusterAffinity {
   readonly clusterNames?: readonly string[];
@@ -41,7 +34,7 @@ export interface PlacementRules {
   };
 }
 
-export interface PropagationPolicy extends KubeObject {
+export interface PropagationPolicy extends FederationPolicy {
   readonly spec: {
     readonly resourceSelectors: readonly ResourceSelector[];
     readonly placement?: PlacementRules;
@@ -81,7 +74,7 @@ export interface Overriders {
   readonly plaintext?: readonly { readonly path: string; readonly operator: Operator; readonly value?: unknown }[];
 }
 
-export interface OverridePolicy extends KubeObject {
+export interface OverridePolicy extends FederationPolicy {
   readonly spec: {
     readonly resourceSelectors?: readonly ResourceSelector[];
     readonly overrideRules?: readonly { readonly targetCluster?: ClusterAffinity; readonly overriders: Overriders }[];

@@ -122,10 +122,18 @@ const placement = s.object(
   ]),
 );
 
+const status = s.object('Set by the API server.', {
+  authorizedKinds: s.list(
+    'The kinds that a namespaced policy may affect, as GROUP/KIND: those that its author could write.',
+    s.string(),
+  ),
+});
+
 const propagation = {
   description: 'Selects objects on the hub as templates, and the member clusters that get copies of them.',
   required: ['spec'],
   properties: {
+    status,
     spec: s.object(
       '',
       {
@@ -212,6 +220,7 @@ const override = {
   description: 'Changes the copies of templates in some member clusters.',
   required: ['spec'],
   properties: {
+    status,
     spec: s.object('', {
       resourceSelectors: resourceSelectors('The templates to change. Default: all.', 0),
       overrideRules: s.list(

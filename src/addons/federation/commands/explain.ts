@@ -73,6 +73,9 @@ export function explainPlacement({ spec, status }: Placement): PlacementExplanat
     heading: `${template.kind} ${name} ${claim ? `is placed by ${claim.policy.replace('/', ' ')}` : unscheduled ? 'runs on the hub' : 'follows the workloads that reference it'}.`,
     rows: rows.length > 0 ? [['CLUSTER', ...(counts ? ['REPLICAS', 'READY'] : ['COPY']), 'WHY'], ...rows] : [],
     notes: [
+      ...(status?.conditions ?? []).flatMap(({ type, message }) =>
+        type === 'QuotaEnforced' ? `Not limited: ${message}.` : [],
+      ),
       ...(unscheduled ? [`Not scheduled: ${unscheduled.message}.`] : []),
       ...clusters.flatMap(({ cluster, problem }) => (problem ? [`Not applied in ${cluster}: ${problem}.`] : [])),
       ...(spec.runningOnHub ? ['Its pods on the hub stay until those in the members are Ready.'] : []),

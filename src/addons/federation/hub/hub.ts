@@ -1,4 +1,5 @@
 import { namespaces } from '../../../api/core/v1.gen.ts';
+import type { FederationPolicy } from '../../../api/federation-rights.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { runController } from '../../../client/controller.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
@@ -9,15 +10,16 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import { ComponentManager, type Running } from '../../../component-base/component.ts';
 import { deepEqual } from '../../../schema/equal.ts';
 import { clusterId } from '../api/cluster-id.ts';
-import { parseTemplateKey } from '../api/names.ts';
+import { kindKey, parseTemplateKey } from '../api/names.ts';
 import { ServicesController } from '../services/controller.ts';
-import { isLocalKind, selectedKind } from '../templates/select.ts';
+import { isLocalKind, selectorsByKind } from '../templates/select.ts';
 import { Deletions } from './deletions.ts';
 import { Fleet } from './fleet.ts';
 import { install } from './install.ts';
 import { Placements } from './placements.ts';
 import { Planner } from './planner.ts';
 import { Policies, selectorProblem } from './policies.ts';
+import { Quotas } from './quotas.ts';
 import { TemplateStatus } from './template-status.ts';
 import { Templates } from './templates.ts';
 
@@ -90,6 +92,7 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
   const deletions = new Deletions(context, (key, delayMs = 0) => queue.addAfter(key, delayMs));
   const storedKeys = () => [...[...placements.entries()].map(([key]) => key), ...deletions.keys()];
   const policies = new Policies(context);
+  const quotas = new Quotas(context, placements);
   const status = new TemplateStatus(context);
   const recorder = manager.add('recorder', createEventRecorder({ client, component: 'skiff-federation', clock, log }));
   const requeue = (key: string, delayMs = 0) =>
@@ -100,6 +103,7 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
     fleet,
     templates,
     policies,
+    quotas,
     placements,
     deletions,
     status,
@@ -107,25 +111,32 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
     requeue,
   });
   manager.defer('placements', await placements.start((key) => queue.add(key)));
+  manager.defer('quotas', await quotas.watch(replanNamespace));
   await deletions.start();
   planner.restore();
   replan([KINDS, ...storedKeys()]);
 
+  function reportSelectors(policy: FederationPolicy, isRelevant: (kind: string) => boolean = () => true): void {
+    for (const [kind, selectors] of selectorsByKind(policy))
+      for (const selector of isRelevant(kind) ? selectors : []) {
+        const problem = selectorProblem(policy, selector, kind, templates.typeOf(kind));
+        if (problem) recorder.event(policy, 'Warning', 'InvalidSelector', problem);
+      }
+  }
   const stopWatching = await policies.watch((policy, deleted) => {
     replan([KINDS]);
     replanNamespace(policy.metadata.namespace);
-    for (const selector of deleted ? [] : (policy.spec.resourceSelectors ?? [])) {
-      const problem = selectorProblem(
-        policy,
-        selector,
-        selectedKind(selector),
-        templates.typeOf(selectedKind(selector)),
-      );
-      if (problem) recorder.event(policy, 'Warning', 'InvalidSelector', problem);
-    }
+    if (!deleted) reportSelectors(policy);
   });
   for (const stop of stopWatching) manager.defer('policies', stop);
-  templates.catalog.onChange(() => queue.add(KINDS));
+  let served = new Set(templates.catalog.list().map(kindKey));
+  templates.catalog.onChange(() => {
+    queue.add(KINDS);
+    const before = served;
+    served = new Set(templates.catalog.list().map(kindKey));
+    for (const policy of [...policies.propagation(undefined), ...policies.override(undefined)])
+      reportSelectors(policy, (kind) => served.has(kind) && !before.has(kind));
+  });
   const hubNamespaces = informers.informer(namespaces);
   const onUpdate = (before: KubeObject, { metadata }: KubeObject) => {
     if (!deepEqual(before.metadata.labels, metadata.labels)) replanNamespace(metadata.name);
@@ -137,7 +148,7 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
     const seen = outdated.get(key);
     try {
       if (key !== KINDS) return await planner.reconcile(key);
-      const selected = policies.propagation(undefined).flatMap(({ spec }) => spec.resourceSelectors.map(selectedKind));
+      const selected = [...new Set(policies.propagation(undefined).flatMap((one) => [...selectorsByKind(one).keys()]))];
       await templates.use(selected.filter((kind) => !isLocalKind(kind) && templates.typeOf(kind)));
     } finally {
       if (seen === outdated.get(key) && outdated.delete(key) && outdated.size === 0)

@@ -9,6 +9,7 @@ import { userRoles } from '../api/roles.ts';
 import { serviceCrds } from '../api/services.ts';
 import { installAdmissionPolicies } from '../templates/admission-policy.ts';
 import { runnableKinds } from '../templates/workload.ts';
+import { migratePolicies } from './policy-migration.ts';
 
 /** Creates or upgrades the objects that make a cluster a hub. */
 export async function install({ client, clock }: AddonContext, catalog: ResourceCatalog): Promise<void> {
@@ -17,6 +18,7 @@ export async function install({ client, clock }: AddonContext, catalog: Resource
     crds: [...policyCrds, placementCrd, templateDeletionCrd],
     shared: [clusterProfileCrd, ...serviceCrds],
   });
+  await migratePolicies(client, clock, catalog);
   const runnable = [...runnableKinds]
     .map(parseTemplateKey)
     .flatMap(({ group, kind }) => catalog.byKind(group, kind) ?? []);

@@ -1,5 +1,5 @@
 import type { Pod } from '../../../api/core/v1.gen.ts';
-import { parseTemplateKey } from '../api/names.ts';
+import { kindKey, parseTemplateKey } from '../api/names.ts';
 import type { Assignment, Claim, Placement } from '../api/placement.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { withDraining } from '../scheduling/drain.ts';
@@ -31,6 +31,8 @@ export interface Plan extends Pick<Decision, 'reasons' | 'problem' | 'recheckAt'
   readonly spec: Placement['spec'] & { readonly assignments: readonly Assignment[] };
   /** Nothing is decided until more members have listed their copies. */
   readonly waits?: boolean;
+  /** A ResourceQuota of the hub that does not limit the copies. */
+  readonly quotaProblem?: string;
 }
 
 /** Stands for the workloads of one policy in one namespace. Template keys never start with "@". */
@@ -100,7 +102,9 @@ export function plan(input: PlanInput): Plan {
       reasons.set(cluster, isReferenced ? 'a workload here references it' : 'a workload of the same policy runs here');
     else if (!decision && !waits) reasons.set(cluster, 'no workload here needs it');
   }
-  const dependencies = claim?.propagateDeps === false ? [] : dependenciesOf(kind, template);
+  const dependencies = (claim?.propagateDeps === false ? [] : dependenciesOf(kind, template)).filter(
+    (one) => !claim?.withheld?.includes(kindKey(parseTemplateKey(one))),
+  );
   const assignments = [...own, ...followers].sort((a, b) => (a.cluster < b.cluster ? -1 : 1));
   const holdsData = pinned || volumeKinds.has(kind) || configKinds.has(kind) || (!workload && !isBuiltIn(kind));
   const former = formerClusters({

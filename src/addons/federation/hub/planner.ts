@@ -15,7 +15,7 @@ import { PROBE_TIMEOUT_MS } from '../members/member.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { valueAt } from '../templates/json-path.ts';
 import { type Rendered, renderer } from '../templates/render.ts';
-import { claimOf, isLocal, overridesOf } from '../templates/select.ts';
+import { claimOf, isClusterWide, isLocal, overridesOf } from '../templates/select.ts';
 import { aggregateStatus, readyReplicas } from '../templates/status.ts';
 import { isWorkload, replicasOf, runnableKinds, runsOnce } from '../templates/workload.ts';
 import type { Deletions } from './deletions.ts';
@@ -23,10 +23,12 @@ import { Demand } from './demand.ts';
 import type { Fleet } from './fleet.ts';
 import { handoverProblem, markAsTemplate, removeHubPods } from './handover.ts';
 import { trustedReadiness, unlistedMembers } from './observations.ts';
+import { OverrideAdmission } from './override-admission.ts';
 import { finalizePlacement } from './placement-finalizer.ts';
 import type { Placements } from './placements.ts';
 import { memberOf, type Plan, plan, siblingGroup } from './plan.ts';
 import type { Policies } from './policies.ts';
+import type { Quotas } from './quotas.ts';
 import { Removals } from './removals.ts';
 import { placementStatus, reportOf, targetFor } from './report.ts';
 import type { TemplateStatus } from './template-status.ts';
@@ -37,6 +39,7 @@ export interface PlannerOptions extends AddonContext {
   readonly fleet: Fleet;
   readonly templates: Templates;
   readonly policies: Policies;
+  readonly quotas: Quotas;
   readonly placements: Placements;
   readonly deletions: Deletions;
   readonly status: TemplateStatus;
@@ -57,16 +60,20 @@ export class Planner {
   readonly #preserving = new Demand();
   readonly #targets = new Map<string, ReadonlyMap<string, Rendered>>();
   readonly #removals: Removals;
+  readonly #admission: OverrideAdmission;
   /** Clusters to withdraw an object from when it is next planned. A crash loses them, and the copies are then kept. */
   readonly #withdrawals = new Map<string, Map<string, 'Withdraw' | 'Release'>>();
   /** What is left of Placements that users have deleted, until their successors are stored. */
   readonly #resets = new Map<string, Placement['spec']>();
+  /** The policies of those Placements, so that deleting one does not free a template from a cluster-wide policy. */
+  readonly #resetPolicies = new Map<string, string>();
   readonly #startedAt: number;
 
   constructor(options: PlannerOptions) {
     this.#options = options;
     this.#namespaces = options.informers.informer(namespaces);
     this.#removals = new Removals(options.requeue);
+    this.#admission = new OverrideAdmission(options.client, options.requeue);
     this.#startedAt = options.clock.now();
   }
 
@@ -121,6 +128,7 @@ export class Planner {
       const kept = runsOnce(kindKey(template))
         ? { claim, assignments }
         : { assignments: assignments.filter((one) => memberOf(one, clusters)) };
+      if (claim && isClusterWide(claim.policy)) this.#resetPolicies.set(key, claim.policy);
       this.#resets.set(key, { template, templateUid, formerClusters, dependencies, ...kept });
       return true;
     }
@@ -159,7 +167,7 @@ export class Planner {
       policies.propagation(object.metadata.namespace ?? ''),
       kind,
       object,
-      previous?.claim?.policy,
+      previous?.claim?.policy ?? this.#resetPolicies.get(key),
     );
     // Without a policy, a template keeps its last rules until it loses its label or its Placement.
     const claim = selected ?? (runsOnHub ? undefined : previous?.claim);
@@ -181,9 +189,11 @@ export class Planner {
 
   #forget(key: string): void {
     this.#options.status.forget(key);
+    this.#admission.forget(key);
     this.#preserving.set(key, [], []);
     this.#removals.set(key, undefined);
     this.#resets.delete(key);
+    this.#resetPolicies.delete(key);
     this.#withdrawals.delete(key);
     this.#publish(key, undefined, [], []);
   }
@@ -241,7 +251,8 @@ export class Planner {
       kind,
       template,
       namespaceLabels: this.#namespaces.store.get('', namespace)?.metadata.labels,
-      overrides: overridesOf(policies.override(namespace), kind, template),
+      overrides: overridesOf(policies.override(namespace), kind, template, claim),
+      refusal: (manifest, hash) => this.#admission.refusal(key, type, manifest, hash),
       preserve: claim?.preserve || this.#preserving.clustersOf(key).length > 0,
     });
     const hasReplicas = replicasOf(template) !== undefined;
@@ -253,23 +264,27 @@ export class Planner {
       const isMissing = Boolean(fleet.members.get(name)?.copies.state(kind).type) && !copy(name);
       targets.set(
         name,
-        targetFor(render(cluster, hasReplicas ? replicas + draining : undefined), assignment, isMissing),
+        targetFor(await render(cluster, hasReplicas ? replicas + draining : undefined), assignment, isMissing),
       );
     }
 
     await templates.use(dependencies.map((dependency) => kindKey(parseTemplateKey(dependency))));
     const runningOnHub =
       claim && previous?.runningOnHub && !(await this.#finishHandover(key, template, decided, targets));
+    const quotaProblem = runnableKinds.has(kind)
+      ? this.#options.quotas.problem(namespace, [...targets.keys()])
+      : undefined;
     const reports = await this.#store(
       key,
       type,
       template,
       stored,
-      { ...decided, spec: { ...decided.spec, runningOnHub: runningOnHub || undefined } },
+      { ...decided, quotaProblem, spec: { ...decided.spec, runningOnHub: runningOnHub || undefined } },
       targets,
     );
     if (!reports) return;
     this.#resets.delete(key);
+    this.#resetPolicies.delete(key);
     this.#removals.set(key, decided.spec);
     for (const { cluster, action } of formerClusters)
       if (previous && clustersOf(previous).includes(cluster) && (action === 'Withdraw' || action === 'Release'))

@@ -1,5 +1,5 @@
+import { type FederationPolicy, isAuthorized, type ResourceSelector } from '../../../api/federation-rights.ts';
 import { labelSelector } from '../../../api/labels.ts';
-import type { KubeObject } from '../../../api/resource.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { CatalogEntry } from '../../../component-base/resource-catalog.ts';
 import { messageOf } from '../../../utils/message-of.ts';
@@ -10,13 +10,12 @@ import {
   overridepolicies,
   type PropagationPolicy,
   propagationpolicies,
-  type ResourceSelector,
 } from '../api/policies.ts';
 import { isLocalKind } from '../templates/select.ts';
 
 /** Why a selector of a policy can never match. The schema cannot check these. */
 export function selectorProblem(
-  policy: KubeObject,
+  policy: FederationPolicy,
   selector: ResourceSelector,
   kind: string,
   type: CatalogEntry | undefined,
@@ -28,6 +27,8 @@ export function selectorProblem(
   if (namespace && !type.namespaced) return `${selector.kind} is cluster-scoped; use a Cluster${policy.kind}`;
   if (namespace && selector.namespace && selector.namespace !== namespace)
     return `a ${policy.kind} cannot select objects in the namespace ${selector.namespace}`;
+  if (!isAuthorized(policy, kind))
+    return `the policy's author is not known to have write access to ${type.resource}; someone who has can write it again with "kubectl replace"`;
   try {
     labelSelector(selector.labelSelector);
     return undefined;
@@ -70,7 +71,7 @@ export class Policies {
     return [...(namespace === '' ? [] : local.store.list(namespace)), ...global.store.list()];
   }
 
-  override(namespace: string): readonly OverridePolicy[] {
+  override(namespace: string | undefined): readonly OverridePolicy[] {
     const [local, global] = this.#override;
     return [...(namespace === '' ? [] : local.store.list(namespace)), ...global.store.list()];
   }

@@ -81,7 +81,14 @@ export function placementStatus(
     { type: 'Applied', ...applied },
     now,
   );
-  return { summary: summaryOf(plan.spec, hasReplicas), clusters, conditions };
+  const quota = { type: 'QuotaEnforced', status: 'False', reason: 'QuotaNotPropagated' };
+  return {
+    summary: summaryOf(plan.spec, hasReplicas),
+    clusters,
+    conditions: plan.quotaProblem
+      ? setCondition(conditions, { ...quota, message: plan.quotaProblem }, now)
+      : conditions.filter(({ type }) => type !== quota.type),
+  };
 }
 
 export const summaryOf = ({ assignments = [] }: Placement['spec'], hasReplicas: boolean): string =>

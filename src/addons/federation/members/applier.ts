@@ -141,10 +141,12 @@ export class Applier implements Running {
     if (copy && target.recreate && copy.templateUid !== templateUid) return this.#delete(key, type, copy, 'Background');
     if (!copy && target.finished) return;
 
-    const write = () => {
+    const write = async () => {
       if (copy && runsOnce(kindKey(type)) && copy.templateUid !== templateUid)
         throw new Error(`the member has another ${type.kind} of this name; see "skiff federation copies"`);
-      const body = bodyOf(target, copy);
+      const manifest =
+        kindKey(type) === '/Namespace' ? await namespaces.tighten(name, target.manifest) : target.manifest;
+      const body = bodyOf({ ...target, manifest }, copy);
       return api.patch(namespace, name, { type: 'apply', body }, { fieldManager: FIELD_MANAGER, force: true });
     };
     const result = await write().catch(async (error: unknown) => {

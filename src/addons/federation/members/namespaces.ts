@@ -1,15 +1,23 @@
 import { type Namespace, namespaces } from '../../../api/core/v1.gen.ts';
-import { isAlreadyExists } from '../../../api/errors.ts';
+import { isAlreadyExists, unlessNotFound } from '../../../api/errors.ts';
 import type { Labels } from '../../../api/labels.ts';
 import type { LevelVersion } from '../../../api/pod-security/levels.ts';
-import { compareLevels, describe, isLevel, labelPrefix } from '../../../api/pod-security/policy.ts';
+import { compareLevels, isLevel, labelPrefix } from '../../../api/pod-security/policy.ts';
 import type { Client, ResourceClient } from '../../../client/client.ts';
 import type { InformerDependencies } from '../../../client/informer.ts';
+import type { JsonObject } from '../../../schema/json.ts';
 import { KeyedLock } from '../../../utils/keyed-lock.ts';
-import { HUB_LABEL, OPEN_LABEL } from '../api/names.ts';
+import { FIELD_MANAGER, HUB_LABEL, OPEN_LABEL } from '../api/names.ts';
+import { objectAt } from '../templates/json-path.ts';
+import { minimumsOf, podSecurityLabels, tightened, withMinimums } from './pod-security.ts';
 import { reducedInformer } from './reduced-informer.ts';
 
 const ENFORCE = `${labelPrefix}enforce`;
+
+const summaryOf = (namespace: Namespace) => ({
+  labels: namespace.metadata.labels ?? {},
+  minimums: minimumsOf(namespace),
+});
 
 /**
  * Why the hub may not write objects of `kind` to a namespace that it did not create. Pods can use every Secret and
@@ -41,28 +49,57 @@ export class MemberNamespaces {
   constructor(client: Client, hubId: string, dependencies: InformerDependencies) {
     this.#api = client.resource(namespaces);
     this.#hubId = hubId;
-    this.informer = reducedInformer(this.#api, {}, dependencies, ({ metadata }) => metadata.labels ?? {});
+    this.informer = reducedInformer(this.#api, {}, dependencies, summaryOf);
   }
 
   /** Throws if the hub may not write objects of `kind` there. */
   async prepare(name: string, kind: string, podSecurity: LevelVersion): Promise<void> {
-    const [level = '', version = ''] = describe(podSecurity).split(':');
-    const wanted = { [HUB_LABEL]: this.#hubId, [ENFORCE]: level, [`${ENFORCE}-version`]: version };
-    const cached = () => this.informer.store.get('', name)?.data;
-    const labels = cached() ?? (await this.#lock.run(name, async () => cached() ?? this.#create(name, wanted)));
-    if (labels[HUB_LABEL] !== this.#hubId) {
+    const wanted = { [HUB_LABEL]: this.#hubId, ...podSecurityLabels('enforce', podSecurity) };
+    const isSettled = ({ labels, minimums }: ReturnType<typeof summaryOf>) => {
+      if (labels[HUB_LABEL] === this.#hubId)
+        return Object.entries(tightened(wanted, minimums).labels).every(([key, value]) => labels[key] === value);
       const problem = foreignNamespaceProblem(name, labels, kind, podSecurity);
       if (problem) throw new Error(problem);
-    } else if (Object.entries(wanted).some(([key, value]) => labels[key] !== value)) {
-      await this.#api.patch('', name, { type: 'merge', body: { metadata: { labels: wanted } } });
-    }
+      return true;
+    };
+    const cached = () => this.informer.store.get('', name)?.data;
+    const known = cached();
+    if (known && isSettled(known)) return;
+    await this.#lock.run(name, async () => {
+      const namespace = await (cached() ? this.#api.get('', name) : this.#create(name, wanted));
+      const summary = summaryOf(namespace);
+      if (isSettled(summary)) return;
+      // The precondition keeps a level that is set meanwhile.
+      const metadata = { resourceVersion: namespace.metadata.resourceVersion, ...tightened(wanted, summary.minimums) };
+      await this.#api.patch('', name, { type: 'merge', body: { metadata } }, { fieldManager: FIELD_MANAGER });
+    });
   }
 
-  async #create(name: string, labels: Labels): Promise<Labels> {
-    const { metadata } = await this.#api.create('', { metadata: { name, labels } }).catch((error: unknown) => {
-      if (!isAlreadyExists(error)) throw error;
-      return this.#api.get('', name);
-    });
-    return metadata.labels ?? {};
+  /** The copy of a Namespace template, with no Pod Security label below what the member's administrator has set. */
+  async tighten(name: string, manifest: JsonObject): Promise<JsonObject> {
+    const namespace = await this.#api.get('', name).catch(unlessNotFound);
+    if (!namespace) return manifest;
+    const metadata = objectAt(manifest, 'metadata');
+    const wanted = Object.entries(objectAt(metadata, 'labels') ?? {}).map(([key, value]) => [key, String(value)]);
+    const { labels, annotations } = withMinimums(Object.fromEntries(wanted), minimumsOf(namespace));
+    const { resourceVersion } = namespace.metadata;
+    return {
+      ...manifest,
+      metadata: {
+        ...metadata,
+        resourceVersion,
+        labels,
+        annotations: { ...objectAt(metadata, 'annotations'), ...annotations },
+      },
+    };
+  }
+
+  #create(name: string, labels: Labels): Promise<Namespace> {
+    return this.#api
+      .create('', { metadata: { name, labels } }, { fieldManager: FIELD_MANAGER })
+      .catch((error: unknown) => {
+        if (!isAlreadyExists(error)) throw error;
+        return this.#api.get('', name);
+      });
   }
 }

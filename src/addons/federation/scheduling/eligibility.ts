@@ -44,7 +44,9 @@ export function standingOf(cluster: Cluster, rules: PlacementRules, now: number,
 
   const tolerationOf = (taint: Taint) => rules.clusterTolerations?.find((toleration) => tolerates(toleration, taint));
   const timed = (reason: string, since: number, toleration: Toleration | undefined): Standing => {
-    const until = toleration ? since + (toleration.tolerationSeconds ?? Number.POSITIVE_INFINITY) * 1000 : now;
+    const seconds = toleration ? (toleration.tolerationSeconds ?? Number.POSITIVE_INFINITY) : undefined;
+    // A Date cannot hold every int64, and 68 years are as good as for ever.
+    const until = seconds === undefined ? now : seconds < 2 ** 31 ? since + seconds * 1000 : Number.POSITIVE_INFINITY;
     return until <= now || failedOver ? { state: 'evicted', reason } : { state: 'kept', reason, until };
   };
   const standings = cluster.taints.flatMap((taint): Standing[] => {

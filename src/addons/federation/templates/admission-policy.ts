@@ -33,6 +33,11 @@ const matchConditions = [
     name: 'is-new-or-template',
     expression: `oldObject == null || oldObject.metadata.?labels[?'${TEMPLATE_LABEL}'].hasValue()`,
   },
+  {
+    name: 'is-authorized',
+    expression: `!has(params.metadata.namespace) ||
+      request.kind.group + '/' + request.kind.kind in params.?status.?authorizedKinds.orValue([])`,
+  },
   { name: 'is-selected', expression: selected },
 ];
 

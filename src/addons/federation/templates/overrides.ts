@@ -4,9 +4,22 @@ import type { ImageOverrider, ListOverrider, MapOverrider, Overriders } from '..
 import { objectAt, objectsAt } from './json-path.ts';
 import { podTemplateOf } from './workload.ts';
 
+/** In steps: reading or writing one value, or four characters. */
+const MAX_RULE_STEPS = 500_000;
+const CONTAINER_STEPS = 16;
+
+type Spend = (steps: number) => void;
+
 /** The manifest after one rule's overriders. The input is not changed. Throws if one does not fit the object. */
 export function override(kind: string, original: JsonObject, overriders: Overriders): JsonObject {
-  const manifest = asObject(cloneJson(original));
+  // Overriders multiply with containers, so a small rule could make gigabytes.
+  let left = MAX_RULE_STEPS;
+  const spend: Spend = (steps) => {
+    left -= steps;
+    if (left < 0) throw new Error('a rule changes too much; use fewer overriders, or shorter values');
+  };
+  const { plaintext = [], ...others } = overriders;
+  const manifest = Object.keys(others).length > 0 ? asObject(cloneJson(original)) : original;
   const template = podTemplateOf(kind, manifest);
   const containers = [...objectsAt(template, 'spec', 'initContainers'), ...objectsAt(template, 'spec', 'containers')];
   for (const overrider of overriders.imageOverrider ?? []) {
@@ -16,14 +29,15 @@ export function override(kind: string, original: JsonObject, overriders: Overrid
       : containers.map((one) => [one, 'image'] as const)) {
       const image = holder[field];
       if (typeof image !== 'string') throw new Error(`${predicate?.path ?? 'a container'} has no image name`);
+      spend(CONTAINER_STEPS + (image.length + (overrider.value?.length ?? 0)) / 4);
       holder[field] = changeImage(image, overrider);
     }
   }
-  for (const overrider of overriders.commandOverrider ?? []) changeList(containers, 'command', overrider);
-  for (const overrider of overriders.argsOverrider ?? []) changeList(containers, 'args', overrider);
+  for (const overrider of overriders.commandOverrider ?? []) changeList(containers, 'command', overrider, spend);
+  for (const overrider of overriders.argsOverrider ?? []) changeList(containers, 'args', overrider, spend);
   for (const overrider of overriders.labelsOverrider ?? []) changeMap(manifest, 'labels', overrider);
   for (const overrider of overriders.annotationsOverrider ?? []) changeMap(manifest, 'annotations', overrider);
-  const patch = (overriders.plaintext ?? []).map(({ operator: op, path, value }) => ({
+  const patch = plaintext.map(({ operator: op, path, value }) => ({
     op,
     path,
     ...(op !== 'remove' && { value: value ?? null }),
@@ -53,7 +67,7 @@ function resolve(root: JsonObject, pointer: string): readonly [JsonObject, strin
 }
 
 /** [registry/]repository[:tag][@digest]. A first component is a registry if it has a dot or a port, or is localhost. */
-const imageName = /^(?:([^/]*[.:][^/]*|localhost)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/s;
+const imageName = /^(?:(?=[^/]*[.:]|localhost\/)([^/]*)\/)?([^:@]*)(?::([^@]*))?(?:@(.*))?$/s;
 
 function changeImage(image: string, { component, operator, value = '' }: ImageOverrider): string {
   const [, registry = '', repository = '', tag = '', digest = ''] = imageName.exec(image) ?? [];
@@ -68,11 +82,15 @@ function changeList(
   containers: readonly JsonObject[],
   field: string,
   { containerName, operator, value = [] }: ListOverrider,
+  spend: Spend,
 ): void {
+  const removed = new Set<unknown>(value);
+  const added = operator === 'add' ? value.reduce((sum, text) => sum + 1 + text.length / 4, 0) : 0;
+  spend(containers.length);
   for (const container of containers.filter(({ name }) => name === containerName)) {
     const list: readonly unknown[] = Array.isArray(container[field]) ? container[field] : [];
-    container[field] =
-      operator === 'add' ? [...list, ...value] : list.filter((item) => !value.some((one) => one === item));
+    spend(CONTAINER_STEPS + list.length + added);
+    container[field] = operator === 'add' ? [...list, ...value] : list.filter((item) => !removed.has(item));
   }
 }
 

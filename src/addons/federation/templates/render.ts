@@ -4,8 +4,10 @@ import { describeViolations, violations } from '../../../api/pod-security/levels
 import { describe, type Policy, policyOf } from '../../../api/pod-security/policy.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import type { JsonObject } from '../../../schema/json.ts';
+import { ValueCounter } from '../../../schema/json-limits.ts';
 import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { messageOf } from '../../../utils/message-of.ts';
+import { timeSlices } from '../../../utils/time-slices.ts';
 import {
   HUB_LABEL,
   PRESERVE_ANNOTATION,
@@ -18,6 +20,7 @@ import { affinityMismatch, type Cluster } from '../scheduling/eligibility.ts';
 import { objectAt, valueAt } from './json-path.ts';
 import { override } from './overrides.ts';
 import { portable } from './portable.ts';
+import { isLocalSecret, isRbacKind } from './select.ts';
 import { isFinished, podTemplateOf, runsOnce } from './workload.ts';
 
 /** What one member should have. */
@@ -47,45 +50,69 @@ export interface RenderOptions {
   readonly namespaceLabels: Labels | undefined;
   readonly overrides: readonly OverridePolicy[];
   readonly preserve: boolean;
+  /** Why the hub's admission would refuse a copy. */
+  refusal(manifest: JsonObject, hash: string): Promise<string | undefined>;
 }
 
 /** A privileged pod is root on a member's node, so a namespace gets that right only by an explicit label. */
 const baseline = { level: 'baseline', version: 'latest' } as const;
 const podSecurityDefaults: Policy = { enforce: baseline, audit: baseline, warn: baseline };
 
-/** The hub checked these kinds for privilege escalation, or they limit the namespace's users. */
-const isGuarded = (kind: string) =>
-  kind.startsWith('rbac.authorization.k8s.io/') || kind === '/ResourceQuota' || kind === '/LimitRange';
+/** For one copy. */
+const MAX_RULES = 1_000;
+/** Values that the overrides of one copy may read: the size of the object, once for each rule that applies. */
+const MAX_OVERRIDE_VALUES = 2_000_000;
+/** The API server's limit for a request. */
+const MAX_COPY_BYTES = 3 * 1024 * 1024;
+
+type Rule = NonNullable<OverridePolicy['spec']['overrideRules']>[number] & { readonly policy: OverridePolicy };
+
+const sourceOf = ({ kind, metadata }: OverridePolicy) => `${kind} ${metadata.name}`;
+
+/** What no override may do, because the hub checked the template and not the copy. */
+function forbiddenChange(kind: string, template: KubeObject, manifest: JsonObject): string | undefined {
+  const fixed = [['apiVersion'], ['kind'], ['metadata', 'name'], ['metadata', 'namespace']];
+  const changed = fixed.find((path) => valueAt(manifest, ...path) !== valueAt(template, ...path));
+  if (changed) return `may not change ${changed.join('.')}`;
+  if (kind === '/Secret' && isLocalSecret(manifest)) return 'may not make a Secret of this type';
+  return undefined;
+}
 
 /** Returns a function that renders the template for a cluster. Clusters with equal results share one. */
-export function renderer(options: RenderOptions): (cluster: Cluster, replicas: number | undefined) => Rendered {
+export function renderer(
+  options: RenderOptions,
+): (cluster: Cluster, replicas: number | undefined) => Promise<Rendered> {
   const { hubId, key, kind, template, preserve } = options;
   const base = portable(kind, template);
   const podSecurity = policyOf(options.namespaceLabels, podSecurityDefaults).policy.enforce;
-  const rules = options.overrides.flatMap((policy) =>
-    (policy.spec.overrideRules ?? []).map((rule) => ({ policy, ...rule })),
-  );
   const finished = runsOnce(kind) && isFinished(template);
-  const results = new Map<string, Rendered>();
+  const results = new Map<string, Promise<Rendered>>();
 
-  function render(matching: typeof rules, replicas: number | undefined): Rendered {
+  async function render(matching: readonly Rule[], replicas: number | undefined): Promise<Rendered> {
     let manifest = replicas === undefined ? base : { ...base, spec: { ...objectAt(base, 'spec'), replicas } };
+    let read = 0;
     for (const { policy, overriders } of matching) {
-      const source = `${policy.kind} ${policy.metadata.name}`;
-      if (policy.metadata.namespace && isGuarded(kind)) {
-        // A policy for everything in the namespace is not aimed at these kinds.
-        if (!policy.spec.resourceSelectors?.length) continue;
+      const source = sourceOf(policy);
+      // The API server checks these for privilege escalation, which the right to write them does not permit.
+      if (policy.metadata.namespace && isRbacKind(kind))
         return { problem: `${source} may not change a ${template.kind}; use a ClusterOverridePolicy` };
-      }
+      if (timeSlices.over) await timeSlices.enter();
       try {
         manifest = override(kind, manifest, overriders);
       } catch (error) {
         return { problem: `${source}: ${messageOf(error)}` };
       }
-      const fixed = [['apiVersion'], ['kind'], ['metadata', 'name'], ['metadata', 'namespace']];
-      const changed = fixed.find((path) => valueAt(manifest, ...path) !== valueAt(base, ...path));
-      if (changed) return { problem: `${source} may not change ${changed.join('.')}` };
+      const forbidden = forbiddenChange(kind, template, manifest);
+      if (forbidden) return { problem: `${source} ${forbidden}` };
+      if (timeSlices.over) await timeSlices.enter();
+      const { values, excess } = new ValueCounter().add(manifest);
+      if (excess) return { problem: `${source}: ${excess}` };
+      if (JSON.stringify(manifest).length > MAX_COPY_BYTES) return { problem: `${source}: the copy exceeds 3 MiB` };
+      read += values;
+      if (read > MAX_OVERRIDE_VALUES)
+        return { problem: `${source}: too many override rules apply to an object of this size; combine them` };
     }
+    if (timeSlices.over) await timeSlices.enter();
     const problem = podSecurityProblem(manifest);
     if (problem) return { problem };
     const { name, namespace } = template.metadata;
@@ -98,12 +125,12 @@ export function renderer(options: RenderOptions): (cluster: Cluster, replicas: n
       ...(preserve && { [PRESERVE_ANNOTATION]: 'true' }),
     };
     const result = { ...manifest, metadata: { name, namespace, labels, annotations } };
-    return {
-      manifest: result,
-      podSecurity,
-      finished,
-      hash: hash('sha256', JSON.stringify([result, podSecurity]), 'base64'),
-    };
+    const digest = hash('sha256', JSON.stringify([result, podSecurity]), 'base64');
+    const namespaced = matching.findLast(({ policy }) => policy.metadata.namespace);
+    const refusal = namespaced && (await options.refusal(result, digest));
+    if (refusal)
+      return { problem: `${sourceOf(namespaced.policy)} makes a copy that the hub would not admit: ${refusal}` };
+    return { manifest: result, podSecurity, finished, hash: digest };
   }
 
   function podSecurityProblem(manifest: JsonObject): string | undefined {
@@ -118,13 +145,22 @@ export function renderer(options: RenderOptions): (cluster: Cluster, replicas: n
     }
   }
 
-  return (cluster, replicas) => {
-    const matches = rules.map(({ targetCluster }) => !affinityMismatch(targetCluster, cluster));
-    return getOrCreate(results, `${replicas} ${matches}`, () =>
-      render(
-        rules.filter((_, i) => matches[i]),
-        replicas,
-      ),
-    );
+  return async (cluster, replicas) => {
+    const matching: Rule[] = [];
+    const positions: string[] = [];
+    for (const [i, policy] of options.overrides.entries()) {
+      if (timeSlices.over) await timeSlices.enter();
+      for (const [j, rule] of (policy.spec.overrideRules ?? []).entries()) {
+        try {
+          if (affinityMismatch(rule.targetCluster, cluster)) continue;
+        } catch (error) {
+          return { problem: `${sourceOf(policy)}: invalid targetCluster: ${messageOf(error)}` };
+        }
+        if (matching.push({ policy, ...rule }) > MAX_RULES)
+          return { problem: `more than ${MAX_RULES} override rules apply; combine them` };
+        positions.push(`${i}.${j}`);
+      }
+    }
+    return getOrCreate(results, `${replicas} ${positions}`, () => render(matching, replicas));
   };
 }

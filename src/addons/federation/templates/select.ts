@@ -1,13 +1,23 @@
+import { DEPENDENCY_KINDS, type FederationPolicy, isAuthorized, selectedKind } from '../../../api/federation-rights.ts';
 import { labelSelector } from '../../../api/labels.ts';
+import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
 import { controllerOf } from '../../../api/owner-references.ts';
-import { type KubeObject, parseApiVersion } from '../../../api/resource.ts';
-import { FIELD_MANAGER, GROUP, kindKey, MOVE_VOLUMES_ANNOTATION, POLICY_GROUP } from '../api/names.ts';
+import type { KubeObject } from '../../../api/resource.ts';
+import { memoized } from '../../../utils/lookup.ts';
+import { FIELD_MANAGER, GROUP, MOVE_VOLUMES_ANNOTATION, POLICY_GROUP } from '../api/names.ts';
 import type { Claim } from '../api/placement.ts';
-import type { OverridePolicy, PropagationPolicy, ResourceSelector } from '../api/policies.ts';
+import type { OverridePolicy, PropagationPolicy } from '../api/policies.ts';
 import { valueAt } from './json-path.ts';
 
-export const selectedKind = ({ apiVersion, kind }: ResourceSelector): string =>
-  kindKey({ group: parseApiVersion(apiVersion)?.group ?? '', kind });
+export const selectorsByKind = memoized((policy: FederationPolicy) =>
+  Map.groupBy(policy.spec.resourceSelectors ?? [], selectedKind),
+);
+
+export const isRbacKind = (kind: string): boolean => kind.startsWith('rbac.authorization.k8s.io/');
+
+/** Kinds with which an administrator limits a namespace's users, although the role admin may write some of them. */
+const isRestriction = (kind: string) =>
+  isRbacKind(kind) || ['/ResourceQuota', '/LimitRange', 'networking.k8s.io/NetworkPolicy'].includes(kind);
 
 /** Kinds that describe the hub itself. */
 const localKinds = new Set([
@@ -28,10 +38,12 @@ const localSecretTypes = new Set<unknown>([
   `${GROUP}/member`,
 ]);
 
+export const isLocalSecret = (secret: unknown): boolean => localSecretTypes.has(valueAt(secret, 'type'));
+
 /** Objects that are never propagated: the hub's own, and those that every cluster makes for itself. */
 export function isLocal(kind: string, object: KubeObject): boolean {
   const { namespace, name } = object.metadata;
-  if (kind === '/Secret') return localSecretTypes.has(valueAt(object, 'type'));
+  if (kind === '/Secret') return isLocalSecret(object);
   // The hub's record of a Deployment's revision, which has no owner after a deletion with --cascade=orphan.
   if (kind === 'apps/ReplicaSet')
     return Boolean(
@@ -43,29 +55,41 @@ export function isLocal(kind: string, object: KubeObject): boolean {
   return (kind === '/ConfigMap' && name === 'kube-root-ca.crt') || (kind === '/ServiceAccount' && name === 'default');
 }
 
-/** 0 for no match; higher for a more specific selector. A namespaced policy never reaches outside its namespace. */
-function specificity(
-  policy: KubeObject,
-  selectors: readonly ResourceSelector[],
-  kind: string,
-  { metadata }: KubeObject,
-): number {
-  if (policy.metadata.namespace && policy.metadata.namespace !== metadata.namespace) return 0;
+/** A namespaced policy reaches only its namespace, and there only the kinds that its author may write. */
+const reaches = (policy: FederationPolicy, kind: string, { metadata }: KubeObject) =>
+  (policy.metadata.namespace ?? metadata.namespace) === metadata.namespace && isAuthorized(policy, kind);
+
+/** An invalid selector matches nothing. It is reported on its policy, and must not block the other policies. */
+const compiledSelector = memoized((selector: LabelSelector) => {
+  try {
+    return labelSelector(selector);
+  } catch {
+    return null;
+  }
+});
+
+/** 0 for no match; higher for a more specific selector. */
+function specificity(policy: FederationPolicy, kind: string, object: KubeObject): number {
+  const { metadata } = object;
+  const selectors = selectorsByKind(policy).get(kind);
+  if (!selectors || !reaches(policy, kind, object)) return 0;
   const ranks = selectors.map((selector) => {
-    if (selectedKind(selector) !== kind || (selector.namespace && selector.namespace !== metadata.namespace)) return 0;
+    if (selector.namespace && selector.namespace !== metadata.namespace) return 0;
     if (selector.name) return selector.name === metadata.name ? 3 : 0;
     if (!selector.labelSelector) return 1;
-    return labelSelector(selector.labelSelector).matches(metadata.labels) ? 2 : 0;
+    return compiledSelector(selector.labelSelector)?.matches(metadata.labels) ? 2 : 0;
   });
   return Math.max(0, ...ranks);
 }
 
 const policyName = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
+export const isClusterWide = (policy: string | undefined): boolean => policy?.startsWith('Cluster') ?? false;
 const isNamespaced = ({ metadata }: KubeObject) => Number(Boolean(metadata.namespace));
 
 /**
  * The claim of the policy that selects the object. The `current` policy keeps it unless another has a higher priority
- * and `preemption: Always`. Objects that a controller owns are not selected, because the member makes its own.
+ * and `preemption: Always`. A namespaced policy never takes an object from a cluster-wide one, and yields a restriction
+ * to it. Objects that a controller owns are not selected, because the member makes its own.
  */
 export function claimOf(
   policies: readonly PropagationPolicy[],
@@ -74,11 +98,11 @@ export function claimOf(
   current?: string,
 ): Claim | undefined {
   if (controllerOf(object)) return undefined;
-  const matches = policies
+  const all = policies
     .map((policy) => ({
       policy,
       priority: policy.spec.priority ?? 0,
-      rank: specificity(policy, policy.spec.resourceSelectors, kind, object),
+      rank: specificity(policy, kind, object),
     }))
     .filter(({ rank }) => rank > 0)
     .sort(
@@ -88,6 +112,9 @@ export function claimOf(
         b.rank - a.rank ||
         (a.policy.metadata.name < b.policy.metadata.name ? -1 : 1),
     );
+  const clusterWide = all.filter(({ policy }) => !isNamespaced(policy));
+  const isReserved = clusterWide.length > 0 && (isRestriction(kind) || isClusterWide(current));
+  const matches = isReserved ? clusterWide : all;
   const holder = matches.find(({ policy }) => policyName(policy) === current);
   const winner = holder
     ? (matches.find(({ policy, priority }) => policy.spec.preemption === 'Always' && priority > holder.priority) ??
@@ -95,10 +122,17 @@ export function claimOf(
     : matches[0];
   if (!winner) return undefined;
   const { spec, metadata } = winner.policy;
+  const propagateDeps = spec.propagateDeps ?? true;
+  // A ServiceAccount would bring its image pull Secrets.
+  const withheld = DEPENDENCY_KINDS.filter(
+    (one) =>
+      !isAuthorized(winner.policy, one) || (one === '/ServiceAccount' && !isAuthorized(winner.policy, '/Secret')),
+  );
   return {
     policy: policyName(winner.policy),
     rules: spec.placement ?? {},
-    propagateDeps: spec.propagateDeps ?? true,
+    propagateDeps,
+    ...(propagateDeps && withheld.length > 0 && { withheld }),
     preserve: spec.preserveResourcesOnDeletion ?? false,
     moveVolumes: metadata.annotations?.[MOVE_VOLUMES_ANNOTATION] === 'true',
   };
@@ -109,11 +143,17 @@ export function overridesOf(
   policies: readonly OverridePolicy[],
   kind: string,
   object: KubeObject,
+  claim: Claim | undefined,
 ): readonly OverridePolicy[] {
   const rankOf = (policy: OverridePolicy) => {
-    const { namespace } = policy.metadata;
-    if (policy.spec.resourceSelectors?.length) return specificity(policy, policy.spec.resourceSelectors, kind, object);
-    return !namespace || namespace === object.metadata.namespace ? 0.5 : 0;
+    const selects = Boolean(policy.spec.resourceSelectors?.length);
+    if (isNamespaced(policy) && isRestriction(kind)) {
+      // A policy for everything in the namespace is not aimed at quotas and RBAC objects.
+      const isAimed = selects || kind === 'networking.k8s.io/NetworkPolicy';
+      if (!isAimed || isClusterWide(claim?.policy)) return 0;
+    }
+    if (selects) return specificity(policy, kind, object);
+    return reaches(policy, kind, object) ? 0.5 : 0;
   };
   return policies
     .map((policy) => ({ policy, rank: rankOf(policy) }))

@@ -95,7 +95,10 @@ export function aggregateStatus(
       return jobStatus(template, reports, sum);
     case '/Service':
     case 'networking.k8s.io/Ingress': {
-      const ingress = reports.flatMap(({ status }) => objectsAt(status, 'loadBalancer', 'ingress'));
+      // With the default ipMode, the hub's nodes would intercept traffic to whatever address a member reports.
+      const ingress = reports
+        .flatMap(({ status }) => objectsAt(status, 'loadBalancer', 'ingress'))
+        .map((entry) => (kind === '/Service' && entry.ip ? { ...entry, ipMode: 'Proxy' } : entry));
       return { loadBalancer: ingress.length > 0 ? { ingress } : {} };
     }
     default: {

@@ -1,0 +1,62 @@
+import { isAlreadyExists, isReason } from '../../../api/errors.ts';
+import type { ResourceType } from '../../../api/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import { cloneJson, type JsonObject } from '../../../schema/json.ts';
+import { messageOf } from '../../../utils/message-of.ts';
+import { kindKey } from '../api/names.ts';
+import { objectAt, objectsAt } from '../templates/json-path.ts';
+import { runnableKinds } from '../templates/workload.ts';
+
+/** When a refused copy is tried again, since no event tells of a change in the hub's admission. */
+const RETRY_MS = 10_000;
+/** Remembered for each template. A copy differs by cluster and by replica count. */
+const MAX_ADMITTED = 256;
+
+/** The template already holds its addresses and ports on the hub, so asking for them again would fail. */
+function withoutAllocations(service: JsonObject): JsonObject {
+  const spec = { ...objectAt(service, 'spec') };
+  if (spec.clusterIP !== 'None') Object.assign(spec, { clusterIP: undefined, clusterIPs: undefined });
+  const ports = objectsAt(spec, 'ports').map((port) => ({ ...port, nodePort: undefined }));
+  return { ...service, spec: cloneJson({ ...spec, ports, healthCheckNodePort: undefined }) };
+}
+
+/** ResourceQuota is the last plugin, and would count the template twice. */
+const isQuotaDenial = (error: unknown) =>
+  isReason(error, 'Forbidden') &&
+  /^[\w.]+ "[^"]*" is forbidden: (exceeded quota|failed quota|status unknown for quota): /.test(error.message);
+
+/** Passes what a namespaced override has made through the hub's admission policies and webhooks, as a dry run. */
+export class OverrideAdmission {
+  readonly #client: Client;
+  readonly #requeue: (key: string, delayMs: number) => void;
+  readonly #admitted = new Map<string, Set<string>>();
+
+  constructor(client: Client, requeue: (key: string, delayMs: number) => void) {
+    this.#client = client;
+    this.#requeue = requeue;
+  }
+
+  /** Why the hub would not create `manifest`. The add-on may create only the kinds that it can already patch. */
+  async refusal(key: string, type: ResourceType, manifest: JsonObject, hash: string): Promise<string | undefined> {
+    const kind = kindKey(type);
+    if (!runnableKinds.has(kind) || this.#admitted.get(key)?.has(hash)) return undefined;
+    const namespace = String(objectAt(manifest, 'metadata')?.namespace);
+    try {
+      const body = kind === '/Service' ? withoutAllocations(manifest) : manifest;
+      await this.#client.resource(type).create(namespace, body, { dryRun: true });
+    } catch (error) {
+      // Storage finds the template only after admission.
+      if (!isAlreadyExists(error) && !isQuotaDenial(error)) {
+        this.#requeue(key, RETRY_MS);
+        return messageOf(error);
+      }
+    }
+    const known = this.#admitted.get(key);
+    this.#admitted.set(key, (known && known.size < MAX_ADMITTED ? known : new Set<string>()).add(hash));
+    return undefined;
+  }
+
+  forget(key: string): void {
+    this.#admitted.delete(key);
+  }
+}

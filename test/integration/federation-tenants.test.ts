@@ -1,0 +1,300 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { placements } from '../../src/addons/federation/api/placement.ts';
+import {
+  clusterpropagationpolicies,
+  overridepolicies,
+  propagationpolicies,
+} from '../../src/addons/federation/api/policies.ts';
+import { explainPlacement } from '../../src/addons/federation/commands/explain.ts';
+import { applyPolicy } from '../../src/addons/helm/access.ts';
+import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
+import { deployments } from '../../src/api/apps/v1.gen.ts';
+import { configmaps, events, namespaces, resourcequotas, secrets, services } from '../../src/api/core/v1.gen.ts';
+import type { FederationPolicy } from '../../src/api/federation-rights.ts';
+import { networkpolicies } from '../../src/api/networking/v1.gen.ts';
+import { type PolicyRule, rolebindings, roles } from '../../src/api/rbac/v1.gen.ts';
+import type { ResourceType } from '../../src/api/resource.ts';
+import type { Client } from '../../src/client/client.ts';
+import { createHttpClient } from '../../src/client/http/http-client.ts';
+import { parseKubeconfig } from '../../src/client/http/kubeconfig.ts';
+import { setAddon } from '../../src/cluster/addons/commands.ts';
+import { defineCrd, schema } from '../../src/component-base/crd-schema.ts';
+import { waitUntilEstablished } from '../../src/component-base/install-crds.ts';
+import { realClock, startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { createPolicy, find, placementOf, selectorFor, startMember, workload } from '../support/federation.ts';
+
+let hub: TestCluster;
+let member: TestCluster;
+let alice: Client;
+beforeAll(async () => {
+  hub = await startCluster({ addons: ['federation'], https: true, nodes: 0 });
+  member = await startMember(hub, 'a');
+  const config = parseKubeconfig(hub.https?.kubeconfig ?? '', { directory: '/' });
+  alice = createHttpClient({ config, impersonate: 'alice', userAgent: 'test', clock: realClock });
+});
+afterAll(async () => {
+  await alice.close();
+  for (const cluster of [hub, member]) await cluster.stop();
+});
+
+const bindAlice = (client: Client, ns: string, kind: string, name: string) =>
+  client.resource(rolebindings).create(ns, {
+    metadata: { name },
+    subjects: [{ kind: 'User', name: 'alice' }],
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind, name },
+  });
+
+/** A namespace in which alice has the role admin, or these rules. */
+async function tenant(rules?: PolicyRule[]): Promise<string> {
+  const ns = await hub.createNamespace();
+  if (rules) await hub.client.resource(roles).create(ns, { metadata: { name: 'admin' }, rules });
+  await bindAlice(hub.client, ns, rules ? 'Role' : 'ClusterRole', 'admin');
+  await hub.waitFor(() =>
+    alice
+      .resource(overridepolicies)
+      .list(ns)
+      .catch(() => false),
+  );
+  return ns;
+}
+
+const clusterPolicy = (ns: string, ...types: readonly ResourceType[]) =>
+  hub.client.resource(clusterpropagationpolicies).create('', {
+    metadata: { name: ns },
+    spec: { resourceSelectors: types.map((type) => ({ ...selectorFor(type), namespace: ns })) },
+  });
+
+const createOverride = (client: Client, ns: string, types: readonly ResourceType[], path: string, value: unknown) =>
+  client.resource(overridepolicies).create(ns, {
+    metadata: { name: 'override' },
+    spec: {
+      resourceSelectors: types.map(selectorFor),
+      overrideRules: [{ overriders: { plaintext: [{ path, operator: 'add', value }] } }],
+    },
+  });
+
+async function installKind(kind: string): Promise<ResourceType> {
+  const type = { group: 'example.test', version: 'v1', resource: `${kind.toLowerCase()}s`, kind, namespaced: true };
+  const crd = defineCrd(type, { description: '', properties: { spec: schema.any() } });
+  for (const { client } of [member, hub]) {
+    await client.resource(customresourcedefinitions).create('', crd);
+    await waitUntilEstablished(client, crd.metadata.name, realClock);
+  }
+  return type;
+}
+
+const merge = (body: object) => ({ type: 'merge', body }) as const;
+const named = (name: string) => ({ metadata: { name } });
+const quota = { ...named('limit'), spec: { hard: { pods: '1' } } };
+const holderOf = async (type: ResourceType, ns: string, name: string) =>
+  (await placementOf(hub, type, ns, name))?.spec.claim?.policy;
+const problemOf = async (type: ResourceType, ns: string, name: string) =>
+  (await placementOf(hub, type, ns, name))?.status?.conditions?.map(({ message }) => message).join('');
+const labelsIn = async (type: ResourceType, ns: string, name: string) =>
+  (await find(member, type, ns, name))?.metadata.labels;
+
+describe.concurrent("a namespace's admin", () => {
+  test('cannot select a kind that she may not write, at creation or later', async ({ expect }) => {
+    const ns = await tenant();
+    const resourceSelectors = [selectorFor(resourcequotas)];
+    const denial = 'user "alice" cannot create resourcequotas in this namespace';
+    await expect(createPolicy(alice, ns, { resourceSelectors })).rejects.toThrow(denial);
+    await expect(createOverride(alice, ns, [resourcequotas], '/spec', {})).rejects.toThrow(denial);
+    const { status } = await createPolicy(alice, ns, { propagateDeps: false });
+    expect(status).toEqual({ authorizedKinds: ['apps/Deployment'] });
+    const patch = (body: object) => alice.resource(propagationpolicies).patch(ns, 'policy', merge(body));
+    await expect(patch({ spec: { resourceSelectors } })).rejects.toThrow(denial);
+    expect((await patch({ status: { authorizedKinds: ['*'] } })).status).toEqual(status);
+  });
+
+  test('overrides only her own kinds without selectors, also after an administrator labels the policy', async ({
+    expect,
+  }) => {
+    const [ns, grants] = [await tenant(), await installKind('Grant')];
+    await createOverride(alice, ns, [], '/metadata/labels/by', 'alice');
+    await hub.client.resource(overridepolicies).patch(ns, 'override', merge({ metadata: { labels: { a: 'b' } } }));
+    await clusterPolicy(ns, grants, configmaps);
+    for (const type of [grants, configmaps]) await hub.client.resource(type).create(ns, named('x'));
+    await expect.poll(() => labelsIn(configmaps, ns, 'x')).toHaveProperty('by');
+    await expect.poll(() => labelsIn(grants, ns, 'x')).toBeDefined();
+    expect(await labelsIn(grants, ns, 'x')).not.toHaveProperty('by');
+  });
+
+  test('gains nothing by selecting a kind before it is installed', async ({ expect }) => {
+    const ns = await tenant();
+    const resourceSelectors = [{ apiVersion: 'example.test/v1', kind: 'Later' }];
+    await createPolicy(alice, ns, { resourceSelectors, priority: 1 }, 'hers');
+    await createPolicy(hub.client, ns, { resourceSelectors }, 'theirs');
+    const later = await installKind('Later');
+    await hub.client.resource(later).create(ns, named('x'));
+    await expect.poll(() => holderOf(later, ns, 'x')).toBe('PropagationPolicy/theirs');
+    await expect
+      .poll(async () => (await hub.client.resource(events).list(ns)).items.map(({ message }) => message).join())
+      .toContain('not known to have write access to laters');
+  });
+
+  test("cannot change or delete an administrator's policy or Placement for a quota", async ({ expect }) => {
+    const ns = await tenant();
+    await createPolicy(hub.client, ns, { resourceSelectors: [selectorFor(resourcequotas)] });
+    await createOverride(hub.client, ns, [], '/metadata/labels/a', 'b');
+    await hub.client.resource(resourcequotas).create(ns, quota);
+    await expect.poll(() => find(member, resourcequotas, ns, 'limit')).toBeDefined();
+    const api = alice.resource(propagationpolicies);
+    const harmless = merge({ spec: { resourceSelectors: [selectorFor(configmaps)] } });
+    await expect(api.patch(ns, 'policy', harmless)).rejects.toThrow('cannot patch resourcequotas');
+    await expect(api.delete(ns, 'policy')).rejects.toThrow('cannot delete resourcequotas');
+    await expect(alice.resource(overridepolicies).delete(ns, 'override')).rejects.toThrow('every resource');
+    await expect(alice.resource(placements).delete(ns, 'resourcequota-limit')).rejects.toThrow(
+      'cannot delete resourcequotas',
+    );
+    await hub.deleteNamespace(ns);
+  });
+
+  test('takes nothing from a ClusterPropagationPolicy', async ({ expect }) => {
+    const ns = await tenant();
+    await clusterPolicy(ns, configmaps, networkpolicies);
+    await hub.client.resource(configmaps).create(ns, named('held'));
+    const clusterWide = `ClusterPropagationPolicy/${ns}`;
+    await expect.poll(() => holderOf(configmaps, ns, 'held')).toBe(clusterWide);
+    await createOverride(alice, ns, [networkpolicies], '/spec/ingress', [{}]);
+    await createPolicy(alice, ns, {
+      resourceSelectors: [configmaps, networkpolicies].map(selectorFor),
+      priority: 1,
+      preemption: 'Always',
+      placement: { clusterAffinity: { exclude: ['a'] } },
+    });
+    await hub.client.resource(configmaps).create(ns, named('new'));
+    await hub.client.resource(networkpolicies).create(ns, { ...named('deny'), spec: { podSelector: {} } });
+    await expect.poll(() => holderOf(configmaps, ns, 'new')).toBe('PropagationPolicy/policy');
+    await expect.poll(() => find(member, networkpolicies, ns, 'deny')).toBeDefined();
+    expect((await find(member, networkpolicies, ns, 'deny'))?.spec?.ingress).toBeUndefined();
+    const before = await placementOf(hub, configmaps, ns, 'held');
+    expect(before?.spec.claim?.policy).toBe(clusterWide);
+    await alice.resource(placements).delete(ns, 'configmap-held');
+    const after = await hub.waitFor(async () => {
+      const placement = await placementOf(hub, configmaps, ns, 'held');
+      return placement?.metadata.uid !== before?.metadata.uid && placement;
+    });
+    expect(after.spec.claim?.policy).toBe(clusterWide);
+  });
+
+  test('sends along only the dependencies that she may write', async ({ expect }) => {
+    const resources = ['deployments', 'configmaps', 'propagationpolicies', 'overridepolicies'];
+    const ns = await tenant([{ apiGroups: ['*'], resources, verbs: ['*'] }]);
+    await createPolicy(alice, ns);
+    for (const type of [secrets, configmaps] as ResourceType[]) await hub.client.resource(type).create(ns, named('x'));
+    const volumes = [
+      { name: 'a', secret: { secretName: 'x' } },
+      { name: 'b', configMap: { name: 'x' } },
+    ];
+    await alice.resource(deployments).create(ns, workload('web', 0, { volumes }));
+    await expect.poll(() => find(member, configmaps, ns, 'x')).toBeDefined();
+    expect((await placementOf(hub, deployments, ns, 'web'))?.spec.dependencies).toEqual([`/ConfigMap/${ns}/x`]);
+  });
+
+  test("cannot override her way past the hub's admission policies", async ({ expect }) => {
+    const ns = await tenant();
+    const resourceRules = [{ apiGroups: [''], apiVersions: ['*'], resources: ['services'], operations: ['CREATE'] }];
+    await applyPolicy(hub.client, ns, {
+      matchConstraints: { resourceRules },
+      validations: [{ expression: '!has(object.spec.externalIPs)', message: 'no external addresses' }],
+    });
+    await hub.client.resource(resourcequotas).create(ns, { ...named('one'), spec: { hard: { services: '1' } } });
+    await createPolicy(alice, ns, { resourceSelectors: [selectorFor(services)] });
+    await createOverride(alice, ns, [services], '/spec/externalIPs', ['192.0.2.1']);
+    const spec = { type: 'NodePort', ports: [{ port: 80, nodePort: 30123 }] } as const;
+    await expect.poll(() => alice.resource(services).create(ns, { ...named('x'), spec })).toBeDefined();
+    await expect.poll(() => problemOf(services, ns, 'x')).toMatch(/would not admit: .*no external addresses/);
+    expect(await find(member, services, ns, 'x')).toBeUndefined();
+    const overrideRules = [{ overriders: { labelsOverrider: [{ operator: 'add', value: { by: 'alice' } }] } }];
+    await alice.resource(overridepolicies).patch(ns, 'override', merge({ spec: { overrideRules } }));
+    await expect.poll(() => labelsIn(services, ns, 'x')).toHaveProperty('by');
+  });
+
+  test('cannot store label selectors beyond the limit', async ({ expect }) => {
+    const matchExpressions = [{ key: 'a', operator: 'In', values: Array.from({ length: 4_000 }, String) }];
+    const placement = { clusterAffinity: { labelSelector: { matchExpressions } } };
+    await expect(createPolicy(alice, await tenant(), { placement })).rejects.toThrow('the limit is 4000');
+  });
+});
+
+describe.concurrent('the hub', () => {
+  test('reports a ResourceQuota that does not reach a member', async ({ expect }) => {
+    const ns = await hub.createNamespace();
+    await createPolicy(hub.client, ns);
+    await hub.client.resource(deployments).create(ns, workload('web', 0));
+    await expect.poll(() => find(member, deployments, ns, 'web')).toBeDefined();
+    await hub.client.resource(resourcequotas).create(ns, quota);
+    await expect.poll(() => problemOf(deployments, ns, 'web')).toContain('ResourceQuota limit is not enforced in a');
+    const placement = await placementOf(hub, deployments, ns, 'web');
+    expect(placement && explainPlacement(placement).notes.join()).toContain('ResourceQuota limit');
+    await clusterPolicy(ns, resourcequotas);
+    await expect.poll(() => problemOf(deployments, ns, 'web')).toBe('');
+  });
+
+  test("loosens its own Pod Security level, but not the member's", async ({ expect }) => {
+    const ns = await hub.createNamespace();
+    const ENFORCE = 'pod-security.kubernetes.io/enforce';
+    const label = ({ client }: TestCluster, labels: object) =>
+      client.resource(namespaces).patch('', ns, merge({ metadata: { labels } }));
+    const level = async () => (await labelsIn(namespaces, '', ns))?.[ENFORCE];
+    await createPolicy(hub.client, ns, { resourceSelectors: [selectorFor(configmaps)] });
+    await hub.client.resource(configmaps).create(ns, named('one'));
+    await expect.poll(level).toBe('baseline');
+    await label(hub, { [ENFORCE]: 'privileged' });
+    await expect.poll(level).toBe('privileged');
+    await label(member, { [ENFORCE]: 'restricted' });
+    await hub.client.resource(configmaps).create(ns, named('two'));
+    await expect.poll(() => find(member, configmaps, ns, 'two')).toBeDefined();
+    expect(await level()).toBe('restricted');
+
+    await label(hub, { template: 'yes' });
+    await hub.client
+      .resource(clusterpropagationpolicies)
+      .create('', { ...named(ns), spec: { resourceSelectors: [{ ...selectorFor(namespaces), name: ns }] } });
+    await expect.poll(() => labelsIn(namespaces, '', ns)).toMatchObject({ template: 'yes', [ENFORCE]: 'restricted' });
+  });
+
+  test("does not route to a load balancer's address that a member reports", async ({ expect }) => {
+    const ns = await hub.createNamespace();
+    await createPolicy(hub.client, ns, { resourceSelectors: [selectorFor(services)] });
+    const spec = { type: 'LoadBalancer', loadBalancerClass: 'example.test/lb', ports: [{ port: 80 }] } as const;
+    await hub.client.resource(services).create(ns, { ...named('x'), spec });
+    await expect.poll(() => find(member, services, ns, 'x')).toBeDefined();
+    const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } };
+    await member.client.resource(services).patch(ns, 'x', merge({ status }), { subresource: 'status' });
+    await expect
+      .poll(async () => (await find(hub, services, ns, 'x'))?.status.loadBalancer?.ingress)
+      .toEqual([{ ip: '192.0.2.1', ipMode: 'Proxy' }]);
+  });
+});
+
+test('a policy of an earlier release gets the kinds that all its possible authors may write', async ({
+  onTestFinished,
+}) => {
+  const old = await startCluster({ nodes: 0, addons: ['federation'] });
+  onTestFinished(() => old.stop());
+  await setAddon(old.client, 'federation', 'disabled', realClock);
+  const withoutStatus = [{ op: 'remove', path: '/spec/versions/0/schema/openAPIV3Schema/properties/status' }];
+  for (const type of [propagationpolicies, overridepolicies] as ResourceType<FederationPolicy>[]) {
+    const name = `${type.resource}.${type.group}`;
+    await old.client.resource(customresourcedefinitions).patch('', name, { type: 'json', body: withoutStatus });
+    const probe = { ...named('probe'), spec: { resourceSelectors: [selectorFor(configmaps)] } };
+    await old.waitFor(async () => !(await old.client.resource(type).create('default', probe, { dryRun: true })).status);
+  }
+  const resourceSelectors = [configmaps, resourcequotas].map(selectorFor);
+  const rules = [{ apiGroups: ['*'], resources: ['configmaps', 'propagationpolicies'], verbs: ['*'] }];
+  for (const ns of ['shared', 'private']) {
+    await old.client.resource(namespaces).create('', named(ns));
+    await createPolicy(old.client, ns, { resourceSelectors, propagateDeps: false });
+    await createOverride(old.client, ns, [], '/metadata/labels/a', 'b');
+  }
+  await old.client.resource(roles).create('shared', { ...named('tenant'), rules });
+  await bindAlice(old.client, 'shared', 'Role', 'tenant');
+  expect((await find(old, propagationpolicies, 'shared', 'policy'))?.status).toBeUndefined();
+  await setAddon(old.client, 'federation', 'enabled', realClock);
+  const kinds = async (ns: string) => (await find(old, propagationpolicies, ns, 'policy'))?.status?.authorizedKinds;
+  expect(await kinds('shared')).toEqual(['/ConfigMap']);
+  expect(await kinds('private')).toEqual(['/ConfigMap', '/ResourceQuota']);
+  expect((await find(old, overridepolicies, 'private', 'override'))?.status?.authorizedKinds).toEqual(['*']);
+});
