@@ -5,6 +5,7 @@ import {
   overridepolicies,
   propagationpolicies,
 } from '../../src/addons/federation/api/policies.ts';
+import { serviceexports, serviceimports } from '../../src/addons/federation/api/services.ts';
 import { explainPlacement } from '../../src/addons/federation/commands/explain.ts';
 import { applyPolicy } from '../../src/addons/helm/access.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
@@ -255,6 +256,21 @@ describe.concurrent('the hub', () => {
     await expect.poll(() => labelsIn(namespaces, '', ns)).toMatchObject({ template: 'yes', [ENFORCE]: 'restricted' });
   });
 
+  test('copies none of its own annotations from a template or an export', async ({ expect }) => {
+    const ns = await hub.createNamespace();
+    const annotations = { 'federation.skiff.dev/preserve': 'true', own: 'kept' };
+    await createPolicy(hub.client, ns, { resourceSelectors: [selectorFor(services)] });
+    const spec = { ports: [{ port: 80 }] };
+    await hub.client.resource(services).create(ns, { metadata: { name: 'x', annotations }, spec });
+    const request = { ...named('x'), spec: { exportedAnnotations: annotations } };
+    await expect.poll(() => member.client.resource(serviceexports).create(ns, request)).toBeDefined();
+    for (const type of [services, serviceimports] as ResourceType[]) {
+      const { metadata } = await hub.waitFor(() => find(member, type, ns, 'x'));
+      expect(metadata.annotations).toHaveProperty('own');
+      expect(metadata.annotations).not.toHaveProperty(['federation.skiff.dev/preserve']);
+    }
+  });
+
   test("does not route to a load balancer's address that a member reports", async ({ expect }) => {
     const ns = await hub.createNamespace();
     await createPolicy(hub.client, ns, { resourceSelectors: [selectorFor(services)] });
@@ -278,7 +294,7 @@ test('a policy of an earlier release gets the kinds that all its possible author
   const withoutStatus = [{ op: 'remove', path: '/spec/versions/0/schema/openAPIV3Schema/properties/status' }];
   for (const type of [propagationpolicies, overridepolicies] as ResourceType<FederationPolicy>[]) {
     const name = `${type.resource}.${type.group}`;
-    await old.client.resource(customresourcedefinitions).patch('', name, { type: 'json', body: withoutStatus });
+    await old.client.resource(customresourcedefinitions).patch('', name, { type: 'json', operations: withoutStatus });
     const probe = { ...named('probe'), spec: { resourceSelectors: [selectorFor(configmaps)] } };
     await old.waitFor(async () => !(await old.client.resource(type).create('default', probe, { dryRun: true })).status);
   }

@@ -56,3 +56,14 @@ export const TEMPLATE_UID_ANNOTATION = `${GROUP}/template-uid`;
 export const TEMPLATE_GENERATION_ANNOTATION = `${GROUP}/template-generation`;
 /** On a Placement: it stays until the deletion of its template has been recorded. */
 export const PLACEMENT_FINALIZER = `${GROUP}/record-deletion`;
+
+const copyAnnotations = [
+  TEMPLATE_ANNOTATION,
+  TEMPLATE_UID_ANNOTATION,
+  TEMPLATE_GENERATION_ANNOTATION,
+  PRESERVE_ANNOTATION,
+];
+
+/** A user's annotations for a copy. The hub acts on its own, so only the hub may set them. */
+export const withoutHubAnnotations = (annotations: object = {}): Record<string, unknown> =>
+  Object.fromEntries(Object.entries(annotations).filter(([key]) => !copyAnnotations.includes(key)));

@@ -69,7 +69,7 @@ async function adopt(hub: Client, copies: readonly FoundCopy[]): Promise<void> {
   const existing = await hub.resource(type).get(namespace, name).catch(unlessNotFound);
   if (existing && runnableKinds.has(kindKey(type)) && !isFederationTemplate(existing))
     throw new Error(`the hub runs its own ${kind} of this name; delete that one, or prune the copy`);
-  const claim = claimOf(policies, kindKey(type), existing ?? source) ?? adoptionClaim(source, assignments);
+  const claim = (await claimOf(policies, kindKey(type), existing ?? source)) ?? adoptionClaim(source, assignments);
   const template = existing ?? (await createTemplate(hub, first, source, claim, assignments));
   const templateUid = template.metadata.uid;
   for (const { client, type, uid } of copies) {

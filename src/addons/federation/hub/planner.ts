@@ -163,7 +163,7 @@ export class Planner {
     // A bound claim has data on the hub, so the hub's controllers must go on looking after it.
     const runsOnHub =
       runnableKinds.has(kind) && !isFederationTemplate(object) && !valueAt(object, 'spec', 'volumeName');
-    const selected = claimOf(
+    const selected = await claimOf(
       policies.propagation(object.metadata.namespace ?? ''),
       kind,
       object,
@@ -251,7 +251,7 @@ export class Planner {
       kind,
       template,
       namespaceLabels: this.#namespaces.store.get('', namespace)?.metadata.labels,
-      overrides: overridesOf(policies.override(namespace), kind, template, claim),
+      overrides: await overridesOf(policies.override(namespace), kind, template, claim),
       refusal: (manifest, hash) => this.#admission.refusal(key, type, manifest, hash),
       preserve: claim?.preserve || this.#preserving.clustersOf(key).length > 0,
     });

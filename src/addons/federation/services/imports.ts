@@ -7,7 +7,15 @@ import { apiVersionOf, type ResourceType } from '../../../api/resource.ts';
 import { SERVICE_NAME_LABEL } from '../../../api/service-slices.ts';
 import type { JsonObject } from '../../../schema/json.ts';
 import { familyOf } from '../../../utils/ip.ts';
-import { GROUP, HUB_LABEL, kindKey, parseTemplateKey, TEMPLATE_ANNOTATION, templateKey } from '../api/names.ts';
+import {
+  GROUP,
+  HUB_LABEL,
+  kindKey,
+  parseTemplateKey,
+  TEMPLATE_ANNOTATION,
+  templateKey,
+  withoutHubAnnotations,
+} from '../api/names.ts';
 import { serviceimports } from '../api/services.ts';
 import { accessName } from '../members/credentials.ts';
 import type { Target } from '../templates/render.ts';
@@ -149,7 +157,7 @@ export function importTargets(options: ImportOptions): ReadonlyMap<string, Targe
     namespace,
     name,
     {
-      metadata: { labels, annotations },
+      metadata: { labels, annotations: withoutHubAnnotations(annotations) },
       spec: {
         type: headless ? 'Headless' : 'ClusterSetIP',
         ports,

@@ -14,6 +14,7 @@ import {
   TEMPLATE_ANNOTATION,
   TEMPLATE_GENERATION_ANNOTATION,
   TEMPLATE_UID_ANNOTATION,
+  withoutHubAnnotations,
 } from '../api/names.ts';
 import type { OverridePolicy } from '../api/policies.ts';
 import { affinityMismatch, type Cluster } from '../scheduling/eligibility.ts';
@@ -96,9 +97,13 @@ export function renderer(
       // The API server checks these for privilege escalation, which the right to write them does not permit.
       if (policy.metadata.namespace && isRbacKind(kind))
         return { problem: `${source} may not change a ${template.kind}; use a ClusterOverridePolicy` };
-      if (timeSlices.over) await timeSlices.enter();
+      // Each pass over a large object takes a time slice of its own.
+      const { plaintext, ...others } = overriders;
       try {
-        manifest = override(kind, manifest, overriders);
+        for (const part of [others, { plaintext }]) {
+          if (timeSlices.over) await timeSlices.enter();
+          manifest = override(kind, manifest, part);
+        }
       } catch (error) {
         return { problem: `${source}: ${messageOf(error)}` };
       }
@@ -107,6 +112,7 @@ export function renderer(
       if (timeSlices.over) await timeSlices.enter();
       const { values, excess } = new ValueCounter().add(manifest);
       if (excess) return { problem: `${source}: ${excess}` };
+      if (timeSlices.over) await timeSlices.enter();
       if (JSON.stringify(manifest).length > MAX_COPY_BYTES) return { problem: `${source}: the copy exceeds 3 MiB` };
       read += values;
       if (read > MAX_OVERRIDE_VALUES)
@@ -118,7 +124,7 @@ export function renderer(
     const { name, namespace } = template.metadata;
     const labels = { ...objectAt(manifest, 'metadata', 'labels'), [HUB_LABEL]: hubId };
     const annotations = {
-      ...objectAt(manifest, 'metadata', 'annotations'),
+      ...withoutHubAnnotations(objectAt(manifest, 'metadata', 'annotations')),
       [TEMPLATE_ANNOTATION]: key,
       [TEMPLATE_UID_ANNOTATION]: template.metadata.uid,
       ...(kind === 'apps/StatefulSet' && { [TEMPLATE_GENERATION_ANNOTATION]: String(template.metadata.generation) }),

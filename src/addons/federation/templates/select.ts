@@ -4,6 +4,7 @@ import type { LabelSelector } from '../../../api/meta/v1.gen.ts';
 import { controllerOf } from '../../../api/owner-references.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { memoized } from '../../../utils/lookup.ts';
+import { mapInSlices } from '../../../utils/time-slices.ts';
 import { FIELD_MANAGER, GROUP, MOVE_VOLUMES_ANNOTATION, POLICY_GROUP } from '../api/names.ts';
 import type { Claim } from '../api/placement.ts';
 import type { OverridePolicy, PropagationPolicy } from '../api/policies.ts';
@@ -91,19 +92,19 @@ const isNamespaced = ({ metadata }: KubeObject) => Number(Boolean(metadata.names
  * and `preemption: Always`. A namespaced policy never takes an object from a cluster-wide one, and yields a restriction
  * to it. Objects that a controller owns are not selected, because the member makes its own.
  */
-export function claimOf(
+export async function claimOf(
   policies: readonly PropagationPolicy[],
   kind: string,
   object: KubeObject,
   current?: string,
-): Claim | undefined {
+): Promise<Claim | undefined> {
   if (controllerOf(object)) return undefined;
-  const all = policies
-    .map((policy) => ({
-      policy,
-      priority: policy.spec.priority ?? 0,
-      rank: specificity(policy, kind, object),
-    }))
+  const ranked = await mapInSlices(policies, (policy) => ({
+    policy,
+    priority: policy.spec.priority ?? 0,
+    rank: specificity(policy, kind, object),
+  }));
+  const all = ranked
     .filter(({ rank }) => rank > 0)
     .sort(
       (a, b) =>
@@ -139,12 +140,12 @@ export function claimOf(
 }
 
 /** The override policies for an object, in the order in which they apply: cluster-wide first, the most specific last. */
-export function overridesOf(
+export async function overridesOf(
   policies: readonly OverridePolicy[],
   kind: string,
   object: KubeObject,
   claim: Claim | undefined,
-): readonly OverridePolicy[] {
+): Promise<readonly OverridePolicy[]> {
   const rankOf = (policy: OverridePolicy) => {
     const selects = Boolean(policy.spec.resourceSelectors?.length);
     if (isNamespaced(policy) && isRestriction(kind)) {
@@ -155,8 +156,7 @@ export function overridesOf(
     if (selects) return specificity(policy, kind, object);
     return reaches(policy, kind, object) ? 0.5 : 0;
   };
-  return policies
-    .map((policy) => ({ policy, rank: rankOf(policy) }))
+  return (await mapInSlices(policies, (policy) => ({ policy, rank: rankOf(policy) })))
     .filter(({ rank }) => rank > 0)
     .sort(
       (a, b) =>
