@@ -119,7 +119,9 @@ export function cloneJson(value: unknown, depth = 0): unknown {
   if (depth > MAX_DEPTH) throw new DepthError();
   if (Array.isArray(value)) return value.map((v) => cloneJson(v, depth + 1));
   const out: JsonObject = {};
-  for (const [key, v] of Object.entries(value)) {
+  // Object.entries is much slower on a large map.
+  for (const key of Object.keys(value)) {
+    const v: unknown = Reflect.get(value, key);
     if (v !== undefined) setOwn(out, key, cloneJson(v, depth + 1));
   }
   return out;

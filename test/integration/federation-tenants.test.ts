@@ -291,7 +291,7 @@ test('a policy of an earlier release gets the kinds that all its possible author
   const old = await startCluster({ nodes: 0, addons: ['federation'] });
   onTestFinished(() => old.stop());
   await setAddon(old.client, 'federation', 'disabled', realClock);
-  const withoutStatus = [{ op: 'remove', path: '/spec/versions/0/schema/openAPIV3Schema/properties/status' }];
+  const withoutStatus = [{ op: 'remove' as const, path: '/spec/versions/0/schema/openAPIV3Schema/properties/status' }];
   for (const type of [propagationpolicies, overridepolicies] as ResourceType<FederationPolicy>[]) {
     const name = `${type.resource}.${type.group}`;
     await old.client.resource(customresourcedefinitions).patch('', name, { type: 'json', operations: withoutStatus });
