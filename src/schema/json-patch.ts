@@ -40,7 +40,7 @@ export function* applyingJsonPatch(original: unknown, operations: unknown, lenie
     throw new PatchError('too large', message);
   }
   try {
-    const document = { root: cloneJson(original), copied: 0, copiedValues: 0, shifted: 0 };
+    const document = { root: workingCopy(original, operations), copied: 0, copiedValues: 0, shifted: 0 };
     for (const operation of operations) {
       yield;
       apply(document, operation);
@@ -50,6 +50,23 @@ export function* applyingJsonPatch(original: unknown, operations: unknown, lenie
     if (error instanceof DepthError) throw new PatchError('bad', error.message);
     throw error;
   }
+}
+
+/** FieldsV1 values are costly to parse, so they stay shared unless an operation can reach into one. */
+function workingCopy(original: unknown, operations: readonly JsonObject[]): unknown {
+  if (!isJsonObject(original) || !isJsonObject(original.metadata)) return cloneJson(original);
+  const { managedFields } = original.metadata;
+  const namesFields = (pointer: unknown) => typeof pointer === 'string' && pointer.includes('fieldsV1');
+  if (!Array.isArray(managedFields) || operations.some(({ path, from }) => namesFields(path) || namesFields(from)))
+    return cloneJson(original);
+  const entries = managedFields.map((entry: unknown) =>
+    isJsonObject(entry) && entry.fieldsV1 !== undefined
+      ? Object.assign({}, cloneJson({ ...entry, fieldsV1: null }), { fieldsV1: entry.fieldsV1 })
+      : cloneJson(entry),
+  );
+  const copy = cloneJson({ ...original, metadata: { ...original.metadata, managedFields: null } });
+  if (isJsonObject(copy) && isJsonObject(copy.metadata)) copy.metadata.managedFields = entries;
+  return copy;
 }
 
 function checkOperations(operations: unknown, lenient: boolean): asserts operations is readonly JsonObject[] {

@@ -232,3 +232,15 @@ it('a CRD may have 128 versions, and a policy 500 expressions', async () => {
   expect((await crd(129)).body.message).toContain('must have at most 128 items');
   expect((await policy(501)).body.message).toContain('split the policy');
 });
+
+it('a JSON patch can change managedFields, and otherwise leaves them alone', async () => {
+  await server.done('POST', `${MAPS}?fieldManager=a`, { metadata: { name: 'fields' }, data: { x: '', y: '' } });
+  const patch = async (operation: object) => {
+    const { metadata } = await server.done('PATCH', `${MAPS}/fields`, [operation], typed('json-patch+json'));
+    return metadata.managedFields[0];
+  };
+  const renamed = await patch({ op: 'replace', path: '/metadata/managedFields/0/manager', value: 'b' });
+  expect([renamed.manager, Object.keys(renamed.fieldsV1['f:data'])]).toEqual(['b', ['.', 'f:x', 'f:y']]);
+  const reduced = await patch({ op: 'remove', path: '/metadata/managedFields/0/fieldsV1/f:data/f:x' });
+  expect(Object.keys(reduced.fieldsV1['f:data'])).toEqual(['.', 'f:y']);
+});

@@ -1,4 +1,5 @@
 /** Computes managedFields. For the largest objects one pass takes longer than other clients may wait, so a worker thread does it. */
+
 import { errors } from '../../api/errors.ts';
 import {
   type Applied,
@@ -11,10 +12,11 @@ import {
 } from '../../api/managed-fields.ts';
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
 import type { KubeObject } from '../../api/resource.ts';
-import { canonicalFields, sourceOf, splitFields } from '../../schema/fields-v1.ts';
+import { canonicalFields, restoredFields, sourceOf, splitFields } from '../../schema/fields-v1.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { countValues } from '../../schema/json-limits.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
+import { shapeOf } from '../../schema/shape.ts';
 import { paced, turns } from '../../utils/turns.ts';
 import { WorkerQueue } from '../../utils/worker-queue.ts';
 import { metadataJson } from '../cache/stored-text.ts';
@@ -128,6 +130,8 @@ async function inWorker(
   if ('problem' in result) throw new ApplyError(result.problem);
   await turns.take();
   const managedFields = result.entries?.map((entry) => {
+    // The worker has reconciled these with the schema. Knowing that keeps them text when the object is parsed again.
+    if (entry.apiVersion === apiVersion) return { ...entry, fieldsV1: restoredFields(entry.fieldsV1, shapeOf(schema)) };
     const keys = splitFields(entry.fieldsV1, Number.POSITIVE_INFINITY)?.keys ?? [];
     return { ...entry, fieldsV1: canonicalFields(entry.fieldsV1, keys) };
   });

@@ -92,7 +92,7 @@ export class CompiledSchema {
     const correlated = new Correlated(object, old, root);
     const found = problems(this.#check, object, Path.root, correlated);
     found.push(...embeddedProblems(object, root));
-    if (listTypeProblems(old, root).length === 0) found.push(...listTypeProblems(object, root));
+    found.push(...newDuplicates(object, old, root));
     return this.#withRules(found, before, object, correlated, warn);
   }
 
@@ -105,7 +105,7 @@ export class CompiledSchema {
     if (this.#checkStatus && Object.hasOwn(object, 'status')) {
       found.push(...problems(this.#checkStatus, object.status, Path.of('status'), correlated.key('status')));
     }
-    if (listTypeProblems(old, root).length === 0) found.push(...listTypeProblems(object, root));
+    found.push(...newDuplicates(object, old, root));
     return this.#withRules(found, before, object, correlated, warn);
   }
 
@@ -129,6 +129,12 @@ export class CompiledSchema {
     const broken = evaluateRules(tree, object, correlated?.old, Path.root, correlated, warn);
     return broken instanceof Promise ? broken.then((late) => [...found, ...late]) : [...found, ...broken];
   }
+}
+
+/** An object that was stored with duplicates may have any. */
+function newDuplicates(object: JsonObject, old: JsonObject, root: Structural): FieldError[] {
+  const found = listTypeProblems(object, root);
+  return found.length > 0 && listTypeProblems(old, root).length > 0 ? [] : found;
 }
 
 const blocking: ReadonlySet<FieldErrorType> = new Set([
