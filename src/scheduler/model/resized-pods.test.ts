@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { NAMESPACE } from '../../../test/support/controller-cluster.ts';
+import { ReadCounter, times } from '../../../test/support/read-counter.ts';
 import { testScheduler } from '../../../test/support/test-scheduler.ts';
 import { pods } from '../../api/core/v1.gen.ts';
+import { makePod } from '../testing.ts';
+import { podInfo } from './pod-info.ts';
+import { withEffectiveRequests } from './resized-pods.ts';
 
 const resourcesOf = (cpu: string) => ({ requests: { cpu }, limits: { cpu } });
 const runningWith = (cpu: string) => ({
@@ -31,4 +35,23 @@ test.each([
   await cluster.report('resized', status);
   await cluster.advance(1000);
   expect(await cluster.outcome('other')).toBe('a');
+});
+
+test('containers are matched to their statuses in linear time', () => {
+  const readsWith = (count: number) => {
+    const counter = new ReadCounter();
+    const pod = makePod({ spec: { containers: times(count, (i) => ({ name: `c${i}` })) } });
+    const state = { ready: true, restartCount: 0, image: 'i', imageID: 'i', state: {}, lastState: {} };
+    const containerStatuses = times(count, (i) =>
+      counter.watch({ ...state, name: `c${i}`, resources: { requests: { cpu: '1' } } }),
+    );
+    const resized = {
+      ...pod,
+      metadata: { ...pod.metadata, generation: 2 },
+      status: { ...pod.status, containerStatuses },
+    };
+    expect(withEffectiveRequests(podInfo(resized)).requests.milliCpu).toBe(count * 1000);
+    return counter.reads;
+  };
+  expect(readsWith(200)).toBe(10 * readsWith(20));
 });

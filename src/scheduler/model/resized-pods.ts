@@ -41,9 +41,10 @@ function effective(pod: Pod): Pod {
     const held = maxResources(resources.requests ?? {}, allocatedResources);
     return { requests: isInfeasible ? held : maxResources(held, wanted?.requests ?? {}) };
   };
-  const statuses = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  const all = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  const statuses = new Map(all.toReversed().map((one) => [one.name, one]));
   const counted = (container: Container): Container => {
-    const own = statuses.find(({ name }) => name === container.name);
+    const own = statuses.get(container.name);
     return { ...container, resources: most(container.resources, own) ?? {} };
   };
   return {
