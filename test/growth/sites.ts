@@ -119,7 +119,7 @@ function parentIn(root: JsonObject, path: readonly Field[]): { parent: JsonObjec
   let pointer = '';
   for (const field of path) {
     const present = parent[field.name];
-    if (present === undefined || (Array.isArray(present) && present.length === 0))
+    if (present === undefined || present === null || (Array.isArray(present) && present.length === 0))
       parent[field.name] = numbered(itemOf(field.schema, field), 0);
     let value = parent[field.name];
     pointer += `/${field.name}`;
