@@ -7,6 +7,8 @@ import type { ClientConfig } from './config.ts';
 const MAX_STREAMS = 200;
 /** The default window of 64 kB would have every large list wait for round trips. */
 const WINDOW_BYTES = 16 << 20;
+/** Node counts unsent request bodies, and fails new streams above this. Its default of 10 is four large objects. */
+const MAX_SESSION_MEGABYTES = 1024;
 
 /** One HTTP/2 connection to an API server. It keeps the process alive only while it has open requests. */
 export class Connection {
@@ -24,7 +26,10 @@ export class Connection {
     const url = new URL(config.server);
     this.#pathPrefix = url.pathname.replace(/\/$/, '');
     this.#socket = openSocket(url, config);
-    const session = http2.connect(url, { createConnection: () => this.#socket });
+    const session = http2.connect(url, {
+      createConnection: () => this.#socket,
+      maxSessionMemory: MAX_SESSION_MEGABYTES,
+    });
     this.#session = session;
     session.once('goaway', () => this.drain());
     this.connected = new Promise((resolve, reject) => {
@@ -59,6 +64,8 @@ export class Connection {
     this.#streams++;
     this.#session.ref();
     return stream.once('close', () => {
+      // Node never releases its count of a body that the server cut short, as it does with a 413.
+      if (!endStream && !stream.writableFinished) this.#draining = true;
       if (--this.#streams > 0 || this.closed) return;
       if (this.#draining) this.#session.close();
       this.#session.unref();

@@ -138,3 +138,13 @@ test('an informer follows, and catches up after the server was away', async () =
   await until(() => names() === 'b,c,d');
   factory.stop();
 });
+
+test('requests succeed after oversized ones, and beside many large ones', async () => {
+  const maps = client.resource(configmaps);
+  const create = (name: string, bytes: number) =>
+    maps.create('ns', { metadata: { name }, data: { key: 'x'.repeat(bytes) } }, { dryRun: true });
+  for (let i = 0; i < 4; i++) await expect(create('oversized', 6e6)).rejects.toMatchObject({ code: 413 });
+  const large = await Promise.all(Array.from({ length: 14 }, (_, i) => create(`large-${i}`, 1e6)));
+  expect(large).toHaveLength(14);
+  expect((await maps.list('ns')).items).toEqual([]);
+});
