@@ -88,6 +88,7 @@ const plain = (headers: ReturnType<typeof commonHeaders>) => ({
 });
 
 function all(name: string, checks: readonly HealthCheck[], log: Logger): PathHandler {
+  let hasPassed = false;
   return async ({ exchange, query }) => {
     const excluded = new Set(query?.getAll('exclude') ?? []);
     const unknown = new Set(excluded);
@@ -113,10 +114,12 @@ function all(name: string, checks: readonly HealthCheck[], log: Logger): PathHan
       report += `warn: some health checks cannot be excluded: no matches for ${names.join(', ')}\n`;
     }
     if (failed.length > 0) {
-      log.warn({ failed }, `${name} check failed`);
+      // Failures are expected while the server starts.
+      log[hasPassed ? 'warn' : 'info']({ failed }, `${name} check failed`);
       respondText(exchange, 500, `${report}${name} check failed\n`);
       return;
     }
+    hasPassed = true;
     const body = query?.has('verbose') ? `${report}${name} check passed\n` : 'ok';
     exchange.respond(200, plain(commonHeaders(exchange, '')), [Buffer.from(body)]);
   };
