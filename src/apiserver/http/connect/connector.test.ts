@@ -4,7 +4,9 @@ import { createServer as createHttpsServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import type { Pod, Service } from '../../../api/core/v1.gen.ts';
+import type { Endpoint, EndpointSlice } from '../../../api/discovery/v1.gen.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';
 import { everybody, json, TestServer, testCertificate } from '../test-server.ts';
 import { createConnector } from './connector.ts';
@@ -88,6 +90,12 @@ test.each([
   socket.on('message', (data) => messages.push(String(data)));
   const [code] = await once(socket, 'close');
   expect([code, socket.protocol, messages]).toEqual([1000, protocol, ['', expected]]);
+});
+
+test("a kubelet's redirect of a log request is neither followed nor passed on", async () => {
+  answer = () => ({ status: 302, body: '', headers: { location: '/elsewhere' } });
+  const { headers } = await server.http1('GET', path('one', 'log'));
+  expect([headers.location, asked.map(({ url }) => url)]).toEqual([undefined, ['/containerLogs/ns/one/c']]);
 });
 
 test('a subprotocol that nobody speaks is refused', async () => {
@@ -331,7 +339,6 @@ test('targets of proxies', () => {
   expect(splitSchemeNamePort('https:x:443')).toEqual({ scheme: 'https', name: 'x', port: '443' });
   for (const bad of ['', ':80', 'ftp:x:1', 'a:b:c:d']) expect(splitSchemeNamePort(bad)).toBeUndefined();
 
-  type Pod = Parameters<typeof podUpstream>[0];
   const web = {
     spec: { containers: [{ ports: [{ name: 'http', containerPort: 8080 }] }] },
     status: { podIP: '10.0.0.1' },
@@ -343,19 +350,69 @@ test('targets of proxies', () => {
   expect(() => podUpstream({ ...web, status: { podIP: '169.254.169.254' } } as unknown as Pod, '', '')).toThrow(
     'address not allowed',
   );
+  // A name could resolve to another address after the check.
+  expect(() => podUpstream({ ...pod, status: { podIP: 'pod.example' } }, '', '')).toThrow('address not allowed');
+});
 
-  type Service = Parameters<typeof serviceUpstream>[0];
-  type Slices = Parameters<typeof serviceUpstream>[1];
-  const service = { metadata: { name: 's' }, spec: { ports: [{ name: 'web', port: 80 }] } } as unknown as Service;
-  const slices = [
-    {
+describe('the service proxy', () => {
+  const metadata = (name: string) => ({ name, namespace: 'ns', uid: '', resourceVersion: '', creationTimestamp: '' });
+  const service: Service = {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: metadata('s'),
+    spec: { ports: [{ name: 'web', protocol: 'TCP', port: 80, targetPort: 8080 }] },
+    status: { loadBalancer: {} },
+  };
+  const addresses = new Map([
+    ['a', '10.0.0.1'],
+    ['b', '10.0.0.2'],
+    ['local', '127.0.0.1'],
+  ]);
+  const findPod = async (name: string): Promise<Pod | undefined> => {
+    const ip = addresses.get(name);
+    if (!ip) return undefined;
+    return {
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: metadata(name),
+      spec: { containers: [] },
+      status: { podIPs: [{ ip }] },
+    };
+  };
+  const endpoint = (address: string, name?: string, namespace = 'ns', ready = true): Endpoint => ({
+    addresses: [address],
+    conditions: { ready },
+    ...(name && { targetRef: { kind: 'Pod', namespace, name } }),
+  });
+  const choose = (endpoints: Endpoint[], port = '80', find = findPod) => {
+    const slice: EndpointSlice = {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata: metadata('s-1'),
+      addressType: 'IPv4',
       ports: [{ name: 'web', port: 8080 }],
-      endpoints: [{ addresses: ['10.0.0.1'], conditions: { ready: false } }, { addresses: ['10.0.0.2'] }],
-    },
-  ] as unknown as Slices;
-  expect(serviceUpstream(service, slices, '', '80', 0.9)).toEqual({ host: '10.0.0.2', port: 8080 });
-  expect(() => serviceUpstream(service, [], '', 'web', 0)).toThrow('no endpoints available for service "s"');
-  expect(() => serviceUpstream(service, slices, '', 'other', 0)).toThrow(
-    'no service port "other" found for service "s"',
-  );
+      endpoints,
+    };
+    return serviceUpstream(service, [slice], '', port, 0.9, find);
+  };
+
+  test('chooses a ready endpoint of the port, and skips a stale one', async () => {
+    const endpoints = [endpoint('10.0.0.1', 'a', 'ns', false), endpoint('10.0.0.2', 'b'), endpoint('10.0.0.3', 'gone')];
+    expect(await choose(endpoints)).toEqual({ host: '10.0.0.2', port: 8080 });
+    await expect(choose([], 'web')).rejects.toThrow(/^no endpoints available for service "s"$/);
+    await expect(choose(endpoints, 'other')).rejects.toThrow('no service port "other" found for service "s"');
+  });
+
+  test("reaches only addresses of pods in the Service's namespace", async () => {
+    for (const forged of [endpoint('192.0.2.1'), endpoint('192.0.2.1', 'a'), endpoint('10.0.0.1', 'a', 'other')])
+      await expect(choose([forged])).rejects.toThrow('only endpoints whose targetRef is a pod of this namespace');
+    await expect(choose([endpoint('127.0.0.1', 'local')])).rejects.toThrow('address not allowed');
+  });
+
+  test('looks up a bounded number of pods', async () => {
+    const find = vi.fn(findPod);
+    const forged = Array.from({ length: 1000 }, () => endpoint('192.0.2.1', 'a'));
+    await expect(choose(forged, '80', find)).rejects.toThrow('no endpoints available');
+    expect(find).toHaveBeenCalledTimes(16);
+  });
 });

@@ -1,6 +1,6 @@
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
-import { errors } from '../../../api/errors.ts';
+import { errors, unlessNotFound } from '../../../api/errors.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { loopbackUser } from '../../../component-base/authentication/user.ts';
 import { defaultLimits } from '../../../component-base/http/limits.ts';
@@ -263,13 +263,16 @@ async function upstreamOf(
     default: {
       const service = await read<Service>(core, request, resource, id.name);
       const slices = core.resources.find('discovery.k8s.io', 'v1', 'endpointslices');
-      if (!slices) throw errors.serviceUnavailable(`no endpoints available for service ${JSON.stringify(id.name)}`);
+      const pods = core.resources.find('', 'v1', 'pods');
+      if (!slices || !pods)
+        throw errors.serviceUnavailable(`no endpoints available for service ${JSON.stringify(id.name)}`);
       const target = { resource: slices, namespace: info.namespace, name: '', subresource: '' };
       const labelSelector = `kubernetes.io/service-name=${id.name}`;
       const { items } = await core.list(asServer(request), target, { labelSelector });
       // The resource's objects are of its kind.
       const endpoints = items.map(({ object }) => object as EndpointSlice);
-      return serviceUpstream(service, endpoints, id.scheme, id.port, random(), tunnels?.ofPod);
+      const findPod = (name: string) => read<Pod>(core, request, pods, name).catch(unlessNotFound);
+      return serviceUpstream(service, endpoints, id.scheme, id.port, random(), findPod, tunnels?.ofPod);
     }
   }
 }

@@ -50,40 +50,51 @@ function podPort(pod: Pod, port: string): number {
 const portNumber = (text: string): number | undefined =>
   /^\d{1,5}$/.test(text) && Number(text) > 0 && Number(text) < 65_536 ? Number(text) : undefined;
 
-/** A ready endpoint of a service, chosen by `random` (in [0, 1)). */
-export function serviceUpstream(
+/** How many endpoints one request compares with their pods. */
+const MAX_ENDPOINT_CHECKS = 16;
+
+/**
+ * A ready endpoint of a service, chosen by `random` (in [0, 1)). Whoever writes an EndpointSlice chooses its addresses,
+ * so only the address of a pod in the service's namespace counts. `findPod` looks in that namespace.
+ */
+export async function serviceUpstream(
   service: Service,
   slices: readonly EndpointSlice[],
   scheme: string,
   port: string,
   random: number,
+  findPod: (name: string) => Promise<Pod | undefined>,
   podTunnel?: FindPodTunnel,
-): Upstream {
-  const { name } = service.metadata;
+): Promise<Upstream> {
+  const { name = '', namespace } = service.metadata;
   const ports = service.spec.ports ?? [];
   const number = portNumber(port);
   const found =
     port === '' && ports.length === 1
       ? ports[0]
       : ports.find((p) => (number !== undefined ? p.port === number : (p.name ?? '') === port));
-  if (!found) throw unavailable(`no service port ${quote(port)} found for service ${quote(name ?? '')}`);
-  const choices = slices.flatMap((slice) => {
+  if (!found) throw unavailable(`no service port ${quote(port)} found for service ${quote(name)}`);
+  const ready = slices.flatMap((slice) => {
     const target = slice.ports?.find((p) => (p.name ?? '') === (found.name ?? ''))?.port;
     if (target === undefined) return [];
     return (slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false)
       .flatMap(({ addresses, targetRef }) => addresses.map((host) => ({ host, port: target, targetRef })));
   });
-  const chosen = choices[Math.floor(random * choices.length)];
-  if (!chosen) throw unavailable(`no endpoints available for service ${quote(name ?? '')}`);
-  refuseLocal(chosen.host);
-  const { host, targetRef } = chosen;
-  return {
-    host,
-    port: chosen.port,
-    tunnel: podTunnel?.(targetRef, host),
-    ...(scheme === 'https' && { tls: unchecked }),
-  };
+  const none = `no endpoints available for service ${quote(name)}`;
+  if (ready.length === 0) throw unavailable(none);
+  const choices = ready.filter(({ targetRef }) => targetRef?.name && targetRef.namespace === namespace);
+  const first = Math.floor(random * choices.length);
+  const tried = [...choices.slice(first), ...choices.slice(0, first)].slice(0, MAX_ENDPOINT_CHECKS);
+  for (const { host, port, targetRef } of tried) {
+    const { podIP, podIPs = [] } = (await findPod(targetRef?.name ?? ''))?.status ?? {};
+    if (podIP !== host && !podIPs.some(({ ip }) => ip === host)) continue;
+    refuseLocal(host);
+    return { host, port, tunnel: podTunnel?.(targetRef, host), ...(scheme === 'https' && { tls: unchecked }) };
+  }
+  throw unavailable(
+    `${none}: the proxy reaches only endpoints whose targetRef is a pod of this namespace with that address`,
+  );
 }
 
 const unavailable = (message: string): ApiError => errors.serviceUnavailable(message);
