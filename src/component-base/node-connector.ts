@@ -4,7 +4,10 @@ import type { Destination } from './node-tunnel.ts';
 /** How to reach the kubelet of a node. */
 export interface KubeletAddress extends Destination {
   /** The authority that signs kubelets, and the certificate that the API server shows them. */
-  readonly tls: Pick<ConnectionOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'>;
+  readonly tls: Pick<
+    ConnectionOptions,
+    'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized' | 'checkServerIdentity'
+  >;
 }
 
 export interface NodeConnector {

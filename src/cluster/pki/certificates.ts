@@ -14,6 +14,8 @@ import { createCa, loadSigner, type Signer } from './ca.ts';
 import { BACKDATE_MS, pkiReader, readPair, writePair } from './key-pairs.ts';
 import { checkServiceAccountKey, PkiDamagedError, parsePrivateKey } from './pki-check.ts';
 
+export const API_SERVER_COMMON_NAME = 'kube-apiserver';
+
 const day = 86_400_000;
 const leafLifetime = 365 * day;
 /** A leaf is made anew when less than this is left of it. */
@@ -93,7 +95,7 @@ export function ensureCertificates(
     caBundle: issuer.bundle,
     frontProxyCa: frontProxy.pair,
     serving: leaf('apiserver', {
-      subject: { commonName: 'kube-apiserver', organizations: [] },
+      subject: { commonName: API_SERVER_COMMON_NAME, organizations: [] },
       usage: 'server auth',
       ...apiServerNames(names),
     }),

@@ -1,8 +1,27 @@
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/errors.ts';
 import type { NodeConnector } from '../../component-base/node-connector.ts';
 import type { FindPodTunnel, NodeTunnel } from '../../component-base/node-tunnel.ts';
+import { nodeUserPrefix } from '../../controllers/csrsigning/requests.ts';
 import type { KeyPair } from '../../utils/x509.ts';
+import { API_SERVER_COMMON_NAME } from '../pki/certificates.ts';
+
+/**
+ * A node writes its own address and port. Without this check it could point them at the API server or another kubelet,
+ * which the same CA signs and which accept the API server's client certificate (CVE-2022-3294).
+ */
+function checkNotAnotherServer(node: string, { subject }: PeerCertificate): Error | undefined {
+  const other = [subject?.CN ?? []]
+    .flat()
+    .find(
+      (name) => name === API_SERVER_COMMON_NAME || (name.startsWith(nodeUserPrefix) && name !== nodeUserPrefix + node),
+    );
+  if (other === undefined) return undefined;
+  return new Error(
+    `the kubelet address of node ${node} is served by ${other}; check the Node's status.addresses and status.daemonEndpoints`,
+  );
+}
 
 /** Where kubelets listen, from their Node objects. */
 export function kubeletConnector(options: {
@@ -28,7 +47,12 @@ export function kubeletConnector(options: {
         host: address,
         port,
         tunnel: options.tunnel(name),
-        tls: { ca: certificateAuthority, cert: client.cert, key: client.key },
+        tls: {
+          ca: certificateAuthority,
+          cert: client.cert,
+          key: client.key,
+          checkServerIdentity: (host, peer) => checkServerIdentity(host, peer) ?? checkNotAnotherServer(name, peer),
+        },
       };
     },
   };
