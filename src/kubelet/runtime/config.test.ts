@@ -263,6 +263,13 @@ describe('containers', () => {
     });
   });
 
+  it('are not made with an empty Localhost seccomp profile', () => {
+    const named = (localhostProfile: string) =>
+      config({ securityContext: { seccompProfile: { type: 'Localhost', localhostProfile } } }).linux.securityContext;
+    expect(named('a.json').seccomp).toEqual({ profileType: 'Localhost', localhostRef: '/seccomp/a.json' });
+    expect(() => named('')).toThrow('localhostProfile must be set');
+  });
+
   it('are shut in unless they are privileged', () => {
     const shut = config({}, {}).linux.securityContext;
     expect(shut.maskedPaths).toContain('/proc/kcore');

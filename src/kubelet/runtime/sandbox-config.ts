@@ -13,6 +13,7 @@ import type {
   PodSandboxConfig,
   SecurityProfile,
 } from '../cri/types.ts';
+import { ContainerConfigError } from '../env/types.ts';
 import { type DnsSettings, dnsConfig } from './dns.ts';
 import { podHostname } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
@@ -130,5 +131,7 @@ export function seccompProfile(
 ): SecurityProfile {
   if (!profile) return { profileType: seccompDefault ? 'RuntimeDefault' : 'Unconfined' };
   if (profile.type !== 'Localhost') return { profileType: profile.type };
-  return { profileType: 'Localhost', localhostRef: join(seccompDir, profile.localhostProfile ?? '') };
+  if (!profile.localhostProfile)
+    throw new ContainerConfigError('localhostProfile must be set if seccompProfile type is Localhost');
+  return { profileType: 'Localhost', localhostRef: join(seccompDir, profile.localhostProfile) };
 }
