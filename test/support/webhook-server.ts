@@ -7,7 +7,7 @@ import { testServerCertificate } from './x509-testing.ts';
 /** What a webhook says to a review: a response without its uid, raw text of an answer, or nothing at all, for ever. */
 export type TestAnswer =
   | { readonly response: object }
-  | { readonly raw: string; readonly status?: number }
+  | { readonly raw: string; readonly status?: number; readonly location?: string }
   | { readonly hang: true };
 
 export interface TestWebhook {
@@ -43,6 +43,7 @@ export async function startWebhook(
     const said = answer(path, review.request);
     if ('hang' in said) return;
     reply.statusCode = 'raw' in said ? (said.status ?? 200) : 200;
+    if ('raw' in said && said.location) reply.setHeader('location', said.location);
     const { apiVersion, kind, request } = review;
     const whole =
       'raw' in said ? said.raw : JSON.stringify({ apiVersion, kind, response: { uid: request.uid, ...said.response } });

@@ -215,3 +215,29 @@ test('ImagePolicyWebhook asks once, and says what becomes of pods while nobody a
   const { object } = await runPlugins(down(true), pod());
   expect(object?.metadata.annotations).toEqual({ 'alpha.image-policy.k8s.io/failed-open': 'true' });
 });
+
+test('ImagePolicyWebhook reviews the images of ephemeral containers', async () => {
+  const reviews: unknown[] = [];
+  const plugin = imagePolicyWebhook({
+    settings: {
+      kubeconfig: { server: 'https://x' },
+      allowTtlMs: 1,
+      denyTtlMs: 1,
+      retryBackoffMs: 1,
+      defaultAllow: false,
+    },
+    clock: new FakeClock(),
+    ask: async (review) => {
+      reviews.push(review);
+      return { status: { allowed: false } };
+    },
+  });
+  const request: TestRequest = {
+    ...pod({ ephemeralContainers: [{ name: 'd', image: 'debug' }] }),
+    resource: 'pods/ephemeralcontainers',
+    operation: 'UPDATE',
+    oldObject: pod().object,
+  };
+  await expect(runPlugins([plugin], request)).rejects.toThrow('one or more images');
+  expect(reviews).toMatchObject([{ spec: { containers: [{ image: 'debug' }] } }]);
+});

@@ -154,6 +154,35 @@ describe('ServiceAccount', () => {
     );
     expect(error.message).toContain('volume with secret.secretName="s" is not allowed because service account default');
   });
+  test.each(['containers', 'initContainers', 'ephemeralContainers'])(
+    'mountable secrets also limit env and envFrom of %s',
+    async (list) => {
+      const strict = account({
+        metadata: meta('default', { annotations: { 'kubernetes.io/enforce-mountable-secrets': 'true' } }),
+        secrets: [{ name: 'listed' }],
+      });
+      const readers = [
+        (name: string) => ({ env: [{ name: 'A', valueFrom: { secretKeyRef: { name, key: 'a' } } }] }),
+        (name: string) => ({ envFrom: [{ secretRef: { name } }] }),
+      ];
+      for (const reader of readers) {
+        const run = (secret: string) => {
+          const request = pod({
+            serviceAccountName: 'default',
+            [list]: [{ name: 'c', image: 'i', ...reader(secret) }],
+          });
+          const update = {
+            resource: 'pods/ephemeralcontainers',
+            operation: 'UPDATE',
+            oldObject: pod().object,
+          } as const;
+          return runPlugins(plugin(strict), { ...request, ...(list === 'ephemeralContainers' && update) });
+        };
+        await run('listed');
+        await expect(run('other')).rejects.toThrow('secret.secretName="other" is not allowed');
+      }
+    },
+  );
 });
 
 describe('pods', () => {

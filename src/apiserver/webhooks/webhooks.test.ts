@@ -267,6 +267,13 @@ describe('validating webhooks', () => {
 describe('webhooks that fail', () => {
   const failing = 'Internal error occurred: failed calling webhook "a.example.com":';
 
+  test('a redirect is a failure, and is not followed', async () => {
+    answers['/a'] = { raw: '', status: 307, location: `${webhook.url}/b` };
+    await validate('v', hook('/a'));
+    expect(await message(create('one'))).toContain(failing);
+    expect(asked()).toEqual(['CREATE /a']);
+  });
+
   test.each<[string, TestAnswer, string]>([
     [
       '500',

@@ -311,3 +311,28 @@ test('the next pod waits until the last one has been ready for minReadySeconds',
   await cluster.advance(2000);
   expect(await state()).toEqual(['web-0:one', 'web-1:one']);
 });
+
+test('a forged ControllerRevision cannot create a pod in another namespace', async () => {
+  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 5 } } as const;
+  await cluster.create(statefulsets, web(1, { updateStrategy }));
+  await cluster.ready();
+  await useImage('two');
+  const labels = { app: 'web' };
+  const elsewhere = { namespace: 'kube-system', labels };
+  const template = { metadata: elsewhere, spec: { containers: [{ name: 'c', image: 'forged' }] } };
+  await cluster.create(controllerrevisions, {
+    metadata: { name: 'forged', labels },
+    revision: 0,
+    data: { metadata: elsewhere, spec: { template } },
+  });
+  const set = await cluster.get(statefulsets, 'web');
+  await cluster.client
+    .resource(statefulsets)
+    .updateStatus({ ...set, status: { ...set.status, currentRevision: 'forged' } });
+  await change({ replicas: 2 });
+  const all = (await cluster.client.resource(pods).list('')).items;
+  expect(all.map(({ metadata, spec }) => [metadata.namespace, spec.containers[0]?.image])).toEqual([
+    [NAMESPACE, 'one'],
+    [NAMESPACE, 'forged'],
+  ]);
+});

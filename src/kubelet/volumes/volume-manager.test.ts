@@ -860,3 +860,11 @@ it.each([3_600_000, -3_600_000])('fetches a new token after the clock jumps by %
   manager.refresh();
   await expect.poll(() => text('projected', 'token')).not.toBe(before);
 });
+
+it.each<[string, Volume]>([
+  ['gitRepo', { name: 'v', gitRepo: { repository: '/srv/other' } }],
+  ['glusterfs', { name: 'v', glusterfs: { endpoints: 'e', path: 'p' } }],
+  ['portworxVolume', { name: 'v', portworxVolume: { volumeID: 'p' } }],
+])('an in-tree %s volume is refused', async (_, volume) => {
+  expect(await mountFails(pod([volume]))).toContain('no volume plugin matched');
+});

@@ -190,6 +190,10 @@ describe('annotations', () => {
   test.each<Record<string, string>>([
     { 'auth-url': 'http://auth' },
     { 'auth-tls-secret': 'ca' },
+    { 'auth-tls-match-cn': 'CN=a' },
+    { 'auth-method': 'GET' },
+    { 'auth-proxy-set-headers': 'headers' },
+    { 'auth-type': 'basic', 'auth-secret': '../users' },
     { 'configuration-snippet': 'deny all;' },
     { 'auth-type': 'digest' },
     { 'auth-secret': 'users' },
@@ -209,6 +213,7 @@ describe('annotations', () => {
 
   test.each<[Record<string, string>, string]>([
     [{ 'proxy-buffering': 'on' }, 'UnsupportedAnnotation'],
+    [{ 'mirror-target': 'http://mirror' }, 'UnsupportedAnnotation'],
     [{ 'proxy-body-size': 'big' }, 'InvalidAnnotation'],
     [{ 'rewrite-target': '/$host' }, 'InvalidAnnotation'],
     [{ 'permanent-redirect': 'https://a', 'permanent-redirect-code': '200' }, 'InvalidAnnotation'],

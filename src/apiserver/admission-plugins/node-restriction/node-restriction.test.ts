@@ -108,6 +108,30 @@ describe('NodeRestriction', () => {
       'is not allowed to modify taints',
     ],
     [
+      'an owner of its Node',
+      {
+        resource: 'nodes',
+        kind: 'Node',
+        operation: 'UPDATE',
+        name: 'n1',
+        object: { metadata: { name: 'n1', ownerReferences: [{ kind: 'Namespace', name: 'gone' }] }, spec: {} },
+        oldObject: node(),
+      },
+      'is not allowed to modify ownerReferences',
+    ],
+    [
+      'a mirror pod with a ResourceClaim',
+      {
+        resource: 'pods',
+        kind: 'Pod',
+        object: {
+          ...podOn('n1', mirror),
+          spec: { nodeName: 'n1', containers: [], resourceClaims: [{ name: 'r', resourceClaimName: 'other' }] },
+        },
+      },
+      'can not create pods that reference resourceclaims',
+    ],
+    [
       'leases of others',
       {
         resource: 'leases.coordination.k8s.io',
