@@ -3,10 +3,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { REQUIRE_MOUNTS_ANNOTATION, unmountedVolumesMessage } from '../../src/api/declared-volumes.ts';
 import { claimNamesOf } from '../../src/api/persistent-volumes.ts';
 import type { ResourceClient } from '../../src/client/client.ts';
-import type { Session } from '../../src/compose/run/inventory.ts';
-import { saveImageVolumes } from '../../src/compose/run/migrate.ts';
+import { manifestsOf } from '../../src/compose/convert/convert.ts';
+import { findOwn, type Session, SUPPORTING_TYPES, WORKLOAD_TYPES } from '../../src/compose/run/inventory.ts';
 import type { NodeFiles } from '../../src/compose/run/node-files.ts';
 import { listReplicas } from '../../src/compose/run/ps.ts';
+import { saveImageVolumes } from '../../src/compose/run/save-image-volumes.ts';
 import {
   type Client,
   deployments,
@@ -21,6 +22,7 @@ import {
   startCluster,
   type TestCluster,
 } from '../../src/testing/index.ts';
+import { composeProject } from '../support/compose.ts';
 import { composeCommands, IMAGE_VOLUME } from '../support/compose-cluster.ts';
 
 let cluster: TestCluster;
@@ -90,14 +92,70 @@ test("down --volumes keeps a volume whose name another running project has, and 
   expect([await one.claims(), await two.claims()]).toEqual([['common'], []]);
 });
 
-test("up prunes no copy that a user made of the project's objects", async () => {
-  const { up } = project('copy');
+test("neither up nor down removes a copy that a user made of the project's objects", async () => {
+  const { up, down, claims, lines } = project('copy');
+  const file = { services: { a: { image: 'a', restart: 'always', volumes: ['v:/v'] } }, volumes: { v: {} } };
+  await up(file);
+  const { client } = cluster;
+  const [claim, deployment] = await Promise.all([
+    client.resource(persistentvolumeclaims).get('copy', 'v'),
+    client.resource(deployments).get('copy', 'a'),
+  ]);
+  const saved = ({ metadata }: KubeObject) => ({ name: 'saved', labels: metadata.labels });
+  await client.resource(secrets).create('copy', { metadata: saved(claim) });
+  await client
+    .resource(persistentvolumeclaims)
+    .create('copy', { metadata: saved(claim), spec: { ...claim.spec, volumeName: undefined } });
+  await client
+    .resource(deployments)
+    .create('copy', { metadata: saved(deployment), spec: { ...deployment.spec, replicas: 0 } });
+  await up(file, { removeOrphans: true });
+  await down(undefined, { volumes: true });
+  expect(lines).toContain('Kept objects that "up" did not create: Deployment saved, Secret saved');
+  expect(await claims()).toEqual(['saved']);
+  const left = await findOwn(project('copy').session, [...WORKLOAD_TYPES, ...SUPPORTING_TYPES]);
+  expect(left.map(({ name }) => name)).toEqual(['saved', 'saved']);
+});
+
+test('down removes a project that kubectl applied', async () => {
+  const { down, session } = project('applied');
+  await cluster.client.resource(namespaces).create('', { metadata: { name: 'applied' } });
+  const { application } = composeProject('services: {a: {image: a, ports: [80]}}', { projectName: 'applied' });
+  for (const { type, object } of manifestsOf(application))
+    await cluster.client.resource(type).create('applied', object);
+  await down(undefined);
+  expect(await findOwn(session, [...WORKLOAD_TYPES, ...SUPPORTING_TYPES])).toEqual([]);
+});
+
+test('--renew-anon-volumes gives only the named services new volumes, and the old ones stay unused', async () => {
+  const { up, down, claims, pods: list } = project('renew');
+  const file = { services: { db: { image: 'db' }, web: { image: 'db', depends_on: ['db'] } } };
+  const mounted = async () => (await list()).flatMap(claimNamesOf);
+  await up(file);
+  const [db, web] = await mounted();
+  await up(file, { only: ['web'], renewAnonVolumes: true });
+  await up(file);
+  expect(await mounted()).toEqual([db, `${web}-v2`]);
+  await down(file, { volumes: true });
+  expect(await claims()).toEqual([web]);
+  await up(file);
+  expect(await mounted()).toEqual([db, `${web}-v2`]);
+});
+
+test('up --wait ignores an evicted pod while its replacement starts', async () => {
+  let listsUntilReady = 0;
+  const client = interceptPods((pod) => {
+    if (listsUntilReady-- <= 0) return pod;
+    const conditions = [{ type: 'DisruptionTarget', status: 'True' }];
+    const evicted: Pod = { ...pod, status: { phase: 'Failed', message: 'evicted', conditions } };
+    return [evicted, { ...pod, status: { phase: 'Pending' } }];
+  });
+  const { up, lines } = project('evicted', { client });
   const file = { services: { a: { image: 'a' } } };
   await up(file);
-  const labels = { 'compose.skiff.dev/project': 'copy' };
-  await cluster.client.resource(secrets).create('copy', { metadata: { name: 'saved', labels } });
-  await up(file, { removeOrphans: true });
-  expect((await cluster.client.resource(secrets).list('copy')).items).toHaveLength(1);
+  listsUntilReady = 8;
+  await up(file, { wait: true });
+  expect(lines.at(-1)).toBe('a: healthy');
 });
 
 test.each([
@@ -162,27 +220,40 @@ test('a VOLUME that only the node knows gets a claim, and the next up replaces n
 });
 
 /** A client whose lists of pods pass through `change`, for states that simulated nodes do not report. */
-function interceptPods(change: (pod: Pod) => Pod): Client {
+function interceptPods(change: (pod: Pod) => Pod | Pod[]): Client {
   const { client } = cluster;
   const list: ResourceClient<Pod>['list'] = async (...args) => {
     const result = await client.resource(pods).list(...args);
-    return { ...result, items: result.items.map(change) };
+    return { ...result, items: result.items.flatMap(change) };
   };
   return Object.assign(Object.create(client), {
     resource: (type: ResourceType<KubeObject>) => (type === pods ? { list } : client.resource(type)),
   });
 }
 
-/** Starts the service "db" as Skiff 0.1.0 did. */
-async function startAsBefore(name: string) {
+/** The pods of the service "db" as Skiff 0.1.0 made them. */
+const oldTemplate = (name: string, anonymous: boolean) => ({
+  metadata: {
+    labels: { 'compose.skiff.dev/project': name, 'compose.skiff.dev/service': 'db' },
+    annotations: { 'compose.skiff.dev/revision': '1', 'simulated.skiff.dev/run-seconds': 'Infinity' },
+  },
+  spec: {
+    containers: [
+      { name: 'db', image: 'db', volumeMounts: anonymous ? [{ name: 'v', mountPath: '/anon' }] : undefined },
+    ],
+    volumes: anonymous ? [{ name: 'v', emptyDir: {} }] : undefined,
+  },
+});
+
+async function startAsBefore(name: string, { replicas = 1, anonymous = false } = {}) {
   await cluster.client.resource(namespaces).create('', { metadata: { name } });
-  const labels = { 'compose.skiff.dev/project': name, 'compose.skiff.dev/service': 'db' };
-  const metadata = { labels, annotations: { 'compose.skiff.dev/revision': '1' } };
-  const template = { metadata, spec: { containers: [{ name: 'db', image: 'db' }] } };
-  await cluster.client
-    .resource(deployments)
-    .create(name, { metadata: { name: 'db', labels }, spec: { selector: { matchLabels: labels }, template } });
-  await cluster.waitFor(async () => (await cluster.client.resource(deployments).get(name, 'db')).status.readyReplicas);
+  const template = oldTemplate(name, anonymous);
+  const { labels } = template.metadata;
+  const spec = { replicas, selector: { matchLabels: labels }, strategy: { type: 'Recreate' }, template };
+  const body = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'db', labels }, spec };
+  const resource = cluster.client.resource(deployments);
+  await resource.patch(name, 'db', { type: 'apply', body }, { fieldManager: 'skiff-compose' });
+  await cluster.waitFor(async () => (await resource.get(name, 'db')).status.readyReplicas === replicas);
 }
 
 test.each([
@@ -211,22 +282,62 @@ test.each([
   expect(moves).toEqual([[pod, expect.stringContaining(spec.volumeName ?? 'unbound')]]);
 });
 
-test('before the cluster stops, the VOLUME data of a 0.1.0 pod moves into the claim that up mounts', async () => {
-  await startAsBefore('stopping');
+/** The disk of a node on which each pod that runs now has an anonymous volume and a VOLUME. */
+async function oldDisk(name: string) {
+  const old = (await project(name).pods()).map(({ metadata }) => metadata.uid);
   const destinations: string[] = [];
   const nodeFiles: NodeFiles = {
-    transientVolumes: async ({ metadata }) =>
-      metadata.namespace === 'stopping' && destinations.length === 0
-        ? [{ container: 'db', target: IMAGE_VOLUME, path: '/old' }]
-        : [],
+    transientVolumes: async ({ metadata, spec }) =>
+      (old.includes(metadata.uid) ? [IMAGE_VOLUME, ...(spec.volumes ? ['/anon'] : [])] : []).map((target) => ({
+        container: 'db',
+        target,
+        path: `/${metadata.uid}${target}`,
+      })),
     move: async (_, __, destination) => destinations.push(destination) > 0,
     seed: async () => [],
   };
+  return { old, destinations, nodeFiles };
+}
+
+test('before the cluster stops, each replica of a 0.1.0 service gets its data as the claims that up mounts', async () => {
+  await startAsBefore('stopping', { replicas: 2, anonymous: true });
+  const { old, destinations, nodeFiles } = await oldDisk('stopping');
   const { session, up, pods: list } = project('stopping', { nodeFiles });
+  const mounted = async () => (await list()).map((pod) => claimNamesOf(pod).toSorted().join()).toSorted();
   await saveImageVolumes(session);
-  expect(destinations).toHaveLength(1);
-  await up({ services: { db: { image: 'db' } } });
-  const [claim = ''] = (await list()).flatMap(claimNamesOf);
-  const { spec } = await cluster.client.resource(persistentvolumeclaims).get('stopping', claim);
-  expect(destinations).toEqual([expect.stringContaining(spec.volumeName ?? 'unbound')]);
+  await cluster.waitFor(async () => (await list()).filter(({ metadata }) => !old.includes(metadata.uid)).length === 2);
+  const saved = await mounted();
+  expect(saved).toEqual([1, 2].map((i) => expect.stringMatching(`^db-anon-${i}-\\w+,db-var-lib-db-${i}-\\w+$`)));
+  const claims = (await cluster.client.resource(persistentvolumeclaims).list('stopping')).items;
+  expect(destinations).toHaveLength(4);
+  for (const { spec } of claims) expect(destinations).toContainEqual(expect.stringContaining(spec.volumeName ?? '?'));
+  await up({ services: { db: { image: 'db', restart: 'always', scale: 2, volumes: ['/anon'] } } });
+  expect(await mounted()).toEqual(saved);
+});
+
+test('before the cluster stops, a 0.1.0 Job is kept from starting without its VOLUME data', async () => {
+  await cluster.client.resource(namespaces).create('', { metadata: { name: 'held' } });
+  const { metadata, spec } = oldTemplate('held', false);
+  await cluster.client.resource(jobs).create('held', {
+    metadata: { name: 'db', labels: metadata.labels },
+    spec: { template: { metadata, spec: { ...spec, restartPolicy: 'OnFailure' } } },
+  });
+  await cluster.waitFor(async () => (await cluster.client.resource(jobs).get('held', 'db')).status.ready);
+  const { nodeFiles } = await oldDisk('held');
+  const { session, lines, pods: list } = project('held', { nodeFiles });
+  await saveImageVolumes(session);
+  expect((await list()).map(({ metadata }) => metadata.annotations?.[REQUIRE_MOUNTS_ANNOTATION])).toEqual(['db']);
+  expect(lines.at(-1)).toContain('waits until "skiff compose up" has run for the project held');
+});
+
+test('a 0.1.0 pod on an unreadable node is removed only if its mounts show that it has no anonymous volume', async () => {
+  const root = '1 0 0:1 / / rw - overlay overlay rw\n';
+  const volume = `2 1 8:1 /root/io.containerd.grpc.v1.cri/containers/${'a'.repeat(64)}/volumes/b /db rw - ext4 /dev/a rw\n`;
+  const down = (name: string, mountInfo: string) =>
+    project(name, { readMountInfo: async () => mountInfo }).down(undefined);
+  await Promise.all([startAsBefore('remote'), startAsBefore('remote-anon', { anonymous: true })]);
+  await expect(down('remote-anon', root)).rejects.toThrow('cannot read the disk of the node');
+  await expect(down('remote', root + volume)).rejects.toThrow('cannot read the disk of the node');
+  await down('remote', root);
+  expect(await project('remote').pods()).toEqual([]);
 });

@@ -15,6 +15,8 @@ export interface Flags extends Pick<DownOptions, 'removeOrphans' | 'fileMayBeUnr
   readonly volumes?: boolean;
   readonly forceRecreate?: boolean;
   readonly alwaysRecreateDeps?: boolean;
+  readonly renewAnonVolumes?: boolean;
+  readonly wait?: boolean;
 }
 
 export function composeCommands(client: Client, overrides: Partial<Session> = {}) {
@@ -41,7 +43,8 @@ export function composeCommands(client: Client, overrides: Partial<Session> = {}
       const { application, project } = load(file, flags);
       return up(session, application, {
         prepareImages: async () => images,
-        wait: false,
+        wait: flags.wait ?? false,
+        renewAnonVolumes: flags.renewAnonVolumes,
         recreate: servicesToRecreate(project, flags.only ?? [], flags),
         removeOrphans: flags.removeOrphans ?? false,
         timeoutMs: 20_000,

@@ -13,6 +13,7 @@ import { down as takeDown } from '../../compose/run/down.ts';
 import { portsInUse } from '../../compose/run/host-ports.ts';
 import type { Session } from '../../compose/run/inventory.ts';
 import { printLogs } from '../../compose/run/logs.ts';
+import { readMountInfo } from '../../compose/run/mount-info.ts';
 import type { LocalImage } from '../../compose/run/plan.ts';
 import { listReplicas, type Replica } from '../../compose/run/ps.ts';
 import { up as bringUp, servicesToRecreate } from '../../compose/run/up.ts';
@@ -34,6 +35,7 @@ export interface ComposeFlags {
   readonly build?: boolean;
   readonly forceRecreate?: boolean;
   readonly alwaysRecreateDeps?: boolean;
+  readonly renewAnonVolumes?: boolean;
   readonly wait?: boolean;
   readonly waitTimeout: number;
   readonly removeOrphans?: boolean;
@@ -106,8 +108,9 @@ async function connected<T>(
   work: (session: Omit<Session, 'deadline'>) => Promise<T>,
 ): Promise<T> {
   const { withAdminClient } = await import('../../cluster/pki/admin-client.ts');
+  const kubeconfig = await kubeconfigOf(flags);
   return withAdminClient(
-    await kubeconfigOf(flags),
+    kubeconfig,
     (client) =>
       work({
         client,
@@ -115,6 +118,7 @@ async function connected<T>(
         clock: realClock,
         report: console.error,
         nodeFiles: new TransientVolumes(flags.dataDir),
+        readMountInfo: (pod, container) => readMountInfo(loadKubeconfig(kubeconfig), pod, container),
       }),
     NO_TIMEOUT_MS,
   );
@@ -150,6 +154,7 @@ export async function up(flags: ComposeFlags, services: readonly string[]): Prom
       prepareImages: (all) => prepareImages(flags, all),
       wait: flags.wait ?? false,
       recreate: servicesToRecreate(application.project, services, flags),
+      renewAnonVolumes: flags.renewAnonVolumes,
       removeOrphans: flags.removeOrphans ?? false,
       timeoutMs: flags.waitTimeout * 1000,
     });

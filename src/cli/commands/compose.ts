@@ -66,6 +66,7 @@ export function composeCommand(): Command {
         'Replace the containers of the named services, or of all, even if nothing has changed',
       )
       .option('--always-recreate-deps', "Replace the containers of the named services' dependencies")
+      .option('-V, --renew-anon-volumes', 'Like --force-recreate, with new anonymous volumes; the old ones are kept')
       .option('-d, --detach', 'Run in the background, which is always the case')
       .option('--wait', 'Wait until the services are healthy')
       .addOption(timeoutOption())

@@ -17,10 +17,11 @@ export function downCommand(): Command {
   return new Command('down')
     .description('Stop the cluster or node and its containers; keep the data')
     .option(...dataDirOption)
-    .action(async (options: { dataDir: string }) => {
+    .option('--force', 'Stop even if the VOLUME data of a Compose project from Skiff 0.1.0 cannot be saved')
+    .action(async (options: { dataDir: string; force?: boolean }) => {
       const { down } = await import('../../cluster/host/down.ts');
       const { saveComposeVolumes } = await import('./compose-save-volumes.ts');
-      await saveComposeVolumes(options.dataDir, console.error);
+      await saveComposeVolumes(options, console.error);
       await down({ dataDir: options.dataDir, progress: consoleProgress() });
     });
 }

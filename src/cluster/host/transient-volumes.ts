@@ -6,12 +6,14 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { CommandError, run, systemEnv } from '../../dataplane/run.ts';
+import { labels } from '../../kubelet/container/labels.ts';
 import { podUid } from '../../kubelet/container/pod.ts';
 import { volumeDir } from '../../kubelet/volumes/pod-mounts.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import { removeTree } from '../../utils/remove-tree.ts';
+import { unlessErrno } from '../data-dir/files.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { workersOf } from '../nodes/topology.ts';
 import { findInstallation } from '../supervisor/installation.ts';
@@ -107,9 +109,22 @@ export class TransientVolumes {
 
   /** Whether any container has a VOLUME path without a mount. */
   hasImageVolumes(): boolean {
-    return this.#nodes()
-      .map((node) => containerDir(node, ''))
-      .some((dir) => existsSync(dir) && readdirSync(dir).some((id) => existsSync(join(dir, id, 'volumes'))));
+    return this.#nodes().some((node) => idsWithImageVolumes(node).length > 0);
+  }
+
+  /** Those containers, in the pods with a label. It asks only the runtime, so it works without the API server. */
+  async containersWithImageVolumes(podLabel: string): Promise<{ name: string; directory: string }[]> {
+    const found = [];
+    for (const node of this.#nodes())
+      for (const id of idsWithImageVolumes(node)) {
+        const info: unknown = jsonParse(await ctr(node, 'containers', 'info', id));
+        const own = isJsonObject(info) && isJsonObject(info.Labels) ? info.Labels : {};
+        // Only a sandbox has its pod's labels.
+        const filter = `labels."${labels.podUid}"=="${own[labels.podUid]}",labels."${podLabel}"`;
+        if ((await ctr(node, 'containers', 'list', '--quiet', filter)).trim() !== '')
+          found.push({ name: String(own[labels.containerName]), directory: join(containerDir(node, id), 'volumes') });
+      }
+    return found;
   }
 
   #nodes(): ClusterPaths[] {
@@ -129,6 +144,11 @@ export class TransientVolumes {
 
 const containerDir = ({ containerd }: ClusterPaths, id: string) =>
   join(containerd.dir, 'root', 'io.containerd.grpc.v1.cri', 'containers', id);
+
+function idsWithImageVolumes(node: ClusterPaths): string[] {
+  const entries = (dir: string) => unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [];
+  return entries(containerDir(node, '')).filter((id) => entries(join(containerDir(node, id), 'volumes')).length > 0);
+}
 
 /** containerd mounts a directory below the container's own at each VOLUME path that has no other mount. */
 async function imageVolumes(node: ClusterPaths, pod: Pod, container: string): Promise<Volume[]> {

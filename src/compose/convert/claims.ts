@@ -14,6 +14,8 @@ export const claimAnnotations = {
   container: 'compose.skiff.dev/container',
   target: 'compose.skiff.dev/target',
   replica: 'compose.skiff.dev/replica',
+  /** Marks an anonymous volume that `--renew-anon-volumes` replaced, so that it is not mounted again. */
+  replaced: 'compose.skiff.dev/replaced',
   /** The project that created the claim, while its file calls the volume external. */
   releasedBy: 'compose.skiff.dev/released-by',
 } as const;
@@ -45,6 +47,12 @@ export const namedClaim = (project: string, volume: Volume): Manifest =>
     labels: volume.labels,
     annotations: { [claimAnnotations.volume]: dockerVolumeName(project, volume) },
   });
+
+export const renamedClaim = ({ object, ...claim }: Manifest, name: string): Manifest => ({
+  ...claim,
+  name,
+  object: { ...object, metadata: { ...object.metadata, name } },
+});
 
 /** The name depends on nothing else in the file, so the volume outlives any other change, also of the workload's kind. */
 export function anonymousClaim(project: string, { owner, target, replica }: AnonymousVolume, at: Place): Manifest {

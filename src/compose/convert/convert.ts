@@ -2,7 +2,7 @@ import { stringify } from 'yaml';
 import { configmaps, namespaces, persistentvolumeclaims, secrets } from '../../api/core/v1.gen.ts';
 import { ComposeError, refuse, type Warn } from '../file/tree.ts';
 import type { Content, Project, Service } from '../model/types.ts';
-import { anonymousClaim, claimedVolumes, namedClaim } from './claims.ts';
+import { anonymousClaim, claimedVolumes, namedClaim, renamedClaim } from './claims.ts';
 import { type Group, groupServices } from './groups.ts';
 import { type Manifest, manifest, objectName, resourceName } from './manifest.ts';
 import { networkManifest, servicePolicies } from './networks.ts';
@@ -34,12 +34,19 @@ export const contentReference = (content: Content): Reference => ({
   key: dataKey(content),
 });
 
-/** `nodes` has the nodes of each global service, if a cluster is at hand. */
+/** What only `up` knows. */
+export interface ClusterState {
+  /** The nodes of each global service. */
+  readonly nodes: ReadonlyMap<string, NodeReplicas>;
+  /** The claim that an anonymous volume uses now, given the name of its first. */
+  readonly currentClaim: (name: string) => string;
+}
+
 export function convertProject(
   project: Project,
   warn: Warn,
   blocked: Warn = refuse,
-  nodes?: ReadonlyMap<string, NodeReplicas>,
+  cluster?: ClusterState,
 ): Application {
   const { name, services } = project;
   checkPorts(project, warn, blocked);
@@ -63,7 +70,7 @@ export function convertProject(
       ...groups.flatMap((group) => serviceManifests(name, group, aliases)),
       ...aliasManifests(name, aliases),
     ],
-    workloads: groups.flatMap((group) => workloadsOf(name, group, aliases, nodes?.get(group.service.name), warn)),
+    workloads: groups.flatMap((group) => workloadsOf(name, group, aliases, cluster, warn)),
     external: [
       ...volumes
         .filter(({ external }) => external)
@@ -79,17 +86,18 @@ function workloadsOf(
   project: string,
   group: Group,
   aliases: Aliases,
-  nodes: NodeReplicas | undefined,
+  cluster: ClusterState | undefined,
   warn: Warn,
 ): Workload[] {
   const kind = workloadKind(group, warn);
-  return replicaSlots(group, kind, nodes).map((slot) => {
+  return replicaSlots(group, kind, cluster?.nodes.get(group.service.name)).map((slot) => {
     const claims: Manifest[] = [];
     const claimName = (owner: string, target: string) => {
       // As in Docker Compose, `volumes_from` shares the volumes of the other service's first replica.
       const replica = group.members.some(({ name }) => name === owner) ? slot.replica : 1;
       if (replica === undefined) return undefined;
-      const claim = anonymousClaim(project, { owner, target, replica }, group.service.at);
+      const first = anonymousClaim(project, { owner, target, replica }, group.service.at);
+      const claim = cluster ? renamedClaim(first, cluster.currentClaim(first.name)) : first;
       claims.push(claim);
       return claim.name;
     };

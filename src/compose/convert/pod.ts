@@ -13,11 +13,16 @@ import type { Group } from './groups.ts';
 import { objectName, quantity, selectorOf, splitLabels, unlessEmpty } from './manifest.ts';
 import { networkLabels } from './networks.ts';
 import { exposureOf, PROTOCOLS } from './services.ts';
-import { type AnonymousClaimName, containerStorage } from './storage.ts';
+import { type AnonymousClaimName, containerStorage, POPULATE_CONTAINER } from './storage.ts';
 
 const PULL_POLICIES = { always: 'Always', missing: 'IfNotPresent', never: 'Never' } as const;
 /** A failed startup probe restarts the container, which Compose never does. */
 const NEVER_FAILS = 1_000_000;
+
+const PRE_START_CONTAINER = 'pre-start';
+
+export const isInitContainerName = (name: string): boolean =>
+  name.startsWith(POPULATE_CONTAINER) || name.startsWith(`${PRE_START_CONTAINER}-`);
 
 /** Kubernetes would expand $(NAME) and reduce "$$" in commands and variables. */
 const literal = (text: string) => text.replace(/\$(?=[$(])/g, '$$$$');
@@ -116,7 +121,7 @@ function preStartSteps(service: Service): Service[] {
       return {
         ...service,
         ...(image && image !== service.image && { image, pullPolicy: 'missing' }),
-        name: `pre-start-${i + 1}-${service.name}`,
+        name: `${PRE_START_CONTAINER}-${i + 1}-${service.name}`,
         process: {
           command,
           workingDir,

@@ -30,12 +30,15 @@ export const mayBeServer = ({ deploy, awaited }: Service): boolean =>
 const hasAnonymousVolumes = ({ members }: Pick<Group, 'members'>): boolean =>
   members.some(({ mounts }) => mounts.some((mount) => mount.type === 'volume' && !mount.volume && !mount.owner));
 
+export const replicaName = (service: string, replica: number): string =>
+  objectName(replica === 1 ? service : `${service}-replica-${replica}`);
+
 export function replicaSlots(group: Group, kind: WorkloadKind, nodes: NodeReplicas | undefined): ReplicaSlot[] {
   const { name, at, deploy } = group.service;
   const isDaemonSet = kind === 'DaemonSet';
   // A Job cannot be scaled, so one for all replicas of a server would restart them all.
   const separate = kind === 'Job' && mayBeServer(group.service);
-  const nameOf = (replica: number) => objectName(replica === 1 ? name : `${name}-replica-${replica}`);
+  const nameOf = (replica: number) => replicaName(name, replica);
   const whole = { name: nameOf(1), replicas: deploy.replicas, replica: 1 };
   const hasVolumes = hasAnonymousVolumes(group);
   if (hasVolumes && isDaemonSet && !nodes) return [{ ...whole, replica: undefined }];

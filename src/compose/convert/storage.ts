@@ -12,10 +12,26 @@ import type { Content, FileMount, Mount, Service } from '../model/types.ts';
 import { type Manifest, manifest, objectName, quantity, resourceName } from './manifest.ts';
 
 export const POPULATE_CONTAINER = 'populate-volumes';
-/** Takes pairs of an image's directory and a volume as arguments. */
+/** What `cp -a` needs. */
+const COPY_CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP'];
+/**
+ * Takes pairs of an image's directory and a volume as arguments. Pods that share a volume take turns under flock, if
+ * the image has it. A volume in use is not locked, since a database may hold that lock: a marker shows a copy in progress.
+ */
 const POPULATE_SCRIPT = `while [ $# -gt 0 ]; do
+  marker="$2/.skiff-populating"
   files=\`ls -A "$2"\` || exit
-  if [ -d "$1" ] && [ -z "$files" ]; then cp -a "$1/." "$2" || exit; fi
+  if [ -d "$marker" ] || { [ -d "$1" ] && [ -z "$files" ]; }; then (
+    flock 9 2>/dev/null
+    rmdir "$marker" 2>/dev/null
+    files=\`ls -A "$2"\` || exit
+    [ -d "$1" ] && [ -z "$files" ] || exit 0
+    mkdir "$marker" 2>/dev/null
+    cp -a "$1/." "$2"
+    status=$?
+    rmdir "$marker" 2>/dev/null
+    exit $status
+  ) 9<"$2" || exit; fi
   shift 2
 done
 `;
@@ -89,7 +105,7 @@ export function containerStorage(
     ],
     volumeMounts: copies.map(({ mount }) => mount),
     // Only root can keep the files' owners.
-    securityContext: { runAsUser: 0 },
+    securityContext: { runAsUser: 0, capabilities: { drop: ['ALL'], add: COPY_CAPABILITIES } },
   };
   return { mounts, populate: copies.length > 0 ? populate : undefined };
 }

@@ -8,6 +8,8 @@ import {
   type Found,
   type FoundWorkload,
   findOwn,
+  isOriginal,
+  isWrittenByUp,
   listWorkloads,
   remove,
   type Session,
@@ -15,6 +17,7 @@ import {
   serviceOf,
 } from './inventory.ts';
 import { migrate, planMigrations } from './migrate.ts';
+import { isReplaced } from './renew-volumes.ts';
 import { isAnonymous, reasonToKeep } from './volume-fates.ts';
 
 export interface DownOptions {
@@ -33,11 +36,15 @@ const claimsOf = ({ template }: FoundWorkload) =>
 /** Stops services in reverse dependency order and removes their objects. The namespace stays, as it may hold others. */
 export async function down(session: Session, options: DownOptions): Promise<void> {
   const { report, project } = session;
-  const [workloads, supporting, claims] = await Promise.all([
+  const [labelledWorkloads, labelled, claims] = await Promise.all([
     listWorkloads(session),
     findOwn(session, SUPPORTING_TYPES),
     findOwn(session, [persistentvolumeclaims]),
   ]);
+  // After "convert | kubectl apply", only the labels identify the project's objects.
+  const isApplied = labelledWorkloads.some((one) => isOriginal(one) && !isWrittenByUp(one));
+  const isOwn = (found: Found) => isApplied || isOriginal(found);
+  const [workloads, supporting] = [labelledWorkloads.filter(isOwn), labelled.filter(isOwn)];
   const file = options.fileMayBeUnrelated && !describes(options.file, workloads, claims) ? undefined : options.file;
   const isEnabled = (service = '') => !file || file.services.some(({ name }) => name === service);
   const migrations = await planMigrations(session, (pod) => !(options.volumes && isEnabled(serviceOf(pod))));
@@ -53,6 +60,8 @@ export async function down(session: Session, options: DownOptions): Promise<void
   });
   const external = new Set(file ? declaredExternal(file).map(keyOf) : []);
   await Promise.all(supporting.filter((found) => !external.has(keyOf(found))).map((found) => remove(session, found)));
+  const copies = [...labelledWorkloads, ...labelled].filter((found) => !isOwn(found));
+  if (copies.length > 0) report(`Kept objects that "up" did not create: ${copies.map(keyOf).join(', ')}`);
 
   if (!options.volumes) return reportKept(session, await findOwn(session, [persistentvolumeclaims]));
   const running = workloads.filter(({ isScaledToZero }) => !isScaledToZero);
@@ -123,7 +132,11 @@ async function otherUsers({ client, project }: Session, claims: readonly Found[]
 }
 
 function reportKept({ report, project }: Session, claims: readonly Found[]): void {
-  const { named, anonymous } = Object.groupBy(claims, (claim) => (isAnonymous(claim) ? 'anonymous' : 'named'));
+  const { named, anonymous, replaced } = Object.groupBy(claims, (claim) => {
+    if (isReplaced(claim)) return 'replaced';
+    return isAnonymous(claim) ? 'anonymous' : 'named';
+  });
+  if (replaced) report(`Kept volumes that --renew-anon-volumes replaced: ${namesOf(replaced)}`);
   if (named) report(`Kept volumes: ${namesOf(named)} (--volumes deletes them)`);
   if (anonymous)
     report(

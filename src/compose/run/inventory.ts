@@ -25,6 +25,8 @@ export interface Session {
   readonly deadline: number;
   readonly report: (line: string) => void;
   readonly nodeFiles?: NodeFiles;
+  /** The content of /proc/self/mountinfo in a running container. Undefined if it cannot be read. */
+  readonly readMountInfo?: (pod: Pod, container: string) => Promise<string | undefined>;
 }
 
 export interface Found {
@@ -38,10 +40,12 @@ export interface FoundWorkload extends Found {
   readonly isScaledToZero: boolean;
 }
 
+export const isWrittenByUp = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
+  (metadata.managedFields ?? []).some(({ manager }) => manager === FIELD_MANAGER);
+
 /** False for a user's copy of an object, which has its labels too: `up` did not write it, and its name is not a service's. */
 export const isOriginal = (found: Found): boolean =>
-  found.name === objectName(serviceOf(found) ?? '') ||
-  (found.metadata.managedFields ?? []).some(({ manager }) => manager === FIELD_MANAGER);
+  found.name === objectName(serviceOf(found) ?? '') || isWrittenByUp(found);
 
 export const isWorkloadOf = (found: Found, service: string): boolean =>
   serviceOf(found) === service && isOriginal(found);
@@ -86,6 +90,12 @@ export async function listWorkloads(session: Session): Promise<FoundWorkload[]> 
 
 export async function podsOf(session: Session, service: string): Promise<Pod[]> {
   return (await listOwn(session, pods)).filter((pod) => serviceOf(pod) === service);
+}
+
+/** The name of the Deployment, DaemonSet or Job that runs a pod. */
+export function workloadNameOf({ metadata }: Pod): string | undefined {
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller);
+  return owner?.kind === 'ReplicaSet' ? owner.name.replace(/-[^-]*$/, '') : owner?.name;
 }
 
 /** Returns once the object is gone, and a workload's pods with it. */

@@ -1,6 +1,6 @@
-import { nodes, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
+import { nodes, type PersistentVolumeClaim, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
 import { declaredVolumes, pathsIn } from '../../api/declared-volumes.ts';
-import { type Application, convertProject } from '../convert/convert.ts';
+import { type Application, type ClusterState, convertProject } from '../convert/convert.ts';
 import { groupServices } from '../convert/groups.ts';
 import type { NodeReplicas } from '../convert/replicas.ts';
 import { withImageHealthcheck } from '../model/healthcheck.ts';
@@ -9,6 +9,7 @@ import type { Project } from '../model/types.ts';
 import { imageVolumesAnnotation } from './annotations.ts';
 import { listOwn, listWorkloads, type Session } from './inventory.ts';
 import { nodeReplicas } from './node-replicas.ts';
+import { currentClaims } from './renew-volumes.ts';
 
 export interface LocalImage {
   readonly id: string;
@@ -25,13 +26,13 @@ const quiet = () => {};
 /** The project's objects, given what is known of its images. A pulled image's VOLUME paths may be learned only from its pod. */
 export class Plan {
   readonly #project: Project;
-  readonly #nodes: ReadonlyMap<string, NodeReplicas>;
+  readonly #cluster: ClusterState;
   readonly #imageVolumes = new Map<string, readonly string[]>();
   #application: Application | undefined;
 
-  private constructor(project: Project, nodeReplicas: ReadonlyMap<string, NodeReplicas>) {
+  private constructor(project: Project, cluster: ClusterState) {
     this.#project = project;
-    this.#nodes = nodeReplicas;
+    this.#cluster = cluster;
   }
 
   static async create(session: Session, given: Project, images: ReadonlyMap<string, LocalImage>): Promise<Plan> {
@@ -42,7 +43,11 @@ export class Plan {
       mounts: service.mounts.filter((mount) => !(mount.type === 'bind' && mount.dispensable)),
     }));
     const project = { ...given, services };
-    const plan = new Plan(project, await globalReplicas(session, project));
+    const claims = await listOwn(session, persistentvolumeclaims);
+    const plan = new Plan(project, {
+      nodes: await globalReplicas(session, project, claims),
+      currentClaim: currentClaims(claims),
+    });
     for (const [name, { configuration }] of images) plan.learn(name, declaredVolumes(configuration));
     for (const { template } of await listWorkloads(session))
       for (const { name, image = '' } of template.spec?.containers ?? [])
@@ -56,7 +61,7 @@ export class Plan {
       { ...this.#project, services: withImageVolumes(this.#project.services, this.#imageVolumes) },
       quiet,
       undefined,
-      this.#nodes,
+      this.#cluster,
     );
     return this.#application;
   }
@@ -70,10 +75,13 @@ export class Plan {
   }
 }
 
-async function globalReplicas(session: Session, project: Project): Promise<Map<string, NodeReplicas>> {
+async function globalReplicas(
+  session: Session,
+  project: Project,
+  claims: readonly PersistentVolumeClaim[],
+): Promise<Map<string, NodeReplicas>> {
   const groups = groupServices(project, quiet).filter(({ service }) => service.deploy.mode === 'global');
   if (groups.length === 0) return new Map();
   const { items } = await session.client.resource(nodes).list('');
-  const claims = await listOwn(session, persistentvolumeclaims);
   return new Map(groups.map(({ service, members }) => [service.name, nodeReplicas(members, items, claims)]));
 }

@@ -4,14 +4,14 @@ import { jobs } from '../../api/batch/v1.gen.ts';
 import { events, type Pod, pods } from '../../api/core/v1.gen.ts';
 import { REQUIRE_MOUNTS_ANNOTATION } from '../../api/declared-volumes.ts';
 import { unlessNotFound } from '../../api/errors.ts';
-import { isPodActive, isPodTerminating } from '../../api/pod-status.ts';
+import { isPodActive, isPodTerminating, podCondition } from '../../api/pod-status.ts';
 import { digest, objectName, unlessEmpty } from '../convert/manifest.ts';
 import { mayBeServer } from '../convert/replicas.ts';
 import { POPULATE_CONTAINER } from '../convert/storage.ts';
 import { type Workload, workloadManifest } from '../convert/workload.ts';
 import type { Service } from '../model/types.ts';
 import { imageVolumesAnnotation, NO_SHELL_ANNOTATION, REVISION_ANNOTATION } from './annotations.ts';
-import { POLL_MS, podsOf, remove, type Session } from './inventory.ts';
+import { podsOf, remove, type Session } from './inventory.ts';
 import { apply, existing } from './preflight.ts';
 import {
   type Condition,
@@ -49,12 +49,14 @@ export class Rollout {
   readonly #waits = new Map<string, Promise<void>>();
   readonly #explained = new Set<string>();
   readonly #workload: Workload;
+  readonly #pollMs: number;
   #noShell: readonly string[] = [];
   #hasReplaced = false;
 
   /** `inputs` are the image ID and the resourceVersions of its Secrets and ConfigMaps. */
-  constructor(session: Session, workload: Workload, inputs: readonly unknown[]) {
+  constructor(session: Session, workload: Workload, inputs: readonly unknown[], pollMs: number) {
     this.#session = session;
+    this.#pollMs = pollMs;
     this.#workload = workload;
     this.#inputs = inputs;
     this.#name = workload.service.name;
@@ -100,7 +102,7 @@ export class Rollout {
   async #currentPods(): Promise<Pod[]> {
     const { revision } = this;
     return (await podsOf(this.#session, this.#name)).filter(
-      (pod) => revisionOf(pod) === revision && noShellOf(pod).join() === this.#noShell.join() && !isPodTerminating(pod),
+      (pod) => revisionOf(pod) === revision && noShellOf(pod).join() === this.#noShell.join() && !isLeaving(pod),
     );
   }
 
@@ -144,7 +146,7 @@ export class Rollout {
   async #wait(condition: Condition, member: Service): Promise<void> {
     const { name } = member;
     const { clock, deadline, report, project } = this.#session;
-    for (let explainAt = clock.now() + EXPLAIN_AFTER_MS; ; await clock.sleep(POLL_MS)) {
+    for (let explainAt = clock.now() + EXPLAIN_AFTER_MS; ; await clock.sleep(this.#pollMs)) {
       const current = await this.#currentPods();
       const [unmounted] = current.flatMap((pod) => unmountedVolumes(pod) ?? []);
       if (unmounted) throw new UnmountedVolumesError(unmounted.image, unmounted.paths);
@@ -239,5 +241,8 @@ function imageVolumeAnnotations({ members, template }: Workload): Record<string,
   };
 }
 
+/** An evicted pod stays as Failed beside its replacement. */
+const isLeaving = (pod: Pod) =>
+  isPodTerminating(pod) || (pod.status.phase === 'Failed' && podCondition(pod, 'DisruptionTarget')?.status === 'True');
 const revisionOf = ({ metadata }: Pod) => metadata.annotations?.[REVISION_ANNOTATION];
 const noShellOf = ({ metadata }: Pod) => metadata.annotations?.[NO_SHELL_ANNOTATION]?.split(',') ?? [];

@@ -2,11 +2,14 @@ import { keyOf } from '../convert/convert.ts';
 import { type Workload, workloadManifest } from '../convert/workload.ts';
 import { ensureClaim } from './claims.ts';
 import { withHostGateway } from './host-gateway.ts';
-import { isWorkloadOf, listWorkloads, remove, type Session } from './inventory.ts';
+import { isWorkloadOf, listWorkloads, POLL_MS, remove, type Session } from './inventory.ts';
 import type { Plan } from './plan.ts';
 import { existingOwn } from './preflight.ts';
 import { type Condition, GOALS } from './progress.ts';
 import { Rollout, UnmountedVolumesError } from './rollout.ts';
+
+/** Each workload lists the project's pods while it waits, so those of a large service poll less often. */
+const POLLS_PER_INTERVAL = 5;
 
 /** Brings up all workloads of one service, and waits for its conditions. */
 export class ServiceRollout {
@@ -75,8 +78,11 @@ export class ServiceRollout {
       (one) => isWorkloadOf(one, this.#name) && !wanted.has(keyOf(one)),
     );
     await all(stale.map((one) => remove(session, one)));
+    const pollMs = POLL_MS * Math.ceil(workloads.length / POLLS_PER_INTERVAL);
     this.#rollouts = await Promise.all(
-      workloads.map(async (workload) => new Rollout(session, await withHostGateway(session, workload), this.#inputs)),
+      workloads.map(
+        async (workload) => new Rollout(session, await withHostGateway(session, workload), this.#inputs, pollMs),
+      ),
     );
     const { parallelism, delay = 0 } = workloads[0]?.service.deploy.update ?? {};
     const step = parallelism || workloads.length;

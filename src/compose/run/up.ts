@@ -10,6 +10,7 @@ import { migrate, planMigrations } from './migrate.ts';
 import { type LocalImage, Plan } from './plan.ts';
 import { apply, existing, preflight } from './preflight.ts';
 import { prune } from './prune.ts';
+import { markReplaced } from './renew-volumes.ts';
 import { ServiceRollout } from './service-rollout.ts';
 
 export interface UpOptions {
@@ -19,19 +20,26 @@ export interface UpOptions {
   readonly wait: boolean;
   /** The services to replace even if they have not changed. */
   readonly recreate?: readonly string[];
+  /** Give the services in `recreate` new anonymous volumes. */
+  readonly renewAnonVolumes?: boolean;
   readonly removeOrphans: boolean;
   readonly timeoutMs: number;
 }
 
-/** What `--force-recreate` and `--always-recreate-deps` replace. Without `named`, no service is a mere dependency. */
+/** The services that the flags replace. Without `named`, no service is a mere dependency. */
 export function servicesToRecreate(
   { services }: Project,
   named: readonly string[],
-  flags: { readonly forceRecreate?: boolean; readonly alwaysRecreateDeps?: boolean },
+  flags: {
+    readonly forceRecreate?: boolean;
+    readonly alwaysRecreateDeps?: boolean;
+    readonly renewAnonVolumes?: boolean;
+  },
 ): string[] {
+  const force = flags.forceRecreate || flags.renewAnonVolumes;
   return services
     .map(({ name }) => name)
-    .filter((name) => (named.length === 0 || named.includes(name) ? flags.forceRecreate : flags.alwaysRecreateDeps));
+    .filter((name) => (named.length === 0 || named.includes(name) ? force : flags.alwaysRecreateDeps));
 }
 
 /** Applies a project, and starts each service once its dependencies meet their conditions. It deletes no claim. */
@@ -45,6 +53,7 @@ export async function up(
   const images = await options.prepareImages(planned.project.services);
   await migrateReplaced(begin(), planned.project, options.removeOrphans);
   const session = begin();
+  if (options.renewAnonVolumes) await markReplaced(session, options.recreate ?? []);
   const plan = await Plan.create(session, planned.project, images);
   const { application } = plan;
   const { namespace } = application;

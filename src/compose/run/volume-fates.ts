@@ -6,6 +6,7 @@ import { claimAnnotations, claimedVolumes, dockerVolumeName } from '../convert/c
 import { declaredExternal } from '../convert/convert.ts';
 import { resourceName } from '../convert/manifest.ts';
 import type { Project } from '../model/types.ts';
+import { isWrittenByUp } from './inventory.ts';
 
 type Claim = Pick<KubeObject, 'metadata'>;
 
@@ -29,7 +30,7 @@ export function reasonToKeep(claim: Claim, { file, attached, usedBy }: VolumeUse
   const user = usedBy.get(name);
   if (user) return `${user} uses it`;
   if (isAnonymous(claim)) return attached.has(name) ? undefined : 'it is an anonymous volume of an earlier container';
-  if (!file) return undefined;
+  if (!file) return isWrittenByUp(claim) || attached.has(name) ? undefined : '"up" did not create it';
   const volume = file.services.flatMap(claimedVolumes).find((one) => resourceName(one) === name);
   if (!volume) return 'no enabled service in the Compose file uses it';
   const created = annotations?.[claimAnnotations.volume];

@@ -1,0 +1,44 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { clusterPaths } from '../../cluster/data-dir/paths.ts';
+import { TransientVolumes } from '../../cluster/host/transient-volumes.ts';
+import { saveComposeVolumes } from './compose-save-volumes.ts';
+
+// The real run directory is below /run.
+vi.mock(import('../../cluster/data-dir/paths.ts'), async (original) => {
+  const paths = await original();
+  return { ...paths, clusterPaths: (dataDir: string) => ({ ...paths.clusterPaths(dataDir), runDir: dataDir }) };
+});
+
+/** Saves the volumes of a cluster whose API cannot be used, and returns the warnings. */
+async function saveWithoutApi(
+  containers: readonly string[],
+  { force = false, joined = false } = {},
+): Promise<string[]> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'skiff-save-'));
+  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  if (!joined) writeFileSync(clusterPaths(dataDir).adminKubeconfig, 'damaged');
+  const files = Object.assign(new TransientVolumes(dataDir), {
+    hasImageVolumes: () => true,
+    containersWithImageVolumes: async () => containers.map((name) => ({ name, directory: `/${name}/volumes` })),
+  });
+  const lines: string[] = [];
+  await saveComposeVolumes({ dataDir, force }, (line) => lines.push(line), files);
+  return lines;
+}
+
+test('skiff down refuses to delete VOLUME data that it could not save, unless forced', async () => {
+  await expect(saveWithoutApi(['db'])).rejects.toThrow(/Nothing was stopped.*db: \/db\/volumes.*--force/s);
+  expect(await saveWithoutApi(['db'], { force: true })).toEqual([expect.stringMatching(/^Warning: cannot save/)]);
+});
+
+test('a joined machine refuses only if it has such data', async () => {
+  await expect(saveWithoutApi(['db'], { joined: true })).rejects.toThrow('skiff compose up --kubeconfig');
+  expect(await saveWithoutApi([], { joined: true })).toEqual([]);
+});
+
+test('a broken cluster stops if only init containers have VOLUME directories', async () => {
+  expect(await saveWithoutApi(['populate-volumes', 'pre-start-1-db'])).toHaveLength(1);
+});
