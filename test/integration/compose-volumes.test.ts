@@ -142,6 +142,21 @@ test('--renew-anon-volumes gives only the named services new volumes, and the ol
   expect(await mounted()).toEqual([db, `${web}-v2`]);
 });
 
+test('up waits for a removal that an interrupted command began', async () => {
+  const file = { services: { a: { image: 'a' } } };
+  await project('interrupted').up(file);
+  const resource = cluster.client.resource(jobs);
+  const setFinalizers = (finalizers: string[]) =>
+    resource.patch('interrupted', 'a', { type: 'merge', body: { metadata: { finalizers } } });
+  const { metadata } = await setFinalizers(['example.com/slow']);
+  await resource.delete('interrupted', 'a', { propagationPolicy: 'Background' });
+  const { up, lines } = project('interrupted');
+  const released = cluster.waitFor(async () => lines.length > 0).then(() => setFinalizers([]));
+  await Promise.all([up(file), released]);
+  expect(lines).toEqual(['a: waiting until Job a is deleted', 'a: started']);
+  expect((await resource.get('interrupted', 'a')).metadata.uid).not.toBe(metadata.uid);
+});
+
 test('up --wait ignores an evicted pod while its replacement starts', async () => {
   let listsUntilReady = 0;
   const client = interceptPods((pod) => {

@@ -9,7 +9,7 @@ import { saveComposeVolumes } from './compose-save-volumes.ts';
 // The real run directory is below /run.
 vi.mock(import('../../cluster/data-dir/paths.ts'), async (original) => {
   const paths = await original();
-  return { ...paths, clusterPaths: (dataDir: string) => ({ ...paths.clusterPaths(dataDir), runDir: dataDir }) };
+  return { ...paths, clusterPaths: (dataDir = '') => ({ ...paths.clusterPaths(dataDir), runDir: dataDir }) };
 });
 
 /** Saves the volumes of a cluster whose API cannot be used, and returns the warnings. */

@@ -18,12 +18,11 @@ function directories() {
   const [image, volume, bin] = [join(root, 'image'), join(root, 'volume'), join(root, 'bin')];
   for (const dir of [image, volume, bin]) mkdirSync(dir);
   const env = { PATH: `${bin}:${process.env.PATH}` };
-  const run = (...wrapper: string[]) =>
-    promisify(execFile)('env', [...wrapper, 'sh', '-c', script, 'sh', image, volume], { env });
+  const run = () => promisify(execFile)('sh', ['-c', script, 'sh', image, volume], { env });
   return { volume, bin, run };
 }
 
-test.runIf(process.platform === 'linux')('a second pod waits until the first has populated the volume', async () => {
+test('a second pod waits until the first has populated the volume', async () => {
   const { volume, bin, run } = directories();
   writeFileSync(join(bin, 'cp'), '#!/bin/sh\necho >"$3/first"; sleep 0.3; echo >"$3/last"\n', { mode: 0o755 });
   const first = run();
@@ -33,10 +32,12 @@ test.runIf(process.platform === 'linux')('a second pod waits until the first has
   await first;
 });
 
-test.runIf(process.platform === 'linux')("a database's lock on its volume does not block a pod", async () => {
-  const { volume, run } = directories();
+test('the lock of a pod that crashed is removed after the wait, and the files stay', async () => {
+  const { volume, bin, run } = directories();
+  writeFileSync(join(bin, 'sleep'), '#!/bin/sh\n', { mode: 0o755 });
+  mkdirSync(join(volume, '.skiff-populating'));
   writeFileSync(join(volume, 'rows'), '');
-  await run('flock', volume);
+  await run();
   expect(readdirSync(volume)).toEqual(['rows']);
 });
 

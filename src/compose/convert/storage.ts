@@ -15,23 +15,22 @@ export const POPULATE_CONTAINER = 'populate-volumes';
 /** What `cp -a` needs. */
 const COPY_CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP'];
 /**
- * Takes pairs of an image's directory and a volume as arguments. Pods that share a volume take turns under flock, if
- * the image has it. A volume in use is not locked, since a database may hold that lock: a marker shows a copy in progress.
+ * Takes pairs of an image's directory and a volume as arguments. Of the pods that share a volume, the one that creates
+ * the lock directory copies, since not every image has flock. The others wait 120 s at most, in case it has crashed.
  */
 const POPULATE_SCRIPT = `while [ $# -gt 0 ]; do
-  marker="$2/.skiff-populating"
+  lock="$2/.skiff-populating"
   files=\`ls -A "$2"\` || exit
-  if [ -d "$marker" ] || { [ -d "$1" ] && [ -z "$files" ]; }; then (
-    flock 9 2>/dev/null
-    rmdir "$marker" 2>/dev/null
-    files=\`ls -A "$2"\` || exit
-    [ -d "$1" ] && [ -z "$files" ] || exit 0
-    mkdir "$marker" 2>/dev/null
-    cp -a "$1/." "$2"
-    status=$?
-    rmdir "$marker" 2>/dev/null
-    exit $status
-  ) 9<"$2" || exit; fi
+  status=0
+  if [ -d "$1" ] && [ -z "$files" ] && { mkdir "$lock" 2>/dev/null || [ ! -d "$lock" ]; }; then
+    case \`ls -A "$2"\` in '' | .skiff-populating) cp -a "$1/." "$2"; status=$?;; esac
+  else
+    waited=0
+    while [ -d "$lock" ] && [ $waited -lt 120 ]; do sleep 1; waited=$((waited + 1)); done
+    [ $waited -lt 120 ] && lock=
+  fi
+  [ -z "$lock" ] || rmdir "$lock" 2>/dev/null
+  [ $status = 0 ] || exit $status
   shift 2
 done
 `;

@@ -1,6 +1,6 @@
 import { type Pod, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
 import { messageOf } from '../../utils/message-of.ts';
-import { type Application, contentReference } from '../convert/convert.ts';
+import { type Application, contentReference, keyOf } from '../convert/convert.ts';
 import type { Group } from '../convert/groups.ts';
 import { objectName } from '../convert/manifest.ts';
 import type { Project, Service } from '../model/types.ts';
@@ -49,6 +49,7 @@ export async function up(
   options: UpOptions,
 ): Promise<void> {
   const begin = (): Session => ({ ...connection, deadline: connection.clock.now() + options.timeoutMs });
+  await awaitRemovals(begin(), planned);
   await preflight(begin(), planned);
   const images = await options.prepareImages(planned.project.services);
   await migrateReplaced(begin(), planned.project, options.removeOrphans);
@@ -104,6 +105,16 @@ export async function up(
   );
   const failures = new Set(results.flatMap((result) => (result.status === 'rejected' ? messageOf(result.reason) : [])));
   if (failures.size > 0) throw new Error([...failures].join('\n'));
+}
+
+/** An interrupted `up` or `down` leaves workloads whose pods are still stopping. */
+async function awaitRemovals(session: Session, { project }: Application): Promise<void> {
+  for (const workload of await listWorkloads(session)) {
+    const service = project.services.find(({ name }) => isWorkloadOf(workload, name));
+    if (!service || !workload.metadata.deletionTimestamp) continue;
+    session.report(`${service.name}: waiting until ${keyOf(workload)} is deleted`);
+    await remove(session, workload);
+  }
 }
 
 async function migrateReplaced(
