@@ -162,7 +162,7 @@ async function authorizedKinds(request: AdmissionRequest, rights: Rights, policy
       );
     else
       request.context.warn(
-        `the kind ${quote(kind)} is not installed, so your rights to it cannot be checked; once it is, write the policy again with "kubectl replace"`,
+        `the kind ${quote(kind)} is not installed, so your rights to it cannot be checked; once it is, "kubectl replace" the policy with a manifest that has no status`,
       );
   }
   for (const kind of usesDependencies(policy) ? DEPENDENCY_KINDS : []) {

@@ -28,7 +28,7 @@ export function selectorProblem(
   if (namespace && selector.namespace && selector.namespace !== namespace)
     return `a ${policy.kind} cannot select objects in the namespace ${selector.namespace}`;
   if (!isAuthorized(policy, kind))
-    return `the policy's author is not known to have write access to ${type.resource}; someone who has can write it again with "kubectl replace"`;
+    return `the policy's author is not known to have write access to ${type.resource}; someone who has can "kubectl replace" it with a manifest that has no status`;
   try {
     labelSelector(selector.labelSelector);
     return undefined;
