@@ -72,11 +72,12 @@ export class MemoryStore implements Store {
   readonly #unordered = new Set<string>();
   readonly #log = new SizedQueue<Version>();
   #liveBytes = 0;
-  #revision = 1;
+  #revision: number;
   #compacted = 0;
   #closed = false;
 
-  constructor(options: { clock?: Clock; log?: Logger } = {}) {
+  constructor(options: { clock?: Clock; log?: Logger; revision?: number } = {}) {
+    this.#revision = options.revision ?? 1;
     this.#clock = options.clock ?? realClock;
     const store = this;
     this.#watchers = new Watchers(

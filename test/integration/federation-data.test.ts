@@ -8,9 +8,15 @@ import { unmanagedCopies } from '../../src/addons/federation/commands/copies.ts'
 import { leaveFederation } from '../../src/addons/federation/commands/leave.ts';
 import { pruneCopies } from '../../src/addons/federation/commands/prune.ts';
 import { federationStatus } from '../../src/addons/federation/commands/status.ts';
+import { Deletions } from '../../src/addons/federation/hub/deletions.ts';
+import {
+  validatingadmissionpolicies,
+  validatingadmissionpolicybindings,
+} from '../../src/api/admissionregistration/v1.gen.ts';
+import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
-import { namespaces, nodes, persistentvolumeclaims, pods, secrets } from '../../src/api/core/v1.gen.ts';
+import { namespaces, nodes, persistentvolumeclaims, pods, secrets, services } from '../../src/api/core/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
 import { realClock } from '../../src/utils/clock.ts';
 import { createPolicy, find, placementOf, selectorFor, workload } from '../support/federation.ts';
@@ -105,6 +111,30 @@ describe('deletion', () => {
     await expect.poll(() => find(hub, namespaces, '', ns)).toBeUndefined();
   });
 
+  test('a deleted copy is not created again while its Placement is still being finalized', async () => {
+    const ns = 'finalizing';
+    const { has } = await scenario(ns);
+    await hub.client.resource(deployments).create(ns, workload('web', 1));
+    await has(a, deployments, ['web']);
+    const resourceRules = [
+      { apiGroups: ['*'], apiVersions: ['*'], resources: ['placements'], operations: ['UPDATE' as const] },
+    ];
+    const validations = [{ expression: `request.namespace != '${ns}' || has(object.metadata.ownerReferences)` }];
+    const metadata = { name: ns };
+    await hub.client
+      .resource(validatingadmissionpolicies)
+      .create('', { metadata, spec: { matchConstraints: { resourceRules }, validations } });
+    const bindings = hub.client.resource(validatingadmissionpolicybindings);
+    await bindings.create('', { metadata, spec: { policyName: ns, validationActions: ['Deny'] } });
+    await hub.client.resource(deployments).delete(ns, 'web');
+    await has(a, deployments, []);
+    await realClock.sleep(300);
+    expect(await placementOf(hub, deployments, ns, 'web')).toBeDefined();
+    await bindings.delete('', ns);
+    await expect.poll(() => placementOf(hub, deployments, ns, 'web')).toBeUndefined();
+    expect(await a.names(deployments, ns)).toEqual([]);
+  });
+
   test('a dependency that is no longer referenced stays until its own template is deleted', async () => {
     const ns = 'unreferenced';
     const { has, patch, unmanaged } = await scenario(ns);
@@ -194,6 +224,170 @@ describe('restore', () => {
   });
 });
 
+describe('absence is not a request', () => {
+  test('a custom resource whose CRD serves no version is not deleted, and a deletion that cannot be carried out lists the copy', async () => {
+    const ns = 'unserved';
+    const { has, editPolicy, status, unmanaged } = await scenario(ns);
+    const dbs: ResourceType = { group: 'example.test', version: 'v1', resource: 'dbs', kind: 'Db', namespaced: true };
+    const schema = { openAPIV3Schema: { type: 'object' } };
+    const versions = (served: boolean) => [{ name: 'v1', served, storage: true, schema }];
+    const name = 'dbs.example.test';
+    const spec = { group: dbs.group, scope: 'Namespaced', names: { kind: 'Db', plural: 'dbs' } } as const;
+    for (const { client } of [hub, a, b])
+      await client
+        .resource(customresourcedefinitions)
+        .create('', { metadata: { name }, spec: { ...spec, versions: versions(true) } });
+    const serve = (served: boolean) =>
+      hub.client
+        .resource(customresourcedefinitions)
+        .patch('', name, { type: 'merge', body: { spec: { versions: versions(served) } } });
+    await editPolicy({ spec: { resourceSelectors: [dbs, deployments].map(selectorFor) } });
+    await hub.client.resource(dbs).create(ns, { metadata: { name: 'orders' } });
+    await has(a, dbs, ['orders']);
+    const { uid } = (await a.client.resource(dbs).get(ns, 'orders')).metadata;
+    await serve(false);
+    await hub.crash();
+    await hub.resume();
+    // By the time this has arrived, the stored Placements have been reconciled.
+    await hub.client.resource(deployments).create(ns, workload('web', 1));
+    await has(a, pods, [expect.stringMatching(/^web-/)]);
+    expect(await a.names(dbs, ns)).toEqual(['orders']);
+    await serve(true);
+    await hub.client.resource(dbs).patch(ns, 'orders', { type: 'merge', body: { metadata: { labels: { v: '2' } } } });
+    await expect
+      .poll(async () => (await find(a, dbs, ns, 'orders'))?.metadata)
+      .toMatchObject({ uid, labels: { v: '2' } });
+    await expect.poll(() => status(dbs, 'orders')).toContain('"reason":"Applied"');
+    await hub.crash();
+    await hub.client.resource(customresourcedefinitions).delete('', name);
+    await expect.poll(() => find(hub, customresourcedefinitions, '', name)).toBeUndefined();
+    await hub.resume();
+    await expect.poll(unmanaged).toEqual(['a orders Unknown']);
+  });
+
+  test('replacing a template from its manifest keeps it a template; removing the label does not', async () => {
+    const ns = 'label';
+    const { has, patch } = await scenario(ns);
+    await hub.client.resource(deployments).create(ns, workload('web', 1));
+    await has(a, deployments, ['web']);
+    await hub.client.resource(propagationpolicies).delete(ns, 'policy');
+    const stored = await hub.client.resource(deployments).get(ns, 'web');
+    // Like a manifest, this has no labels and no UID.
+    const metadata = { ...stored.metadata, labels: undefined, uid: '', resourceVersion: '' };
+    const replaced = await hub.client
+      .resource(deployments)
+      .update({ ...stored, metadata, spec: { ...stored.spec, replicas: 2 } });
+    expect(replaced.metadata.labels).toEqual({ 'federation.skiff.dev/template': 'true' });
+    await expect.poll(async () => (await find(a, deployments, ns, 'web'))?.spec.replicas).toBe(2);
+    await patch(deployments, 'web', { metadata: { labels: { 'federation.skiff.dev/template': null } } });
+    await has(a, deployments, []);
+  });
+});
+
+describe('existing copies', () => {
+  test('a restored hub follows a workload that was created again in another member', async () => {
+    const ns = 'recreated';
+    const { has, editPolicy, status, unmanaged } = await scenario(ns);
+    await hub.client.resource(statefulsets).create(ns, database('db', 1));
+    await has(a, pods, ['db-0']);
+    const backup = await hub.backUp();
+    await hub.client.resource(statefulsets).delete(ns, 'db');
+    await has(a, persistentvolumeclaims, []);
+    await editPolicy({ spec: { placement: only('b') } });
+    await expect.poll(() => placementOf(hub, statefulsets, ns, 'db')).toBeUndefined();
+    await hub.client.resource(statefulsets).create(ns, database('db', 1));
+    await has(b, pods, ['db-0']);
+    b.reachable = false;
+    await hub.restore(backup);
+    try {
+      await expect.poll(() => status(statefulsets, 'db')).toContain('it may already run in b');
+    } finally {
+      b.reachable = true;
+    }
+    await expect.poll(() => status(statefulsets, 'db')).toContain('"summary":"b=1"');
+    expect([await a.names(statefulsets, ns), await unmanaged()]).toEqual([[], []]);
+  });
+
+  test('a new workload goes where its claim has data', async () => {
+    const ns = 'shared-claim';
+    const { has, editPolicy } = await scenario(ns);
+    await hub.client.resource(persistentvolumeclaims).create(ns, { metadata: { name: 'files' }, spec: claimSpec });
+    await hub.client.resource(deployments).create(ns, workload('blue', 1, mounts('files', 'key')));
+    await has(a, persistentvolumeclaims, ['files']);
+    await editPolicy({ spec: { placement: { clusterAffinity: null } } });
+    await hub.client.resource(deployments).create(ns, workload('green', 2, mounts('files', 'key')));
+    await expect.poll(async () => (await find(a, deployments, ns, 'green'))?.spec.replicas).toBe(2);
+    for (const name of ['blue', 'green']) await hub.client.resource(deployments).delete(ns, name);
+    await has(a, deployments, []);
+    await hub.client.resource(deployments).create(ns, workload('renamed', 2, mounts('files', 'key')));
+    await expect.poll(async () => (await find(a, deployments, ns, 'renamed'))?.spec.replicas).toBe(2);
+    expect(await b.names(persistentvolumeclaims, ns)).toEqual([]);
+  });
+
+  test('a copy with another value in an immutable field stays, and the Placement names the remedy', async () => {
+    const ns = 'immutable';
+    const { has, editPolicy, status } = await scenario(ns);
+    await editPolicy({ spec: { resourceSelectors: [services, persistentvolumeclaims].map(selectorFor) } });
+    const service = (clusterIP: string) => ({ metadata: { name: 'web' }, spec: { clusterIP, ports: [{ port: 80 }] } });
+    const claim = (volumeName: string) => ({ metadata: { name: 'files' }, spec: { ...claimSpec, volumeName } });
+    await hub.client.resource(services).create(ns, service('10.96.9.1'));
+    await hub.client.resource(persistentvolumeclaims).create(ns, claim('old'));
+    await has(a, services, ['web']);
+    await has(a, persistentvolumeclaims, ['files']);
+    await hub.disable();
+    await hub.client.resource(services).delete(ns, 'web');
+    await hub.client.resource(persistentvolumeclaims).delete(ns, 'files');
+    await expect.poll(() => find(hub, persistentvolumeclaims, ns, 'files')).toBeUndefined();
+    await hub.client.resource(services).create(ns, service('10.96.9.2'));
+    await hub.client.resource(persistentvolumeclaims).create(ns, claim('new'));
+    await hub.resume();
+    await expect.poll(() => status(services, 'web')).toContain('skiff federation prune');
+    await expect.poll(() => status(persistentvolumeclaims, 'files')).toContain('skiff federation prune');
+    const refused = expect.stringContaining('cannot be updated to its template');
+    expect(await adoptCopies(hub.client, { namespace: ns, report() {} })).toEqual([refused, refused]);
+    await pruneCopies(hub.client, { namespace: ns, report() {} });
+    await expect.poll(async () => (await find(a, services, ns, 'web'))?.spec.clusterIP).toBe('10.96.9.2');
+    expect((await find(a, persistentvolumeclaims, ns, 'files'))?.spec.volumeName).toBe('old');
+  });
+
+  test('a restored hub does not start a Job that may have run since the backup', async () => {
+    const ns = 'unstarted';
+    const { has, editPolicy, status } = await scenario(ns);
+    await editPolicy({ spec: { placement: only('nowhere') } });
+    await hub.client.resource(jobs).create(ns, job('once'));
+    await expect.poll(() => status(jobs, 'once')).toContain('Unschedulable');
+    const backup = await hub.backUp();
+    await editPolicy({ spec: { placement: only('a') } });
+    await has(a, jobs, ['once']);
+    await hub.client.resource(jobs).delete(ns, 'once', { propagationPolicy: 'Background' });
+    await has(a, jobs, []);
+    await hub.restore(backup);
+    await editPolicy({ spec: { placement: only('a') } });
+    await expect.poll(() => status(jobs, 'once')).toContain('may have run');
+    expect(await a.names(jobs, ns)).toEqual([]);
+  });
+});
+
+test('only the newest deleted workloads are remembered', async () => {
+  const requeued: string[] = [];
+  const deletions = new Deletions(
+    { client: hub.client, clock: realClock },
+    (key, delay) => delay ?? requeued.push(key),
+    1,
+  );
+  const assignments = [{ cluster: 'a', replicas: 1 }];
+  for (const name of ['older', 'newer']) {
+    const template = { group: 'apps', kind: 'StatefulSet', namespace: 'limit', name };
+    await deletions.record(name, { template, propagationPolicy: 'Background', pending: [], assignments });
+  }
+  expect(requeued).toEqual(['apps/StatefulSet/limit/older']);
+  for (const key of [...deletions.keys()]) await deletions.sync(key, ['a'], false);
+  const { items } = await hub.client.resource(templatedeletions).list('');
+  expect(items.filter(({ spec }) => spec.template.namespace === 'limit').map(({ metadata }) => metadata.name)).toEqual([
+    'newer',
+  ]);
+});
+
 test("failback keeps the returning member's copy, and does not trust its old status", async () => {
   const ns = 'failback';
   const { editPolicy, status } = await scenario(ns);
@@ -281,4 +475,26 @@ describe('workloads with volumes, and Jobs', () => {
     expect([await b.names(statefulsets, ns), await b.names(jobs, ns)]).toEqual([[], []]);
     expect(await a.names(persistentvolumeclaims, ns)).toEqual(['data-db-0']);
   });
+});
+
+test('a rebuilt hub takes over the copies of the lost one only when asked to', async () => {
+  const ns = 'rebuilt';
+  const lost = await scenario(ns);
+  await lost.editPolicy({ spec: { placement: only('b') } });
+  await hub.client.resource(statefulsets).create(ns, database('db', 1));
+  await lost.has(b, pods, ['db-0']);
+  const { uid } = (await b.client.resource(statefulsets).get(ns, 'db')).metadata;
+  const id = (await hub.client.resource(namespaces).get('', 'kube-system')).metadata.uid.slice(0, 8);
+  await hub.restore({ records: [] });
+  const { status, unmanaged } = await scenario(ns);
+  const notes: string[] = [];
+  await a.join(hub, undefined, 'a', { report: (line) => void notes.push(line) });
+  expect(notes).toEqual([expect.stringContaining(`join again with --replace-hub ${id}`)]);
+  expect((await unmanagedCopies(hub.client)).copies).toEqual([]);
+  await expect(b.join(hub, undefined, 'b', { replaceHub: 'typo' })).rejects.toThrow(`its other hubs are: ${id}`);
+  await b.join(hub, undefined, 'b', { replaceHub: id });
+  expect(await unmanaged()).toEqual(['b db Unknown']);
+  await hub.client.resource(statefulsets).create(ns, database('db', 1));
+  await expect.poll(() => status(statefulsets, 'db')).toContain('"reason":"Applied"');
+  expect([(await find(b, statefulsets, ns, 'db'))?.metadata.uid, await a.names(statefulsets, ns)]).toEqual([uid, []]);
 });

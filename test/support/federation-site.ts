@@ -1,4 +1,4 @@
-import { joinFederation } from '../../src/addons/federation/commands/join.ts';
+import { type JoinOptions, joinFederation } from '../../src/addons/federation/commands/join.ts';
 import { pods } from '../../src/api/core/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts';
 import type { Client } from '../../src/client/client.ts';
@@ -50,13 +50,18 @@ export class Site {
   }
 
   /** Waits for the namespace of an earlier membership to go. */
-  async join(hub: { readonly client: Client }, labels = { tier: 'a' }, name = this.name): Promise<void> {
+  async join(
+    hub: { readonly client: Client },
+    labels = { tier: 'a' },
+    name = this.name,
+    options: Partial<JoinOptions> = {},
+  ): Promise<void> {
     this.reachable = true;
     const config = parseKubeconfig(this.#cluster.https?.kubeconfig ?? '', { directory: '.' });
     const server = `https://127.0.0.1:${this.#relay.port}`;
     await this.#cluster.waitFor(
       () =>
-        joinFederation(hub.client, { name, labels, config, server }).then(
+        joinFederation(hub.client, { name, labels, config, server, ...options }).then(
           () => true,
           (error: unknown) => (/being terminated/.test(String(error)) ? false : Promise.reject(error)),
         ),

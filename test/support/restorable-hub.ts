@@ -30,10 +30,10 @@ const serviceAccountKey = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   .privateKey.export({ type: 'pkcs8', format: 'pem' })
   .toString();
 
-function startServer({ records }: Backup) {
+function startServer({ records }: Backup, revision?: number) {
   return ComponentManager.run(async (manager) => {
     const clock = realClock;
-    const store = new MemoryStore({ clock, log });
+    const store = new MemoryStore({ clock, log, revision });
     manager.defer('store', () => store.close());
     for (const { key, value } of records) await store.txn([{ type: 'put', key, value }]);
     const plane = await createControlPlane({
@@ -107,8 +107,10 @@ export class RestorableHub {
   }
 
   async restore(backup: Backup): Promise<void> {
+    // Like `skiff restore`, raise the revision.
+    const revision = (await this.#server.store.revision()) + 1_000_000_000;
     await this.stop();
-    this.#server = await startServer(backup);
+    this.#server = await startServer(backup, revision);
     await this.resume();
   }
 

@@ -50,7 +50,7 @@ export const federation: Addon = {
         {
           apiGroups: ['admissionregistration.k8s.io'],
           resources: ['mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'],
-          resourceNames: ADMISSION_POLICIES,
+          resourceNames: Object.values(ADMISSION_POLICIES),
           verbs: [...apply, 'delete'],
         },
         { apiGroups: [POLICY_GROUP], resources: ['*'], verbs: ['get'] },

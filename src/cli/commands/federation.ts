@@ -12,6 +12,7 @@ interface JoinFlags extends HubFlags {
   readonly server?: string;
   readonly label?: Readonly<Record<string, string>>;
   readonly clusterRole?: string;
+  readonly replaceHub?: string;
 }
 
 function addLabel(text: string, labels: JoinFlags['label']): JoinFlags['label'] {
@@ -26,12 +27,12 @@ async function join(context: string, flags: JoinFlags): Promise<void> {
     import('../../cluster/addons/commands.ts'),
     import('../../client/http/load-config.ts'),
   ]);
-  const { kubeconfig, server, label: labels, clusterRole } = flags;
+  const { kubeconfig, server, label: labels, clusterRole, replaceHub } = flags;
   const config = loadConfig({ kubeconfig, context });
   const name = flags.memberName ?? context;
   await onHub(flags, async (hub) => {
     await setAddon(hub, 'federation', 'enabled', realClock);
-    await joinFederation(hub, { name, config, server, labels, clusterRole });
+    await joinFederation(hub, { name, config, server, labels, clusterRole, replaceHub, report: console.log });
   });
   console.log(`${name} has joined the federation.`);
 }
@@ -84,6 +85,10 @@ export function federationCommand(): Command {
     .option('--server <url>', "URL at which the hub reaches the member (default: the context's)")
     .option('--label <key=value>', 'Label for policies to select; repeatable', addLabel)
     .option('--cluster-role <name>', 'ClusterRole that the hub gets in the member (default: cluster-admin)')
+    .option(
+      '--replace-hub <id>',
+      "Take over the copies of a lost hub; the ID is in the member's namespace skiff-hub-ID",
+    )
     .action(join);
   withHubFlags(federation.command('leave'))
     .description('Remove a member; its workloads keep running')

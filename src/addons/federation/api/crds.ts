@@ -102,6 +102,7 @@ export const placementCrd = defineCrd(placements, {
         templateUid: s.string(),
         replicas: s.integer("The template's replicas."),
         hasVolumes: s.boolean('The workload has persistent volumes.'),
+        templateVersion: s.string('An earlier resourceVersion of the template, by which a restore is detected.'),
         claim: s.any('The policy that selected the template, and its rules at that time.'),
         assignments: s.list('The clusters that have a copy.', assignment),
         formerClusters: s.list(

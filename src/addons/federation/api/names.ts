@@ -48,8 +48,12 @@ export function parseTemplateKey(key: string): TemplateRef {
   return { group, kind, namespace, name };
 }
 
-/** The MutatingAdmissionPolicies, and their bindings, for namespaced and for cluster-wide propagation policies. */
-export const ADMISSION_POLICIES = ['skiff-federation-templates', 'skiff-federation-cluster-templates'];
+/** The MutatingAdmissionPolicies, and their bindings, that label templates. */
+export const ADMISSION_POLICIES = {
+  namespaced: 'skiff-federation-templates',
+  cluster: 'skiff-federation-cluster-templates',
+  replaced: 'skiff-federation-replaced-templates',
+} as const;
 /** On a copy: the UID of its template. */
 export const TEMPLATE_UID_ANNOTATION = `${GROUP}/template-uid`;
 /** On the copy of a StatefulSet: the generation of its template. */

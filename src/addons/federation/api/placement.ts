@@ -61,6 +61,8 @@ export interface Placement extends KubeObject {
     /** The template's `spec.replicas`. */
     readonly replicas?: number;
     readonly hasVolumes?: boolean;
+    /** For a workload that does not move: an earlier resourceVersion of the template, by which a restore is detected. */
+    readonly templateVersion?: string;
     /** Absent for an object that only follows the workloads that reference it. */
     readonly claim?: Claim;
     readonly assignments?: readonly Assignment[];

@@ -20,7 +20,7 @@ import { strategyOf } from '../scheduling/divide.ts';
 import { objectAt } from '../templates/json-path.ts';
 import { portable } from '../templates/portable.ts';
 import { claimOf } from '../templates/select.ts';
-import { replicasOf, runnableKinds } from '../templates/workload.ts';
+import { replicasOf, runnableKinds, runsOnce } from '../templates/workload.ts';
 import { type CopySelection, describeCopy, type FoundCopy, withUnmanagedCopies } from './copies.ts';
 
 export interface AdoptOptions extends CopySelection {
@@ -57,6 +57,9 @@ export function adoptCopies(hub: Client, options: AdoptOptions): Promise<readonl
 
 /** `copies` have the same key. */
 async function adopt(hub: Client, copies: readonly FoundCopy[]): Promise<void> {
+  // Only for a Job or Pod is the template's UID what stands in the way.
+  if (copies.some((copy) => copy.state === 'Conflict' && !runsOnce(kindKey(copy))))
+    throw new Error('it cannot be updated to its template; change the template, or prune the copy');
   const objects = await Promise.all(copies.map((one) => one.client.resource(one.type).get(one.namespace, one.name)));
   const [[first], [source]] = [copies, objects];
   if (!first || !source) return;

@@ -1,6 +1,6 @@
 import { secrets } from '../../../api/core/v1.gen.ts';
-import { isNotFound, isReason, unlessNotFound } from '../../../api/errors.ts';
-import type { KubeObject, ResourceType } from '../../../api/resource.ts';
+import { unlessNotFound } from '../../../api/errors.ts';
+import type { ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { type Clock, realClock } from '../../../utils/clock.ts';
 import { messageOf } from '../../../utils/message-of.ts';
@@ -13,13 +13,11 @@ import { type Copy, copyOf } from '../members/copies.ts';
 import { secretName } from '../members/credentials.ts';
 import { isDerived } from '../services/imports.ts';
 import { containerKinds } from '../templates/data-kinds.ts';
-import { isLocalKind } from '../templates/select.ts';
 import { matchesOperand } from './explain.ts';
 import { connectionProblem, memberClient } from './member-client.ts';
-import { memberKinds } from './member-kinds.ts';
+import { labelledObjects } from './member-objects.ts';
 
 const CONNECT_TIMEOUT_MS = 3_000;
-const PAGE_SIZE = 500;
 
 /** A copy that the hub neither updates nor deletes. */
 export interface UnmanagedCopy {
@@ -72,30 +70,6 @@ function stateOf(member: string, copy: Copy, placement: Placement | undefined): 
   return former.action === 'Keep' ? 'Kept' : undefined;
 }
 
-async function listCopies(name: string, client: Client, hubId: string, problems: string[]) {
-  const found: { readonly type: ResourceType; readonly object: KubeObject }[] = [];
-  const kinds = await memberKinds(client, (problem) => problems.push(`${name}: ${problem}`));
-  const lists = kinds
-    .filter((type) => !isLocalKind(kindKey(type)) && !containerKinds.has(kindKey(type)))
-    .map(async (type) => {
-      const options = { labelSelector: `${HUB_LABEL}=${hubId}`, metadataOnly: true, limit: PAGE_SIZE };
-      try {
-        let next: string | undefined;
-        do {
-          const { items, metadata } = await client.resource(type).list('', { ...options, continue: next });
-          for (const object of items) found.push({ type, object });
-          next = metadata.continue;
-        } while (next);
-      } catch (error) {
-        // The hub has no copies of a kind that its role in the member does not cover.
-        if (!isNotFound(error) && !isReason(error, 'Forbidden'))
-          problems.push(`${name}: cannot list ${type.resource}: ${messageOf(error)}`);
-      }
-    });
-  await Promise.all(lists);
-  return found;
-}
-
 /** Calls `work` with the selected unmanaged copies, while the connections to their members are open. */
 export async function withUnmanagedCopies<T>(
   hub: Client,
@@ -119,7 +93,8 @@ export async function withUnmanagedCopies<T>(
     clients.push(client);
     const problem = await connectionProblem(client, clock, CONNECT_TIMEOUT_MS);
     if (problem) throw new Error(problem);
-    return (await listCopies(member, client, hubId, problems)).map((one) => ({ ...one, member, client }));
+    const found = await labelledObjects(client, `${HUB_LABEL}=${hubId}`, (text) => problems.push(`${member}: ${text}`));
+    return found.filter(({ type }) => !containerKinds.has(kindKey(type))).map((one) => ({ ...one, member, client }));
   };
   try {
     const lists = names.map((member) =>

@@ -16,6 +16,7 @@ import { CLUSTER_ID_ANNOTATION, clusterprofiles, HEALTHY, MANAGER, MANAGER_LABEL
 import { HUB_NAMESPACE } from '../api/names.ts';
 import { serviceCrds } from '../api/services.ts';
 import { accessName, issueToken, revokeOtherTokens, SERVICE_ACCOUNT } from '../members/credentials.ts';
+import { otherHubs, replaceHub } from './replace-hub.ts';
 
 export interface JoinOptions {
   /** The member's name in policies: a DNS label. */
@@ -27,6 +28,10 @@ export interface JoinOptions {
   readonly labels?: Labels;
   /** The ClusterRole that the hub gets in the member. Default: cluster-admin. */
   readonly clusterRole?: string;
+  /** The ID of a lost hub, as in the member's namespace `skiff-hub-ID`, whose copies become this hub's. */
+  readonly replaceHub?: string;
+  /** Gets notes for the user. */
+  report?(line: string): void;
   readonly clock?: Clock;
 }
 
@@ -71,6 +76,14 @@ export async function joinFederation(hub: Client, options: JoinOptions): Promise
         'the hub cannot be its own member, because a copy would replace its template; join another cluster',
       );
     await checkName(hub, name, memberId);
+    // Before the hub sees the member, or it could place a second copy of a workload with volumes.
+    if (options.replaceHub !== undefined) await replaceHub(member, options.replaceHub, hubId);
+    for (const id of await otherHubs(member, hubId))
+      options.report?.(
+        id === options.replaceHub
+          ? `See "skiff federation copies" for the copies of hub ${id}. To end its access, run in ${name}: kubectl delete namespace ${accessName(id)}`
+          : `${name} is also a member of hub ${id}. If this hub replaces that one, join again with --replace-hub ${id}.`,
+      );
     await grantAccess(member, hubId, options.clusterRole ?? 'cluster-admin');
     // The hub keeps these up to date, but a ServiceExport should work as soon as this command returns.
     await installCrds(member, clock, { addon: 'federation', crds: [], shared: serviceCrds });

@@ -9,6 +9,8 @@ import type { Removal } from '../members/removal.ts';
 
 /** How long the hub remembers where a deleted workload left its volumes. */
 const REMEMBER_MS = 30 * 24 * 3600 * 1000;
+/** For how many deleted workloads it does so. */
+const MAX_REMEMBERED = 2_000;
 
 interface Entry {
   stored: TemplateDeletion;
@@ -22,8 +24,16 @@ export class Deletions {
   readonly #clock: Clock;
   readonly #requeue: (key: string, delayMs?: number) => void;
   readonly #byKey = new Map<string, Map<string, Entry>>();
+  /** The template keys of the records with assignments, by name, oldest first. */
+  readonly #remembered = new Map<string, string>();
+  readonly #limit: number;
 
-  constructor({ client, clock }: AddonContext, requeue: (key: string, delayMs?: number) => void) {
+  constructor(
+    { client, clock }: Pick<AddonContext, 'client' | 'clock'>,
+    requeue: (key: string, delayMs?: number) => void,
+    limit = MAX_REMEMBERED,
+  ) {
+    this.#limit = limit;
     this.#api = client.resource(templatedeletions);
     this.#clock = clock;
     this.#requeue = requeue;
@@ -82,11 +92,12 @@ export class Deletions {
       const { metadata, spec } = entry.stored;
       const pending = spec.pending.filter((cluster) => members.includes(cluster) && !entry.confirmed.has(cluster));
       const expiresIn = Date.parse(metadata.creationTimestamp) + REMEMBER_MS - this.#clock.now();
-      const remembers = spec.assignments && !hasSuccessor && expiresIn > 0;
+      const remembers = this.#remembered.has(name) && !hasSuccessor && expiresIn > 0;
       if (remembers) this.#requeue(key, Math.min(expiresIn, REMEMBER_MS / 30));
       if (pending.length === 0 && !remembers) {
         await this.#api.delete(HUB_NAMESPACE, name).catch(unlessNotFound);
         entries.delete(name);
+        this.#remembered.delete(name);
       } else if (pending.length < spec.pending.length) {
         await this.#api
           .patch(HUB_NAMESPACE, name, { type: 'merge', body: { spec: { pending } } })
@@ -98,7 +109,14 @@ export class Deletions {
   }
 
   #add(stored: TemplateDeletion): void {
-    const entries = getOrCreate(this.#byKey, keyOfRef(stored.spec.template), () => new Map<string, Entry>());
+    const key = keyOfRef(stored.spec.template);
+    const entries = getOrCreate(this.#byKey, key, () => new Map<string, Entry>());
     entries.set(stored.metadata.name, { stored, confirmed: new Set() });
+    if (stored.spec.assignments) this.#remembered.set(stored.metadata.name, key);
+    for (const [oldest, oldestKey] of this.#remembered) {
+      if (this.#remembered.size <= this.#limit) break;
+      this.#remembered.delete(oldest);
+      this.#requeue(oldestKey);
+    }
   }
 }

@@ -89,6 +89,10 @@ export class Fleet implements Running {
     for (const member of this.members.values()) member.copies.watch(type);
   }
 
+  watches(kind: string): boolean {
+    return this.#types.has(kind);
+  }
+
   async stop(): Promise<void> {
     await this.#controller?.stop();
     await Promise.all([...this.members.values()].map((member) => this.#disconnect(member)));

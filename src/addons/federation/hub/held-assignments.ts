@@ -3,7 +3,7 @@ import { deepEqual } from '../../../schema/equal.ts';
 import type { Assignment, Claim, Placement } from '../api/placement.ts';
 import type { TemplateDeletion } from '../api/template-deletion.ts';
 import type { Copy } from '../members/copies.ts';
-import { type Cluster, standingOf } from '../scheduling/eligibility.ts';
+import { type Cluster, isSelected } from '../scheduling/eligibility.ts';
 import { replicasOf, runsOnce } from '../templates/workload.ts';
 
 /** What is known of where a template has run. */
@@ -17,25 +17,51 @@ export interface History {
   readonly clusters: readonly Cluster[];
   /** The copy in a member, unless it belongs to a deleted template. */
   copy(cluster: string): Copy | undefined;
-  readonly now: number;
+  /** Members that might have a copy which the hub has not seen yet. */
+  readonly unlisted: readonly string[];
+}
+
+/** A restore raises every resourceVersion by at least this much. */
+const RESTORE_JUMP = 1_000_000_000;
+
+/** Whether the Placement comes from a backup, so that the members may be ahead of it. */
+export const isRestored = ({ previous, template }: History): boolean =>
+  Number(template.metadata.resourceVersion) - Number(previous?.templateVersion) >= RESTORE_JUMP;
+
+/** The members in which the workload is seen to run. Another Job of the same name does not count. */
+function runningIn({ kind, template, clusters, copy }: History): readonly string[] {
+  const isRunning = (one: Copy | undefined) =>
+    one && !one.deleting && one.replicas !== 0 && (!runsOnce(kind) || one.templateUid === template.metadata.uid);
+  return clusters.map(({ name }) => name).filter((name) => isRunning(copy(name)));
+}
+
+/** Whether a restored Placement names only clusters in which the workload is not seen to run. */
+export function isUnconfirmed(history: History): boolean {
+  if (!isRestored(history)) return false;
+  const running = runningIn(history);
+  const recorded = renamed(history.previous?.assignments ?? [], history.clusters);
+  return !recorded.some(({ cluster }) => running.includes(cluster));
 }
 
 /** Where a workload that does not move already is: by its Placement, else by its copies, else by its predecessor. */
 export function heldAssignments(history: History): readonly Assignment[] {
-  const { previous, predecessor, clusters, claim, now } = history;
-  if (previous?.assignments?.length) return renamed(previous.assignments, clusters);
+  const { previous, predecessor, clusters, claim } = history;
+  const recorded = renamed(previous?.assignments ?? [], clusters);
+  const hasMoved =
+    isUnconfirmed(history) &&
+    runningIn(history).length > 0 &&
+    !recorded.some(({ cluster }) => history.unlisted.includes(cluster));
+  if (recorded.length > 0 && !hasMoved) return recorded;
   const observed = clusters.flatMap(({ name: cluster }) => {
     const copy = history.copy(cluster);
     return copy && !copy.deleting ? [{ cluster, replicas: copy.replicas ?? 1 }] : [];
   });
   if (observed.length > 0 || !predecessor?.assignments) return observed;
   const inherited = renamed(predecessor.assignments, clusters);
-  const isSelected = ({ cluster }: Assignment) =>
-    clusters.some(
-      (one) => one.name === cluster && standingOf(one, claim?.rules ?? {}, now, false).state !== 'excluded',
-    );
+  const isAllowed = ({ cluster }: Assignment) =>
+    clusters.some((one) => one.name === cluster && isSelected(one, claim?.rules ?? {}));
   // Orphaned pods are still running. Otherwise, deleting and creating a workload is a way to put it elsewhere.
-  return predecessor.propagationPolicy === 'Orphan' || inherited.every(isSelected) ? inherited : [];
+  return predecessor.propagationPolicy === 'Orphan' || inherited.every(isAllowed) ? inherited : [];
 }
 
 /** Follows a cluster that has joined again under another name. */

@@ -1,3 +1,4 @@
+import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import type { FederationPolicy } from '../../../api/federation-rights.ts';
 import type { KubeObject } from '../../../api/resource.ts';
@@ -137,6 +138,9 @@ async function start(context: AddonContext, manager: ComponentManager): Promise<
     for (const policy of [...policies.propagation(undefined), ...policies.override(undefined)])
       reportSelectors(policy, (kind) => served.has(kind) && !before.has(kind));
   });
+  // The catalog does not report the deletion of a CRD that served no version.
+  const onDelete = () => replan(storedKeys().filter((key) => !templates.typeOf(key)));
+  manager.defer('definitions', informers.informer(customresourcedefinitions).addHandler({ onDelete }));
   const hubNamespaces = informers.informer(namespaces);
   const onUpdate = (before: KubeObject, { metadata }: KubeObject) => {
     if (!deepEqual(before.metadata.labels, metadata.labels)) replanNamespace(metadata.name);

@@ -1,8 +1,11 @@
+import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../api/errors.ts';
+import { model } from '../../../api/model.ts';
 import type { ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
-import { kindKey, parseTemplateKey } from '../api/names.ts';
+import type { InformerFactory } from '../../../client/informer.ts';
+import { kindKey, parseTemplateKey, type TemplateRef } from '../api/names.ts';
 import type { Placement } from '../api/placement.ts';
 import type { Deletions } from './deletions.ts';
 import type { Fleet } from './fleet.ts';
@@ -12,6 +15,7 @@ import type { Templates } from './templates.ts';
 
 export interface FinalizerOptions {
   readonly client: Client;
+  readonly informers: InformerFactory;
   readonly fleet: Fleet;
   readonly templates: Templates;
   readonly placements: Placements;
@@ -25,28 +29,42 @@ export type Finalized =
   /** The user deleted only the Placement, or its template together with the dependents. */
   | { readonly outcome: 'reset' | 'cascaded'; readonly spec: Placement['spec'] };
 
-/** The add-on may list every kind, but not get it. */
-async function readUncached(client: Client, type: ResourceType, namespace: string, name: string) {
+/** The add-on may list every kind, but not get it. Undefined if the kind is not served. */
+async function listByName(client: Client, type: ResourceType, namespace: string, name: string) {
   const options = { fieldSelector: `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`, metadataOnly: true };
-  return (await client.resource(type).list(namespace, options).catch(unlessNotFound))?.items[0];
+  return (await client.resource(type).list(namespace, options).catch(unlessNotFound))?.items;
 }
+
+const isCompiledIn = ({ group }: TemplateRef) => model.groups.some((one) => one.group === group && !one.addOn);
+
+const hasDefinition = (informers: InformerFactory, { group, kind }: TemplateRef) =>
+  informers
+    .informer(customresourcedefinitions)
+    .store.list()
+    .some(({ spec }) => spec.group === group && spec.names.kind === kind);
 
 /** Deletes a Placement that is being deleted or has lost its template, once a TemplateDeletion says what the user asked for. */
 export async function finalizePlacement(
-  { client, fleet, templates, placements, deletions }: FinalizerOptions,
+  { client, informers, fleet, templates, placements, deletions }: FinalizerOptions,
   key: string,
   type: ResourceType | undefined,
   preserve: boolean,
 ): Promise<Finalized> {
-  const { namespace, name } = parseTemplateKey(key);
-  const template = type && (await readUncached(client, type, namespace, name));
+  const ref = parseTemplateKey(key);
+  const { namespace, name } = ref;
+  const listed = type && (await listByName(client, type, namespace, name));
   const placement = await placements.refresh(key);
   if (!placement) return { outcome: 'gone' };
   const { spec, metadata } = placement;
-  const fate = templateFate(placement, template, templates.observedCascade(key, spec.templateUid));
+  // A kind that is not served still has its objects, unless its CRD was deleted.
+  const isUnserved = !listed && (hasDefinition(informers, ref) || isCompiledIn(ref));
+  if (isUnserved && !metadata.deletionTimestamp) return { outcome: 'waiting' };
+  const fate = isUnserved
+    ? 'unrecorded'
+    : templateFate(placement, listed?.[0], templates.observedCascade(key, spec.templateUid));
   if (fate === 'alive') {
     // The namespace controller may delete the Placement first, and the template's deletion must still be recorded.
-    const parent = namespace ? await readUncached(client, namespaces, '', namespace) : undefined;
+    const parent = namespace ? (await listByName(client, namespaces, '', namespace))?.[0] : undefined;
     if (!metadata.deletionTimestamp || parent?.metadata.deletionTimestamp) return { outcome: 'waiting' };
     await placements.delete(key);
     return { outcome: 'reset', spec };

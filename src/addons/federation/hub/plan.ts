@@ -7,13 +7,12 @@ import type { Cluster } from '../scheduling/eligibility.ts';
 import { type Decision, schedule } from '../scheduling/schedule.ts';
 import { configKinds, isBuiltIn, volumeKinds } from '../templates/data-kinds.ts';
 import { dependenciesOf, hasVolumes, isWorkload, podOf, replicasOf, runsOnce } from '../templates/workload.ts';
+import { clustersWithData } from './claim-affinity.ts';
 import { formerClusters } from './former-clusters.ts';
-import { type History, heldAssignments, recordedAssignments } from './held-assignments.ts';
+import { type History, heldAssignments, isRestored, isUnconfirmed, recordedAssignments } from './held-assignments.ts';
 
 export interface PlanInput extends History {
   readonly key: string;
-  /** Members that might have a copy which the hub has not seen yet. */
-  readonly unlisted: readonly string[];
   /** Clusters from which the user has withdrawn the template, or the workload that needed it. */
   readonly withdrawnFrom: ReadonlyMap<string, 'Withdraw' | 'Release'>;
   hasWritten(cluster: string): boolean;
@@ -23,8 +22,11 @@ export interface PlanInput extends History {
   readonly neededIn: readonly string[];
   /** Clusters with a workload of the same policy and namespace. */
   readonly siblingsIn: readonly string[];
+  /** The clusters in which a PersistentVolumeClaim may hold data. */
+  dataIn(claimKey: string): readonly string[];
   free(cluster: string, pod: Pod | undefined): number;
   ready(cluster: string): number;
+  readonly now: number;
 }
 
 export interface Plan extends Pick<Decision, 'reasons' | 'problem' | 'recheckAt'> {
@@ -33,7 +35,12 @@ export interface Plan extends Pick<Decision, 'reasons' | 'problem' | 'recheckAt'
   readonly waits?: boolean;
   /** A ResourceQuota of the hub that does not limit the copies. */
   readonly quotaProblem?: string;
+  /** Why no copy may be created, since the hub was restored. */
+  readonly hold?: string;
 }
+
+const MAY_HAVE_RUN =
+  'the hub was restored, and it may have run since the backup; to run it, delete and create the template';
 
 /** Stands for the workloads of one policy in one namespace. Template keys never start with "@". */
 export const siblingGroup = (claim: Claim, namespace: string): string => `@${claim.policy}/${namespace}`;
@@ -61,6 +68,11 @@ export function plan(input: PlanInput): Plan {
     before.filter(({ replicas, draining }) => replicas > 0 || !draining).map((one) => [one.cluster, one.replicas]),
   );
   const waits = claim && pinned && before.length === 0 && input.unlisted.length > 0;
+  const doubts = pinned && !runsOnce(kind) && input.unlisted.length > 0 && isUnconfirmed(input);
+  const mayHaveRun = runsOnce(kind) && isRestored(input);
+  const references = dependenciesOf(kind, template);
+  const candidates =
+    pinned && before.length === 0 ? clustersWithData(references, input.dataIn, rules, clusters) : clusters;
   const isSingle = runsOnce(kind) || kind === 'batch/CronJob';
   const decision =
     claim && !follows && !waits
@@ -70,7 +82,7 @@ export function plan(input: PlanInput): Plan {
           pinned,
           runsOnce: runsOnce(kind),
           seeds: { selection: siblingGroup(claim, ref.namespace), remainder: key },
-          clusters,
+          clusters: candidates,
           free: (cluster) => input.free(cluster, podOf(kind, template)),
           previous:
             previous?.claim || pinned
@@ -92,6 +104,8 @@ export function plan(input: PlanInput): Plan {
   });
   const own = recordedAssignments(input, drained, before, pinned);
   const reasons = new Map(decision?.reasons);
+  for (const cluster of clusters)
+    if (decision && !candidates.includes(cluster)) reasons.set(cluster.name, 'its claims have their data elsewhere');
   const followers: Assignment[] = [];
   for (const { name: cluster } of clusters) {
     if (own.some((assignment) => assignment.cluster === cluster)) continue;
@@ -102,7 +116,7 @@ export function plan(input: PlanInput): Plan {
       reasons.set(cluster, isReferenced ? 'a workload here references it' : 'a workload of the same policy runs here');
     else if (!decision && !waits) reasons.set(cluster, 'no workload here needs it');
   }
-  const dependencies = (claim?.propagateDeps === false ? [] : dependenciesOf(kind, template)).filter(
+  const dependencies = (claim?.propagateDeps === false ? [] : references).filter(
     (one) => !claim?.withheld?.includes(kindKey(parseTemplateKey(one))),
   );
   const assignments = [...own, ...followers].sort((a, b) => (a.cluster < b.cluster ? -1 : 1));
@@ -120,12 +134,15 @@ export function plan(input: PlanInput): Plan {
   for (const { cluster, action } of former ?? [])
     if (action === 'Keep') reasons.set(cluster, `${reasons.get(cluster)}; its copy is kept`);
   const waiting = `it may already run in ${input.unlisted.join(', ')}, whose objects the hub has not listed yet`;
+  const isChecked = isRestored(input) && !doubts && !mayHaveRun;
+  const templateVersion = (isChecked ? undefined : previous?.templateVersion) ?? template.metadata.resourceVersion;
   return {
     spec: {
       template: ref,
       templateUid: template.metadata.uid,
       replicas: replicasOf(template),
       hasVolumes: (withVolumes && !runsOnce(kind)) || undefined,
+      templateVersion: pinned ? templateVersion : undefined,
       claim,
       assignments,
       formerClusters: former,
@@ -136,7 +153,8 @@ export function plan(input: PlanInput): Plan {
     reasons,
     problem: waits ? waiting : (decision?.problem ?? strandedProblem(kind, own, clusters)),
     recheckAt: decision?.recheckAt,
-    waits,
+    waits: waits || doubts,
+    hold: doubts ? waiting : mayHaveRun ? MAY_HAVE_RUN : undefined,
   };
 }
 

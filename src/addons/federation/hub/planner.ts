@@ -111,25 +111,34 @@ export class Planner {
     if (found && object && !deletions.isRecorded(key, object.metadata.uid)) await this.#plan(key, found.type, object);
     else this.#forget(key);
     if (!placements.get(key)) templates.forgetCascade(key);
-    const members = fleet.clusters.map(({ name }) => name);
+    // The members' copies of a kind that the hub has lost cannot be deleted, and are listed as unmanaged instead.
+    const members =
+      found || fleet.watches(kindKey(parseTemplateKey(key))) ? fleet.clusters.map(({ name }) => name) : [];
     await deletions.sync(key, members, Boolean(placements.get(key)?.spec.assignments?.length));
   }
 
   /** Returns whether the Placement is gone. */
   async #finalize(key: string, type: ResourceType | undefined): Promise<boolean> {
+    // A member can confirm the deletion before the Placement is gone, and must not get the copy back.
+    this.#targets.delete(key);
     const result = await finalizePlacement(this.#options, key, type, this.#preserving.clustersOf(key).length > 0);
-    if (result.outcome === 'waiting') {
-      this.#targets.delete(key);
-      return false;
-    }
+    if (result.outcome === 'waiting') return false;
     if (result.outcome === 'reset') {
-      const { template, templateUid, claim, assignments = [], formerClusters, dependencies } = result.spec;
+      const {
+        template,
+        templateUid,
+        templateVersion,
+        claim,
+        assignments = [],
+        formerClusters,
+        dependencies,
+      } = result.spec;
       const { clusters } = this.#options.fleet;
       const kept = runsOnce(kindKey(template))
         ? { claim, assignments }
         : { assignments: assignments.filter((one) => memberOf(one, clusters)) };
       if (claim && isClusterWide(claim.policy)) this.#resetPolicies.set(key, claim.policy);
-      this.#resets.set(key, { template, templateUid, formerClusters, dependencies, ...kept });
+      this.#resets.set(key, { template, templateUid, templateVersion, formerClusters, dependencies, ...kept });
       return true;
     }
     if (result.outcome === 'cascaded')
@@ -232,6 +241,7 @@ export class Planner {
       isRemoved: (cluster) => this.#removals.isDone(key, cluster),
       neededIn: this.#demand.clustersOf(key),
       siblingsIn: group ? this.#demand.clustersOf(group) : [],
+      dataIn: (claimKey) => this.#dataIn(claimKey),
       free: (cluster, pod) => (pod ? (fleet.members.get(cluster)?.capacity.free(pod) ?? 0) : 1),
       ready(cluster) {
         const { ready, recheckAt } = trustedReadiness(fleet.members.get(cluster), key, clock.now());
@@ -264,7 +274,12 @@ export class Planner {
       const isMissing = Boolean(fleet.members.get(name)?.copies.state(kind).type) && !copy(name);
       targets.set(
         name,
-        targetFor(await render(cluster, hasReplicas ? replicas + draining : undefined), assignment, isMissing),
+        targetFor(
+          await render(cluster, hasReplicas ? replicas + draining : undefined),
+          assignment,
+          isMissing,
+          decided.hold,
+        ),
       );
     }
 
@@ -302,6 +317,16 @@ export class Planner {
     if (runnableKinds.has(kind) && !isFederationTemplate(template)) return;
     const status = aggregateStatus(kind, template, reports, strategy === 'duplicated');
     if (status && !(await this.#options.status.write(key, type, template, status, !runningOnHub))) requeue(key, 20);
+  }
+
+  /** Where workloads use a claim, or else where it has copies. */
+  #dataIn(key: string): readonly string[] {
+    const { fleet, placements } = this.#options;
+    const used = this.#demand.clustersOf(key);
+    if (used.length > 0) return used;
+    const { assignments = [], formerClusters = [] } = placements.get(key)?.spec ?? {};
+    const copied = [...fleet.members.values()].filter(({ copies }) => copies.get(key)).map(({ name }) => name);
+    return [...[...assignments, ...formerClusters].map(({ cluster }) => cluster), ...copied];
   }
 
   /** A member that is slow to list its pods counts as empty, rather than delaying the others. */

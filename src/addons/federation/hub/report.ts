@@ -13,8 +13,15 @@ export interface CopyReport extends Report {
 }
 
 /** Adds what the Placement has recorded about a copy to its target. */
-export function targetFor(rendered: Rendered, { created, scaledFrom }: Assignment, isMissing: boolean): Rendered {
-  if ('problem' in rendered || (!created && !scaledFrom)) return rendered;
+export function targetFor(
+  rendered: Rendered,
+  { created, scaledFrom }: Assignment,
+  isMissing: boolean,
+  hold: string | undefined,
+): Rendered {
+  if ('problem' in rendered) return rendered;
+  if (hold && !created && !rendered.finished) return { problem: hold };
+  if (!created && !scaledFrom) return rendered;
   if (created && isMissing && !rendered.finished)
     return { problem: 'its copy has started and is gone; to run it again, delete and create the template' };
   return { ...rendered, scaledFrom, finished: rendered.finished || Boolean(created) };

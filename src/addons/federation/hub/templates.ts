@@ -99,8 +99,11 @@ export class Templates {
     for (const kind of this.#kinds) {
       const type = this.typeOf(kind);
       const old = this.#watches.get(kind);
-      if (!type || old?.informer.type.version === type.version) continue;
+      if (old?.informer.type.version === type?.version) continue;
       old?.remove();
+      this.#watches.delete(kind);
+      // The cache of a kind that is no longer served is stale.
+      if (!type) continue;
       const informer = this.#context.informers.informer(type);
       const notify = (object: KubeObject) => {
         const { namespace, name, uid } = object.metadata;

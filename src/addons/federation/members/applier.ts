@@ -1,4 +1,4 @@
-import { isConflict, unlessNotFound } from '../../../api/errors.ts';
+import { isConflict, isReason, unlessNotFound } from '../../../api/errors.ts';
 import type { ResourceType } from '../../../api/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { runController } from '../../../client/controller.ts';
@@ -150,6 +150,8 @@ export class Applier implements Running {
       return api.patch(namespace, name, { type: 'apply', body }, { fieldManager: FIELD_MANAGER, force: true });
     };
     const result = await write().catch(async (error: unknown) => {
+      if (copy && copy.templateUid !== templateUid && isReason(error, 'Invalid'))
+        throw new Error(`${error.message}; to replace the older copy, delete it with "skiff federation prune"`);
       if (copy || !isConflict(error)) throw error;
       copy = copyOf(type, await api.get(namespace, name), hubId);
       if (!copy.owned) throw new Error(`the member has its own ${type.kind} ${name}; delete or rename one of the two`);

@@ -36,6 +36,10 @@ export function affinityMismatch(
   return selector && !selector.matches(labels) ? `labels do not match ${selector}` : undefined;
 }
 
+/** Whether the affinities select a cluster, whatever its taints and health. */
+export const isSelected = (cluster: Cluster, rules: PlacementRules): boolean =>
+  standingOf(cluster, rules, 0, false).state !== 'excluded';
+
 /** `failedOver`: the workload has left this cluster already, and a restarted toleration must not bring it back. */
 export function standingOf(cluster: Cluster, rules: PlacementRules, now: number, failedOver: boolean): Standing {
   const mismatches = (rules.clusterAffinities ?? [rules.clusterAffinity]).map((one) => affinityMismatch(one, cluster));

@@ -41,6 +41,16 @@ const matchConditions = [
   { name: 'is-selected', expression: selected },
 ];
 
+/**
+ * `kubectl replace` sends a manifest, which has neither the label nor a UID. A request that is based on the stored
+ * object has its UID, and removes the label on purpose.
+ */
+const replacesTemplate = {
+  name: 'replaces-template',
+  expression: `oldObject != null && oldObject.metadata.?labels[?'${TEMPLATE_LABEL}'].orValue('') == 'true' &&
+  object.metadata.?uid.orValue('') == '' && !object.metadata.?labels[?'${TEMPLATE_LABEL}'].hasValue()`,
+};
+
 const mutation = {
   patchType: 'ApplyConfiguration',
   applyConfiguration: { expression: `Object{metadata: Object.metadata{labels: {'${TEMPLATE_LABEL}': 'true'}}}` },
@@ -55,18 +65,21 @@ export async function installAdmissionPolicies(client: Client, types: readonly R
     operations: ['CREATE', 'UPDATE'],
   }));
   const options = { fieldManager: FIELD_MANAGER, force: true };
-  for (const [i, params] of [propagationpolicies, clusterpropagationpolicies].entries()) {
-    const name = ADMISSION_POLICIES[i] ?? '';
+  for (const { name, params } of [
+    { name: ADMISSION_POLICIES.namespaced, params: propagationpolicies },
+    { name: ADMISSION_POLICIES.cluster, params: clusterpropagationpolicies },
+    { name: ADMISSION_POLICIES.replaced },
+  ]) {
     const policy = {
-      paramKind: { apiVersion: apiVersionOf(params), kind: params.kind },
+      paramKind: params && { apiVersion: apiVersionOf(params), kind: params.kind },
       matchConstraints: { resourceRules },
-      matchConditions,
+      matchConditions: params ? matchConditions : [replacesTemplate],
       mutations: [mutation],
       // The controller labels whatever admission missed, so a failure here need not block the hub's own workloads.
       failurePolicy: 'Ignore',
       reinvocationPolicy: 'IfNeeded',
     };
-    const binding = { policyName: name, paramRef: { selector: {}, parameterNotFoundAction: 'Allow' } };
+    const binding = { policyName: name, paramRef: params && { selector: {}, parameterNotFoundAction: 'Allow' } };
     const apply = (spec: object) => ({ type: 'apply', body: { metadata: { name }, spec } }) as const;
     await client.resource(mutatingadmissionpolicies).patch('', name, apply(policy), options);
     await client.resource(mutatingadmissionpolicybindings).patch('', name, apply(binding), options);
@@ -74,7 +87,7 @@ export async function installAdmissionPolicies(client: Client, types: readonly R
 }
 
 export async function removeAdmissionPolicies(client: Client): Promise<void> {
-  for (const name of ADMISSION_POLICIES) {
+  for (const name of Object.values(ADMISSION_POLICIES)) {
     await client.resource(mutatingadmissionpolicybindings).delete('', name).catch(unlessNotFound);
     await client.resource(mutatingadmissionpolicies).delete('', name).catch(unlessNotFound);
   }

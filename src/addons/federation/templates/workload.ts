@@ -1,4 +1,4 @@
-import type { Pod, PodTemplateSpec } from '../../../api/core/v1.gen.ts';
+import type { Pod, PodSpec, PodTemplateSpec, Volume } from '../../../api/core/v1.gen.ts';
 import { visitReferences } from '../../../api/pod-references.ts';
 import type { KubeObject } from '../../../api/resource.ts';
 import { templateKey } from '../api/names.ts';
@@ -64,13 +64,28 @@ const mentionsStorage = (value: unknown): boolean =>
   value !== null &&
   Object.entries(value).some(([name, child]) => storageField.test(name) || mentionsStorage(child));
 
+/** Volume sources that hold nothing beyond the pod's life. An inline CSI volume is ephemeral too. */
+const ephemeralSource = /^(configMap|csi|downwardAPI|emptyDir|ephemeral|gitRepo|image|projected|secret)$/;
+
+/** Whether a pod writes to storage that it names directly: a hostPath, an NFS export or a disk. */
+function writesTo(volume: Volume, { containers, initContainers = [] }: PodSpec): boolean {
+  const [source] = Object.keys(volume).filter((field) => field !== 'name');
+  if (!source || ephemeralSource.test(source) || valueAt(volume, source, 'readOnly')) return false;
+  if (volume.hostPath?.type === 'Socket' || volume.hostPath?.type === 'CharDevice') return false;
+  return [...containers, ...initContainers].some(({ volumeMounts = [] }) =>
+    volumeMounts.some(({ name, readOnly }) => name === volume.name && !readOnly),
+  );
+}
+
 /** For a custom resource, the field names in its spec are the only hint. */
 export function hasVolumes(kind: string, object: KubeObject): boolean {
   if (!isBuiltIn(kind) && !containerKinds.has(kind)) return mentionsStorage(valueAt(object, 'spec'));
-  return (
-    objectsAt(object, 'spec', 'volumeClaimTemplates').length > 0 ||
-    (podTemplateOf(kind, object)?.spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim)
-  );
+  if (objectsAt(object, 'spec', 'volumeClaimTemplates').length > 0) return true;
+  const pod = podTemplateOf(kind, object)?.spec;
+  // What a DaemonSet keeps in a hostPath belongs to the node.
+  const holdsData = (volume: Volume) =>
+    volume.persistentVolumeClaim || (pod && !(volume.hostPath && kind === 'apps/DaemonSet') && writesTo(volume, pod));
+  return pod?.volumes?.some(holdsData) ?? false;
 }
 
 const dependencyKinds: ReadonlyMap<string, string> = new Map([
