@@ -30,7 +30,10 @@ export class ResourceCatalog {
     this.#stop = this.#definitions.addHandler({
       onAdd: enqueue,
       onUpdate: (_old, definition) => enqueue(definition),
-      onDelete: ({ metadata }) => this.#set(metadata.name, undefined),
+      onDelete: ({ metadata }) => {
+        if (this.#keys.has(metadata.name)) this.#set(metadata.name, undefined);
+        else this.#notify();
+      },
     });
   }
 
@@ -46,6 +49,11 @@ export class ResourceCatalog {
   byKind(group: string, kind: string): CatalogEntry | undefined {
     const key = `${group}/${kind}`;
     return this.#builtin.get(key) ?? this.#custom.get(key);
+  }
+
+  /** Whether a custom resource's definition exists. Its objects then do too, even while no version is served. */
+  isDefined({ group, resource }: CatalogEntry): boolean {
+    return this.#definitions.store.get('', `${resource}.${group}`) !== undefined;
   }
 
   onChange(listener: () => void): () => void {
@@ -71,6 +79,10 @@ export class ResourceCatalog {
       this.#custom.set(key, shown);
       this.#keys.set(definition, key);
     }
+    this.#notify();
+  }
+
+  #notify(): void {
     for (const listener of this.#listeners) listener();
   }
 }

@@ -19,6 +19,8 @@ export class Monitors {
   readonly #catalog: ResourceCatalog;
   readonly #handler: ResourceEventHandler<KubeObject>;
   readonly #monitors = new Map<string, Monitor>();
+  /** What stopped monitors last saw, until their kind is served again or its definition is deleted. */
+  readonly #unserved = new Map<CatalogEntry, readonly KubeObject[]>();
 
   constructor(context: ControllerContext, catalog: ResourceCatalog, handler: ResourceEventHandler<KubeObject>) {
     this.#context = context;
@@ -34,10 +36,14 @@ export class Monitors {
       if (wanted.has(name)) continue;
       monitor.stop();
       this.#monitors.delete(name);
+      this.#unserved.set(monitor.type, monitor.informer.store.list());
+    }
+    for (const [type, objects] of this.#unserved) {
+      const isServed = this.#catalog.byKind(type.group, type.kind) !== undefined;
+      if (!isServed && this.#catalog.isDefined(type)) continue;
+      this.#unserved.delete(type);
       // Without its definition no object of a kind exists; the watch may have ended before it could say so.
-      const { group, kind } = monitor.type;
-      if (this.#catalog.byKind(group, kind)) continue;
-      for (const object of monitor.informer.store.list()) this.#handler.onDelete?.(object);
+      if (!isServed) for (const object of objects) this.#handler.onDelete?.(object);
     }
     for (const [name, type] of wanted) if (!this.#monitors.has(name)) this.#monitors.set(name, this.#start(type));
   }
