@@ -70,6 +70,17 @@ const configMaps = () => new Server('', 'v1', 'ConfigMap');
 const data = (values: Record<string, string>) => ({ metadata: { name: 'x' }, data: values });
 
 describe('apply', () => {
+  it('keeps a field that is applied as empty after its last member goes', () => {
+    const server = new Server('', 'v1', 'Pod');
+    const applied = (securityContext: object) =>
+      server.apply('a', {
+        metadata: { name: 'x' },
+        spec: { containers: [{ name: 'c', image: 'i', securityContext }] },
+      });
+    applied({ runAsUser: 1 });
+    expect(applied({})).toHaveProperty('spec.containers.0.securityContext', {});
+  });
+
   it('lets two managers share an object, and tells conflicts', () => {
     const server = configMaps();
     server.apply('a', data({ a: '1', b: '1' }));

@@ -132,7 +132,7 @@ function mergeLists(shape: ListShape, live: readonly unknown[], config: readonly
   return out.length === live.length && out.every((item, i) => item === live[i]) ? live : out;
 }
 
-/** The value without the fields of a set. */
+/** The value without the fields of a set. A map or list that is not in the set stays, even if it is left empty. */
 export function removeFields(shape: Shape, value: unknown, set: FieldSet): unknown {
   const without = (below: FieldSet, part: Shape, item: unknown) =>
     below.empty ? item : removeFields(part, item, below);
@@ -142,7 +142,7 @@ export function removeFields(shape: Shape, value: unknown, set: FieldSet): unkno
       const below = set.at(stepIn(shape, item));
       if (!below.member) list.push(without(below, itemsOf(shape), item));
     }
-    return list.length > 0 ? list : null;
+    return list;
   }
   // An atomic value cannot lose a part: it goes whole.
   if (shape.kind === 'leaf' || !isJsonObject(value)) return isJsonContainer(value) ? null : value;
@@ -152,7 +152,7 @@ export function removeFields(shape: Shape, value: unknown, set: FieldSet): unkno
     const below = set.at(nameStep(name));
     if (!below.member) setOwn(out, name, without(below, memberShape(shape, name), value[name]));
   }
-  return Object.keys(out).length > 0 ? out : null;
+  return out;
 }
 
 /** The shape that a step leads to. */
