@@ -86,6 +86,7 @@ test('PersistentVolumes CSI Conformance should apply changes to a pv/pvc status'
   expect(written.status.conditions).toMatchObject(updated);
   await cluster.waitFor(async () => {
     const { status, ...rest } = await volumes.get('', 'status');
+    if (status.phase === 'Pending') return undefined;
     const changed = { ...rest, status: { ...status, message: 'StatusUpdated' } };
     return await volumes.updateStatus(changed).catch(() => undefined);
   });

@@ -79,7 +79,9 @@ test('lost writes, late watches and restarts neither exceed quota nor admit anyt
   });
   observers.start();
 
-  for (let round = 0; round < 4; round++) {
+  // Whether a round preempts depends on the machine's speed.
+  let round = 0;
+  for (; round < 4 || (preemptions === 0 && round < 20); round++) {
     await restart();
     for (let i = 0; i < 6; i++) {
       const team = teams[Math.floor(random() * 2)] ?? expect.unreachable();
@@ -102,5 +104,5 @@ test('lost writes, late watches and restarts neither exceed quota nor admit anyt
   await expect.poll(() => allWorkloads.store.list().filter((one) => !isFinished(one)), { timeout: 30_000 }).toEqual([]);
   expect(violations).toEqual([]);
   expect(preemptions).toBeGreaterThan(0);
-  expect(allWorkloads.store.list().filter(({ metadata }) => metadata.name.startsWith('job-'))).toHaveLength(20);
+  expect(allWorkloads.store.list().filter(({ metadata }) => metadata.name.startsWith('job-'))).toHaveLength(5 * round);
 });
