@@ -27,6 +27,14 @@ const expected: Record<Restriction | 'none', string> = {
     example.com/permitted: 10.0.0.0/8, ::1/128
     example.com/requireLogin: yes
     example.com/disable-auth: false
+    example.com/ranges: ["10.0.0.0/8"]
+    example.com/allowed-subnets: office
+    example.com/trusted-ips: 10.0.0.0/8
+    example.com/zero-trust-auth: staff
+    haproxy.org/whitelist-subnets: 10.0.0.1
+    nginx.ingress.kubernetes.io/forwarded-auth-url: http://sso
+    networking.gke.io/security-policy: staff
+    example.com/public-auth: disabled
     auth-type: basic`,
   hosts: `
     nginx.ingress.kubernetes.io/auth-tls-secret: ca
@@ -34,6 +42,9 @@ const expected: Record<Restriction | 'none', string> = {
     nginx.ingress.kubernetes.io/ssl-passthrough: true
     traefik.ingress.kubernetes.io/router.tls.options: mtls
     haproxy.org/client-ca: ca
+    nginx.ingress.kubernetes.io/auth-tls-trusted-ca: ca
+    ingress.cilium.io/tls-passthrough: enabled
+    example.com/enableMTLS: true
     nginx.org/policies: staff
     alb.ingress.kubernetes.io/mutual-authentication: [{}]`,
   http: `
@@ -63,6 +74,20 @@ const expected: Record<Restriction | 'none', string> = {
     alb.ingress.kubernetes.io/ssl-policy: ELBSecurityPolicy-2016-08
     haproxy.org/cors-allow-origin: *
     konghq.com/strip-path: true
+    traefik.ingress.kubernetes.io/rule-type: PathPrefixStrip
+    traefik.frontend.rule.type: PathPrefixStrip
+    ingress.kubernetes.io/https-forwarding-rule: k8s2-fs-web
+    ingress.kubernetes.io/content-security-policy: default-src 'self'
+    ingress.kubernetes.io/frame-deny: true
+    ingress.kubernetes.io/browser-xss-filter: true
+    ingress.cilium.io/tls-passthrough: disabled
+    projectcontour.io/websocket-routes: /ws
+    appgw.ingress.kubernetes.io/rewrite-rule-set: headers
+    alb.ingress.kubernetes.io/manage-backend-security-group-rules: true
+    alb.ingress.kubernetes.io/subnets: subnet-1
+    nginx.org/set-real-ip-from: 10.0.0.0/8
+    example.com/trusted-proxies: 10.0.0.0/8
+    example.com/custom-tls: true
     nginx.ingress.kubernetes.io/enable-global-auth: false
     nginx.ingress.kubernetes.io/limit-whitelist: 10.0.0.0/8
     nginx.ingress.kubernetes.io/client-body-buffer-size: 1m`,

@@ -26,20 +26,24 @@ const CONTROLLER_PREFIX = words(String.raw`
 const ACCESS_NAME = words(String.raw`
   auth(?!or(s|ed)?\b) oidc openid jwt ldap saml \bsso\b \blogin\b htpasswd api-?key \bacls?\b \bwaf
   (allow|white|deny|black|block)-?list source-?(range|ip|cidr) \bip-?(restrict|filter|polic|allow|deny|block)
-  (allow(ed)?|den(y|ied)|block(ed)?|inbound)-(ip|cidr|addr|source|network|user|group|countr)
+  (allow(ed)?|den(y|ied)|block(ed)?|inbound)-(ip|cidr|addr|source|network|subnet|user|group|countr)
   snippet modsec middleware`);
 const HOST_NAME = words(String.raw`
-  auth-tls client-?(ca\b|cr[lt]|cert) verify-?client m-?tls mutual tls-options server-snippet passthrough`);
+  auth-tls client-?(ca\b|cr[lt]|cert) verify-?client \bm-?tls mutual tls-options server-snippet passthrough`);
 /** These are too common to mean anything under other prefixes. */
 const CONTROLLER_NAME = words(String.raw`
   owasp coraza app-protect plugin polic(y|ies) filter predicate routes \brules?\b entrypoints? security-group private internal
   access-(control|rule) \b(allow|deny|block)\b restrict \bgeo referer secure-link csrf \blua wasm modules override
   proxy-ssl-(verify|secret) (server|verify|secure)-ca\b ca-secret config-(back|front)end ^(methods|snis|headers|conditions)\b`);
+/** These contain a word of the lists above, but restrict nothing. */
 const TUNING_NAME = words(String.raw`
-  ^(enable-)?cors\b ^limit-(white|allow)list (ssl|lb|retry|balanc\w+|affinity|referrer)-policy real-?ip trust forwarded
-  ^allow-(websockets|spdy) subnet ^response-headers`);
+  ^(enable-)?cors\b ^limit-(white|allow)list (ssl|lb|retry|balanc\w+|affinity|referrer|content-security|features?|permissions)-policy
+  ^allow-(websockets|spdy) ^response-headers \brule-type$ forwarding-rule$ ^websocket-routes$ ^frame-deny$ xss-filter$
+  ^rewrite-rule-set ^manage-backend-security-group-rules$`);
+/** These list the addresses of proxies or of a load balancer, not of permitted clients. */
+const PROXY_ADDRESS_NAME = words(String.raw`real-?ip forwarded trusted-prox ^subnets?\b`);
 const MISTYPED_WORDS = ['auth', 'allowlist', 'whitelist', 'denylist', 'blacklist', 'snippet', 'middlewares'];
-const CIDR_LIST = /^[\da-f]*[.:][\da-f.:]*\/\d{1,3}([\s,]|$)/;
+const CIDR_LIST = /^(\[\s*)?["']?[\da-f]*[.:][\da-f.:]*\/\d{1,3}([\s,"'\]]|$)/;
 /** With these, "false" is the value that restricts. */
 const OPENS_NAME = /public|anonymous|unauthenticated|disable|skip|bypass|\bno-/;
 const PUBLIC_IN_POMERIUM = 'ingress.pomerium.io/allow_public_unauthenticated_access';
@@ -64,7 +68,7 @@ export function isTurnedOff(key: string, value: string): boolean {
   const { name } = split(key);
   if (value.trim() === '') return true;
   // An allow-list of "none" allows nobody.
-  return /^(false|off|none)$/i.test(value.trim()) && !OPENS_NAME.test(name) && !/(allow|white)-?list|^allow/.test(name);
+  return /^(false|off|none|disabled)$/i.test(value.trim()) && !OPENS_NAME.test(name) && !/(allow|white)-?list|^allow/.test(name);
 }
 
 export function restrictionOf(key: string, annotations: Readonly<Record<string, string>>): Restriction | undefined {
@@ -77,7 +81,9 @@ export function restrictionOf(key: string, annotations: Readonly<Record<string, 
   if (prefix.includes('pomerium') && annotations[PUBLIC_IN_POMERIUM] !== 'true') return 'paths';
   if (key === PUBLIC_IN_POMERIUM || isTurnedOff(key, value) || TUNING_NAME.test(name)) return undefined;
   if (HOST_NAME.test(name) || (isController && name === 'policies')) return 'hosts';
-  if (ACCESS_NAME.test(name) || CIDR_LIST.test(value) || name.split('-').some(isMistyped)) return 'paths';
+  if (ACCESS_NAME.test(name) || name.split('-').some(isMistyped)) return 'paths';
+  if (PROXY_ADDRESS_NAME.test(name)) return undefined;
+  if (CIDR_LIST.test(value)) return 'paths';
   if (!isController) return undefined;
   if (name === 'router-tls') return 'http';
   if (/^(router-entrypoints|frontend-entry-points|protocols)$/.test(name)) return restrictionOfPorts(value);
