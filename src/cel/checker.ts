@@ -3,7 +3,7 @@
 import { type Ast, type CallExpr, type ComprehensionExpr, type Expr, qualifiedName, type StructExpr } from './ast.ts';
 import type { CheckedAst, Reference } from './checked-ast.ts';
 import type { Environment } from './environment.ts';
-import { Inference } from './inference.ts';
+import { Inference, TypeBudgetExceeded } from './inference.ts';
 import type { Issue } from './issues.ts';
 import { type Locals, resolveFunction, resolveValue } from './name-resolution.ts';
 import {
@@ -36,13 +36,26 @@ interface Scope {
   report(node: { readonly id: number }, message: string): CelType;
 }
 
+/** Enough for lists nested 100 deep. */
+const BASE_STEPS = 50_000;
+const STEPS_PER_NODE = 100;
+
 /** Checks a parsed expression against an environment. */
 export function check(ast: Ast, env: Environment): Checked {
+  try {
+    return checkWithin(ast, env, BASE_STEPS + STEPS_PER_NODE * ast.offsets.length);
+  } catch (error) {
+    if (!(error instanceof TypeBudgetExceeded)) throw error;
+    return { issues: [{ message: 'the types of the expression are too large to check; nest fewer lists and maps' }] };
+  }
+}
+
+function checkWithin(ast: Ast, env: Environment, steps: number): Checked {
   const issues: Issue[] = [];
   const scope: Scope = {
     env,
     locals: new Map(),
-    inference: new Inference(),
+    inference: new Inference(steps),
     types: new Map(),
     references: new Map(),
     report({ id }, message) {
@@ -65,6 +78,7 @@ const mismatch = (wanted: CelType, found: CelType) =>
 
 function infer(expr: Expr, scope: Scope): CelType {
   const type = namedType(expr, scope) ?? composedType(expr, scope);
+  scope.inference.charge(type);
   scope.types.set(expr.id, type);
   return type;
 }

@@ -52,3 +52,33 @@ test('what is neither true nor false is an error', () => {
     'CEL result of type string could not be converted to bool: A100',
   );
 });
+
+const repeated = (count: number, make: (i: number) => string) => Array.from({ length: count }, (_, i) => make(i));
+
+test.each([
+  `[1]${'.map(x, {x: x})'.repeat(40)}.size() > 0`,
+  `cel.bind(a, 1, ${'cel.bind(a, {a: a}, '.repeat(40)}a && a${')'.repeat(41)}`,
+])('a selector whose types double at each step is refused', (expression) => {
+  expect(compileDeviceSelector(expression)).toEqual({ problem: expect.stringContaining('too large to check') });
+});
+
+test.each([
+  `${'['.repeat(100)}1${']'.repeat(100)}.size() > 0`,
+  repeated(500, (i) => `${i} < 2`).join(' || '),
+  repeated(100, (i) => `device.driver.matches('^gpu-${i}[a-z]{1,20}$')`).join(' || '),
+])('a long or deeply nested selector compiles', (expression) => {
+  expect(compileDeviceSelector(expression)).toHaveProperty('program');
+});
+
+test.each([
+  repeated(11, (i) => `device.driver.matches('a{999}${i}')`).join(' || '),
+  `device.driver.find(r'(?i)${'[B-\\x{1e942}]'.repeat(6)}') == ''`,
+])('the regular expressions of a selector are limited together', (expression) => {
+  expect(compileDeviceSelector(expression)).toEqual({ problem: expect.stringContaining('more than 10000 elements') });
+});
+
+test('regular expressions that a selector computes are limited too', () => {
+  const selector = compileDeviceSelector(`[${repeated(11, (i) => `'${i}'`)}].exists(s, 'b'.matches('a{999}' + s))`);
+  const answer = 'program' in selector ? deviceMatches(selector.program, 'example.com', gpu) : selector;
+  expect(answer).toMatchObject({ message: expect.stringContaining('more than 10000 elements') });
+});

@@ -3,8 +3,10 @@
 import type { Device, DeviceAttribute } from '../api/resource/v1.gen.ts';
 import { comparable } from '../schema/int64.ts';
 import { parseQuantity } from '../schema/quantity.ts';
+import { MAX_REGEXP_ELEMENTS, REGEXP_PROBLEM } from './devices.ts';
 import { CelQuantity, parseSemver } from './numbers.ts';
 import type { Program } from './program.ts';
+import { withRegExpBudget } from './regexp.ts';
 import { CelError, display, EntryMap, type Value, valueType } from './values.ts';
 
 const nothing = EntryMap.of([]);
@@ -56,7 +58,8 @@ export function deviceMatches(program: Program, driver: string, device: Device):
     ['attributes', byDomain(attributes, driver)],
     ['capacity', byDomain(capacity, driver)],
   ]);
-  const { value } = program.evaluate((name) => (name === 'device' ? variable : undefined));
+  const evaluate = () => program.evaluate((name) => (name === 'device' ? variable : undefined));
+  const { value } = withRegExpBudget(MAX_REGEXP_ELEMENTS, evaluate) ?? { value: new CelError(REGEXP_PROBLEM) };
   if (typeof value === 'boolean' || value instanceof CelError) return value;
   return new CelError(`CEL result of type ${valueType(value).name} could not be converted to bool: ${display(value)}`);
 }

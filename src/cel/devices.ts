@@ -1,15 +1,20 @@
 /** Selectors of devices. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
+import { LruMap } from '../utils/lru-map.ts';
 import { estimateCost } from './cost.ts';
 import type { Estimate } from './estimate.ts';
 import { kubernetesEnvironment } from './kubernetes.ts';
 import { bindingMacros } from './macros.ts';
 import { QUANTITY_TYPE } from './numbers.ts';
 import { objectOfTypes } from './object-types.ts';
-import { compile, type Program } from './program.ts';
+import { compileNow, type Program } from './program.ts';
+import { withRegExpBudget } from './regexp.ts';
 import { BOOL, type CelType, DYN, declaredTypeName, mapOf, STRING, structType } from './types.ts';
 
 /** What one selector may cost, estimated at its worst. */
 const MAX_COST = 1_000_000;
+/** Namespace users write selectors, and CEL's cost does not count compiling a pattern. */
+export const MAX_REGEXP_ELEMENTS = 10_000;
+export const REGEXP_PROBLEM = `its regular expressions expand to more than ${MAX_REGEXP_ELEMENTS} elements; use fewer or shorter ones`;
 const MAX_DOMAIN = 63;
 const MAX_ID = 32;
 const MAX_ENTRIES = 32;
@@ -45,11 +50,22 @@ const sizes = new Map<string, number>([
   ]),
 ]);
 
-/** A selector compiled, or what is wrong with it; too much cost is a complaint of its own kind. */
-export function compileDeviceSelector(
-  expression: string,
-): { readonly program: Program } | { readonly problem: string } | { readonly tooComplex: true } {
-  const compiled = compile(expression, environment);
+type CompiledSelector = { readonly program: Program } | { readonly problem: string } | { readonly tooComplex: true };
+
+const cache = new LruMap<string, CompiledSelector>(1024);
+/** The approximate size of a program, by the length of its source. */
+const BYTES_PER_CHARACTER = 32;
+
+/** A selector compiled, or what is wrong with it; too much cost is a complaint of its own kind. Results are cached. */
+export function compileDeviceSelector(expression: string): CompiledSelector {
+  const selector = cache.get(expression) ?? compileSelector(expression);
+  cache.set(expression, selector, expression.length * BYTES_PER_CHARACTER);
+  return selector;
+}
+
+function compileSelector(expression: string): CompiledSelector {
+  const compiled = withRegExpBudget(MAX_REGEXP_ELEMENTS, () => compileNow(expression, environment));
+  if (!compiled) return { problem: REGEXP_PROBLEM };
   if ('issues' in compiled) return { problem: `compilation failed: ${compiled.issues}` };
   const { ast } = compiled.program;
   if (ast.type.kind !== 'bool' && ast.type.name !== ANY.name) {

@@ -6,12 +6,31 @@ import { type CelType, DYN, ERROR, paramType, sameType, type TypeKind } from './
 
 const nullableKinds: ReadonlySet<TypeKind> = new Set(['null', 'opaque', 'struct', 'duration', 'timestamp']);
 
+/** Types can double with each macro, as in `[1].map(x, {x: x})`, so checking has a budget. */
+export class TypeBudgetExceeded extends Error {}
+
 /** The type variables of one expression. A variable only ever widens: from free to `int` to `dyn`, for example. */
 export class Inference {
   readonly #values = new Map<string, CelType>();
   /** Previous values of the variables that the current attempt has changed. */
   readonly #undo = new Map<string, CelType | undefined>();
   #count = 0;
+  #stepsLeft: number;
+
+  /** Methods throw TypeBudgetExceeded after visiting `steps` parts of types in total. */
+  constructor(steps: number) {
+    this.#stepsLeft = steps;
+  }
+
+  /** Charges for a type's size, which later passes over the expression pay too. */
+  charge(type: CelType): void {
+    this.#step();
+    for (const part of type.params) this.charge(part);
+  }
+
+  #step(): void {
+    if (--this.#stepsLeft < 0) throw new TypeBudgetExceeded();
+  }
 
   variable(): CelType {
     return paramType(`_var${this.#count++}`);
@@ -19,6 +38,7 @@ export class Inference {
 
   /** Replaces variables with their values, and free variables with `free` if it is given. */
   resolve(type: CelType, free?: CelType): CelType {
+    this.charge(type);
     return mapVariables(type, (variable) => {
       const value = this.#values.get(variable.name);
       return value ? this.resolve(value, free) : (free ?? variable);
@@ -70,6 +90,7 @@ export class Inference {
   }
 
   #join(a: CelType, b: CelType): CelType | undefined {
+    this.#step();
     const either = (kind: TypeKind) => a.kind === kind || b.kind === kind;
     if (either('param')) {
       const variable = b.kind === 'param' ? this.#widen(b, a) : this.#widen(a, b);
@@ -96,6 +117,7 @@ export class Inference {
   }
 
   #mentions(type: CelType, variable: CelType): boolean {
+    this.#step();
     const value = type.kind === 'param' ? this.#values.get(type.name) : undefined;
     return sameType(type, variable) || (value ? [value] : type.params).some((part) => this.#mentions(part, variable));
   }

@@ -104,7 +104,8 @@ export function compile(source: string, env: Environment): Compiled {
   return compiled;
 }
 
-function compileNow(source: string, env: Environment): Compiled {
+/** The same without the cache. */
+export function compileNow(source: string, env: Environment): Compiled {
   const parsed = parse(source, env.macros);
   if ('issues' in parsed) return { issues: displayIssues(source, parsed.issues) };
   const checked = check(parsed.ast, env);

@@ -21,7 +21,19 @@ const UNICODE_CLASS_SIZE = 50;
  * Whether a pattern has more than `limit` elements once its repeats are written out. The limit of re2js is fixed, and
  * lets a pattern of 10 kB take seconds and a gigabyte to compile.
  */
-export function expandsBeyond(pattern: string, limit: number): boolean {
+export const expandsBeyond = (pattern: string, limit: number): boolean => expandedSize(pattern, limit) > limit;
+
+/** Case folding visits every character of a range, which takes as long as compiling this many elements. */
+const FOLDED_RANGE_SIZE = 2000;
+const WIDE_RANGE = /-(?:\\x\{|[^\0-\u07ff])/g;
+
+/** The work of compiling a pattern, in elements. Not exact beyond `limit`. */
+export function compileCost(pattern: string, limit: number): number {
+  const folded = /\(\?[msU]*i/.test(pattern) ? (pattern.match(WIDE_RANGE)?.length ?? 0) : 0;
+  return expandedSize(pattern, limit) + folded * FOLDED_RANGE_SIZE;
+}
+
+function expandedSize(pattern: string, limit: number): number {
   const groupStarts: number[] = [];
   let size = (pattern.match(/\\p/gi)?.length ?? 0) * UNICODE_CLASS_SIZE;
   let operandStart = size;
@@ -36,9 +48,9 @@ export function expandsBeyond(pattern: string, limit: number): boolean {
       size += token.startsWith('\\Q') ? token.length : 1;
       operandStart = size - 1;
     }
-    if (size > limit) return true;
+    if (size > limit) break;
   }
-  return false;
+  return size;
 }
 
 /** Kubernetes accepts duplicate group names and re2js does not. Nothing here reads groups. */

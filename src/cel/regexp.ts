@@ -5,7 +5,7 @@
 import { createRequire } from 'node:module';
 import type { RE2JS } from 're2js';
 import { LruMap } from '../utils/lru-map.ts';
-import { expandsBeyond, withoutGroupNames } from './regexp-source.ts';
+import { compileCost, expandsBeyond, withoutGroupNames } from './regexp-source.ts';
 import { CelError } from './values.ts';
 
 const MAX_ELEMENTS = 50_000;
@@ -43,8 +43,36 @@ export class LinearRegExp {
 
 const cache = new LruMap<string, LinearRegExp | CelError>(512);
 
+/** Also for the shortest pattern. */
+const MIN_COST = 40;
+
+let budget: { left: number; readonly charged: Set<string> } | undefined;
+
+/** Runs synchronous code whose distinct patterns, cached or not, may have `elements` in total. Undefined beyond that. */
+export function withRegExpBudget<T>(elements: number, run: () => T): T | undefined {
+  const outer = budget;
+  const own = { left: elements, charged: new Set<string>() };
+  budget = own;
+  try {
+    const result = run();
+    return own.left < 0 ? undefined : result;
+  } finally {
+    budget = outer;
+  }
+}
+
+function isOverBudget(pattern: string): boolean {
+  if (!budget) return false;
+  if (budget.left >= 0 && !budget.charged.has(pattern)) {
+    budget.charged.add(pattern);
+    budget.left -= Math.max(MIN_COST, compileCost(pattern, budget.left));
+  }
+  return budget.left < 0;
+}
+
 /** The compiled pattern, or its syntax error. Results are cached. */
 export function compileRegExp(pattern: string): LinearRegExp | CelError {
+  if (isOverBudget(pattern)) return new CelError('too many or too large regular expressions');
   const cached = cache.get(pattern);
   if (cached) return cached;
   const compiled = compile(pattern);

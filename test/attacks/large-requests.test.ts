@@ -244,3 +244,23 @@ it('a JSON patch can change managedFields, and otherwise leaves them alone', asy
   const reduced = await patch({ op: 'remove', path: '/metadata/managedFields/0/fieldsV1/f:data/f:x' });
   expect(Object.keys(reduced.fieldsV1['f:data'])).toEqual(['.', 'f:y']);
 });
+
+it.each(['resourceclaims', 'resourceclaimtemplates'])(
+  'the selectors of %s are compiled in several turns',
+  async (kind) => {
+    const selectors = (i: number) =>
+      times(32, (j) => ({ cel: { expression: `'${kind}'.size() in [${times(99, () => i)}, ${j}]` } }));
+    const spec = {
+      devices: {
+        requests: times(8, (i) => ({ name: `r${i}`, exactly: { deviceClassName: 'c', selectors: selectors(i) } })),
+      },
+    };
+    const before = turns.given;
+    const reply = await server.ask('POST', `/apis/resource.k8s.io/v1/namespaces/default/${kind}`, {
+      metadata: { name: 'selectors' },
+      spec: kind === 'resourceclaims' ? spec : { spec },
+    });
+    expect(reply.status).toBe(201);
+    expect(turns.given - before).toBeGreaterThanOrEqual(3);
+  },
+);

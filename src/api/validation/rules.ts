@@ -4,7 +4,7 @@
  */
 
 import { type FieldError, isFull, Path } from '../../schema/field-error.ts';
-import { atOnce, type Steps } from '../../utils/turns.ts';
+import { atOnce, paced, type Steps } from '../../utils/turns.ts';
 import { Cursor } from './cursor.ts';
 import { type FieldOf, LazyRule, type OnValue, type Row, Rule, sequence, table } from './rule.ts';
 
@@ -94,6 +94,14 @@ export function writeValidator<T>(build: Build<T, Write<T>, undefined>): (object
 export function validator<T>(build: Build<T, Write<T>, undefined>): (object: T) => FieldError[] {
   const run = writeValidator<T>(build);
   return (object) => run(object);
+}
+
+/** Like `writeValidator`, for rules that defer work: it yields to the event loop if that takes long. */
+export function pacedValidator<T>(
+  build: Build<T, Write<T>, undefined>,
+): (object: T, old?: T) => FieldError[] | Promise<FieldError[]> {
+  const rule = define<T, Write<T>, undefined>(build);
+  return (object, old) => paced(validating(rule, object, { object, old }));
 }
 
 export function updateValidator<T>(build: Build<T, Update<T>, undefined>): (object: T, old: T) => FieldError[] {

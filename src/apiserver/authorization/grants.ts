@@ -143,6 +143,16 @@ export class GrantIndex {
     return this.#groups.get(name);
   }
 
+  /** The first binding of each distinct role that the groups have. */
+  rolesOfGroups(groups: readonly string[]): Map<string, Binding> {
+    const roles = new Map<string, Binding>();
+    for (const group of new Set(groups)) {
+      for (const [ref, [binding]] of this.#groups.get(group)?.byRole ?? [])
+        if (binding && !roles.has(ref)) roles.set(ref, binding);
+    }
+    return roles;
+  }
+
   /** The bindings that are for the user, each once. */
   bindingsOf(user: UserInfo): Iterable<Binding> {
     const found = new Set<Binding>();

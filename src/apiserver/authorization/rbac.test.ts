@@ -263,3 +263,23 @@ test.each([
 ])('%s: %s', (request, message) => {
   expect(forbidden(ask(request), '').message).toBe(message);
 });
+
+test('a role that many groups of a user have is searched once', () => {
+  const groups = Array.from({ length: 500 }, (_, i) => `g${i}`);
+  let searches = 0;
+  const counted: PolicyRule = {
+    ...rule('get', 'core', 'pods'),
+    get verbs() {
+      searches++;
+      return ['get'];
+    },
+  };
+  const rbac = new RbacAuthorizer();
+  rbac.set(role('ns', 'r', counted));
+  rbac.set(bind('ns', 'b', 'Role', 'r', ...groups.map((name) => ({ kind: 'Group', apiGroup, name }))));
+  searches = 0;
+  expect(rbac.authorize(ask(`u,${groups} list pods in ns`)).allowed).toBe(false);
+  expect(searches).toBeLessThan(5);
+  expect(rbac.authorize(ask(`u,${groups} get pods in ns`)).allowed).toBe(true);
+  expect(rbac.authorize(ask(`u,${groups.map((name) => `not-${name}`)} get pods in ns`)).allowed).toBe(false);
+});

@@ -21,6 +21,8 @@ const scoped = (namespace: string, name: string): string => `${namespace}/${name
 const none: readonly Binding[] = [];
 /** Kubernetes lists a role's rules once for each binding. Beyond this many rules, a role is listed once. */
 const MAX_REPEATED_RULES = 1000;
+/** An access review may name any number of groups. Beyond this many, a role that several have is searched once. */
+const MANY_GROUPS = 16;
 const noOpinion: AuthorizerDecision = { allowed: false, reason: '' };
 
 /**
@@ -98,6 +100,11 @@ export class RbacAuthorizer implements Authorizer, RuleResolver {
     const { name, groups } = attributes.user;
     const found = index.ofUser(name)?.find(attributes, combined, any, this.#generation, this.#find);
     if (found) return found;
+    if (groups.length > MANY_GROUPS) {
+      for (const [ref, binding] of index.rolesOfGroups(groups))
+        if (this.#find(ref)?.find(attributes, combined, any)) return binding;
+      return undefined;
+    }
     for (const group of groups) {
       const other = index.ofGroup(group)?.find(attributes, combined, any, this.#generation, this.#find);
       if (other) return other;

@@ -31,20 +31,20 @@ test.each([
     'device.attributes["a"].all(k, device.attributes["a"].all(l, device.attributes["a"].all(m, k.matches(l + m))))',
     'Forbidden: too complex, exceeds cost limit',
   ],
-])('selector %s', (expression, body) => {
-  const found = validateResourceClaim(selecting(expression)).map((error) => [error.field, error.body]);
+])('selector %s', async (expression, body) => {
+  const found = (await validateResourceClaim(selecting(expression))).map((error) => [error.field, error.body]);
   expect(found).toEqual(body === undefined ? [] : [[AT, body]]);
 });
 
-test('a reference names a request, or an alternative of one', () => {
+test('a reference names a request, or an alternative of one', async () => {
   const requests = [
     { name: 'q', firstAvailable: [{ name: 's', deviceClassName: 'c', allocationMode: 'All' as const }] },
   ];
   const constraint = (name: string) =>
     validateResourceClaim(claim({ requests, constraints: [{ requests: [name], matchAttribute: 'a.b/c' }] }));
-  expect(constraint('q/s')).toEqual([]);
-  expect(constraint('q')).toEqual([]);
-  expect(constraint('q/t')).toHaveLength(1);
+  expect(await constraint('q/s')).toEqual([]);
+  expect(await constraint('q')).toEqual([]);
+  expect(await constraint('q/t')).toHaveLength(1);
 });
 
 test('a capacity that is shared is asked for in steps', () => {

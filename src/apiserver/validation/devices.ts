@@ -27,10 +27,11 @@ import {
   when,
 } from '../../api/validation/rules.ts';
 import { compileDeviceSelector } from '../../cel/devices.ts';
-import { fieldErrors } from '../../schema/field-error.ts';
+import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
 import { asGiven } from '../../schema/given-empty.ts';
 import { isJsonObject } from '../../schema/json.ts';
 import { contains } from '../../utils/lookup.ts';
+import type { Steps } from '../../utils/turns.ts';
 import { csiDriverName } from './volume-sources.ts';
 
 export const MAX_CONFIG = 32;
@@ -87,12 +88,17 @@ export const attributeName = define<string>(() =>
   }),
 );
 
-const withinCost = custom<string>((expression, _parent, _context, cursor) => {
+function* selectorErrors(expression: string, path: Path): Steps<FieldError[]> {
+  yield;
   const compiled = compileDeviceSelector(expression);
-  if ('problem' in compiled) cursor.invalid(expression, compiled.problem);
-  else if ('tooComplex' in compiled)
-    cursor.errors.push(fieldErrors.forbidden(cursor.path, 'too complex, exceeds cost limit'));
-});
+  if ('problem' in compiled) return [fieldErrors.invalid(path, expression, compiled.problem)];
+  return 'tooComplex' in compiled ? [fieldErrors.forbidden(path, 'too complex, exceeds cost limit')] : [];
+}
+
+/** Deferred, because a claim may have thousands of selectors. */
+const withinCost = custom<string>((expression, _parent, _context, cursor) =>
+  cursor.defer(selectorErrors(expression, cursor.path)),
+);
 
 export const deviceSelectors = define<readonly DeviceSelector[]>(() =>
   listOfAtMost(32, {

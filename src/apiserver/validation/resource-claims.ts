@@ -40,11 +40,11 @@ import {
   optional,
   orElse,
   orEmpty,
+  pacedValidator,
   rules,
   type Update,
   union,
   updateValidator,
-  validator,
   when,
   withContext,
 } from '../../api/validation/rules.ts';
@@ -163,7 +163,7 @@ const deviceClaim = define<DeviceClaim>(() =>
   }),
 );
 
-export const validateResourceClaim = validator<ResourceClaim>(() => ({ spec: { devices: deviceClaim } }));
+export const validateResourceClaim = pacedValidator<ResourceClaim>(() => ({ spec: { devices: deviceClaim } }));
 export const validateResourceClaimUpdate = updateValidator<ResourceClaim>(() => ({
   spec: immutable(
     ({ old }) => old.spec,
@@ -171,22 +171,17 @@ export const validateResourceClaimUpdate = updateValidator<ResourceClaim>(() => 
   ),
 }));
 
-const template = define<ResourceClaimTemplate>(() => ({
+export const validateResourceClaimTemplate = pacedValidator<ResourceClaimTemplate>(() => ({
   spec: { metadata: claimTemplateMetadata, spec: { devices: deviceClaim } },
 }));
+export const validateResourceClaimTemplateUpdate = updateValidator<ResourceClaimTemplate>(() => ({
+  spec: immutable(
+    ({ old }) => old.spec,
+    (spec) => goValue('ResourceClaimTemplateSpec', spec),
+  ),
+}));
 
-export const validateResourceClaimTemplate = validator<ResourceClaimTemplate>(() => template);
-export const validateResourceClaimTemplateUpdate = updateValidator<ResourceClaimTemplate>(() => [
-  template,
-  {
-    spec: immutable(
-      ({ old }) => old.spec,
-      (spec) => goValue('ResourceClaimTemplateSpec', spec),
-    ),
-  },
-]);
-
-export const validateDeviceClass = validator<DeviceClass>(() => ({
+export const validateDeviceClass = pacedValidator<DeviceClass>(() => ({
   spec: {
     selectors: deviceSelectors,
     config: listOfAtMost(MAX_CONFIG, deviceConfiguration),

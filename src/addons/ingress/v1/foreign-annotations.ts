@@ -68,7 +68,11 @@ export function isTurnedOff(key: string, value: string): boolean {
   const { name } = split(key);
   if (value.trim() === '') return true;
   // An allow-list of "none" allows nobody.
-  return /^(false|off|none|disabled)$/i.test(value.trim()) && !OPENS_NAME.test(name) && !/(allow|white)-?list|^allow/.test(name);
+  return (
+    /^(false|off|none|disabled)$/i.test(value.trim()) &&
+    !OPENS_NAME.test(name) &&
+    !/(allow|white)-?list|^allow/.test(name)
+  );
 }
 
 export function restrictionOf(key: string, annotations: Readonly<Record<string, string>>): Restriction | undefined {

@@ -63,9 +63,9 @@ export const resourceClaim = define<ResourceClaim>({
     claim.status = {};
   },
   prepareForUpdate: keepStatus<ResourceClaim>,
-  validateCreate: (claim, { namespaceLabels }) => [
+  validateCreate: async (claim, { namespaceLabels }) => [
     ...checkAdminRequests(claim.spec.devices?.requests, () => namespaceLabels(claim.metadata.namespace ?? '')),
-    ...validateResourceClaim(claim),
+    ...(await validateResourceClaim(claim)),
   ],
   validateUpdate: validateResourceClaimUpdate,
   subresources: {
@@ -88,19 +88,23 @@ export const resourceClaim = define<ResourceClaim>({
 
 export const resourceClaimTemplate = define<ResourceClaimTemplate>({
   setDefaults: ({ spec }) => setClaimDefaults(spec.spec),
-  validateCreate: (template, { namespaceLabels }) => [
+  validateCreate: async (template, { namespaceLabels }) => [
     ...checkAdminRequests(template.spec.spec.devices?.requests, () =>
       namespaceLabels(template.metadata.namespace ?? ''),
     ),
-    ...validateResourceClaimTemplate(template),
+    ...(await validateResourceClaimTemplate(template)),
   ],
-  validateUpdate: validateResourceClaimTemplateUpdate,
+  validateUpdate: async (template, old) => {
+    const changes = validateResourceClaimTemplateUpdate(template, old);
+    // An unchanged spec is not checked again, so one stored before a limit existed can lose its finalizers.
+    return changes.length > 0 ? [...(await validateResourceClaimTemplate(template)), ...changes] : changes;
+  },
   tableCells: nameAndAge,
 });
 
 export const deviceClass = define<DeviceClass>({
   ...countsChanges,
-  validateCreate: validateDeviceClass,
+  validateCreate: (deviceClass) => validateDeviceClass(deviceClass),
   validateUpdate: validateDeviceClass,
   tableCells: nameAndAge,
 });
