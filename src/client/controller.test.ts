@@ -1,5 +1,5 @@
 import { pino } from 'pino';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { meterStalls } from '../../test/support/stalls.ts';
 import { errors } from '../api/errors.ts';
 import { FakeClock, settle } from '../utils/clock.ts';
@@ -70,4 +70,20 @@ test('workers whose reconciles never wait for I/O yield to the event loop', asyn
   await settle();
   await controller.stop();
   expect([done, meter.longest]).toEqual([200, 10]);
+});
+
+test('a controller keeps working while its program uses fake timers', async () => {
+  const meter = meterStalls();
+  const queue = new WorkQueue({ name: 'test', clock: new FakeClock() });
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const reconcile = async (key: string) => {
+    meter.spend(20);
+    if (key === 'last') resolve(key);
+  };
+  vi.useFakeTimers({ toFake: ['setImmediate'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const controller = runController({ name: 'test', queue, workers: 1, log: silent, reconcile });
+  for (const key of ['first', 'second', 'last']) queue.add(key);
+  expect(await promise).toBe('last');
+  await controller.stop();
 });

@@ -10,6 +10,7 @@ import { GuardedWork, templateOf } from '../client/work-guard.ts';
 import type { Clock } from '../utils/clock.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Registry } from '../utils/metrics.ts';
+import { turns } from '../utils/turns.ts';
 import { Binder } from './binder.ts';
 import { Cache } from './cache/cache.ts';
 import { PodGroups } from './cache/pod-groups.ts';
@@ -221,7 +222,7 @@ class Scheduler implements RunningScheduler {
       const item = this.#queue.pop();
       if (!item) return;
       this.#scheduleGuarded(item);
-      if (isEarly || performance.now() > end) {
+      if (isEarly || (!turns.isUntimed && performance.now() > end)) {
         if (this.#queue.canPop) this.#wake();
         return;
       }

@@ -17,10 +17,11 @@ import { type SimulatedNodes, startSimulatedNodes } from '../kubelet/simulated/s
 import type { NodeGroup, Simulation } from '../kubelet/simulated/simulation.ts';
 import { readSchedulerConfiguration } from '../scheduler/config/read.ts';
 import { MemoryStore } from '../store/memory.ts';
-import { type Clock, realClock, settle } from '../utils/clock.ts';
+import { type Clock, FakeClock, realClock, settle } from '../utils/clock.ts';
 import { type Logger, silent } from '../utils/log.ts';
 import { startLargeGarbagePacer } from '../utils/memory-reclaimer.ts';
 import { processMemory } from '../utils/process-memory.ts';
+import { turns } from '../utils/turns.ts';
 import { serveHttps } from './https.ts';
 import { waitFor } from './wait-for.ts';
 
@@ -94,6 +95,7 @@ const SERVICE_RANGE = '10.96.0.0/16';
 
 async function start(options: TestClusterOptions, manager: ComponentManager): Promise<TestCluster> {
   const { clock = realClock, log = silent, random } = options;
+  if (random && clock instanceof FakeClock) manager.defer('untimed-turns', turns.stopTiming());
   const simulation = options.simulation ? readSimulation(options.simulation, 'simulation') : {};
   const addons = (options.addons ?? []).filter((name) => name !== metricsServer.name).map(addonNamed);
   const features = featuresOf(new Set(options.featureGates));

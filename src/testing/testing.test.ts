@@ -1,11 +1,12 @@
-import { afterEach, describe, expect, it } from 'vitest';
-import { replicasets } from '../api/apps/v1.gen.ts';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { deployments, replicasets } from '../api/apps/v1.gen.ts';
 import { jobs } from '../api/batch/v1.gen.ts';
 import { configmaps, nodes, pods } from '../api/core/v1.gen.ts';
 import { isNotFound } from '../api/errors.ts';
 import { createHttpClient } from '../client/http/http-client.ts';
 import { parseKubeconfig } from '../client/http/kubeconfig.ts';
 import { FakeClock, realClock, settle } from '../utils/clock.ts';
+import { seededRandom } from '../utils/seeded-random.ts';
 import { startCluster, type TestCluster, type TestClusterOptions } from './index.ts';
 
 let cluster: TestCluster | undefined;
@@ -101,4 +102,24 @@ describe('startCluster', () => {
       process.getActiveResourcesInfo().filter((r) => r !== 'Timeout' && r !== 'Immediate').length,
     ).toBeLessThanOrEqual(before);
   });
+});
+
+it('a seeded run with a FakeClock repeats, however slow the machine is', async () => {
+  const run = async (msPerReading: number) => {
+    let now = performance.now();
+    using _ = vi.spyOn(performance, 'now').mockImplementation(() => (now += msPerReading));
+    const clock = new FakeClock();
+    const { client, stop } = await start({ nodes: 3, clock, random: seededRandom(1) });
+    for (const name of ['a', 'b']) {
+      const spec = { replicas: 8, selector: { matchLabels: { app: 'a' } }, template };
+      await client.resource(deployments).create('default', { metadata: { name }, spec });
+    }
+    await clock.advance(1000);
+    const { items } = await client.resource(pods).list('default');
+    await stop();
+    return items.map(({ metadata, spec }) => `${metadata.name} ${spec.nodeName}`);
+  };
+  const fast = await run(0);
+  expect(fast).toHaveLength(16);
+  expect(await run(1)).toEqual(fast);
 });

@@ -1,3 +1,4 @@
+import { afterMicrotasks, setImmediate } from './event-loop.ts';
 import { turns } from './turns.ts';
 
 /** How long background work may run in one iteration of the event loop. */
@@ -5,11 +6,6 @@ const SLICE_MS = 8;
 /** `settleInSlices` starts more runs together while that takes less than this. */
 const GROUP_MS = 2;
 const MAX_GROUP = 32;
-
-/** Calls `run` once the microtask queue is empty: Node runs ticks that a microtask has queued only then. */
-export function afterMicrotasks(run: () => void): void {
-  queueMicrotask(() => process.nextTick(run));
-}
 
 /**
  * Shares the event loop between requests and the background work of the whole process. In-process API calls resolve
@@ -23,6 +19,7 @@ class TimeSlices {
 
   /** Whether this iteration's slice is used up. Long loops ask between steps, and call `enter` if so. */
   get over(): boolean {
+    if (turns.isUntimed) return false;
     const now = performance.now();
     if (this.#until === undefined) {
       this.#until = now + SLICE_MS;
@@ -79,7 +76,8 @@ export async function settleInSlices<T, R>(
     next += size;
     if (next >= items.length) break;
     await new Promise<void>(afterMicrotasks);
-    size = performance.now() - began < GROUP_MS ? Math.min(size * 2, MAX_GROUP) : Math.ceil(size / 2);
+    size =
+      turns.isUntimed || performance.now() - began < GROUP_MS ? Math.min(size * 2, MAX_GROUP) : Math.ceil(size / 2);
   }
   return (await Promise.all(groups)).flat();
 }

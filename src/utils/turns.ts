@@ -1,3 +1,5 @@
+import { setImmediate } from './event-loop.ts';
+
 /**
  * Long work cut into pieces, of all requests together one in a turn of the event loop: however many lists are printed
  * at a time, whoever asks for a little waits for one piece at most, not for one of each.
@@ -12,6 +14,18 @@ class Turns {
   readonly #starting: (() => void)[] = [];
   /** Turns given so far. */
   given = 0;
+  #untimed = 0;
+
+  /** Whether work never yields for having taken long. */
+  get isUntimed(): boolean {
+    return this.#untimed > 0;
+  }
+
+  /** Until the result is called, the order of work does not depend on real time, so a seeded run repeats. */
+  stopTiming(): () => void {
+    this.#untimed++;
+    return () => void this.#untimed--;
+  }
 
   /** Whether anybody waits for a turn. */
   get busy(): boolean {
@@ -38,7 +52,7 @@ class Turns {
 
   /** Whether work that began at `since` (performance.now()) has had its share of a turn and should take the next. */
   over(since: number): boolean {
-    return performance.now() - since > SHARE_MS;
+    return !this.isUntimed && performance.now() - since > SHARE_MS;
   }
 
   readonly #give = (): void => {
@@ -58,11 +72,11 @@ export class Pacer {
 
   /** Until when it may work, on performance.now()'s clock. */
   get until(): number {
-    return this.#until;
+    return turns.isUntimed ? Number.POSITIVE_INFINITY : this.#until;
   }
 
   get over(): boolean {
-    return performance.now() > this.#until;
+    return performance.now() > this.until;
   }
 
   async rest(): Promise<void> {
