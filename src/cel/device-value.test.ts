@@ -82,3 +82,11 @@ test('regular expressions that a selector computes are limited too', () => {
   const answer = 'program' in selector ? deviceMatches(selector.program, 'example.com', gpu) : selector;
   expect(answer).toMatchObject({ message: expect.stringContaining('more than 10000 elements') });
 });
+
+test('the cache of selectors counts the memory of their types', () => {
+  const nested = (i: number) => `${'['.repeat(100)}${i}${']'.repeat(100)}.size() > 0`;
+  const first = compileDeviceSelector(nested(0));
+  expect(compileDeviceSelector(nested(0))).toBe(first);
+  for (let i = 1; i < 20; i++) compileDeviceSelector(nested(i));
+  expect(compileDeviceSelector(nested(0))).not.toBe(first);
+});

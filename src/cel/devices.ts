@@ -6,7 +6,7 @@ import { kubernetesEnvironment } from './kubernetes.ts';
 import { bindingMacros } from './macros.ts';
 import { QUANTITY_TYPE } from './numbers.ts';
 import { objectOfTypes } from './object-types.ts';
-import { compileNow, type Program } from './program.ts';
+import { cachedBytes, compileNow, type Program } from './program.ts';
 import { withRegExpBudget } from './regexp.ts';
 import { BOOL, type CelType, DYN, declaredTypeName, mapOf, STRING, structType } from './types.ts';
 
@@ -53,13 +53,14 @@ const sizes = new Map<string, number>([
 type CompiledSelector = { readonly program: Program } | { readonly problem: string } | { readonly tooComplex: true };
 
 const cache = new LruMap<string, CompiledSelector>(1024);
-/** The approximate size of a program, by the length of its source. */
-const BYTES_PER_CHARACTER = 32;
 
 /** A selector compiled, or what is wrong with it; too much cost is a complaint of its own kind. Results are cached. */
 export function compileDeviceSelector(expression: string): CompiledSelector {
-  const selector = cache.get(expression) ?? compileSelector(expression);
-  cache.set(expression, selector, expression.length * BYTES_PER_CHARACTER);
+  const known = cache.get(expression);
+  if (known) return known;
+  const selector = compileSelector(expression);
+  const result = 'program' in selector ? selector.program : 'problem' in selector ? selector.problem : '';
+  cache.set(expression, selector, cachedBytes(expression, result));
   return selector;
 }
 

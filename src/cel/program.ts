@@ -10,6 +10,7 @@ import { parse } from './parser.ts';
 import type { Step } from './plan-steps.ts';
 import { plan } from './planner.ts';
 import { Cancelled, Paused, Run } from './run.ts';
+import type { CelType } from './types.ts';
 import { CelError, type Value } from './values.ts';
 
 /** What Kubernetes lets one expression cost at run time. */
@@ -89,6 +90,18 @@ const caches = new WeakMap<Environment, LruMap<string, Compiled>>();
 const CACHE_LIMIT = 1024;
 /** The approximate size of a program, by the length of its source. */
 const BYTES_PER_CHARACTER = 32;
+const BYTES_PER_TYPE = 100;
+
+/** How many list, map and other types with parameters a type consists of. Those without are shared. */
+const compositeTypes = ({ params }: CelType): number =>
+  params.length === 0 ? 0 : params.reduce((sum, part) => sum + compositeTypes(part), 1);
+
+/** The approximate memory of a cached result. Types and messages can be far larger than the source. */
+export function cachedBytes(source: string, result: Program | string): number {
+  const bytes = source.length * BYTES_PER_CHARACTER;
+  if (typeof result === 'string') return bytes + result.length;
+  return result.ast.types.values().reduce((sum, type) => sum + compositeTypes(type) * BYTES_PER_TYPE, bytes);
+}
 
 /** Parses, checks and plans an expression. The latest of an environment are kept. */
 export function compile(source: string, env: Environment): Compiled {
@@ -100,7 +113,7 @@ export function compile(source: string, env: Environment): Compiled {
   const known = cache.get(source);
   if (known) return known;
   const compiled = compileNow(source, env);
-  cache.set(source, compiled, source.length * BYTES_PER_CHARACTER);
+  cache.set(source, compiled, cachedBytes(source, 'program' in compiled ? compiled.program : compiled.issues));
   return compiled;
 }
 

@@ -12,8 +12,6 @@ export class AllocationError extends Error {}
 const answers = new WeakMap<Device, LruMap<string, boolean | CelError>>();
 const MAX_CACHED_RESULTS = 32;
 
-const compiled = new LruMap<string, ReturnType<typeof compileDeviceSelector>>(1000);
-
 /** Runs the evaluation of a selector whose result is not cached. May throw AllocationError instead. */
 export type Evaluate = <T>(evaluation: () => T) => T;
 
@@ -53,13 +51,12 @@ function ask(expression: string, { pool, spec }: PoolDevice, which: string, eval
   const known = answers.get(spec) ?? new LruMap(MAX_CACHED_RESULTS);
   const before = known.get(expression);
   if (before !== undefined) return before;
-  const selector = compiled.get(expression) ?? evaluate(() => compileDeviceSelector(expression));
-  compiled.set(expression, selector);
-  if (!('program' in selector)) {
+  const answer = evaluate(() => {
+    const selector = compileDeviceSelector(expression);
+    if ('program' in selector) return deviceMatches(selector.program, pool.driver, spec);
     const why = 'problem' in selector ? selector.problem : 'too complex';
     throw new AllocationError(`${which}: CEL compile error: ${why}`);
-  }
-  const answer = evaluate(() => deviceMatches(selector.program, pool.driver, spec));
+  });
   known.set(expression, answer);
   answers.set(spec, known);
   return answer;
