@@ -196,3 +196,11 @@ it("shares 12 KiB of termination messages among a pod's containers, and bounds w
   );
   expect(first?.state.waiting?.message).toHaveLength(8192);
 });
+
+it('keeps the status of a rejected pod after an agent restart', () => {
+  const p = pod({ initContainers: [one], containers: [a] });
+  const failed = { reason: 'Evicted', message: 'Pod was rejected: The node had condition: [DiskPressure]. ' };
+  const rejected = status(p, undefined, { rejected: true, failed, terminal: true });
+  expect(rejected).toMatchObject({ phase: 'Failed', ...failed });
+  expect(status({ ...p, status: rejected }, undefined, { terminal: true })).toEqual(rejected);
+});

@@ -40,6 +40,9 @@ export function podStatus(input: StatusInput): PodStatus {
   const { pod, runtime, hostIPs, now } = input;
   const old = pod.status ?? {};
   if (input.rejected) return rejectedStatus(input);
+  // After an agent restart, only the stored status shows that the pod was rejected.
+  if (old.phase === 'Failed' && old.reason && !old.containerStatuses?.length && !runtime)
+    return rejectedStatus({ ...input, failed: { reason: old.reason, message: old.message ?? '' } });
   const lists = (specs: readonly AnyContainer[] | undefined, before: readonly ContainerStatus[] | undefined) =>
     (specs ?? []).map((spec) =>
       limitMessages(
