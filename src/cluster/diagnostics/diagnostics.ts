@@ -23,7 +23,7 @@ import { collectNode, type Files, head } from './node.ts';
 import { collectObjects } from './objects.ts';
 import { KnownValues, redactCommands, redactPatterns } from './redact.ts';
 import type { Included } from './redact-object.ts';
-import { reviewNode, Section } from './summary.ts';
+import { reviewChecks, reviewNode, Section } from './summary.ts';
 
 /** Of all nodes together, before compression. */
 const MAX_NODES_BYTES = 64 << 20;
@@ -72,6 +72,7 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
   const { paths } = installation;
   const included = { includeArguments: options.includeArguments, includeAnnotations: options.includeAnnotations };
   const checks = new Section('Failed checks');
+  const checkWarnings = new Section('Checks with warnings');
   const problems = new Section('Objects with problems');
   const warnings = new Section('Recent warning events');
   const errors = new Section('Last errors in logs');
@@ -90,8 +91,7 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
   const report = status(paths.dataDir).then(
     (result) => {
       files['status.txt'] = formatStatus(result);
-      for (const check of result.checks)
-        if (!check.healthy) checks.add(`${check.name}: ${check.message} ${check.remedy}`);
+      reviewChecks(result.checks, checks, checkWarnings);
     },
     (error: unknown) => checks.add(`skiff status: ${messageOf(error)}`),
   );
@@ -142,9 +142,11 @@ async function collect(installation: Installation, options: DiagnosticsOptions):
   if (known.overflowed) gaps.add('there are too many Secret and environment values to search the logs for all of them');
   const redact = (text: string) =>
     redactPatterns(known.redact(included.includeArguments ? text : redactCommands(text)));
-  const findings = [checks, problems, warnings, errors].map((section) => section.render(redact)).join('');
+  const findings = [checks, checkWarnings, problems, warnings, errors]
+    .map((section) => section.render(redact))
+    .join('');
   const heading = `Skiff ${skiffBuild} diagnostics of ${paths.dataDir}, ${new Date().toISOString()}\nNodes: ${[...nodes.keys()].join(', ')}\n\n`;
-  const summary = `${heading}${healthy ? 'No problems found.\n\n' : ''}${findings}${gaps.render(redact)}`;
+  const summary = `${heading}${healthy && checkWarnings.isEmpty ? 'No problems found.\n\n' : ''}${findings}${gaps.render(redact)}`;
   return {
     'summary.txt': summary,
     ...Object.fromEntries(Object.entries(files).map(([name, text]) => [name, redact(text)])),

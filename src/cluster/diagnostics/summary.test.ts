@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reviewNode, Section } from './summary.ts';
+import { reviewChecks, reviewNode, Section } from './summary.ts';
 
 const startup = [
   'level=error msg="failed to load cni during init, please check" error="cni config load failed: no network config found in /a"',
@@ -16,4 +16,18 @@ test("containerd's errors are shown only beside a problem, and those of its star
   const lines = ['level=error msg="ExecSync failed"', ...startup];
   expect(errorsOf(lines, true)).toBe('');
   expect(errorsOf(lines, false)).toBe('Errors\n- a/containerd.log: level=error msg="ExecSync failed"\n\n');
+});
+
+test('failed checks and checks with warnings are listed with their remedies', () => {
+  const [failed, warnings] = [new Section('Failed'), new Section('Warnings')];
+  const checks = [
+    { name: 'API', healthy: true, message: 'Ready.' },
+    { name: 'Build', healthy: true, message: 'Another build runs.', warning: 'Restart the cluster.' },
+    { name: 'DNS', healthy: false, message: 'No answer.', remedy: 'See the log.' },
+  ] as const;
+  reviewChecks(checks, failed, warnings);
+  expect([failed, warnings].map((section) => section.render((text) => text))).toEqual([
+    'Failed\n- DNS: No answer. See the log.\n\n',
+    'Warnings\n- Build: Another build runs. Restart the cluster.\n\n',
+  ]);
 });

@@ -1,3 +1,4 @@
+import type { CheckResult } from '../../utils/check-result.ts';
 import { type Files, UNAVAILABLE } from './node.ts';
 
 const MAX_LINES = 50;
@@ -32,6 +33,14 @@ export class Section {
           .slice(0, MAX_LINE)}\n`,
     );
     return `${this.#title}\n${lines.join('')}${this.#more > 0 ? `- and ${this.#more} more\n` : ''}\n`;
+  }
+}
+
+/** Adds the checks of `skiff status` that failed or warn, each with its remedy. */
+export function reviewChecks(checks: readonly CheckResult[], failed: Section, warnings: Section): void {
+  for (const check of checks) {
+    if (!check.healthy) failed.add(`${check.name}: ${check.message} ${check.remedy}`);
+    else if (check.warning) warnings.add(`${check.name}: ${check.message} ${check.warning}`);
   }
 }
 
