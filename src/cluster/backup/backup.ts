@@ -37,7 +37,7 @@ export async function backup(options: CommandOptions & { readonly volumes?: bool
   const flags = locateStore(paths, options);
   const files = readClusterFiles(paths);
   const file = resolveSymlinks(options.file);
-  await prepareDestination(file, paths);
+  await prepareDestination(file, paths, options.volumes ?? false);
   const warnings: string[] = [];
   let warningCount = 0;
   const warn = (text: string) => {
@@ -77,7 +77,7 @@ function locateStore(paths: ClusterPaths, given: EtcdFlags): EtcdFlags {
   return flags;
 }
 
-async function prepareDestination(file: string, paths: ClusterPaths): Promise<void> {
+async function prepareDestination(file: string, paths: ClusterPaths, withVolumes: boolean): Promise<void> {
   if (file.startsWith(`${resolveSymlinks(paths.localVolumes)}/`)) {
     throw new ConfigurationError(`${file} is inside a volume, where a pod could read it: choose another path`);
   }
@@ -88,6 +88,12 @@ async function prepareDestination(file: string, paths: ClusterPaths): Promise<vo
   await existing.manifest().catch(() => {
     throw new ConfigurationError(`${file} exists and is not a Skiff backup: choose another name, or delete it first`);
   });
+  // A backup that is damaged before its first volume has none to lose.
+  if (!withVolumes && (await existing.hasVolumes().catch(() => false))) {
+    throw new ConfigurationError(
+      `${file} contains volumes and the new backup would not: add --volumes, choose another name, or delete it first`,
+    );
+  }
 }
 
 async function etcdSnapshot(flags: EtcdFlags, clock: Clock): Promise<Snapshot> {

@@ -91,6 +91,12 @@ export class BackupReader implements AsyncDisposable {
     for await (const entry of this.#entries()) if (entry.name.startsWith('volumes/')) yield entry;
   }
 
+  /** Reads up to the first volume entry. */
+  async hasVolumes(): Promise<boolean> {
+    for await (const _ of this.volumeEntries()) return true;
+    return false;
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.#file.close();
   }

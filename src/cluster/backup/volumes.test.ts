@@ -51,6 +51,19 @@ test('a backup without volumes leaves them alone and says so', async () => {
   expect(dir.output.join()).toMatch(/add --volumes.*has no data in the backup/);
 });
 
+test('a backup without volumes does not replace one with volumes', async () => {
+  const dir = await TestDataDir.create();
+  const file = await dir.backup({ volumes: true });
+  // There was no volume to include yet.
+  await dir.backup({ file });
+  inVolume(dir, 'echo kept > file');
+  await dir.backup({ file, volumes: true });
+  const before = readFileSync(file);
+  await expect(dir.backup({ file })).rejects.toThrow('contains volumes and the new backup would not: add --volumes');
+  expect(readFileSync(file)).toEqual(before);
+  await dir.backup({ file, volumes: true });
+});
+
 test.runIf(canMount)('the store and the volumes may be on mounts of their own', async () => {
   const source = await TestDataDir.create();
   inVolume(source, 'echo old > file');
