@@ -105,8 +105,12 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     clock,
     log,
     onChange: (uid) => workers.wake(uid),
-    onRelist: (startedAt) => metrics.relisted(startedAt),
+    onRelist: (startedAt) => {
+      metrics.relisted(startedAt);
+      runtime.recovery?.observe();
+    },
     isOwn,
+    recovery: runtime.recovery,
     missedOomKills: cgroups.isV2 ? (uid, exits) => findMissedOomKills(oomKills, uid, exits) : undefined,
   });
   const imageDir = 'dataDir' in options.runtime ? options.runtime.dataDir : ((await imageFsOf(runtime.cri)) ?? rootDir);

@@ -1,12 +1,12 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
 import { realClock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
-import { machineParts } from '../e2e/machine-parts.ts';
+import { kill, machineParts } from '../e2e/machine-parts.ts';
 import { kubectlProgram, whyNoContainers, whyNoKubectl, whyNoProgram } from '../e2e/requirements.ts';
 import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 import { runOnePod, startWeb, webContainers } from '../e2e/web.ts';
@@ -19,6 +19,19 @@ function scratchDir(): string {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-full-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   return dir;
+}
+
+async function clusterOnLoopDisk(type: string): Promise<SkiffCluster> {
+  const cluster = await SkiffCluster.create('full');
+  const unmount = mountLoopDisk(type, cluster.home);
+  onTestFinished(async () => {
+    rmSync(join(cluster.home, 'filler'), { force: true });
+    await cluster.skiff('reset', '--yes');
+    unmount();
+    await cluster.remove();
+  });
+  await cluster.up();
+  return cluster;
 }
 
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('mkfs.ext4', 'mkfs.xfs', 'mkfs.btrfs', 'chattr');
@@ -47,15 +60,7 @@ describe.skipIf(skip).each(['ext4', 'xfs', 'btrfs'])('a full %s', (type) => {
   });
 
   it('leaves a node its processes, reads, watches and state files, and recovers without a restart', async () => {
-    const cluster = await SkiffCluster.create('full');
-    const unmount = mountLoopDisk(type, cluster.home);
-    onTestFinished(async () => {
-      rmSync(join(cluster.home, 'filler'), { force: true });
-      await cluster.skiff('reset', '--yes');
-      unmount();
-      await cluster.remove();
-    });
-    await cluster.up();
+    const cluster = await clusterOnLoopDisk(type);
     const url = await startWeb(cluster, staying);
     const [parts, containers] = [machineParts(cluster), await webContainers(cluster)];
     const stateFiles = () =>
@@ -92,5 +97,40 @@ describe.skipIf(skip).each(['ext4', 'xfs', 'btrfs'])('a full %s', (type) => {
     expect(machineParts(cluster)).toMatchObject({ server, agent, containerd });
     expect(await webContainers(cluster)).toEqual(containers);
     expect(stateFiles()).toEqual(state);
+  });
+
+  it('neither loses nor doubles a container when server, agent and containerd restart', async () => {
+    const cluster = await clusterOnLoopDisk(type);
+    const url = await startWeb(cluster, staying);
+    const containers = await webContainers(cluster);
+    const pod = containers[0]?.split(' ')[0] ?? '';
+    const exec = () => cluster.kubectl(['exec', pod, '--', 'true']);
+    const kubeletResponds = () => cluster.kubectl(['get', '--raw', '/api/v1/nodes/node-a/proxy/healthz']);
+    const reserve = join(cluster.dataDir, 'containerd/root/skiff-reserve');
+    await eventually(async () => expect(statSync(reserve).size).toBe(4 << 20));
+
+    // The reserve lets containerd load its containers.
+    fillDisk(cluster.home);
+    kill(machineParts(cluster).containerd);
+    await eventually(exec);
+
+    // Another writer may take the released reserve before containerd does.
+    truncateSync(reserve);
+    const filler = fillDisk(cluster.home);
+    const { server, agent, containerd } = machineParts(cluster);
+    kill(server, agent, containerd);
+    await eventually(kubeletResponds);
+    const restarted = machineParts(cluster);
+    expect(await cluster.fetch(url)).toMatch(/^web-/);
+    filler.remove();
+
+    await eventually(exec);
+    await eventually(() => runOnePod(cluster, 'after-full', staying));
+    for (const name of ['device-plugins', 'pod-resources']) {
+      const socket = join(cluster.dataDir, 'agent/kubelet', name, 'kubelet.sock');
+      await eventually(async () => expect(statSync(socket).isSocket()).toBe(true));
+    }
+    expect(machineParts(cluster)).toMatchObject({ server: restarted.server, agent: restarted.agent });
+    expect(await webContainers(cluster)).toEqual(containers);
   });
 });

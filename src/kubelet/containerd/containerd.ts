@@ -16,6 +16,7 @@ import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pauseImage } from '../../api/pause-image.ts';
 import type { Clock } from '../../utils/clock.ts';
+import { turnOffCopyOnWrite } from '../../utils/copy-on-write.ts';
 import { allowCoreDumps } from '../../utils/core-dumps.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
 import { searchPath } from '../../utils/find-program.ts';
@@ -23,6 +24,7 @@ import { killAll } from '../../utils/kill-all.ts';
 import type { Logger } from '../../utils/log.ts';
 import { makeDirectory } from '../../utils/make-directory.ts';
 import { containerdConfig } from './config.ts';
+import { releaseReserve } from './disk-reserve.ts';
 import { installedHandlers, type RuntimeHandler } from './handlers.ts';
 import { leakedShims, recordedContainerd } from './processes.ts';
 import { requireProgram, versionOf } from './programs.ts';
@@ -57,6 +59,8 @@ export interface Containerd {
   readonly handlers: readonly string[];
   /** Sets the function that is told how containerd ended, each time it does unasked. */
   onExit(listener: (how: string) => void): void;
+  /** Sends SIGTERM; it is then started again as after a crash. Containers keep running. */
+  restart(): void;
   /** Lets it run on but watches it no longer (the agent stops, containers go on). */
   detach(): void;
   /** Ends containerd; the containers' shims, and so the containers, go on. */
@@ -116,6 +120,10 @@ class Supervisor implements Containerd {
     for (const dir of [dataDir, runDir]) await makeDirectory(dir, 0o711);
     await makeDirectory(cniConfDir, 0o755);
     const [version, snapshotter] = await Promise.all([versionOf(this.#program), chooseSnapshotter(dataDir, log)]);
+    const metadataDir = join(dataDir, 'root', 'io.containerd.metadata.v1.bolt');
+    await makeDirectory(metadataDir, 0o711);
+    // containerd 1.6 panics when its garbage collection cannot write meta.db, as on a full btrfs.
+    await turnOffCopyOnWrite(metadataDir, undefined);
     const config = containerdConfig({
       version,
       snapshotter,
@@ -157,16 +165,21 @@ class Supervisor implements Containerd {
     const check = () => {
       if (!this.#pid || existsSync(this.socket) || this.#running() !== this.#pid) return;
       log.warn({ socket: this.socket }, "containerd's socket is gone");
-      try {
-        process.kill(this.#pid, 'SIGTERM');
-      } catch {
-        // It removed the socket itself, and has exited since.
-      }
+      this.restart();
     };
     try {
       this.#socketWatcher = watch(runDir, { persistent: false }, check).on('error', failed);
     } catch (error) {
       failed(error);
+    }
+  }
+
+  restart(): void {
+    if (!this.#pid || this.#running() !== this.#pid) return;
+    try {
+      process.kill(this.#pid, 'SIGTERM');
+    } catch {
+      // It has exited since.
     }
   }
 
@@ -211,6 +224,7 @@ class Supervisor implements Containerd {
   async #launch(): Promise<void> {
     const { clock, dataDir, log } = this.#options;
     const logFile = join(dataDir, 'containerd.log');
+    await releaseReserve(dataDir);
     const out = openSync(logFile, 'a', 0o600);
     let child: ChildProcess;
     try {

@@ -12,6 +12,7 @@ import { podUid } from '../container/pod.ts';
 import type { DraManager, DraOptions } from '../dra/manager.ts';
 import type { PluginWatcher } from '../plugins/watcher.ts';
 import { type PodResourcesSource, servePodResources } from '../pod-resources/server.ts';
+import { listenDespiteFullDisk } from '../util/listen-retry.ts';
 import { type ContainerEdits, mergeEdits, usesCdi } from './cdi/container-edits.ts';
 import type { RuntimeFacts } from './cdi/runtime-support.ts';
 import type { DevicePlugins, DevicePluginsOptions } from './device-plugin/manager.ts';
@@ -64,8 +65,12 @@ export class NodeDevices {
     const register: DevicePlugins['register'] = async (...args) => (await this.#devicePlugins.load()).register(...args);
     plugins?.handle('DevicePlugin', ({ name, socket, versions }) => register(name, socket, versions));
     plugins?.handle('DRAPlugin', async (plugin) => (await this.#dra.load()).register(plugin));
-    manager.add('device plugin registration', await serveRegistration(rootDir, register));
-    manager.add('pod resources server', await servePodResources(rootDir, this.#podResources()));
+    const servers = {
+      'device plugin registration server': () => serveRegistration(rootDir, register),
+      'pod resources server': () => servePodResources(rootDir, this.#podResources()),
+    };
+    for (const [name, listen] of Object.entries(servers))
+      manager.add(name, await listenDespiteFullDisk(name, listen, this.#options));
   }
 
   /** The extended resources of the Node's status. */

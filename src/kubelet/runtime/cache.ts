@@ -6,6 +6,7 @@ import type { Logger } from '../../utils/log.ts';
 import { milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
 import { annotations, labels } from '../container/labels.ts';
 import type { RuntimeContainer, RuntimeContainerState, RuntimePod, RuntimeSandbox } from '../container/state.ts';
+import type { RecoveryGuard } from '../containerd/recovery-guard.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
 import type { Container, ContainerStatus, PodSandbox } from '../cri/types.ts';
 import { retryDelays } from '../util/backoff.ts';
@@ -35,6 +36,8 @@ export interface RuntimeCacheOptions {
   /** Something about a pod has changed; `uid` may be of a pod that is nobody's any more. */
   readonly onChange: (uid: string) => void;
   readonly onRelist?: (startedAt: number) => void;
+  /** Rejects reads of a pod whose containers the runtime has not loaded. */
+  readonly recovery?: Pick<RecoveryGuard, 'read'>;
   /** See `findMissedOomKills`. */
   readonly missedOomKills?: (uid: string, exits: readonly RuntimeContainer[]) => Promise<readonly string[]>;
   /** Which pods `pods()` returns, and so may be removed. Default: all. */
@@ -114,13 +117,16 @@ export class RuntimeCache {
     const before = this.#refreshing.get(uid);
     const refresh = (async () => {
       await before?.catch(() => {});
-      const { cri } = this.#options;
+      const { cri, recovery } = this.#options;
       const labelSelector = { [labels.podUid]: uid };
-      const [sandboxes, containers] = await Promise.all([
-        cri.listPodSandbox({ labelSelector }),
-        cri.listContainers({ labelSelector }),
-      ]);
-      const pod = await this.#build(uid, sandboxes, containers);
+      const read = async () => {
+        const [sandboxes, containers] = await Promise.all([
+          cri.listPodSandbox({ labelSelector }),
+          cri.listContainers({ labelSelector }),
+        ]);
+        return this.#build(uid, sandboxes, containers);
+      };
+      const pod = await (recovery ? recovery.read(uid, read) : read());
       this.#put(uid, pod);
       return pod;
     })();

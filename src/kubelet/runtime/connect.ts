@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { chmod, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
@@ -7,9 +8,12 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { CgroupDriverName } from '../cgroups/driver.ts';
 import { type Containerd, type ContainerdOptions, startContainerd } from '../containerd/containerd.ts';
+import { fillReserve } from '../containerd/disk-reserve.ts';
 import { inspectRuntime, shareCniConfig, socketPath } from '../containerd/external.ts';
 import { ImageStore } from '../containerd/image-store.ts';
+import { RecoveryGuard } from '../containerd/recovery-guard.ts';
 import { configuredSnapshotter } from '../containerd/snapshotter.ts';
+import { podsWithUnloadedContainers } from '../containerd/unloaded-containers.ts';
 import { CriClient } from '../cri/client.ts';
 import { type RuntimeFeatures, runtimeFeatures } from '../cri/features.ts';
 import { hostMachine, packPauseImage } from '../pause/image.ts';
@@ -40,6 +44,8 @@ export interface RuntimeConnection {
   readonly seLinux: boolean;
   /** As reported by an external runtime. */
   readonly cgroupDriver?: CgroupDriverName;
+  /** Absent for an external runtime. */
+  readonly recovery?: RecoveryGuard;
   /** Imports Skiff's pause image if it is missing: no registry has it. Absent for an external runtime. */
   readonly ensureSandboxImage?: () => Promise<void>;
   /** Lets pods in user namespaces reach their root file systems. Absent for an external runtime. */
@@ -74,7 +80,18 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
     return pending;
   };
   await ensureSandboxImage();
+  const { socket } = containerd;
+  const recovery = new RecoveryGuard({
+    // containerd creates its socket anew at every start.
+    startedAt: () => statSync(socket, { throwIfNoEntry: false })?.mtimeMs,
+    findAffectedPods: (startedAt) => podsWithUnloadedContainers(clients.cri, { socket, dataDir }, startedAt),
+    fillReserve: () => fillReserve(dataDir),
+    restart: () => containerd.restart(),
+    clock,
+    log,
+  });
   const close = () => {
+    recovery.stop();
     containerd.detach();
     clients.close();
   };
@@ -83,7 +100,17 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
   const allowUserNamespaces = async () => {
     for (const dir of [dirname(options.runDir), options.runDir]) await chmod(dir, (await stat(dir)).mode | 0o011);
   };
-  return { ...clients, containerd, snapshotter, features, seLinux, ensureSandboxImage, allowUserNamespaces, close };
+  return {
+    ...clients,
+    containerd,
+    recovery,
+    snapshotter,
+    features,
+    seLinux,
+    ensureSandboxImage,
+    allowUserNamespaces,
+    close,
+  };
 }
 
 async function connectExternal(options: ExternalOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {

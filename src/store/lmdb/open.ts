@@ -1,11 +1,11 @@
 import { chmodSync, existsSync, realpathSync } from 'node:fs';
+import { turnOffCopyOnWrite } from '../../utils/copy-on-write.ts';
 import { isErrno } from '../../utils/errno.ts';
 import { makeDirectorySync } from '../../utils/make-directory.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { StoreUnavailableError } from '../store.ts';
 import { createFile, migrateFile } from './build.ts';
 import { StoreDamagedError } from './checksum.ts';
-import { turnOffCopyOnWrite } from './copy-on-write.ts';
 import { dataFile, lockFile } from './environment.ts';
 import { acquire, type OwnedFile } from './ownership.ts';
 import { FORMAT } from './records.ts';

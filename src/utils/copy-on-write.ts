@@ -1,13 +1,13 @@
 import { statfsSync } from 'node:fs';
-import { runStorageTool, StorageToolError } from '../../utils/storage-tool.ts';
+import { runStorageTool, StorageToolError } from './storage-tool.ts';
 
 /** statfs(2) */
 const BTRFS_MAGIC = 0x9123683e;
 
 /**
- * On btrfs, makes new files in `directory` overwrite their blocks in place. Otherwise every write needs free space: LMDB's
- * to the pages that `Headroom` reserved, and those to its mapped lock file, which fail with SIGBUS. Returns whether `file`,
- * an existing one in it, must be copied to get the attribute. Does nothing without chattr(1).
+ * On btrfs, makes new files in `directory` overwrite their blocks in place. Otherwise every write needs free space,
+ * and one to a mapped file fails with SIGBUS. Returns whether `file`, an existing one in it, must be copied to get the
+ * attribute. Does nothing without chattr(1).
  */
 export async function turnOffCopyOnWrite(directory: string, file: string | undefined): Promise<boolean> {
   if (statfsSync(directory).type !== BTRFS_MAGIC) return false;
