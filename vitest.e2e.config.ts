@@ -22,5 +22,7 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
     teardownTimeout: 60_000,
+    // The default of one second is less than one attempt takes on a busy machine.
+    expect: { poll: { timeout: 20_000 } },
   },
 });

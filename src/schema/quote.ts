@@ -17,8 +17,8 @@ const plain = /^[ !#-[\]-~]*$/;
 /** Quotes, backslashes, what does not print, and spaces other than the plain one. */
 const special = /["\\\p{C}]|(?! )\p{Z}/gu;
 
-/** Quotes text for a message, as Go's %q does. Long text is truncated. */
-export const quote = (text: string): string => quoteWhole(truncate(text, MAX_SHOWN_VALUE));
+/** Quotes text for a message, as Go's %q does. Long text is truncated. A field of an invalid object may be unset. */
+export const quote = (text = ''): string => quoteWhole(truncate(text, MAX_SHOWN_VALUE));
 
 export function quoteWhole(text: string): string {
   return plain.test(text) ? `"${text}"` : `"${text.replace(special, escaped)}"`;

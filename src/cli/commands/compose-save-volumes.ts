@@ -19,8 +19,9 @@ export async function saveComposeVolumes(
 ): Promise<void> {
   const { adminKubeconfig, runDir } = clusterPaths(dataDir);
   const isJoined = !existsSync(adminKubeconfig);
+  // Damaged settings fail here, as they would in `down` itself.
+  if (!existsSync(runDir) || !files.hasImageVolumes()) return;
   try {
-    if (!existsSync(runDir) || !files.hasImageVolumes()) return;
     const [{ withAdminClient }, { saveImageVolumes }] = await Promise.all([
       import('../../cluster/pki/admin-client.ts'),
       import('../../compose/run/save-image-volumes.ts'),
