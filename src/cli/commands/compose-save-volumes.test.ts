@@ -1,16 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { clusterPaths } from '../../cluster/data-dir/paths.ts';
 import { TransientVolumes } from '../../cluster/host/transient-volumes.ts';
 import { saveComposeVolumes } from './compose-save-volumes.ts';
-
-// The real run directory is below /run.
-vi.mock(import('../../cluster/data-dir/paths.ts'), async (original) => {
-  const paths = await original();
-  return { ...paths, clusterPaths: (dataDir = '') => ({ ...paths.clusterPaths(dataDir), runDir: dataDir }) };
-});
 
 /** Saves the volumes of a cluster whose API cannot be used, and returns the warnings. */
 async function saveWithoutApi(
@@ -25,7 +19,9 @@ async function saveWithoutApi(
     containersWithImageVolumes: async () => containers.map((name) => ({ name, directory: `/${name}/volumes` })),
   });
   const lines: string[] = [];
-  await saveComposeVolumes({ dataDir, force }, (line) => lines.push(line), files);
+  // The real run directory is below /run.
+  const paths = { ...clusterPaths(dataDir), runDir: dataDir };
+  await saveComposeVolumes({ dataDir, force }, (line) => lines.push(line), files, paths);
   return lines;
 }
 

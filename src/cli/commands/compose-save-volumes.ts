@@ -16,8 +16,8 @@ export async function saveComposeVolumes(
   { dataDir, force }: { readonly dataDir: string; readonly force?: boolean },
   report: (line: string) => void,
   files = new TransientVolumes(dataDir),
+  { adminKubeconfig, runDir } = clusterPaths(dataDir),
 ): Promise<void> {
-  const { adminKubeconfig, runDir } = clusterPaths(dataDir);
   const isJoined = !existsSync(adminKubeconfig);
   // Damaged settings fail here, as they would in `down` itself.
   if (!existsSync(runDir) || !files.hasImageVolumes()) return;

@@ -11,12 +11,10 @@ import { recordResolvConf, startResolvConfSync } from './resolv-conf-sync.ts';
 const dir = mkdtempSync(join(tmpdir(), 'resolv-'));
 
 // The teardown falls between the sync's read and its writes.
-vi.mock('./has-content.ts', () => ({
-  async hasContent(file: string) {
-    if (file.includes('/deleted/')) for (const one of [file, join(dir, 'deleted', 'resolv.conf')]) rmSync(one);
-    return !file.includes('/deleted/');
-  },
-}));
+async function hasContent(file: string) {
+  if (file.includes('/deleted/')) for (const one of [file, join(dir, 'deleted', 'resolv.conf')]) rmSync(one);
+  return !file.includes('/deleted/');
+}
 
 it("updates a running pod's resolv.conf, and creates no file for a pod that is torn down meanwhile", async () => {
   onTestFinished(() => rmSync(dir, { recursive: true }));
@@ -34,6 +32,7 @@ it("updates a running pod's resolv.conf, and creates no file for a pod that is t
     containerdRoot: dir,
     pods: () => uids.map((uid) => pod({ dnsPolicy: 'Default' }, { uid })),
     sandbox: ({ metadata }) => metadata.uid,
+    hasContent,
     clock: new FakeClock(),
     log: silent,
   });

@@ -19,6 +19,7 @@ export interface ResolvConfSyncOptions {
   readonly pods: () => readonly Pod[];
   /** The ID of a pod's ready sandbox. */
   readonly sandbox: (pod: Pod) => string | undefined;
+  readonly hasContent?: typeof hasContent;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -50,7 +51,7 @@ export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
       next.set(id, wanted);
       if (checked.get(id) === wanted) continue;
       const file = join(sandboxDir(containerdRoot, id), 'resolv.conf');
-      await update(file, join(podsDir, podUid(pod), RECORD), wanted).catch(ignoreErrno('ENOENT'));
+      await update(file, join(podsDir, podUid(pod), RECORD), wanted, options.hasContent).catch(ignoreErrno('ENOENT'));
     }
     checked = next;
     return CHECK_INTERVAL_MS;
@@ -59,10 +60,10 @@ export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
   return loop;
 }
 
-async function update(file: string, record: string, wanted: string): Promise<void> {
+async function update(file: string, record: string, wanted: string, isUnedited = hasContent): Promise<void> {
   const given = await readFile(record, 'utf8');
   if (given === wanted) return;
-  if (await hasContent(file, given)) await overwrite(file, wanted);
+  if (await isUnedited(file, given)) await overwrite(file, wanted);
   await overwrite(record, wanted);
 }
 
