@@ -10,6 +10,7 @@ import { ignoreErrno } from '../utils/errno.ts';
 import type { Logger } from '../utils/log.ts';
 import { milliseconds } from './config/setting.ts';
 import type { KubeletConfig } from './config/settings.ts';
+import { removeTerminationLog } from './container/pod-files.ts';
 import type { RuntimePod } from './container/state.ts';
 import type { ImageStore } from './containerd/image-store.ts';
 import type { CriClient } from './cri/client.ts';
@@ -17,7 +18,6 @@ import { isLoaded } from './images/loaded.ts';
 import type { PullRecords } from './images/pull-records.ts';
 import { withDefaultTag } from './oci/image-name.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
-import { removeTerminationLog } from './runtime/pod-files.ts';
 import { ignoreNotFound } from './runtime/terminator.ts';
 import { logFieldsOf } from './util/grpc.ts';
 

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { pod } from '../container/fixtures.ts';
 import { labels } from '../container/labels.ts';
-import { writablePodFiles } from '../runtime/pod-files.ts';
+import { writablePodFiles } from '../container/pod-files.ts';
 import { measurePods } from './usage.ts';
 
 const MIB = 1 << 20;

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { FakeClock } from '../../utils/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { pod } from '../container/fixtures.ts';
-import { sandboxDir } from './pod-files.ts';
+import { sandboxDir } from '../container/pod-files.ts';
 import { recordResolvConf, startResolvConfSync } from './resolv-conf-sync.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'resolv-'));

@@ -5,11 +5,11 @@ import type { Clock } from '../../utils/clock.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podUid } from '../container/pod.ts';
+import { sandboxDir } from '../container/pod-files.ts';
 import { SyncLoop } from '../util/sync-loop.ts';
 import { type DnsSettings, podDnsConfig } from './dns.ts';
 import { hasContent } from './has-content.ts';
 import { type DnsConfig, hostResolvers } from './host-resolvers.ts';
-import { sandboxDir } from './pod-files.ts';
 
 export interface ResolvConfSyncOptions {
   readonly settings: DnsSettings;

@@ -6,7 +6,7 @@ import { claimNamesOf } from '../../api/persistent-volumes.ts';
 import { ignoreErrno } from '../../utils/errno.ts';
 import { KeyedLock } from '../../utils/keyed-lock.ts';
 import { podUid } from '../container/pod.ts';
-import { terminationLogsDir } from '../runtime/pod-files.ts';
+import { terminationLogsDir } from '../container/pod-files.ts';
 import { podsOnDisk } from './tear-down.ts';
 import { VolumeError } from './util/errors.ts';
 
