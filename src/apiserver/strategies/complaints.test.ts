@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
-import { create, resourceOf, type StrategyResult, update, updateStatus } from './testing.ts';
+import { create, createAsync, resourceOf, type StrategyResult, update, updateStatus } from './testing.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -175,7 +175,7 @@ describe('what is wrong with new objects is told in order', () => {
         'spec.metadata.finalizers: Forbidden: cannot be set',
       ],
     ],
-  ])('%s', (_, body, expected) => expect(told(create(served(body), body))).toEqual(expected));
+  ])('%s', async (_, body, expected) => expect(told(await createAsync(served(body), body))).toEqual(expected));
 });
 
 describe('what an update may not do', () => {
@@ -242,7 +242,7 @@ describe('statuses', () => {
     const device = { driver: 'a.io', pool: 'p', device: 'd' };
     const allocation = { devices: { results: [{ request: 'r', ...device }] } };
     const allocated = { ...body, status: { allocation, devices: [device] } };
-    const { object: old, found } = await updateStatus(resource, allocated, create(resource, body).object);
+    const { object: old, found } = await updateStatus(resource, allocated, (await createAsync(resource, body)).object);
     expect(found).toEqual([]);
     const freed = await updateStatus(resource, { ...body, status: { devices: [device] } }, old);
     expect(freed).toMatchObject({ found: [], object: { status: {} } });

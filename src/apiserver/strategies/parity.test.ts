@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/resource.ts';
-import { context, create, now, resourceOf, table } from './testing.ts';
+import { context, create, createAsync, now, resourceOf, table } from './testing.ts';
 
 /** Recorded answers of a Kubernetes v1.36 API server. */
 const folder = '../shared/parity';
@@ -41,8 +41,8 @@ describe.skipIf(!recorded)(
       const resource = resourceOf(step?.body);
       if (!step?.expect || !resource || beyond.has(resource.data.kind)) continue;
       const causes = step.expect.body.details?.causes ?? [];
-      test(id, () => {
-        const { found } = create(resource, step.body);
+      test(id, async () => {
+        const { found } = await createAsync(resource, step.body);
         const lines = found.map(({ field, body }) => `${field}: ${body}`);
         expect(lines.filter((line) => !line.startsWith('metadata.name')).sort()).toEqual(
           causes

@@ -48,9 +48,20 @@ function atOnce(found: ReturnType<NonNullable<ServedResource['strategy']['valida
 
 /** What becomes of a body up to the point where it would be written, without what other parts of the server add. */
 export function create(resource: ServedResource, body: unknown): StrategyResult {
+  const { object, found } = created(resource, body);
+  return { object, found: atOnce(found) };
+}
+
+/** `create` for kinds whose validation may yield. */
+export async function createAsync(resource: ServedResource, body: unknown): Promise<StrategyResult> {
+  const { object, found } = created(resource, body);
+  return { object, found: (await found) ?? [] };
+}
+
+function created(resource: ServedResource, body: unknown) {
   const object = decoded(resource, body);
   resource.strategy.prepareForCreate?.(object, context);
-  return { object, found: atOnce(resource.strategy.validateCreate?.(object, context)) };
+  return { object, found: resource.strategy.validateCreate?.(object, context) };
 }
 
 /** The same of an update of `old`, which is as `create` gives it; with `subresource` of that. */
