@@ -111,14 +111,19 @@ async function purge(options: PassOptions, resource: Resource, content: ContentC
   const { client, namespace, deletedAt, now } = options;
   const nothing = { resource, items: [], grace: 0 };
   try {
-    const items = await content.list(namespace);
+    let items = await content.list(namespace);
     if (items.length === 0) return nothing;
     const grace = isPods(resource) ? await graceLeft(client, namespace, deletedAt, now) : 0;
-    // During a slow pass, someone may have removed the finalizer and created the namespace again.
-    if (!(await options.isSameNamespace())) return nothing;
-    if (resource.verbs.includes('deletecollection')) await content.deleteCollection(namespace);
-    else for (const { metadata } of items) await content.delete(namespace, metadata.name);
-    return { resource, items: await content.list(namespace), grace };
+    // A create that was admitted before the namespace's deletion may commit during the first round.
+    for (let round = 0; round < 2; round++) {
+      // During a slow pass, someone may have removed the finalizer and created the namespace again.
+      if (!(await options.isSameNamespace())) return nothing;
+      if (resource.verbs.includes('deletecollection')) await content.deleteCollection(namespace);
+      else for (const { metadata } of items) await content.delete(namespace, metadata.name);
+      items = await content.list(namespace);
+      if (items.every(({ metadata }) => metadata.deletionTimestamp)) break;
+    }
+    return { resource, items, grace };
   } catch (error) {
     // The resource is gone with its CRD.
     return isReason(error, 'NotFound', 'MethodNotAllowed') ? nothing : { ...nothing, error: messageOf(error) };

@@ -76,6 +76,21 @@ test('logs no warning while pods are slow to terminate', async () => {
   expect(await namespace()).toBeUndefined();
 });
 
+test('an object whose create was in flight is deleted in the same pass, and is no failure', async () => {
+  await cluster.create(secrets, { metadata: { name: 'early' } });
+  const api = cluster.client.resource(secrets);
+  const deleteCollection = api.deleteCollection.bind(api);
+  vi.spyOn(api, 'deleteCollection').mockImplementationOnce(async (namespace) => {
+    await deleteCollection(namespace);
+    await api.create(namespace, { metadata: { name: 'late' } });
+  });
+  const client = Object.create(cluster.client, { resource: { value: () => api } });
+  const resources = [{ ...secrets, custom: false, verbs: ['list', 'delete', 'deletecollection'] }];
+  const pass = { client, namespace: NAMESPACE, deletedAt: 0, now: 0, resources, isSameNamespace: async () => true };
+  expect(await deleteContent(pass)).toMatchObject({ failures: [], resources: [] });
+  expect(await cluster.list(secrets)).toEqual([]);
+});
+
 test('deletes nothing from a new namespace of the same name', async () => {
   await cluster.create(secrets, { metadata: { name: 's' } });
   const resources = [{ ...secrets, custom: false, verbs: ['list', 'delete', 'deletecollection'] }];
