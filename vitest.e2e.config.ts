@@ -2,7 +2,17 @@ import { basename } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const slow = new Set(['faults', 'installed', 'multi-node', 'load-balancer', 'cluster', 'dashboard', 'node-faults']);
+const slow = new Set([
+  'faults',
+  'installed',
+  'multi-node',
+  'load-balancer',
+  'cluster',
+  'dashboard',
+  'node-faults',
+  'upgrade',
+  'commands',
+]);
 const isSlow = ({ moduleId }: TestSpecification) => Number(slow.has(basename(moduleId, '.e2e.test.ts')));
 
 /** A fresh clone has no recorded durations, and a slow file that starts last would run alone. */
