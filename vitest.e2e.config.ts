@@ -3,7 +3,6 @@ import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 const slow = new Set([
-  'faults',
   'installed',
   'multi-node',
   'load-balancer',

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Load } from './load.ts';
-import { kill, loseEverythingButTheDisk, type MachineParts, machineParts, usage } from './machine-parts.ts';
-import { whyNoContainers, whyNoKubectl } from './requirements.ts';
-import { eventually, SkiffCluster } from './skiff-cluster.ts';
-import { runOnePod, startWeb, webContainers } from './web.ts';
+import { Load } from '../e2e/load.ts';
+import { kill, loseEverythingButTheDisk, type MachineParts, machineParts, usage } from '../e2e/machine-parts.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
+import { runOnePod, startWeb, webContainers } from '../e2e/web.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`end-to-end tests of faults are skipped: ${reason}`);
