@@ -1,4 +1,5 @@
 /** The grid add-on under simulated BOINC hosts: npm run bench -- grid [--units N] [--accounts N]. See README.md. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,9 +9,10 @@ import { setAddon } from '../src/cluster/addons/commands.ts';
 import { connect } from '../src/cluster/pki/connect.ts';
 import { waitFor } from '../src/testing/wait-for.ts';
 import { realClock } from '../src/utils/clock.ts';
+import { freePort } from '../test/support/free-port.ts';
 import { gridUser } from '../test/support/grid-fixture.ts';
 import { Volunteer } from '../test/support/grid-volunteer.ts';
-import { cpuSeconds, freePort, peakResidentBytes, Server } from './server.ts';
+import { cpuSeconds, peakResidentBytes, Server } from './server.ts';
 import { megabytes, printTable, rate } from './table.ts';
 
 const { values } = parseArgs({

@@ -1,10 +1,12 @@
 /** The peer: etcd, kube-apiserver, kube-controller-manager and kube-scheduler on loopback, with Kubernetes' defaults. */
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generateKey, privateKeyPem } from '../src/utils/x509.ts';
-import { type ControlPlane, freePort, stopProcess, TOKEN, untilReady, writeTokenFile } from './server.ts';
+import { freePort } from '../test/support/free-port.ts';
+import { type ControlPlane, stopProcess, TOKEN, untilReady, writeTokenFile } from './server.ts';
 
 const clients = ['kube-controller-manager', 'kube-scheduler'] as const;
 const programs = ['etcd', 'kube-apiserver', ...clients] as const;

@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { nodeFlags } from '../src/cluster/supervisor/process.ts';
 import { isErrno } from '../src/utils/errno.ts';
+import { freePort } from '../test/support/free-port.ts';
 
 export const TOKEN = 'bench-token';
 export const PROGRAM = resolve(import.meta.dirname, '../dist/skiff.mjs');
@@ -105,16 +105,6 @@ export async function stopProcess(child: ChildProcess, signal: NodeJS.Signals): 
   const timeout = setTimeout(() => child.kill('SIGKILL'), 10_000);
   await exited;
   clearTimeout(timeout);
-}
-
-export function freePort(): Promise<number> {
-  return new Promise((done, failed) => {
-    const server = createServer().once('error', failed);
-    server.listen(0, '127.0.0.1', () => {
-      const address = server.address();
-      server.close(() => done(typeof address === 'object' && address ? address.port : 0));
-    });
-  });
 }
 
 function isReady(url: string): Promise<boolean> {

@@ -4,16 +4,19 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { delimiter, join, relative } from 'node:path';
 import { missingTestTools } from '../test/e2e/requirements.ts';
 import { checks } from './check.ts';
 
 const root = new URL('..', import.meta.url).pathname;
 const scratch = mkdtempSync(join(tmpdir(), 'skiff-test-'));
 const total = { passed: 0, failed: 0, skipped: 0 };
+/** Repeated at the end, because CI systems show only the end of a long log. */
+const failures: string[] = [];
 
 function count(name: string, ok: boolean): void {
   total[ok ? 'passed' : 'failed']++;
+  if (!ok) failures.push(name);
   console.log(`${ok ? 'ok' : 'FAILED'}: ${name}`);
 }
 
@@ -23,7 +26,20 @@ interface VitestReport {
   readonly numFailedTestSuites: number;
   readonly numPendingTests: number;
   readonly numTodoTests: number;
+  readonly testResults: readonly {
+    readonly name: string;
+    readonly message: string;
+    readonly assertionResults: readonly { readonly fullName: string; readonly failureMessages: readonly string[] }[];
+  }[];
 }
+
+const failuresOf = (report: VitestReport): string[] =>
+  report.testResults.flatMap(({ name, message, assertionResults }) => [
+    ...(message ? [`${relative(root, name)}\n${message.slice(0, 600)}`] : []),
+    ...assertionResults.flatMap(({ fullName, failureMessages: [first] }) =>
+      first ? [`${relative(root, name)} > ${fullName}\n${first.slice(0, 600)}`] : [],
+    ),
+  ]);
 
 function vitest(name: string, config: string): void {
   const report = join(scratch, `${name}.json`);
@@ -51,6 +67,9 @@ function vitest(name: string, config: string): void {
   const failed = read?.numFailedTests ?? 0;
   // A file that does not load, or an error outside any test, fails the run without a failed test.
   total.failed += failed === 0 && status !== 0 ? 1 : failed;
+  if (status === 0) return;
+  const named = read ? failuresOf(read) : [];
+  failures.push(...(named.length > 0 ? named : [`${name}: an error outside any test`]));
 }
 
 // Where scripts/install.sh puts kubectl and Helm.
@@ -70,5 +89,6 @@ try {
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }
+for (const failure of failures) console.log(`FAILED: ${failure}`);
 console.log(`${total.passed} passed, ${total.failed} failed, ${total.skipped} skipped`);
 process.exit(total.failed ? 1 : 0);

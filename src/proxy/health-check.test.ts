@@ -1,5 +1,5 @@
-import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
+import { freePort } from '../../test/support/free-port.ts';
 import { makeService, makeSlice } from '../../test/support/proxy-fixtures.ts';
 import { realClock } from '../utils/clock.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
@@ -46,11 +46,3 @@ test('tells load balancers, follows endpoints, and closes its port', async () =>
   await expect(ask()).rejects.toThrow();
   servers.close();
 });
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return typeof address === 'object' && address ? address.port : 0;
-}

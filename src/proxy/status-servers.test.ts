@@ -1,15 +1,16 @@
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
+import { freePort } from '../../test/support/free-port.ts';
 import { FakeClock } from '../utils/clock.ts';
 import { silent } from '../utils/log.ts';
 import { ProxyMetrics } from './metrics.ts';
 import { startStatusServers } from './status-servers.ts';
 
 async function occupy() {
-  const server = createServer().listen(0, '127.0.0.1');
+  const address = { host: '127.0.0.1', port: await freePort() };
+  const server = createServer().listen(address);
   await once(server, 'listening');
-  const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
   return { address, release: () => once(server.close(), 'close') };
 }
 

@@ -6,8 +6,9 @@ import type { Client } from '../../src/client/client.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { loadKubeconfig } from '../../src/client/http/kubeconfig.ts';
 import { realClock } from '../../src/utils/clock.ts';
+import { freePort } from '../support/free-port.ts';
 import { Etcd, killProcess } from '../support/test-etcd.ts';
-import { freePort, TestRelay } from '../support/test-relay.ts';
+import { TestRelay } from '../support/test-relay.ts';
 import { retry } from './retry.ts';
 
 const skiff = join(import.meta.dirname, '../../skiff');

@@ -7,8 +7,8 @@ import { startServer } from '../../src/cluster/server/server.ts';
 import { realClock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { scratchDirectory } from '../support/backup-fixture.ts';
+import { freePort } from '../support/free-port.ts';
 import { Etcd, etcdMissing } from '../support/test-etcd.ts';
-import { freePort } from '../support/test-relay.ts';
 
 test.skipIf(etcdMissing !== undefined)('a server on etcd refuses the grid add-on', { timeout: 90_000 }, async () => {
   const dataDir = scratchDirectory();

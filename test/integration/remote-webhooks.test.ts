@@ -4,7 +4,6 @@
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -18,6 +17,7 @@ import { FakeClock, realClock } from '../../src/utils/clock.ts';
 import { silent } from '../../src/utils/log.ts';
 import { Registry } from '../../src/utils/metrics.ts';
 import type { KeyPair } from '../../src/utils/x509.ts';
+import { freePort } from '../support/free-port.ts';
 import { startApiServer, type TestApiServer } from '../support/test-api-server.ts';
 import { testAuthority } from '../support/x509-testing.ts';
 
@@ -58,9 +58,9 @@ class Reviewer {
         );
       },
     );
+    this.#port ||= await freePort();
     await new Promise<void>((resolve) => server.listen(this.#port, '127.0.0.1', resolve));
     this.#server = server;
-    this.#port = (server.address() as AddressInfo).port;
     return this.#port;
   }
 

@@ -33,7 +33,7 @@ import {
   startMember,
   workload,
 } from '../support/federation.ts';
-import { freePort } from '../support/test-relay.ts';
+import { freePort } from '../support/free-port.ts';
 
 const binaries = process.env.KUBERNETES_SERVER;
 if (!binaries)

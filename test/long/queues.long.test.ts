@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePort, PROGRAM, stopProcess, untilReady, writeTokenFile } from '../../bench/server.ts';
+import { PROGRAM, stopProcess, untilReady, writeTokenFile } from '../../bench/server.ts';
 import { isFinished } from '../../src/addons/queues/api/workload-status.ts';
 import { jobs } from '../../src/api/batch/v1.gen.ts';
 import { pods } from '../../src/api/core/v1.gen.ts';
@@ -16,6 +16,7 @@ import { seededRandom } from '../../src/utils/seeded-random.ts';
 import { installTarball, packTarball, pathWithNode } from '../e2e/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
 import { SkiffCluster } from '../e2e/skiff-cluster.ts';
+import { freePort } from '../support/free-port.ts';
 import { Team } from '../support/queues.ts';
 
 const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 180_000, interval: 200 });

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { freePort } from './test-relay.ts';
+import { freePort } from './free-port.ts';
 
 /** Why tests with etcd are skipped; undefined if it is installed. */
 export const etcdMissing = spawnSync('etcd', ['--version']).status === 0 ? undefined : 'no etcd (Debian: etcd-server)';

@@ -8,13 +8,6 @@ export async function listenOnLoopback(server: Server): Promise<number> {
   return typeof address === 'object' && address ? address.port : 0;
 }
 
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  const port = await listenOnLoopback(server);
-  await once(server.close(), 'close');
-  return port;
-}
-
 /** For tests: a TCP relay on loopback that can lose its connections silently, as a network partition does. */
 export class TestRelay {
   port = 0;

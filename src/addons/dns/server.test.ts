@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import { decode, encode, streamEncode } from 'dns-packet';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { freePort } from '../../../test/support/free-port.ts';
 import { FakeCluster, makeService, makeSlice } from '../../../test/support/proxy-fixtures.ts';
 import { services } from '../../api/core/v1.gen.ts';
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
@@ -246,14 +247,6 @@ test('an address that is taken is an error, and leaves nothing open', async () =
   );
   await expect(listen(resolver, address, port, silent)).rejects.toThrow('EADDRINUSE');
 });
-
-async function freePort(): Promise<number> {
-  const socket = createSocket('udp4');
-  await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
-  const { port } = socket.address();
-  socket.close();
-  return port;
-}
 
 test('no pod has all connections', async () => {
   const open = () => connect({ host: '127.0.0.1', port: at().port }).on('error', () => {});

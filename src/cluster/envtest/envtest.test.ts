@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { freePort } from '../../../test/support/free-port.ts';
 import { configmaps, namespaces } from '../../api/core/v1.gen.ts';
 import { isNotFound } from '../../api/errors.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
@@ -22,18 +22,6 @@ beforeAll(() => {
   dir = mkdtempSync(join(tmpdir(), 'skiff-envtest-'));
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  const port = await new Promise<number>((resolve) =>
-    server.listen(0, '127.0.0.1', () => {
-      const address = server.address();
-      resolve(typeof address === 'object' && address ? address.port : 0);
-    }),
-  );
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
 
 const statusOf = (port: number, path: string) =>
   new Promise<number | undefined>((resolve, reject) => {

@@ -2,8 +2,8 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { freePort } from '../../../test/support/free-port.ts';
 import { Etcd, etcdMissing } from '../../../test/support/test-etcd.ts';
-import { freePort } from '../../../test/support/test-relay.ts';
 import { configmaps, secrets } from '../../api/core/v1.gen.ts';
 import type { ClientConfig } from '../../client/http/config.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';

@@ -1,6 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { freePort } from '../../../test/support/free-port.ts';
 import { FakeClock } from '../../utils/clock.ts';
 import { container, pod } from '../container/fixtures.ts';
 import { probeGrpc, probeHttp, probeTcp, resolvePort } from './handlers.ts';
@@ -102,10 +103,7 @@ describe('HTTP', () => {
 
 describe('TCP', () => {
   it('is refused where nobody listens', async () => {
-    const unused = createTcpServer();
-    await new Promise<void>((resolve) => unused.listen(0, '127.0.0.1', resolve));
-    const free = (unused.address() as AddressInfo).port;
-    await new Promise((resolve) => unused.close(resolve));
+    const free = await freePort();
     expect(await probeTcp({ port: free }, '127.0.0.1', c, 1000)).toEqual({
       result: 'failure',
       message: `dial tcp 127.0.0.1:${free}: connect: connection refused`,

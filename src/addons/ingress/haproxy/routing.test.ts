@@ -6,9 +6,9 @@ import { createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
+import { freePort } from '../../../../test/support/free-port.ts';
 import {
   type EchoBackend,
-  freePort,
   hasHaproxy,
   keyPairOf,
   listen,
