@@ -1,4 +1,5 @@
 /** The headline benchmark: CPU and memory of the control plane under a client-go workload. See ../README.md. */
+import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { Kubernetes, peerVersions } from '../kubernetes.ts';
 import { type ControlPlane, Server } from '../server.ts';
@@ -15,6 +16,7 @@ const { values: flags } = parseArgs({
     peer: { type: 'string' },
     baseline: { type: 'string' },
     pairs: { type: 'string', default: '5' },
+    together: { type: 'boolean', default: false },
     kind: { type: 'string', multiple: true, default: Object.keys(subjects) },
     objects: { type: 'string', default: '5000' },
   },
@@ -24,21 +26,28 @@ const pairs = Number(flags.pairs);
 if (
   ![objects, pairs].every((count) => Number.isInteger(count) && count > 0) ||
   !flags.kind.every((kind) => Object.hasOwn(subjects, kind)) ||
-  (flags.peer !== undefined && flags.baseline !== undefined)
+  (flags.peer !== undefined && flags.baseline !== undefined) ||
+  (flags.together && flags.baseline === undefined)
 ) {
   console.error(
-    'usage: npm run bench -- [--peer DIR | --baseline FILE [--pairs COUNT]] [--kind pods|custom] [--objects COUNT]',
+    'usage: npm run bench -- [--peer DIR | --baseline FILE [--pairs COUNT] [--together]] [--kind pods|custom] [--objects COUNT]',
   );
   process.exit(2);
 }
 
 const milliseconds = ({ cpuMs }: Cost): string => `${Number(cpuMs.toPrecision(3))} ms`;
 
-async function measure(name: string, plane: ControlPlane, subject: Subject): Promise<Result> {
+async function measure(
+  name: string,
+  plane: ControlPlane,
+  subject: Subject,
+  afterRow = async () => {},
+): Promise<Result> {
   try {
-    return await runWorkload(plane, subject, objects, (row, cost, peakBytes) =>
-      console.error(`${name}: ${row}: ${milliseconds(cost)}, ${rate(cost.perSecond)}, ${megabytes(peakBytes)}`),
-    );
+    return await runWorkload(plane, subject, objects, (row, cost, peakBytes) => {
+      console.error(`${name}: ${row}: ${milliseconds(cost)}, ${rate(cost.perSecond)}, ${megabytes(peakBytes)}`);
+      return afterRow();
+    });
   } finally {
     await plane.stop();
   }
@@ -62,14 +71,34 @@ function printBeside(title: string, own: Result, peer: Result): void {
   printTable([[title, 'Skiff', 'Kubernetes', 'Ratio', 'Rate ratio'], ...rows, ['Peak memory', ...memory, '']]);
 }
 
+type Pair = readonly [own: Result, old: Result];
+
 /** The two builds take turns at going first, so that drift of the machine cancels out. */
+async function measureInTurn(subject: Subject, baseline: string, pair: number): Promise<Pair> {
+  const own = async () => measure('Skiff', await Server.start(USERS), subject);
+  const old = async () => measure('Baseline', await Server.start(USERS, [], baseline), subject);
+  const first = await (pair % 2 ? old : own)();
+  return pair % 2 ? [await own(), first] : [first, await old()];
+}
+
+/** Both builds run each row at the same time on one core, so that a change in the machine's speed affects both. */
+async function measureTogether(subject: Subject, baseline: string): Promise<Pair> {
+  const [own, old] = await Promise.all([Server.start(USERS), Server.start(USERS, [], baseline)]);
+  for (const { pid } of [own, old]) execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', '0', String(pid)]);
+  let releaseOther: (() => void) | undefined;
+  const barrier = () =>
+    new Promise<void>((release) => {
+      const other = releaseOther;
+      releaseOther = other ? undefined : release;
+      if (other) for (const proceed of [other, release]) proceed();
+    });
+  return Promise.all([measure('Skiff', own, subject, barrier), measure('Baseline', old, subject, barrier)]);
+}
+
 async function printAgainstBaseline(subject: Subject, baseline: string): Promise<void> {
-  const runs: (readonly [own: Result, old: Result])[] = [];
+  const runs: Pair[] = [];
   for (let pair = 0; pair < pairs; pair++) {
-    const own = async () => measure('Skiff', await Server.start(USERS), subject);
-    const old = async () => measure('Baseline', await Server.start(USERS, [], baseline), subject);
-    const first = await (pair % 2 ? old : own)();
-    runs.push(pair % 2 ? [await own(), first] : [first, await old()]);
+    runs.push(await (flags.together ? measureTogether : measureInTurn)(subject, baseline, pair));
   }
   const row = (title: string, figure: (result: Result) => number) => {
     const ratios = runs.map(([own, old]) => figure(own) / figure(old));

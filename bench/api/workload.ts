@@ -28,7 +28,8 @@ export interface Result {
   readonly peakBytes: number;
 }
 
-export type Report = (row: string, cost: Cost, peakBytes: number) => void;
+/** The next row waits for the result. */
+export type Report = (row: string, cost: Cost, peakBytes: number) => Promise<void>;
 
 export async function runWorkload(
   plane: ControlPlane,
@@ -181,7 +182,7 @@ class Run {
     }
     const cost = { cpuMs: ((this.#cpuSeconds() - cpu) * 1000) / requests.length, perSecond, requests: requests.length };
     this.costs.set(row, cost);
-    this.#report(row, cost, this.peakBytes());
+    await this.#report(row, cost, this.peakBytes());
   }
 
   /** Until the control plane uses at most a tenth of a core, for ten seconds at most. */
