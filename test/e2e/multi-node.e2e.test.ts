@@ -15,7 +15,7 @@ import { PrivateHost } from './private-host.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from './requirements.ts';
 import { eventually } from './skiff-cluster.ts';
 
-const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('curl');
+const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('curl', 'docker-registry', 'skopeo');
 if (reason) console.log(`multi-node tests are skipped: ${reason}`);
 
 const firewall = `table inet firewall {
@@ -41,7 +41,7 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
     before = await host.kernelState();
     host.spawn(stubResolver);
     host.spawn(outsideServer);
-    await Promise.all([copyBusybox(host), host.sh('skiff up --name a --nodes 3')]);
+    await Promise.all([copyBusybox(host), host.sh('skiff up --name a --nodes 3 --registry')]);
     await host.sh(`skiff image load --name a busybox.tar; ${applyAndWait}`, webOnEveryNode('one'));
     service = await host.sh('kubectl get service web -o jsonpath={.spec.clusterIP}');
   });
@@ -58,6 +58,22 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
     expect(await host.sh('ps -eo comm | grep -cx containerd')).toBe('3');
     expect(await host.sh(`${on('host-3')} uname -n`)).toBe('host-3');
     expect(await host.sh('skiff image ls --name a')).toMatch(/busybox\S* .* yes +host,host-2,host-3/);
+  });
+
+  it('gives only the first node the control-plane role', async () => {
+    expect(await host.sh('kubectl get nodes -l node-role.kubernetes.io/control-plane -o name')).toBe('node/host');
+  });
+
+  it('announces a registry on loopback, from which a worker pulls', async () => {
+    expect(await host.sh('kubectl get -n kube-public configmap/local-registry-hosting -o yaml')).toContain(
+      'host: "localhost:5002"',
+    );
+    expect(await host.sh('ss -Hltn sport = 5002 | awk "{ print \\$4 }"')).toBe('127.0.0.1:5002');
+    await host.sh(`
+      skopeo copy -q --dest-tls-verify=false oci-archive:busybox.tar docker://localhost:5002/app
+      kubectl run pulled --image=localhost:5002/app --restart=Never --overrides='{"spec":{"nodeName":"host-3"}}' --command true
+      kubectl wait pod/pulled --for=jsonpath={.status.phase}=Succeeded --timeout=60s
+      kubectl delete pod pulled --wait=false`);
   });
 
   it('lets the host reach Services, NodePorts and LoadBalancers, also on localhost', async () => {

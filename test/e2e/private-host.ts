@@ -108,7 +108,7 @@ export class PrivateHost {
   /** The processes, links, routes, rules, cgroups, mounts and run directories that a cluster could leave behind. */
   kernelState(): Promise<string> {
     return this.sh(`
-      ps -eo args | grep -E '[s]kiff|[c]ontainerd|[p]ause|[h]ttpd -f -p 8080|(ip|nft) .*[m]onitor' | grep -v 'bash -ec' || true
+      ps -eo args | grep -E '[s]kiff|[c]ontainerd|[p]ause|[r]egistry serve|[h]ttpd -f -p 8080|(ip|nft) .*[m]onitor' | grep -v 'bash -ec' || true
       ip -o link | cut -d: -f2; ip -4 route; ip -6 route; nft --stateless list ruleset; cat /proc/sys/net/ipv4/ip_forward
       find /sys/fs/cgroup -maxdepth 2 -name 'skiff*'
       cut -d' ' -f1,5 /proc/self/mountinfo | grep -vxFf mounts-at-boot || true; ls -d /run/skiff* 2>/dev/null || true`);

@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
 import type { ServerOptions } from '../../cluster/server/config.ts';
 import { addAdmissionFlags } from '../flags/admission.ts';
@@ -55,6 +55,13 @@ export function serverCommand(): Command {
       'Pod routing: "auto" (direct routes on a shared link, VXLAN otherwise) or "vxlan" (default: auto)',
     )
     .option('--vxlan-port <port>', 'UDP port of VXLAN between nodes (default: 4789)')
+    .option('--registry-port <port>', 'Run a local image registry on this port', parsePort)
+    .addOption(
+      new Option(
+        '--registry-bind-address <address>',
+        'Address of that registry, which has no authentication: 0.0.0.0 is for a server in a container (default: 127.0.0.1)',
+      ).choices(['127.0.0.1', '0.0.0.0']),
+    )
     .option('--node-name <name>', 'Issue credentials for a node with this name on this machine')
     .option('--tls-san <name>', 'Additional name or IP address for the serving certificate (repeatable)', collect, [])
     .addOption(logLevelOption());

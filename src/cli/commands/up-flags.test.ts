@@ -41,6 +41,20 @@ it('lets the command line override the file, flag by flag', () => {
   expect(settings).toEqual({ nodeName: 'b', securePort: 1, serverFlags: ['log-level=warn', 'tls-san=c'] });
 });
 
+it.each([
+  ['', ['--registry'], 0, ['--registry-port=5001']],
+  ['registry: true', [], 2, ['--registry-port=5003']],
+  ['registry: 6000', [], 2, ['--registry-port=6000']],
+  ['registry: true', ['--registry=false'], 0, []],
+])('gives the server its registry port for "%s" and %j', (config, args, ordinal, expected) => {
+  const settings = resolveSettings(undefined, { ...read(config, ...args).settings, ordinal }, { running: false });
+  expect(componentArgs(settings, 'server').filter((flag) => flag.includes('registry'))).toEqual(expected);
+});
+
+it.each(['0', '65536', 'localhost:5000'])('refuses --registry=%s', (value) =>
+  expect(() => read('', `--registry=${value}`)).toThrow('is not a port from 1 to 65535'),
+);
+
 it('offers every forwarded flag', () => {
   const names = addUpFlags(new Command()).options.map((option) => option.name());
   expect(names).toEqual(expect.arrayContaining(Object.values(forwardedFlags).flat()));

@@ -3,7 +3,7 @@ import { type Command, Option } from 'commander';
 import { selectDataDir } from '../../cluster/data-dir/cluster-name.ts';
 import { type Component, components } from '../../cluster/data-dir/layout.ts';
 import { defaultDataDir } from '../../cluster/data-dir/paths.ts';
-import { overrideFlags, type RequestedSettings } from '../../cluster/data-dir/settings.ts';
+import { AUTO_REGISTRY_FLAG, overrideFlags, type RequestedSettings } from '../../cluster/data-dir/settings.ts';
 import { messageOf } from '../../utils/message-of.ts';
 import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
 import { parseCount, parsePort, UsageError } from '../flags/usage-error.ts';
@@ -46,6 +46,10 @@ export function addUpFlags(command: Command): Command {
     .option('--data-dir <dir>', `Data directory (default: ${defaultDataDir})`)
     .option('--name <cluster>', 'Name of a further cluster on this machine, with its own ports, ranges and context')
     .option('--nodes <count>', 'Number of nodes; each further one gets its own network namespace (default: 1)')
+    .option(
+      '--registry [port]',
+      'Run an image registry on localhost for all nodes; "false" turns it off (default port: 5001)',
+    )
     .option('--secure-port <port>', 'Port of the API server (default: 6443, or a free port)')
     .option(
       '--node-ip <address>',
@@ -83,7 +87,10 @@ interface UpFlags extends RequestedSettings {
 /** What the command line and its --config file ask for. `settings` has no key for what they leave open. */
 export function readUpFlags(command: Command): { dataDir: string; name?: string; settings: RequestedSettings } {
   const given: FlagValues = new Map(
-    command.options.map((option) => [option.name(), [command.getOptionValue(option.attributeName()) ?? []].flat()]),
+    command.options.map((option) => [
+      option.name(),
+      [command.getOptionValue(option.attributeName()) ?? []].flat().map(String),
+    ]),
   );
   const [config] = given.get('config') ?? [];
   const fromFile = config === undefined ? {} : readConfig(config, command);
@@ -127,9 +134,16 @@ function decode(values: FlagValues, baseDir: string): UpFlags {
     nodeName: all('node-name')[0],
     serviceClusterIpRange: all('service-cluster-ip-range')[0],
     clusterCidr: all('cluster-cidr')[0],
-    serverFlags: flagsOf('server'),
+    serverFlags: [...flagsOf('server'), ...all('registry').map(registryFlag)],
     agentFlags: flagsOf('agent'),
   });
+}
+
+function registryFlag(value: string): string {
+  if (value === 'true') return AUTO_REGISTRY_FLAG;
+  if (value === 'false' || value === '') return 'registry-port=';
+  if (/^[1-9]\d*$/.test(value) && Number(value) <= 65_535) return `registry-port=${value}`;
+  throw new UsageError(`--registry "${value}" is not a port from 1 to 65535, "true" or "false".`);
 }
 
 const withoutUnset = (flags: UpFlags): UpFlags =>

@@ -31,7 +31,10 @@ export function readFlagFile(file: string, options: readonly Option[]): FlagValu
       return String(item);
     };
     // YAML 1.1 reads no, on and y as booleans, and 010 as 8.
-    if (typeof value === 'boolean' || (typeof value === 'number' && /<(name|cluster|dir|file)>/.test(option.flags)))
+    if (
+      (typeof value === 'boolean' && !option.optional) ||
+      (typeof value === 'number' && /<(name|cluster|dir|file)>/.test(option.flags))
+    )
       throw refusal(`${key} was read as a ${typeof value}: put its value in quotes`);
     values.set(option.name(), option.parseArg ? repeatedValues(option, value, scalar) : [scalar(value)]);
   }

@@ -54,7 +54,7 @@ const layout: readonly LayoutEntry[] = [
   directory('metrics', 'server', file(/history\.bin(\.damaged)?/, 'server')),
   directory('grid', undefined, file(GRID_FILE, 'server'), tree('.rollback')),
   directory('logs', 'up', file(/(server|agent)\.log(\.[12])?/, 'up'), file(/ingress\.log(\.[12])?/, 'agent')),
-  tree(/rollback|join/, 'server'),
+  tree(/rollback|join|local-registry/, 'server'),
   // Without children: backups outlive the cluster.
   directory('backups', undefined),
   directory(

@@ -52,6 +52,8 @@ export interface ClusterPaths {
   readonly history: string;
   /** The grid add-on's keys, accounts and batches. */
   readonly grid: string;
+  /** The local registry's images. */
+  readonly registry: string;
   /** The default manifests directory. The user creates it. */
   readonly manifests: string;
   readonly manifestsReport: string;
@@ -108,6 +110,7 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
     refusals: join(dataDir, 'audit', 'refused.log'),
     history: join(dataDir, 'metrics', 'history.bin'),
     grid: join(dataDir, 'grid'),
+    registry: join(dataDir, 'local-registry'),
     manifests: join(dataDir, 'server', 'manifests'),
     manifestsReport: join(dataDir, 'manifests-report.json'),
     crashMarker: join(dataDir, 'crash-marker'),

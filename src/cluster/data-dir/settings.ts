@@ -229,6 +229,19 @@ function validateNodeNetwork(settings: ClusterSettings): void {
     );
 }
 
+const DEFAULT_REGISTRY_PORT = 5001;
+/** Stored for `--registry` without a port, which depends on the cluster's ordinal. */
+export const AUTO_REGISTRY_FLAG = 'registry-port=auto';
+
+const resolveServerFlag = (flag: string, { ordinal = 0 }: ClusterSettings) =>
+  flag === AUTO_REGISTRY_FLAG ? `registry-port=${DEFAULT_REGISTRY_PORT + ordinal}` : flag;
+
+/** Undefined for a cluster without a local registry. */
+export function registryPort(settings: ClusterSettings): number | undefined {
+  const flag = settings.serverFlags?.findLast((one) => flagName(one) === 'registry-port');
+  return flag === undefined ? undefined : Number(resolveServerFlag(flag, settings).split('=')[1]);
+}
+
 /** The flags with which `skiff up` starts a component. */
 export function componentArgs(settings: ClusterSettings, component: Component): string[] {
   const isServer = component === 'server';
@@ -241,7 +254,7 @@ export function componentArgs(settings: ClusterSettings, component: Component): 
     ...(nodeIp ? [`${isServer ? 'advertise-address' : 'node-ip'}=${nodeIp}`] : []),
     ...rangeSettings.map(({ key, flag }) => `${flag}=${settings[key]}`),
     ...overrideFlags(isServer ? [] : sharedHostFlags(settings), settings[`${component}Flags`]),
-  ].map((flag) => `--${flag}`);
+  ].map((flag) => `--${resolveServerFlag(flag, settings)}`);
 }
 
 /** Keeps the first node's ports apart from those of the host's other clusters. */

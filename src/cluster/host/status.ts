@@ -17,6 +17,7 @@ import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { checkManifests } from '../manifests/report.ts';
 import { workersOf } from '../nodes/topology.ts';
 import { withClient } from '../pki/connect.ts';
+import { checkRegistry } from '../registry/check.ts';
 import { checkState } from '../storage/state-health.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import {
@@ -86,6 +87,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     states.server.pid === undefined ? [] : checkState(paths, states.server.pid),
     states.server.pid === undefined ? [] : checkManifests(paths.manifestsReport),
     states.server.pid === undefined ? [] : checkQuarantine(paths.quarantine),
+    checkRegistry(installation.settings, commandFor(paths, 'logs server')),
     checkDisks(paths),
   ]);
   return report('running', checks.flat());

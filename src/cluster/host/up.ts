@@ -8,7 +8,7 @@ import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
-import { componentArgs, firstNodeIp, flagName, storeSettings } from '../data-dir/settings.ts';
+import { componentArgs, firstNodeIp, flagName, registryPort, storeSettings } from '../data-dir/settings.ts';
 import { workersOf } from '../nodes/topology.ts';
 import { withClient } from '../pki/connect.ts';
 import { launchOf, localKubeconfig, nodeIdentity } from '../supervisor/installation.ts';
@@ -58,6 +58,8 @@ export async function startInstallation(installation: Prepared, progress: Progre
   progress.say(
     `Pods use ${settings.clusterCidr}, Services ${settings.serviceClusterIpRange}${settings.nodeCidr ? `, nodes ${settings.nodeCidr}` : ''}.${extra}`,
   );
+  const port = registryPort(settings);
+  if (port) progress.say(`The registry is at localhost:${port}, for example: docker push localhost:${port}/app`);
   for (const paragraph of nextSteps(paths, started)) progress.say(`\n${paragraph}`);
 }
 

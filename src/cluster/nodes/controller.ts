@@ -8,7 +8,7 @@ import type { Logger } from '../../utils/log.ts';
 import { poll } from '../../utils/poll.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { readSettings } from '../data-dir/settings.ts';
+import { readSettings, registryPort } from '../data-dir/settings.ts';
 import { loopbackEndpoints } from './loopback-endpoints.ts';
 import { type LoopbackRelay, startLoopbackRelay } from './loopback-relay.ts';
 import { namespaceId } from './namespaces.ts';
@@ -32,8 +32,11 @@ export interface NodeNetworkControllerOptions {
 export async function startNodeNetworkController(options: NodeNetworkControllerOptions): Promise<Running | undefined> {
   const { paths, flags, clock } = options;
   if (findOwnership(paths)?.preexisting.includes('cluster.json')) return undefined;
-  const initial = nodeNetworkOf(paths, readSettings(paths.dataDir));
+  const settings = readSettings(paths.dataDir);
+  const initial = nodeNetworkOf(paths, settings);
   if (!initial) return undefined;
+  const port = settings && registryPort(settings);
+  const insecureRegistry = [...(flags.insecureRegistry ?? []), ...(port ? [`localhost:${port}`] : [])];
   const context = { clock, log: options.log.child({ component: 'node-network' }) };
   // `skiff node` changes the settings, and then a link, which is the event.
   const current = (): NodeNetwork => nodeNetworkOf(paths, readSettings(paths.dataDir)) ?? initial;
@@ -48,7 +51,7 @@ export async function startNodeNetworkController(options: NodeNetworkControllerO
   const nameservers = new Map<string, string[]>();
   const running = new Map<string, LoopbackRelay>();
   const relays = new SyncLoop('the loopback relays', context, async () => {
-    const endpoints = loopbackEndpoints([...nameservers.values()].flat(), flags, process.env);
+    const endpoints = loopbackEndpoints([...nameservers.values()].flat(), { ...flags, insecureRegistry }, process.env);
     const wanted = new Map<string, string>();
     for (const node of endpoints.length > 0 ? current().workers : []) {
       const id = namespaceId(node.namespaces.net);

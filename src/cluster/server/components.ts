@@ -24,6 +24,7 @@ import { extensionResources } from './extension-resources.ts';
 import { keepIdentityLease } from './identity-lease.ts';
 import { type KubernetesServiceOptions, startKubernetesServiceController } from './kubernetes-service.ts';
 import { QueueMetrics } from './metrics.ts';
+import { keepControlPlaneRole } from './node-role.ts';
 
 /** Selects and configures what runs beside an API server. A component whose field is absent does not run. */
 export interface ComponentConfig {
@@ -41,6 +42,8 @@ export interface ComponentConfig {
     /** Default: all. */
     readonly only?: readonly ControllerDescriptor[];
   };
+  /** The node on this server's machine. */
+  readonly nodeName?: string;
   readonly scheduler?: { readonly configuration: SchedulerConfigurationFile | undefined };
   readonly addons?: AddonHostConfig & {
     readonly available: readonly Addon[];
@@ -64,6 +67,7 @@ const components: readonly Component<Context>[] = [
   { name: 'kube-scheduler', start: scheduler },
   { name: 'kubernetes-service', start: kubernetesService },
   { name: 'identity-lease', start: identityLease },
+  { name: 'control-plane-role', start: controlPlaneRole },
   { name: 'addons', start: addons },
   { name: 'manifests', start: manifests },
 ];
@@ -234,6 +238,11 @@ function kubernetesService({ kubernetesService: config, plane, informers, clock,
   const controller = startKubernetesServiceController(options);
   config.onChange(controller.enqueue);
   return controller;
+}
+
+function controlPlaneRole({ nodeName, plane, informers, clock, log }: Context): Running | undefined {
+  if (nodeName === undefined) return undefined;
+  return keepControlPlaneRole({ nodeName, client: plane.client('kube-apiserver'), informers, clock, log });
 }
 
 function identityLease({ instance, plane, clock, log }: Context): Running | undefined {

@@ -53,6 +53,10 @@ export interface ServerOptions
   readonly disableScheduler?: boolean;
   /** Default: server/manifests in the data directory. */
   readonly manifestsDir?: string;
+  /** Run a local image registry on this port. */
+  readonly registryPort?: number;
+  /** Default: 127.0.0.1. */
+  readonly registryBindAddress?: string;
   readonly podRouting?: string;
   readonly vxlanPort?: string;
   /** Names of add-ons and network components that stay off. */

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { ComponentManager } from '../../component-base/component.ts';
 import { kubernetesServiceIP } from '../../component-base/service-addresses.ts';
@@ -14,6 +15,7 @@ import { Membership } from '../ha/membership.ts';
 import { type ReloadableServer, reloadWhenInvalidated } from '../ha/reload.ts';
 import { type NetworkConfig, publishNetworkConfig } from '../join/network-config.ts';
 import { issueLocalConfig } from '../pki/local-access.ts';
+import { announceRegistry } from '../registry/announce.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
 import { type ComponentConfig, startComponents } from './components.ts';
 import { readServerConfig, type ServerConfig, type ServerOptions } from './config.ts';
@@ -56,6 +58,12 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   const { flags, paths, shutdownDelayMs } = config;
   const storage = await startStorage(config, runtime);
   const identity = startIdentity(config, runtime);
+  if (flags.registryPort) {
+    const { startRegistryProcess } = await import('../registry/process.ts');
+    const listener = { address: flags.registryBindAddress ?? '127.0.0.1', port: flags.registryPort };
+    const context = { dir: paths.registry, clock, log: log.child({ component: 'registry' }) };
+    manager.add('registry', await startRegistryProcess({ ...listener, ...context }));
+  }
   let port = flags.securePort;
   const own = () => ({ address: identity.advertise.current, port });
   const { serviceAccounts } = config.authentication;
@@ -79,6 +87,13 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   await Promise.all([
     ensureKubernetesService(client, kubernetesService),
     publishNetworkConfig(client, networkConfig(config)),
+    announceRegistry(
+      client,
+      { port: flags.registryPort, server: hostname(), isOnlyServer: !storage.shared },
+      log,
+    ).catch((error: unknown) =>
+      log.warn({ err: error }, 'cannot update the ConfigMap kube-public/local-registry-hosting'),
+    ),
   ]);
   health.serviceCreated = true;
   const components = componentConfig(config, storage, identity, api, membership);
@@ -121,6 +136,7 @@ function componentConfig(
     features,
     shared,
     instance: randomUUID(),
+    nodeName: flags.nodeName,
     controllers: {
       clusterCIDR: flags.clusterCidr,
       loadBalancerAddresses,
