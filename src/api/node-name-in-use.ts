@@ -1,2 +1,2 @@
-/** The reason with which a joining machine's CSR is denied if a running node has the name. */
+/** The reason with which a joining machine's CSR is denied if another node has the name. */
 export const NODE_NAME_IN_USE = 'NodeNameInUse';

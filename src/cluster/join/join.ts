@@ -8,6 +8,7 @@ import { createHttpClient } from '../../client/http/http-client.ts';
 import { loadKubeconfig } from '../../client/http/kubeconfig.ts';
 import { Informer } from '../../client/informer.ts';
 import { detachedSignature } from '../../controllers/bootstrapsigner/bootstrap-signer-controller.ts';
+import { rejoinProof } from '../../controllers/csrapproving/rejoin-proof.ts';
 import { nodesGroup, nodeUserPrefix, signers } from '../../controllers/csrsigning/requests.ts';
 import { CertificateManager } from '../../kubelet/certificate/manager.ts';
 import type { Clock } from '../../utils/clock.ts';
@@ -86,6 +87,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
       if (!who) throw new Error('no credentials with which to request a certificate');
       return who;
     },
+    annotateAfterExpiry: rejoinProof,
     onDenied(reason, message) {
       if (reason !== NODE_NAME_IN_USE || asNode) return;
       refusal = new ConfigurationError(message);
@@ -104,9 +106,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   let ca = cluster.ca;
   if (!client.current) {
     bootstrap = createHttpClient({ config: { ...cluster, token }, userAgent: 'kubelet-bootstrap', clock });
-    log.info(
-      'requesting a client certificate with the bootstrap token; under the name of an existing Node this can take 40 s',
-    );
+    log.info('requesting a client certificate with the bootstrap token; a rejoin can take 40 s');
   }
   client.start();
   try {

@@ -145,6 +145,7 @@ function componentConfig(
       rootCA: { current: rootCA, onChange: (listener) => keeper.onChange(listener) },
       signing: {
         authority: () => keeper.current.ca,
+        trusted: () => keeper.current.caBundle,
         duration: flags.clusterSigningDuration ?? YEAR_MS,
         reservedNames: (node) => [
           `.${clusterDomain}`,

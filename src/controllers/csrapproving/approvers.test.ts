@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { testAuthority } from '../../../test/support/x509-testing.ts';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { namespaces, nodes } from '../../api/core/v1.gen.ts';
@@ -7,14 +8,17 @@ import { formatMicroTime } from '../../schema/time.ts';
 import { createCertificateRequest, generateKey } from '../../utils/x509.ts';
 import { parseRequest, signers } from '../csrsigning/requests.ts';
 import { startCsrApprovingController } from './csr-approving-controller.ts';
+import { rejoinProof } from './rejoin-proof.ts';
 import { requestsOnlyOwnNames, reservedHostAddresses } from './serving-names.ts';
 
+const [ca, newCa] = [testAuthority('ca'), testAuthority('new')];
+const signing = { authority: () => newCa, trusted: () => newCa.cert + ca.cert, duration: 0 };
 let cluster: TestCluster;
 let permitted: string;
 beforeEach(async () => {
   permitted = 'nodeclient';
   cluster = await testCluster((context) =>
-    startCsrApprovingController(context, async (_, subresource) => subresource === permitted),
+    startCsrApprovingController({ ...context, signing }, async (_, subresource) => subresource === permitted),
   );
 });
 afterEach(() => cluster.stop());
@@ -24,11 +28,20 @@ function requestOf(node: string, names: { readonly dns?: readonly string[]; read
   return Buffer.from(createCertificateRequest({ ...generateKey(), subject, names })).toString('base64');
 }
 
-const join = (name: string, node = 'pi') =>
-  cluster.create(certificatesigningrequests, {
-    metadata: { name },
-    spec: { signerName: signers.kubeletClient, usages: ['digital signature', 'client auth'], request: requestOf(node) },
+type Proof = (request: string) => Record<string, string>;
+
+function join(name: string, node = 'pi', proof?: Proof) {
+  const request = requestOf(node);
+  return cluster.create(certificatesigningrequests, {
+    metadata: { name, annotations: proof?.(request) },
+    spec: { signerName: signers.kubeletClient, usages: ['digital signature', 'client auth'], request },
   });
+}
+
+/** By default it expires a second after the Node's creation. */
+const certificateOf = (node: string, by = ca, expiresIn = 1000) =>
+  by.issue({ commonName: `system:node:${node}`, notAfter: cluster.clock.now() + expiresIn });
+const ownKey: Proof = (request) => rejoinProof(certificateOf('pi'), request);
 
 describe('a machine that joins', () => {
   const decision = async (name: string) => (await cluster.get(certificatesigningrequests, name)).status.conditions?.[0];
@@ -47,10 +60,10 @@ describe('a machine that joins', () => {
     await cluster.quiet();
   };
 
-  test('is denied the name of a running node, also after a restart of the server', async () => {
+  test('is denied the name of a running node, also with its key and after a restart of the server', async () => {
     await register();
     await cluster.restart();
-    await join('twin');
+    await join('twin', 'pi', ownKey);
     await join('other', 'pi-2');
     expect(await decision('twin')).toBeUndefined();
     expect(await decision('other')).toMatchObject({ type: 'Approved' });
@@ -80,10 +93,35 @@ describe('a machine that joins', () => {
     expect(await decision('first')).toMatchObject({ type: 'Approved' });
   });
 
-  test('gets its name back after a reset, once the Lease has expired', async () => {
+  test.each<[string, Proof | undefined]>([
+    ['only a token', undefined],
+    ["another node's key", (request) => rejoinProof(certificateOf('pi-2'), request)],
+    ['a certificate of another CA', (request) => rejoinProof(certificateOf('pi', testAuthority('ca')), request)],
+    ['the certificate without its key', (request) => rejoinProof({ ...certificateOf('pi'), key: ca.key }, request)],
+    ['the proof of another request', () => ownKey(requestOf('pi'))],
+    ["a former holder's key", (request) => rejoinProof(certificateOf('pi', ca, -3_600_000), request)],
+  ])('is denied the name of a stopped node with %s', async (_, proof) => {
     await register();
+    await cluster.advance(60_000);
+    await join('thief', 'pi', proof);
+    expect(await decision('thief')).toMatchObject({
+      type: 'Denied',
+      reason: 'NodeNameInUse',
+      message: expect.stringContaining('kubectl delete node pi'),
+    });
+  });
+
+  test('is denied the name of a node that has lost its Lease', async () => {
+    await cluster.create(nodes, { metadata: { name: 'pi' }, status: { nodeInfo: { kubeletVersion: 'v1.36.1' } } });
+    await join('thief');
+    expect(await decision('thief')).toMatchObject({ type: 'Denied' });
+  });
+
+  test('gets its name back with its expired certificate, once the Lease has expired', async () => {
+    await register();
+    const expired = certificateOf('pi');
     await heartbeat();
-    await join('again');
+    await join('again', 'pi', (request) => rejoinProof(expired, request));
     await cluster.advance(39_000);
     expect(await decision('again')).toBeUndefined();
     await cluster.advance(2000);

@@ -1,7 +1,7 @@
 import type { SubjectAccessReview } from '../../api/authorization/v1.gen.ts';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../api/certificates/v1.gen.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
-import { nodes } from '../../api/core/v1.gen.ts';
+import { type Node, nodes } from '../../api/core/v1.gen.ts';
 import { NODE_NAME_IN_USE } from '../../api/node-name-in-use.ts';
 import type { ResourceType } from '../../api/resource.ts';
 import type { Client } from '../../client/client.ts';
@@ -12,6 +12,7 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { approve, decide } from './approve.ts';
 import { NodeLiveness } from './node-liveness.ts';
+import { hasRejoinProof } from './rejoin-proof.ts';
 
 const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
   group: 'authorization.k8s.io',
@@ -50,6 +51,8 @@ const soonest = 200;
 const latest = 1_000_000;
 
 const RECHECK_NAME_MS = 1000;
+const LEASE_NAMESPACE = 'kube-node-lease';
+const RENAME = "To join under another name, pass --node-name NAME (for Kubernetes' kubelet, --hostname-override).";
 
 /** Whether a CSR's author may create that subresource of certificatesigningrequests. */
 type MayHave = (object: CertificateSigningRequest, subresource: string) => Promise<boolean>;
@@ -77,7 +80,7 @@ const reviewedBy =
 
 /**
  * Approves requests for kubelets' client certificates by those who are allowed to have them approved: nodes for
- * themselves, bootstrap tokens for names that no running node has.
+ * themselves, bootstrap tokens for unused names and for a stopped node whose key the machine has.
  * https://kubernetes.io/docs/reference/access-authn-authz/kubelet-tls-bootstrapping/#approval
  */
 export function startCsrApprovingController(
@@ -87,26 +90,33 @@ export function startCsrApprovingController(
   const { client, clock, informers } = context;
   const requests = informers.informer(certificatesigningrequests);
   const allNodes = informers.informer(nodes);
-  const nodeLeases = informers.informer(leases, { namespace: 'kube-node-lease' });
+  const nodeLeases = informers.informer(leases, { namespace: LEASE_NAMESPACE });
   const recorder = context.recorder.as('certificatesigningrequest-approving-controller');
   const liveness = new NodeLiveness();
 
   /** Resolves to whether the request is decided. */
   async function decideJoin(object: CertificateSigningRequest, nodeName: string, approval: string): Promise<boolean> {
     const node = allNodes.store.get('', nodeName);
+    const deny = async (taken: Node, message: string) => {
+      await decide(client, object, { type: 'Denied', reason: NODE_NAME_IN_USE, message });
+      const text = `Denied CSR ${object.metadata.name}: another machine tried to join with this node's name`;
+      recorder.event(taken, 'Warning', NODE_NAME_IN_USE, text);
+      return true;
+    };
+    // A Node that an administrator created in advance has neither.
+    const hasRun = node?.status.nodeInfo?.kubeletVersion || nodeLeases.store.get(LEASE_NAMESPACE, nodeName);
+    if (node && hasRun && !hasRejoinProof(object, node, context.signing?.trusted?.() ?? '')) {
+      const replace = `If this machine replaces that node, run "kubectl delete node ${nodeName}" and join again.`;
+      return deny(
+        node,
+        `The node ${quote(nodeName)} exists, and this machine does not have its key. ${replace} ${RENAME}`,
+      );
+    }
     const state = liveness.stateOf(nodeName, node, Date.parse(object.metadata.creationTimestamp), clock.now());
+    if (state === 'in use' && node) return deny(node, `A running node is already named ${quote(nodeName)}. ${RENAME}`);
     if (state === 'free') {
       await approve(client, object, approval);
       liveness.approved(nodeName, clock.now());
-    } else if (state === 'in use' && node) {
-      const message = `A running node is already named ${quote(nodeName)}. Join with another name: --node-name NAME (for Kubernetes' kubelet, --hostname-override).`;
-      await decide(client, object, { type: 'Denied', reason: NODE_NAME_IN_USE, message });
-      recorder.event(
-        node,
-        'Warning',
-        NODE_NAME_IN_USE,
-        `Denied CSR ${object.metadata.name}: another machine tried to join with this node's name`,
-      );
     }
     return state !== 'undecided';
   }

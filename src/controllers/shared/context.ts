@@ -67,6 +67,8 @@ export interface RootCa {
 export interface CertificateSigning {
   /** Asked for each signature, for authorities are replaced. */
   authority(): KeyPair;
+  /** PEM: the authority, and the one before it during a rotation. */
+  trusted?(): string;
   /** The longest life of a certificate: --cluster-signing-duration. Milliseconds. */
   readonly duration: number;
   /** Names, domains (".cluster.local") and addresses that the node may not serve under. */

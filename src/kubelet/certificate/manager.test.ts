@@ -39,6 +39,7 @@ const make = () =>
       names: { dns: ['n1'], ips: ['192.0.2.7'] },
     },
     client: () => server.client,
+    annotateAfterExpiry: ({ cert }) => ({ cert }),
     clock,
     log: silent,
     random: () => 0,
@@ -148,4 +149,23 @@ test('abandons a pending request when the names change', async () => {
   manager.setNames({ dns: ['n1'], ips: ['192.0.2.8'] });
   expect(await answer('sign')).toBe(2);
   expect(new X509Certificate(manager.current?.cert ?? '').subjectAltName).toBe('DNS:n1, IP Address:192.0.2.8');
+});
+
+test('offers an expired certificate for the request that replaces it, and for no other', async () => {
+  const annotations = async () =>
+    (await server.client.resource(certificatesigningrequests).list('')).items.map(
+      ({ metadata }) => metadata.annotations,
+    );
+  manager.start();
+  await answer('sign');
+  const cert = manager.current?.cert;
+  await manager.stop();
+  await clock.advance(101 * day);
+  manager = make();
+  expect(manager.current).toBeUndefined();
+  manager.start();
+  await answer('sign');
+  manager.renew();
+  expect(await answer('look')).toBe(3);
+  expect((await annotations()).filter(Boolean)).toEqual([{ cert }]);
 });

@@ -33,6 +33,8 @@ export interface CertificateManagerOptions {
   readonly template: CertificateTemplate;
   /** Asks the API server; before there is a certificate, as somebody who may ask for the first. */
   readonly client: () => Client;
+  /** Annotations for a request that replaces a stored certificate which had expired at the start. */
+  readonly annotateAfterExpiry?: (expired: KeyPair, request: string) => Record<string, string>;
   /** Told of each denied request. The manager retries unless it is stopped. */
   readonly onDenied?: (reason: string, message: string) => void;
   readonly clock: Clock;
@@ -60,6 +62,7 @@ export class CertificateManager {
   readonly #stopped = new AbortController();
   readonly #listeners: ((pair: KeyPair) => void)[] = [];
   #current: KeyPair | undefined;
+  readonly #expired: KeyPair | undefined;
   #wake = new AbortController();
   #asked = false;
   #template: CertificateTemplate;
@@ -75,7 +78,9 @@ export class CertificateManager {
     this.#path = join(options.dir, `${options.name}-current.pem`);
     makeDirectorySync(options.dir, 0o700);
     chmodSync(options.dir, 0o700);
-    this.#current = this.#read();
+    const stored = this.#read();
+    if (stored && new X509Certificate(stored.cert).validToDate.getTime() > options.clock.now()) this.#current = stored;
+    else this.#expired = stored;
   }
 
   get current(): KeyPair | undefined {
@@ -160,9 +165,10 @@ export class CertificateManager {
     const { publicKey, privateKey } = generateKey();
     const pem = createCertificateRequest({ ...this.#template, publicKey, privateKey });
     const request = Buffer.from(pem).toString('base64');
+    const expired = this.#current ? undefined : this.#expired;
     const resource = client().resource(certificatesigningrequests);
     const { metadata } = await resource.create('', {
-      metadata: { generateName: 'csr-' },
+      metadata: { generateName: 'csr-', annotations: expired && this.#options.annotateAfterExpiry?.(expired, request) },
       spec: { request, signerName, usages },
     });
     if (signal.aborted) return undefined;
@@ -206,9 +212,9 @@ export class CertificateManager {
     for (const listener of this.#listeners) listener(pair);
   }
 
-  /** What is stored, unless it is damaged, has ended, or is for others than asked. */
+  /** What is stored, unless it is damaged or is for others than asked. */
   #read(): KeyPair | undefined {
-    const { clock, template } = this.#options;
+    const { template } = this.#options;
     try {
       const text = readFileSync(this.#path, 'utf8');
       const at = text.search(/-----BEGIN [A-Z ]*PRIVATE KEY-----/);
@@ -216,7 +222,6 @@ export class CertificateManager {
       const certificate = new X509Certificate(pair.cert);
       const isGood =
         certificate.checkPrivateKey(createPrivateKey(pair.key)) &&
-        certificate.validToDate.getTime() > clock.now() &&
         (certificate.subject ?? '').split('\n').includes(`CN=${template.subject.commonName}`) &&
         template.names.dns.every((name) => certificate.checkHost(name) !== undefined) &&
         template.names.ips.every((ip) => certificate.checkIP(ip) !== undefined);
