@@ -4,7 +4,7 @@ import { memoryControlPlane } from '../../../../test/support/memory-control-plan
 import type { SubjectAccessReview } from '../../../api/authorization/v1.gen.ts';
 import { configmaps, events, nodes, services } from '../../../api/core/v1.gen.ts';
 import { ingressclasses, ingresses } from '../../../api/networking/v1.gen.ts';
-import { roles } from '../../../api/rbac/v1.gen.ts';
+import { rolebindings, roles } from '../../../api/rbac/v1.gen.ts';
 import type { ResourceType } from '../../../api/resource.ts';
 import { setAddon } from '../../../cluster/addons/commands.ts';
 import { realClock } from '../../../utils/clock.ts';
@@ -12,9 +12,9 @@ import { ingress } from '../addon.ts';
 import { checkIngress } from '../explain/health.ts';
 import type { Problem } from '../model/model.ts';
 import { encodeReport, getStatus, STATUS, sourcesIn } from '../state/status.ts';
-import { DEFAULT_ANNOTATION } from '../v1/class.ts';
+import { DEFAULT_ANNOTATION, OWNER } from '../v1/class.ts';
 import { OWNERS } from '../v1/host-owners.ts';
-import { OWNER } from '../v1/merge.ts';
+import { syncGrants } from './grants.ts';
 
 const subjectaccessreviews: ResourceType<SubjectAccessReview> = {
   group: 'authorization.k8s.io',
@@ -159,4 +159,17 @@ test("the leader records a host's owner, which an edit of an older Ingress does 
   await expect.poll(owners).toBe('shop.test kube-public\n');
   await api.delete('kube-public', 'shop');
   await expect.poll(owners).toBe('shop.test default\n');
+});
+
+test("a user's Role or RoleBinding with the grants' label is not taken for a grant", async () => {
+  const { client } = await start();
+  const metadata = { name: 'mine', labels: { 'skiff.dev/ingress-references': 'true' } };
+  const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'mine' };
+  await client.resource(roles).create('default', { metadata });
+  await client.resource(rolebindings).create('default', { metadata, roleRef });
+  const rules = [{ verbs: ['list'], apiGroups: [''], resources: ['secrets'], resourceNames: ['tls'] }];
+  await syncGrants(client, new Map([['default', rules]]));
+  expect((await client.resource(roles).list('default')).items.map((role) => role.rules?.length ?? 0)).toEqual([0, 1]);
+  const { items } = await client.resource(rolebindings).list('default');
+  expect(items.map(({ subjects }) => subjects?.length ?? 0)).toEqual([0, 1]);
 });

@@ -40,6 +40,8 @@ export interface HttpListener extends ListenerBase {
   readonly tls?: ServerTls;
   /** Only the most specific match is searched, so it must repeat the rules that it inherits from others. */
   readonly virtualHosts: readonly VirtualHost[];
+  /** Hosts that other owners' listeners on the socket may not serve, with what their route is told. */
+  readonly reservedHosts?: readonly { readonly hostname: Hostname; readonly problem: Problem }[];
 }
 
 /** Routes connections by TLS server name. May share a socket with HTTPS listeners. */
@@ -104,10 +106,12 @@ export interface Certificate {
 
 export interface VirtualHost {
   readonly hostname?: Hostname;
-  /** When its oldest route was created. If several owners on a socket have the hostname, the older one's rules come first. */
-  readonly since?: string;
-  /** The first match wins. No match is a 404. */
+  /** The oldest Gateway route that names the host. */
+  readonly oldest?: { readonly source: ObjectRef; readonly created: string };
+  /** The first match wins, and an earlier listener's rules come first. No match is a 404. */
   readonly rules: readonly HttpRule[];
+  /** Tried after the `rules` of all listeners of the socket. */
+  readonly lastRules?: readonly HttpRule[];
 }
 
 export interface HttpRule {

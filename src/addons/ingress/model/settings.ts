@@ -14,6 +14,8 @@ export interface Settings {
   readonly sslRedirect: boolean;
   /** Lets every namespace override paths of every host. */
   readonly shareHosts: boolean;
+  /** Namespaces that may answer ACME challenges for every host. */
+  readonly acmeNamespaces: readonly string[];
   /** The Secret for server names that no Ingress has a certificate for. */
   readonly defaultCertificate?: { readonly namespace: string; readonly name: string };
   readonly accessLog: boolean;
@@ -47,12 +49,15 @@ export function readSettings(references: Pick<References, 'configMap'>): Setting
   const isAddress = (text: string) => text === 'off' || splitAddress(text) !== undefined;
   const isReference = (text: string) => /^[-a-z\d]+\/[-a-z\d.]+$/.test(text);
   const [namespace, name] = take('default-certificate', '', isReference, 'NAMESPACE/NAME').split('/');
+  const isList = (text: string) => /^[-a-z\d,\s]*$/.test(text);
+  const solvers = take('acme-namespaces', 'cert-manager,kube-system', isList, 'namespaces, separated by commas');
   const settings = {
     address: take('address', '', (text) => familyOf(text) !== undefined, 'an IP address') || undefined,
     httpPort: port('http-port', '80'),
     httpsPort: port('https-port', '443'),
     sslRedirect: flag('ssl-redirect', false),
     shareHosts: flag('share-hosts', false),
+    acmeNamespaces: solvers.split(/[\s,]+/).filter(Boolean),
     defaultCertificate: namespace && name ? { namespace, name } : undefined,
     accessLog: flag('access-log', true),
     metricsAddress: splitAddress(take('metrics-address', '127.0.0.1:10254', isAddress, 'IP:PORT or "off"')),

@@ -10,6 +10,7 @@ import {
   refKey,
   type StreamRoute,
   type TlsListener,
+  type VirtualHost,
 } from './model.ts';
 
 /** The listeners of one address and port. They can be served together. */
@@ -56,6 +57,7 @@ export function groupListeners(listeners: readonly Listener[]): { sockets: Socke
       problems.push(listenerProblem(listener, 'ProtocolConflict', message));
     }
   }
+  for (const problem of new Set(reservedHostsOf(listeners).map((one) => one.problem))) problems.push(problem);
   return { sockets: [...sockets.values()], problems };
 }
 
@@ -80,24 +82,25 @@ export interface Host {
   readonly hostname?: Hostname;
   readonly listener: HttpListener | TlsListener;
   readonly rules: readonly HttpRule[];
-  readonly since?: string;
   readonly route?: StreamRoute;
 }
 
-function mergeHosts(earlier: Host, later: Host): Host {
-  const isOlder = later.listener.owner !== earlier.listener.owner && later.since && later.since < (earlier.since ?? '');
-  const [first, second] = isOlder ? [later, earlier] : [earlier, later];
-  return { ...earlier, since: first.since, rules: [...first.rules, ...second.rules] };
-}
+const reservedHostsOf = (listeners: readonly Listener[]) =>
+  listeners.flatMap((listener) => (listener.protocol === 'HTTP' && listener.reservedHosts) || []);
 
 /** Merges the virtual hosts and TLS routes of a socket's listeners. The key is the hostname, or "" for none. */
 export function hostsOf(socket: Socket): Map<string, Host> {
   const listeners = socket.listeners.filter(isNamed);
   const byOwner = Map.groupBy(listeners, ({ owner }) => refKey(owner));
   const hosts = new Map<string, Host>();
+  const lastRules: [string, readonly HttpRule[]][] = [];
+  const reserved = new Set(reservedHostsOf(listeners).map(({ hostname }) => hostname));
+  const isExcluded = (listener: Listener, hostname = '') =>
+    reserved.has(hostname) && !(listener.protocol === 'HTTP' && listener.reservedHosts);
+  const append = (host: Host, rules: readonly HttpRule[]) => ({ ...host, rules: [...host.rules, ...rules] });
   for (const listener of listeners) {
     const siblings = byOwner.get(refKey(listener.owner)) ?? [];
-    const entries: readonly Host[] =
+    const entries: readonly (Host & VirtualHost)[] =
       listener.protocol === 'HTTP'
         ? listener.virtualHosts.map((host) => ({ ...host, listener }))
         : listener.routes.map((route) => ({ hostname: route.hostname, listener, rules: [], route }));
@@ -105,13 +108,18 @@ export function hostsOf(socket: Socket): Map<string, Host> {
       const hostname = hostnameCovers(entry.hostname, listener.hostname) ? listener.hostname : entry.hostname;
       if (hostname !== undefined && !isHostname(hostname)) continue;
       const serving = bestMatch(siblings, hostname);
-      if (!serving || serving.hostname !== listener.hostname) continue;
+      if (!serving || serving.hostname !== listener.hostname || isExcluded(listener, hostname)) continue;
       const earlier = hosts.get(hostname ?? '');
-      hosts.set(hostname ?? '', earlier ? mergeHosts(earlier, entry) : { ...entry, hostname });
+      hosts.set(hostname ?? '', earlier ? append(earlier, entry.rules) : { ...entry, hostname });
+      if (entry.lastRules) lastRules.push([hostname ?? '', entry.lastRules]);
     }
   }
+  for (const [hostname, rules] of lastRules) {
+    const host = hosts.get(hostname);
+    if (host) hosts.set(hostname, append(host, rules));
+  }
   // A listener claims its hostname even without routes.
-  for (const listener of listeners) {
+  for (const listener of listeners.filter((one) => !isExcluded(one, one.hostname))) {
     getOrCreate(hosts, listener.hostname ?? '', () => ({ hostname: listener.hostname, listener, rules: [] }));
   }
   return hosts;

@@ -25,8 +25,11 @@ export interface SourceContext extends AddonContext {
 }
 
 export interface RouteSource extends Running {
-  /** Must give the same listeners on the leader and on every node, and must not throw for a bad object. */
-  translate(references: References): Translation;
+  /**
+   * Must give the same listeners on the leader and on every node, and must not throw for a bad object.
+   * `later` has the listeners of the sources after this one.
+   */
+  translate(references: References, later: readonly Listener[]): Translation;
 }
 
 export interface Translation {

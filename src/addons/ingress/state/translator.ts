@@ -81,11 +81,13 @@ export class Translator {
       secret: (namespace, name) => this.secrets.get(namespace, name),
       configMap: (namespace, name) => this.configMaps.get(namespace, name),
     };
-    const bySource = new Map<string, Translation>();
-    for (const { name } of this.#definitions) {
-      const translation = this.#slots.get(name)?.source?.translate(references);
-      if (translation) bySource.set(name, translation);
+    const translations: [string, Translation][] = [];
+    for (const { name } of this.#definitions.toReversed()) {
+      const later = translations.flatMap(([, { listeners }]) => listeners);
+      const translation = this.#slots.get(name)?.source?.translate(references, later);
+      if (translation) translations.unshift([name, translation]);
     }
+    const bySource = new Map(translations);
     const settings = readSettings(references);
     const since = Math.max(this.secrets.loadingSince, this.configMaps.loadingSince);
     const wait = since && Math.max(patience, since + LOAD_WAIT_MS - clock.now());

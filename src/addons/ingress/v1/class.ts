@@ -1,6 +1,7 @@
 import { isDefaultClass } from '../../../api/default-class.ts';
 import { isFederationTemplate } from '../../../api/federation-template.ts';
 import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
+import type { ObjectRef } from '../model/model.ts';
 
 export const CLASS_NAME = 'skiff';
 export const CONTROLLER_NAME = 'skiff.dev/ingress';
@@ -27,3 +28,6 @@ export const mayBecomeDefault = (classes: readonly IngressClass[], ingresses: re
 
 export const mustYieldDefault = (own: IngressClass, classes: readonly IngressClass[]): boolean =>
   isOwnClass(own) && isDefaultClass(own) && classes.some((other) => other !== own && isDefaultClass(other));
+
+/** The owner of the listeners that serve Ingresses. */
+export const OWNER: ObjectRef = { kind: 'IngressClass', namespace: '', name: CLASS_NAME };

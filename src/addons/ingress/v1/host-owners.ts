@@ -7,11 +7,14 @@ import type { Hostname } from '../model/model.ts';
 import type { References } from '../model/source.ts';
 
 export const SHARE_ANNOTATION = 'skiff.dev/share-hosts-with';
+export const RESERVE_ANNOTATION = 'skiff.dev/reserve-hosts';
+/** The owner of a host that a Gateway's route had first. No namespace can have this name. */
+export const GATEWAY = 'Gateway';
 export const OWNERS = { namespace: 'kube-system', name: 'skiff-ingress-hosts' } as const;
 /** Below the size limit of a ConfigMap. Further hosts go by age. */
 const MAX_LENGTH = 900_000;
 
-/** The namespace of each host. */
+/** The namespace of each host, or `GATEWAY`. */
 export type HostOwners = ReadonlyMap<Hostname, string>;
 
 export function recordedOwners(references: References): HostOwners {
@@ -25,7 +28,7 @@ export async function recordOwners(client: Client, recorded: HostOwners, current
   let owners = '';
   for (const host of [...recorded.keys(), ...current.keys()]) {
     const namespace = current.get(host);
-    if (namespace === undefined || kept.has(host) || owners.length > MAX_LENGTH) continue;
+    if (!host || namespace === undefined || kept.has(host) || owners.length > MAX_LENGTH) continue;
     kept.set(host, namespace);
     owners += `${host} ${namespace}\n`;
   }

@@ -1,9 +1,12 @@
 // The order of one host's rules.
 import { getOrCreate } from '../../../utils/get-or-create.ts';
-import type { Hostname, ObjectRef } from '../model/model.ts';
-import { normalizePath, prefixOf } from '../model/paths.ts';
-import type { Warning } from './annotation-reader.ts';
-import { SHARE_ANNOTATION } from './host-owners.ts';
+import type { Hostname } from '../model/model.ts';
+import { prefixOf } from '../model/paths.ts';
+import type { Settings } from '../model/settings.ts';
+import { CHALLENGE_GUARD, isChallenge } from './acme.ts';
+import { type RankedEntry, type Report, reportHidden } from './hidden-paths.ts';
+import { GATEWAY } from './host-owners.ts';
+import type { RouteHost } from './route-hosts.ts';
 import type { IngressEntry, TranslatedIngress } from './translate-ingress.ts';
 
 /** What the Ingresses have for one host, oldest first. */
@@ -13,18 +16,20 @@ export interface HostUse {
   readonly entries: IngressEntry[];
 }
 
-export type Report = (source: ObjectRef, warning: Warning) => void;
+/** Before and after the rules that a Gateway has for the host. */
+export interface HostEntries {
+  readonly first: readonly IngressEntry[];
+  readonly last: readonly IngressEntry[];
+}
 
-/** How many segments of a path are compared with other namespaces' prefixes, for the warning only. */
-const MAX_SEGMENTS = 8;
+/** The owner and those it shares with come first. Other namespaces follow by age, and get only what is left. */
+const RANK = { owner: 0, routes: 1, challengeGuard: 2, others: 3 };
 
-/** The owner and those it shares with have rank 0. Other namespaces follow by age, and get only what is left. */
-export function namespaceRanks({ ingresses }: HostUse, owner: string): Map<string, number> {
-  const shared = ingresses.flatMap(({ source, sharedWith }) => (source.namespace === owner && sharedWith) || []);
-  const ranks = new Map([[owner, 0]]);
-  for (const { namespace } of ingresses.map(({ source }) => source))
-    getOrCreate(ranks, namespace, () => (shared.some((list) => list.has('*') || list.has(namespace)) ? 0 : ranks.size));
-  return ranks;
+/** Tests whether a namespace is the owner, or one that it shares the host with. */
+export function sharesWith({ ingresses }: HostUse, owner: string): (namespace: string) => boolean {
+  const lists = ingresses.flatMap(({ source, sharedWith }) => (source.namespace === owner && sharedWith) || []);
+  const known = new Map([[owner, true]]);
+  return (namespace) => getOrCreate(known, namespace, () => lists.some((list) => list.has('*') || list.has(namespace)));
 }
 
 /** A closed host, exact paths, then longer before shorter ones, then default backends. */
@@ -36,43 +41,44 @@ function precedence({ path, role, https: { match } }: IngressEntry): number {
   return (match.path.type === 'Prefix' && !role ? prefixOf(path) : path.replace(/\/$/, '')).length;
 }
 
-/** Without `ranks`, all namespaces are equal. */
 export function orderEntries(
   use: HostUse,
-  ranks: ReadonlyMap<string, number> | undefined,
+  owner: string,
+  route: RouteHost | undefined,
+  settings: Settings,
   report: Report,
-): IngressEntry[] {
-  if (use.entries.length === 1) return use.entries;
+): HostEntries {
+  if (use.entries.length === 1 && !route) return { first: use.entries, last: [] };
+  const isOwned = use.hostname !== undefined && !settings.shareHosts;
+  const isShared = isOwned ? sharesWith(use, owner) : () => owner !== GATEWAY;
+  const routeNamespaces = owner === GATEWAY ? [route?.source.namespace, route?.gatewayNamespace] : [];
+  const maySolve = (namespace: string) =>
+    !isOwned ||
+    isShared(namespace) ||
+    settings.acmeNamespaces.includes(namespace) ||
+    routeNamespaces.includes(namespace);
+  const ranks = new Map<string, number>();
+  const rankOf = (entry: IngressEntry) => {
+    const { namespace } = entry.https.source;
+    if (isShared(namespace) || (!entry.role && isChallenge(entry) && maySolve(namespace))) return RANK.owner;
+    return isOwned ? getOrCreate(ranks, namespace, () => RANK.others + ranks.size) : RANK.others;
+  };
   const isRegexHost = use.ingresses.some(({ usesRegex }) => usesRegex);
-  const ordered = use.entries
+  const ordered: RankedEntry[] = use.entries
     .filter(({ role }) => isRegexHost || role !== 'regex-guard')
-    .map((entry) => ({ entry, rank: ranks?.get(entry.https.source.namespace) ?? 0, precedence: precedence(entry) }))
+    .map((entry) => ({ entry, rank: rankOf(entry), precedence: precedence(entry) }))
     .sort((a, b) => a.rank - b.rank || b.precedence - a.precedence);
-  reportHidden(ordered, use.hostname?.replace('?', '*') ?? 'every host', report);
-  return ordered.map(({ entry }) => entry);
-}
-
-function reportHidden(ordered: readonly { entry: IngressEntry; rank: number }[], host: string, report: Report): void {
-  const earlier = new Map<string, (typeof ordered)[number]>();
-  for (const current of ordered) {
-    const { path, role, https } = current.entry;
-    const { type, value } = https.match.path;
-    const key = `${type} ${type === 'Regex' ? value : type === 'Prefix' ? prefixOf(value) : normalizePath(value)}`;
-    if (path !== undefined && !role) {
-      const segments = current.rank > 0 ? path.split('/', MAX_SEGMENTS) : [''];
-      const covering = segments.map((_, i) => `Prefix ${segments.slice(0, i + 1).join('/')}`);
-      const winner = [key, ...covering].map((one) => earlier.get(one)).find((one) => one !== undefined);
-      if (winner && winner.entry.https.source !== https.source) {
-        const { namespace, name } = winner.entry.https.source;
-        const cause =
-          winner.rank < current.rank
-            ? `is served by the Ingress ${namespace}/${name}, whose namespace had the host first. Its owner can add the annotation ${SHARE_ANNOTATION}: ${https.source.namespace}`
-            : winner.entry.role
-              ? `answers 503 because of the Ingress ${namespace}/${name}; see its events`
-              : `is served by the older Ingress ${namespace}/${name}`;
-        report(https.source, { reason: 'PathConflict', message: `Path ${path} of ${host} ${cause}.` });
-      }
-    }
-    if (!earlier.has(key)) earlier.set(key, current);
-  }
+  const own = ordered.filter(({ rank }) => rank === RANK.owner);
+  const others = ordered.slice(own.length);
+  const routesBehind = owner === GATEWAY ? [] : (route?.rules ?? []);
+  if ((isOwned && others.length > 0) || routesBehind.some(({ source }) => !maySolve(source.namespace)))
+    others.unshift({ entry: CHALLENGE_GUARD, rank: RANK.challengeGuard });
+  const routesAhead = (owner === GATEWAY ? (route?.rules ?? []) : [])
+    .filter(({ match }) => !match.method && !match.headers?.length && !match.query?.length)
+    .map((rule) => ({ entry: { http: rule, https: rule }, rank: RANK.routes }));
+  reportHidden([...own, ...routesAhead, ...others], use.hostname?.replace('?', '*') ?? 'every host', report);
+  const entriesOf = (ranked: readonly RankedEntry[]) => ranked.map(({ entry }) => entry);
+  return owner === GATEWAY
+    ? { first: entriesOf(own), last: entriesOf(others) }
+    : { first: entriesOf([...own, ...others]), last: [] };
 }

@@ -8,7 +8,7 @@ import { routeRequest } from '../model/route-request.ts';
 import { readSettings } from '../model/settings.ts';
 import { groupListeners } from '../model/sockets.ts';
 import type { References } from '../model/source.ts';
-import { SHARE_ANNOTATION } from './host-owners.ts';
+import { GATEWAY, RESERVE_ANNOTATION, SHARE_ANNOTATION } from './host-owners.ts';
 import { mergeIngresses } from './merge.ts';
 import { translateIngress } from './translate-ingress.ts';
 
@@ -37,8 +37,8 @@ function serve(
 ) {
   const settings = { ...readSettings(references), shareHosts };
   const translated = ingresses.map((one) => translateIngress(one, references, settings));
-  const { listeners, conflicts } = mergeIngresses(translated, references, settings, owners);
-  const { sockets } = groupListeners([...listeners, ...more]);
+  const { listeners, conflicts, owners: decided } = mergeIngresses(translated, references, settings, owners, more);
+  const { sockets, problems } = groupListeners([...listeners, ...more]);
   /** The Ingress that gets the request, or the status with which the proxy answers. */
   const outcome = (target: string) => {
     const url = new URL(target, 'http://a.test');
@@ -51,6 +51,8 @@ function serve(
     outcomes: (...targets: string[]) => targets.map(outcome),
     messages: warnings.map((one) => one.message),
     listeners,
+    problems,
+    owners: Object.fromEntries(decided),
   };
 }
 
@@ -158,16 +160,153 @@ describe('another namespace', () => {
     expect(outcomes('/missing', 'http://b.test/')).toEqual([404, 'all']);
     expect(listeners[1]?.tls?.certificates.map(({ hostnames }) => hostnames)).toEqual([[], ['*.test']]);
   });
+});
 
-  test("cannot take an older Gateway route's host", () => {
-    const source = { kind: 'HTTPRoute', namespace: 'shop', name: 'route' };
-    const rules = [{ source, match: { path: { type: 'Prefix', value: '/' } }, backends: [] }] as const;
-    const gateway = (since: string): Listener[] => [
-      { owner: source, name: 'http', protocol: 'HTTP', port: 80, virtualHosts: [{ hostname: 'a.test', since, rules }] },
-    ];
-    expect(serve([open], { more: gateway('2025-01-01T00:00:00Z') }).outcomes('/')).toEqual(['route']);
-    expect(serve([open], { more: gateway('2027-01-01T00:00:00Z') }).outcomes('/')).toEqual(['open']);
+const [OLD, NEW] = ['2025-01-01T00:00:00Z', '2027-01-01T00:00:00Z'];
+const recorded = (...pairs: [string, string][]) => ({ owners: new Map(pairs) });
+const createdAt = (creationTimestamp: string, one: Ingress) => ({
+  ...one,
+  metadata: { ...one.metadata, creationTimestamp },
+});
+
+/** A Gateway in the namespace "infra", whose route has all of a.test. */
+function gateway(created: string, namespace = 'routes'): { more: Listener[] } {
+  const source = { kind: 'HTTPRoute', namespace, name: 'route' };
+  const rules = [{ source, match: { path: { type: 'Prefix', value: '/' } }, backends: [] }] as const;
+  const virtualHosts = [{ hostname: 'a.test', oldest: { source, created }, rules }];
+  const owner = { kind: 'Gateway', namespace: 'infra', name: 'gateway' };
+  return { more: [{ owner, name: 'http', protocol: 'HTTP', hostname: 'a.test', port: 80, virtualHosts }] };
+}
+
+describe('between an Ingress and a Gateway route', () => {
+  test('a new host goes to the older one, and a hidden Ingress is told', () => {
+    const { outcomes, messages, owners } = serve([open], gateway(OLD));
+    expect([outcomes('/'), owners]).toEqual([['route'], { 'a.test': GATEWAY }]);
+    expect(messages).toEqual(['Path / of a.test is served by the HTTPRoute routes/route, which had the host first.']);
+    expect(serve([open], gateway(NEW)).outcomes('/')).toEqual(['open']);
+    expect(serve([], gateway(NEW)).owners).toEqual({ 'a.test': GATEWAY });
   });
+
+  test('editing the older object does not take a recorded host', () => {
+    expect(serve([open], { ...gateway(OLD), ...recorded(['a.test', 'default']) }).outcomes('/')).toEqual(['open']);
+    expect(serve([open], { ...gateway(NEW), ...recorded(['a.test', GATEWAY]) }).outcomes('/')).toEqual(['route']);
+  });
+});
+
+describe('a wildcard', () => {
+  const tls = (host: string) => [{ hosts: [host], secretName: 'tls' }];
+  const wildcard = (annotations = {}) => ingress('platform/all', { host: '*.test', annotations });
+  const team = ingress('team/app', { tls: tls('a.test') });
+  const known = recorded(['?.test', 'platform']);
+
+  test('that is open is a default, below which teams have their own hosts', () => {
+    const { outcomes, messages } = serve([wildcard(), team], known);
+    expect([outcomes('/', 'http://b.test/'), messages]).toEqual([['app', 'all'], []]);
+  });
+
+  test.each([
+    [staff, 'all'],
+    [{ 'auth-url': 'http://login' }, 503],
+    [{ 'auth-tls-secret': 'ca' }, 503],
+    [{ [RESERVE_ANNOTATION]: 'true' }, 'all'],
+    [{ [RESERVE_ANNOTATION]: 'yes' }, 'all'],
+  ])('with %j reserves its names, also against an older Ingress', (annotations, outcome) => {
+    const { outcomes, messages, listeners, owners } = serve([createdAt(OLD, team), wildcard(annotations)], known);
+    expect([outcomes('/', 'https://a.test/'), owners]).toEqual([[outcome, outcome], { '?.test': 'platform' }]);
+    expect(messages).toContainEqual(
+      expect.stringMatching(/^Host a.test is not served.*platform\/all.*hosts-with: team/),
+    );
+    expect(listeners[1]?.tls?.certificates.flatMap(({ hostnames }) => hostnames)).toEqual([]);
+  });
+
+  test('reserves its names against Gateway routes', () => {
+    const { outcomes, problems } = serve([wildcard(staff)], { ...gateway(OLD), ...known });
+    expect(outcomes('/')).toEqual(['all']);
+    expect(problems).toMatchObject([{ object: { name: 'route' }, message: expect.stringContaining('reserves it') }]);
+    expect(serve([wildcard()], { ...gateway(NEW), ...known }).outcomes('/')).toEqual(['route']);
+  });
+
+  test('takes no host that was in use before it', () => {
+    expect(serve([createdAt(OLD, team), wildcard(staff)]).outcomes('/')).toEqual(['app']);
+    expect(serve([createdAt(OLD, wildcard(staff)), team], recorded(['a.test', 'team'])).outcomes('/')).toEqual(['app']);
+  });
+
+  test('leaves names to its own namespace, and to those that it shares with', () => {
+    expect(serve([wildcard(staff), ingress('platform/own')], known).outcomes('/')).toEqual(['own']);
+    expect(serve([wildcard({ ...staff, [SHARE_ANNOTATION]: 'team' }), team], known).outcomes('/')).toEqual(['app']);
+  });
+
+  test('keeps its certificate for the names that it serves', () => {
+    const all = ingress('platform/all', { host: '*.test', tls: tls('*.test') });
+    const { listeners } = serve([ingress('team/other', { host: 'x.example', tls: tls('a.test') }), all]);
+    expect(listeners[1]?.tls?.certificates.map(({ hostnames }) => hostnames)).toEqual([[], ['*.test']]);
+  });
+});
+
+describe('an ACME challenge', () => {
+  const path = '/.well-known/acme-challenge/t0-k_en';
+  const annotations = { 'whitelist-source-range': '0.0.0.0/0,::/0' };
+  const solver = (namespace: string) =>
+    ingress(`${namespace}/solver`, { paths: [path], annotations }, 'ImplementationSpecific');
+  const shop = (options: IngressOptions = {}) => ingress('shop/shop', options);
+
+  test.each(['shop', 'cert-manager', 'kube-system'])('is answered from the namespace %s', (namespace) => {
+    for (const owner of [shop(), shop({ paths: ['/(.*)'], annotations: { ...regex, ...staff } })]) {
+      for (const ingresses of [
+        [owner, solver(namespace)],
+        [solver(namespace), owner],
+      ]) {
+        const { outcomes, messages, owners } = serve(ingresses);
+        expect([outcomes(path, '/'), messages, owners]).toEqual([['solver', 'shop'], [], { 'a.test': 'shop' }]);
+      }
+    }
+  });
+
+  test("is answered for a Gateway's host from the namespace of the Gateway or the route", () => {
+    const outcomes = ['infra', 'routes', 'other'].flatMap((one) => serve([solver(one)], gateway(OLD)).outcomes(path));
+    expect(outcomes).toEqual(['solver', 'solver', 'route']);
+  });
+
+  test('is answered for a reserved name only by a trusted solver', () => {
+    const ingresses = [ingress('platform/all', { host: '*.test', annotations: staff }), ingress('other/all')];
+    const outcomes = (namespace: string) => serve([...ingresses, solver(namespace)]).outcomes(path, '/');
+    expect([outcomes('cert-manager'), outcomes('other')]).toEqual([
+      ['solver', 404],
+      ['all', 'all'],
+    ]);
+  });
+
+  test("is not answered by another namespace, even where the host's owner has no rule", () => {
+    const owner = shop({ paths: ['/app'] });
+    for (const other of [
+      solver('other'),
+      ingress('other/root'),
+      ingress('other/any', { paths: ['/.+'], annotations: regex }),
+    ])
+      expect(serve([owner, other]).outcomes(path)).toEqual([404]);
+    expect(serve([owner], gateway(NEW)).outcomes(path, '/')).toEqual([404, 'route']);
+    expect(serve([owner], gateway(NEW, 'shop')).outcomes(path)).toEqual(['route']);
+    expect(serve([owner, solver('other')]).messages).toEqual([expect.stringContaining('acme-namespaces')]);
+  });
+
+  test('gives a trusted namespace no other path', () => {
+    const paths = ['/login', '/.well-known/acme-challenge/../../login'];
+    expect(serve([shop(), ingress('cert-manager/more', { paths })]).outcomes('/login')).toEqual(['shop']);
+  });
+});
+
+test.each([
+  ['/', 'is'],
+  ['/(.*)', 'is'],
+  ['/?(.*)', 'is'],
+  ['/a/b/c/d/e/f/g/h/i', 'is'],
+  ['/A(/|$)(.*)', 'may be'],
+  ['/(a|b)', 'may be'],
+  ['/z(.*)', undefined],
+])("a restricted path of another namespace is told that the owner's %s hides it", (path, verb) => {
+  const hidden = ingress('other/admin', { paths: ['/a/b/c/d/e/f/g/h/i/j'], annotations: staff });
+  const { messages } = serve([ingress('shop/shop', { paths: [path], annotations: regex }), hidden]);
+  expect(messages).toEqual(verb ? [expect.stringContaining(`of a.test ${verb} served by the Ingress shop/shop`)] : []);
 });
 
 describe('limits', () => {

@@ -1,15 +1,18 @@
 import { getOrCreate } from '../../../utils/get-or-create.ts';
 import { readKeyPair } from '../model/key-pair.ts';
-import type { Certificate, Hostname, HttpListener, ObjectRef } from '../model/model.ts';
+import type { Certificate, Hostname, HttpListener, Listener, ObjectRef, Problem } from '../model/model.ts';
 import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
+import { isTrustedSolver } from './acme.ts';
 import type { Warning } from './annotation-reader.ts';
-import { CLASS_NAME } from './class.ts';
-import type { HostOwners } from './host-owners.ts';
-import { type HostUse, namespaceRanks, orderEntries, type Report } from './host-rules.ts';
+import { OWNER } from './class.ts';
+import type { Report } from './hidden-paths.ts';
+import { decideOwners, type Ownership, reservedMessage, wildcardOf } from './host-claims.ts';
+import { GATEWAY, type HostOwners } from './host-owners.ts';
+import { type HostUse, orderEntries } from './host-rules.ts';
+import { type RouteHost, routeHosts } from './route-hosts.ts';
 import type { TranslatedIngress } from './translate-ingress.ts';
 
-export const OWNER: ObjectRef = { kind: 'IngressClass', namespace: '', name: CLASS_NAME };
 /** For each Ingress. */
 const MAX_CONFLICTS = 20;
 
@@ -20,38 +23,54 @@ export interface MergedIngresses {
   readonly owners: HostOwners;
 }
 
-/** Combines Ingresses, oldest first, into the HTTP and HTTPS listeners. In a conflict the older one wins. */
+/** Combines Ingresses, oldest first, into the HTTP and HTTPS listeners. */
 export function mergeIngresses(
   ingresses: readonly TranslatedIngress[],
   references: References,
   settings: Settings,
   recorded: HostOwners = new Map(),
+  gatewayListeners: readonly Listener[] = [],
 ): MergedIngresses {
   const conflicts = new Map<ObjectRef, Warning[]>();
-  const owners = new Map<Hostname, string>();
+  const uses = usesByHost(ingresses);
+  const routes = routeHosts(gatewayListeners, settings);
+  const ownership = decideOwners(uses, routes, recorded, settings);
+  const { owners, reserved } = ownership;
   if (ingresses.length === 0) return { listeners: [], conflicts, owners };
   const report: Report = (source, warning) => {
     const warnings = getOrCreate(conflicts, source, () => []);
     if (warnings.length < MAX_CONFLICTS) warnings.push(warning);
   };
-  const uses = usesByHost(ingresses);
   const fallback = uses.get(undefined)?.entries.find(({ path, role }) => path === undefined && !role);
-  const hosts = Array.from(uses.values(), (use) => {
-    const { hostname, ingresses: users } = use;
-    const first = users.find(({ source }) => source.namespace === recorded.get(hostname ?? '')) ?? users[0];
-    const owner = first?.source.namespace ?? '';
-    if (hostname !== undefined) owners.set(hostname, owner);
-    const isOwned = hostname !== undefined && !settings.shareHosts;
-    const entries = orderEntries(use, isOwned && users.length > 1 ? namespaceRanks(use, owner) : undefined, report);
+  const hosts = [...uses.values()].flatMap((use) => {
+    const { hostname } = use;
+    const wildcard = hostname === undefined ? undefined : reserved.get(hostname);
+    if (hostname !== undefined && wildcard) return reservedHost(use, hostname, wildcard, settings, report);
+    const owner = owners.get(hostname ?? '') ?? use.ingresses[0]?.source.namespace ?? '';
+    const { first, last } = orderEntries(use, owner, routes.get(hostname), settings, report);
     // Another namespace's default backend would get the host's requests and cookies.
     const mayFallBack = settings.shareHosts || [owner, 'kube-system'].includes(fallback?.https.source.namespace ?? '');
-    const all = fallback && hostname !== undefined && mayFallBack ? [...entries, fallback] : entries;
-    return { hostname, since: first?.created, entries: all };
+    if (!fallback || hostname === undefined || !mayFallBack) return [{ hostname, first, last }];
+    return [
+      owner === GATEWAY
+        ? { hostname, first, last: [...last, fallback] }
+        : { hostname, first: [...first, fallback], last },
+    ];
+  });
+  const reservedHosts = [...reserved].flatMap(([hostname, wildcard]) => {
+    const object = routes.get(hostname)?.source;
+    if (!object) return [];
+    const problem: Problem = {
+      object,
+      reason: 'Invalid',
+      message: reservedMessage(hostname, wildcard, object.namespace),
+    };
+    return [{ hostname, problem }];
   });
 
   const certificates = settings.shareHosts
     ? ingresses.flatMap((ingress) => ingress.certificates)
-    : permittedCertificates(ingresses, owners, report);
+    : permittedCertificates(ingresses, ownership, routes, report);
   const { defaultCertificate: name, address, httpPort, httpsPort } = settings;
   const secret = name && references.secret(name.namespace, name.name);
   const keyPair = secret && readKeyPair(secret).value;
@@ -62,10 +81,10 @@ export function mergeIngresses(
   }
   const listener = (name: 'http' | 'https', port: number | undefined): HttpListener[] => {
     if (!port) return [];
-    const virtualHosts = hosts.map(({ hostname, since, entries }) => ({
+    const virtualHosts = hosts.map(({ hostname, first, last }) => ({
       hostname,
-      since,
-      rules: entries.map((entry) => entry[name]),
+      rules: first.map((entry) => entry[name]),
+      lastRules: last.length > 0 ? last.map((entry) => entry[name]) : undefined,
     }));
     return [
       {
@@ -76,10 +95,21 @@ export function mergeIngresses(
         port,
         tls: name === 'https' ? { certificates } : undefined,
         virtualHosts,
+        reservedHosts,
       },
     ];
   };
   return { listeners: [...listener('http', httpPort), ...listener('https', httpsPort)], conflicts, owners };
+}
+
+/** The wildcard gets the host's requests, except while an ACME solver needs it. */
+function reservedHost(use: HostUse, hostname: Hostname, wildcard: ObjectRef, settings: Settings, report: Report) {
+  const isSolver = (ingress: TranslatedIngress) => isTrustedSolver(ingress, settings);
+  for (const { source } of use.ingresses.filter((one) => !isSolver(one)))
+    report(source, { reason: 'HostReserved', message: reservedMessage(hostname, wildcard, source.namespace) });
+  const solvers = new Set(use.ingresses.filter(isSolver).map(({ source }) => source));
+  const first = use.entries.filter(({ https }) => solvers.has(https.source));
+  return first.length > 0 ? [{ hostname, first, last: [] }] : [];
 }
 
 function usesByHost(ingresses: readonly TranslatedIngress[]): Map<Hostname | undefined, HostUse> {
@@ -95,10 +125,11 @@ function usesByHost(ingresses: readonly TranslatedIngress[]): Map<Hostname | und
   return uses;
 }
 
-/** Leaves out the names for which the host's owner has a certificate of its own. */
+/** Leaves out other namespaces' names that are reserved, or for which the owner has a certificate of its own. */
 function permittedCertificates(
   ingresses: readonly TranslatedIngress[],
-  owners: HostOwners,
+  { owners, reserved }: Ownership,
+  routes: ReadonlyMap<Hostname | undefined, RouteHost>,
   report: Report,
 ): Certificate[] {
   const offered = new Set(
@@ -106,15 +137,17 @@ function permittedCertificates(
       certificates.flatMap(({ hostnames = [] }) => hostnames.map((host) => `${source.namespace} ${host}`)),
     ),
   );
+  for (const [host, { hasTls }] of routes) if (hasTls) offered.add(`${GATEWAY} ${host}`);
   return ingresses.flatMap(({ source, certificates }) =>
     certificates.map((certificate) => {
       const hostnames = certificate.hostnames?.filter((host) => {
-        const owner = owners.get(host.replace(/^\*/, '?')) ?? source.namespace;
+        const owner =
+          (host[0] === '*' ? undefined : owners.get(host)) ?? owners.get(wildcardOf(host)) ?? source.namespace;
         const isTaken = [host, host.replace(/^[^.]*/, '*')].some((name) => offered.has(`${owner} ${name}`));
-        if (owner === source.namespace || !isTaken) return true;
+        if (owner === source.namespace || !(isTaken || reserved.has(host))) return true;
         report(source, {
           reason: 'CertificateConflict',
-          message: `${host} has the certificate of namespace ${owner}.`,
+          message: `${host} has the certificate of ${owner === GATEWAY ? 'a Gateway' : `namespace ${owner}`}.`,
         });
         return false;
       });

@@ -27,12 +27,12 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
     }),
   ];
   return {
-    translate(references) {
+    translate(references, later) {
       const settings = readSettings(references);
       const own = ingressInformer.store.list().filter(ownershipTest(classInformer.store.list())).sort(oldestFirst);
       const translated = cache.translate(own, references, settings);
       const recorded = recordedOwners(references);
-      const merged = mergeIngresses(translated, references, settings, recorded);
+      const merged = mergeIngresses(translated, references, settings, recorded, later);
       return {
         listeners: merged.listeners,
         async writeStatus(nodes) {

@@ -6,7 +6,8 @@ import { refKey } from '../model/model.ts';
 import { socketKey } from '../model/sockets.ts';
 import type { NodeReport, SourceContext } from '../model/source.ts';
 import type { Warning } from './annotation-reader.ts';
-import { type MergedIngresses, OWNER } from './merge.ts';
+import { OWNER } from './class.ts';
+import type { MergedIngresses } from './merge.ts';
 import { addressesFor, listenerWarnings } from './status.ts';
 import type { TranslatedIngress } from './translate-ingress.ts';
 

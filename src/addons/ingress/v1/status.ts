@@ -2,7 +2,7 @@ import type { IngressLoadBalancerIngress, IngressPortStatus } from '../../../api
 import { type HttpListener, type Problem, refKey } from '../model/model.ts';
 import type { NodeReport } from '../model/source.ts';
 import type { Warning } from './annotation-reader.ts';
-import { OWNER } from './merge.ts';
+import { OWNER } from './class.ts';
 
 /** An Ingress has no conditions, so the reasons of these warnings go into the `error` of its ports. */
 const FAULTS = [
@@ -12,6 +12,7 @@ const FAULTS = [
   'InvalidPath',
   'InvalidRule',
   'PathConflict',
+  'HostReserved',
 ];
 
 const isOwn = ({ object }: Problem) => refKey(object) === refKey(OWNER);

@@ -10,7 +10,7 @@ import { actionProblem } from '../model/validate.ts';
 import type { Warning } from './annotation-reader.ts';
 import { type RuleOptions, readAnnotations } from './annotations.ts';
 import { restrictingKey } from './foreign-annotations.ts';
-import { SHARE_ANNOTATION } from './host-owners.ts';
+import { RESERVE_ANNOTATION, SHARE_ANNOTATION } from './host-owners.ts';
 import { sizeProblem } from './limits.ts';
 import { type Guard, literalGuard, regexGuard, toPathMatch, usesRegex } from './path-matches.ts';
 
@@ -34,6 +34,8 @@ export interface TranslatedIngress {
   readonly created: string;
   /** Namespaces that may override paths of its hosts, or "*". */
   readonly sharedWith?: ReadonlySet<string>;
+  /** Its wildcards keep other namespaces from the names below them. */
+  readonly reservesHosts?: boolean;
   readonly usesRegex?: boolean;
   readonly entries: readonly IngressEntry[];
   readonly certificates: readonly Certificate[];
@@ -61,13 +63,22 @@ export function translateIngress(ingress: Ingress, references: References, setti
     return message;
   };
   const sharedWith = annotations?.[SHARE_ANNOTATION];
-  const base = { source, created, sharedWith: sharedWith ? new Set(sharedWith.split(/[\s,]+/)) : undefined };
+  const isRestricted = options.blockedBy !== undefined || restricts(options.filters);
+  const reserve = annotations?.[RESERVE_ANNOTATION] ?? 'false';
+  if (reserve !== 'true' && reserve !== 'false')
+    warn('InvalidAnnotation', `${RESERVE_ANNOTATION} must be "true" or "false", and is taken as "true".`);
+  const reservesHosts = isRestricted || options.hostsBlockedBy !== undefined || reserve !== 'false';
+  const base = {
+    source,
+    created,
+    reservesHosts,
+    sharedWith: sharedWith ? new Set(sharedWith.split(/[\s,]+/)) : undefined,
+  };
   if (options.canary) {
     warn('UnsupportedAnnotation', 'A canary Ingress is not served. Use an HTTPRoute with weighted backends.');
     return { ...base, entries: NONE, certificates: NONE, warnings };
   }
 
-  const isRestricted = options.blockedBy !== undefined || restricts(options.filters);
   const closed = (path: PathMatch, reason: string): HttpRule => ({
     source,
     match: { path },

@@ -33,18 +33,19 @@ export function modelListeners(
 /** Each host has its own rules first, then those of the wildcards that cover it. */
 function virtualHosts(attached: readonly Attachment[]): VirtualHost[] {
   const ranked = new Map<Hostname | undefined, RankedRule[]>();
-  const since = new Map<Hostname | undefined, string>();
+  const oldest = new Map<Hostname | undefined, VirtualHost['oldest']>();
   for (const { route, created, hostnames } of attached) {
     for (const hostname of hostnames) {
       getOrCreate(ranked, hostname, () => []).push(...route.rules);
-      getOrCreate(since, hostname, () => created);
+      const source = route.rules[0]?.rule.source;
+      if (source) getOrCreate(oldest, hostname, () => ({ source, created }));
     }
   }
   // The sort is stable, so ties go to the older route and then to the earlier rule.
   const own = new Map([...ranked].map(([host, rules]) => [host, rules.sort(byPrecedence).map(({ rule }) => rule)]));
   return [...own.keys()].map((hostname) => ({
     hostname,
-    since: since.get(hostname),
+    oldest: oldest.get(hostname),
     rules: [...new Set(coveringHostnames(hostname).flatMap((one) => own.get(one) ?? []))],
   }));
 }

@@ -1,0 +1,25 @@
+// Whoever answers a host's ACME HTTP-01 challenges gets its certificates.
+import type { HttpRule } from '../model/model.ts';
+import type { Settings } from '../model/settings.ts';
+import { OWNER } from './class.ts';
+import type { IngressEntry, TranslatedIngress } from './translate-ingress.ts';
+
+const CHALLENGE_PREFIX = '/.well-known/acme-challenge';
+
+/** One token's path, as in cert-manager's solver Ingress. */
+export const isChallenge = ({ path = '' }: IngressEntry): boolean =>
+  /^\/\.well-known\/acme-challenge\/[\w-]+$/.test(path);
+
+/** Whether the Ingress only answers challenges, from a namespace that may do so for every host. */
+export const isTrustedSolver = ({ source, entries }: TranslatedIngress, { acmeNamespaces }: Settings): boolean =>
+  acmeNamespaces.includes(source.namespace) && entries.every(isChallenge);
+
+const rule: HttpRule = {
+  source: OWNER,
+  match: { path: { type: 'Prefix', value: CHALLENGE_PREFIX } },
+  filters: [{ type: 'Respond', status: 404, reason: "Only the host's owner may answer its ACME challenges." }],
+  backends: [],
+};
+
+/** Goes between the rules of a host's owner and those of other namespaces. */
+export const CHALLENGE_GUARD: IngressEntry = { path: CHALLENGE_PREFIX, role: 'guard', http: rule, https: rule };
