@@ -36,7 +36,7 @@ function ok(result: TxnResult): number {
   return result.revision;
 }
 
-/** Collects what a watch is told, and lets a test wait for a number of changes. */
+/** Records a watch's events, and lets a test wait for a number of changes. */
 class Recorder {
   readonly seen: string[] = [];
   readonly progress: number[] = [];
@@ -68,19 +68,18 @@ class Recorder {
   }
 }
 
-/** Whole numbers below a bound that look random and are the same each time. */
+/** Seeded random integers below a bound. */
 export function random(seed: number): (below: number) => number {
   const next = seededRandom(seed);
   return (below) => Math.floor(next() * below);
 }
 
-/** What a driver in another process cannot promise. */
 export interface Remote {
-  /** Calls that are made at once are judged in any order, and keys live by that process' clock. */
+  /** The driver talks to another process: concurrent calls are unordered, and TTLs follow that process's clock. */
   readonly remote?: boolean;
 }
 
-/** What every driver of the store contract does alike. `open` gives an empty store with a clock that stands still. */
+/** Tests that every driver must pass. `open` returns an empty store and its fake clock. */
 export function storeConformance(
   name: string,
   open: () => Promise<{ store: Store; clock: FakeClock }>,
@@ -131,7 +130,7 @@ export function storeConformance(
       expect((await store.get('/bytes'))?.value.equals(bytes)).toBe(true);
     });
 
-    test('a condition that fails changes nothing and says what is there', async () => {
+    test('a failed condition changes nothing and returns the current value', async () => {
       const { store } = await fresh();
       const first = ok(await store.txn([put('/a', '1')]));
       const result = await store.txn([
@@ -171,7 +170,7 @@ export function storeConformance(
       ]);
     });
 
-    test('what changes nothing makes no revision', async () => {
+    test('a no-op transaction creates no revision', async () => {
       const { store } = await fresh();
       const first = ok(await store.txn([put('/a', '1')]));
       expect(ok(await store.txn([del('/none')]))).toBe(first);
@@ -179,7 +178,7 @@ export function storeConformance(
       expect(ok(await store.txn([]))).toBe(first);
     });
 
-    test('a key may not occur twice, be empty or be endless', async () => {
+    test('rejects duplicate, empty and oversized keys', async () => {
       const { store } = await fresh();
       await expect(store.txn([put('/a', '1'), del('/a')])).rejects.toThrow('twice');
       await expect(store.txn([put('', '1')])).rejects.toThrow('empty');
@@ -188,7 +187,7 @@ export function storeConformance(
       expect((await store.range('x'.repeat(5000), 'y')).count).toBe(0);
     });
 
-    test('ranges are in byte order, end before their end, and count all', async () => {
+    test('ranges are in byte order, exclude their end, and count all keys', async () => {
       const { store } = await fresh();
       const keys = ['/p/a', '/p/b', '/p/b/c', '/p/ä', '/p/\u{ffff}', '/p/\u{1f600}', '/q'];
       for (const key of [...keys].reverse()) ok(await store.txn([put(key, key)]));
@@ -206,7 +205,7 @@ export function storeConformance(
       expect((await store.range('/x', '/y')).count).toBe(0);
     });
 
-    test('the past can be read until it is compacted', async () => {
+    test('old revisions can be read until they are compacted', async () => {
       const { store } = await fresh();
       const one = ok(await store.txn([put('/a', '1'), put('/b', '1'), put('/d', '1')]));
       const two = ok(await store.txn([put('/a', '2'), del('/b'), put('/c', '1')]));
@@ -235,7 +234,7 @@ export function storeConformance(
       expect(await at(three)).toEqual([`/a=2@${two}`, `/b=2@${three}`, `/d=1@${one}`]);
     });
 
-    test('a watch from now sees what follows, with what the writer decoded, before the write resolves', async () => {
+    test('a live watch gets each change, with its decoded object, before the write resolves', async () => {
       const { store } = await fresh();
       const one = ok(await store.txn([put('/w/a', '1')]));
       const seen: Change[] = [];
@@ -252,7 +251,7 @@ export function storeConformance(
       expect(seen.length).toBe(2);
     });
 
-    test('a watch from the past sees every change once, in order, and goes on with the present', async () => {
+    test('a watch from an old revision replays every change once, in order, then continues live', async () => {
       const { store } = await fresh();
       const revisions: number[] = [];
       for (let i = 0; i < 30; i++)
@@ -284,7 +283,7 @@ export function storeConformance(
       expect(recorder.seen).toEqual([`${three} delete /a was 2`]);
     });
 
-    test('a watcher without changes learns how far the store is', async () => {
+    test('an idle watcher gets progress notifications', async () => {
       const { store } = await fresh();
       const recorder = new Recorder();
       store.watch('/w/', prefixEnd('/w/'), 0, recorder.sink);
@@ -293,7 +292,7 @@ export function storeConformance(
       expect(recorder.seen).toEqual([]);
     });
 
-    test('a watcher that throws loses its watch, nobody else anything', async () => {
+    test('a watcher that throws ends only its own watch', async () => {
       const { store } = await fresh();
       let ended: Error | undefined;
       store.watch('/', '0', 0, {
@@ -324,7 +323,7 @@ export function storeConformance(
       expect(() => store.watch('/', '0', 0, recorder.sink)).toThrow('closed');
     });
 
-    test.skipIf(remote)('a key with a time to live is deleted when it is over, by a revision of its own', async () => {
+    test.skipIf(remote)('an expired key is deleted in its own revision', async () => {
       const { store, clock } = await fresh();
       const recorder = new Recorder();
       store.watch('/', '0', 0, recorder.sink);
@@ -350,7 +349,7 @@ export function storeConformance(
       expect((await store.range('/', '0')).items.map((i) => i.key)).toEqual(['/kept']);
     });
 
-    test('of writers that race for a key one wins, and the others are told who', async () => {
+    test('one of several racing writers wins, and the others get its value', async () => {
       const { store } = await fresh();
       const results = await Promise.all(Array.from({ length: 50 }, (_, i) => store.txn([put('/a', `${i}`, 0)])));
       const won = results.findIndex((r) => r.ok);
@@ -385,12 +384,12 @@ export function storeConformance(
     });
 
     for (const seed of [1, 2, 3]) {
-      test(`random work gives what a plain model gives (seed ${seed})`, () => modelCheck(seed, fresh, remote));
+      test(`random transactions match a model (seed ${seed})`, () => modelCheck(seed, fresh, remote));
     }
   });
 }
 
-/** Random transactions, some at once, against a model that keeps every state there was. */
+/** Compares random, partly concurrent transactions with a model that keeps every revision. */
 async function modelCheck(seed: number, fresh: () => Promise<{ store: Store }>, inTurn: boolean): Promise<void> {
   const { store } = await fresh();
   const below = random(seed);
@@ -420,7 +419,7 @@ async function modelCheck(seed: number, fresh: () => Promise<{ store: Store }>, 
         if (kind === 0 && expect !== undefined) return { type: 'check', key: k, expect };
         return kind < 3 ? del(k, expect) : put(k, `${seed}-${round}-${below(1000)}-${'x'.repeat(below(3000))}`, expect);
       });
-      // The model judges in the order of the calls, as the store must.
+      // The model applies transactions in call order, as the store must.
       const holds = operations.every(
         (o) => o.expect === undefined || o.expect === (model.get(o.key)?.modRevision ?? 0),
       );

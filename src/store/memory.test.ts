@@ -9,7 +9,7 @@ storeConformance('MemoryStore', async () => {
   return { store: new MemoryStore({ clock }), clock };
 });
 
-test('what changed long ago is forgotten, what is there stays', async () => {
+test('compacts old history and keeps live keys', async () => {
   const store = new MemoryStore({ clock: new FakeClock() });
   const put = (key: string) => store.txn([{ type: 'put', key, value: Buffer.from(key) }]);
   await put('/still-there');

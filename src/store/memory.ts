@@ -29,7 +29,7 @@ const MAX_HISTORY_BYTES = 32 * 1024 * 1024;
 
 const bytesOf = (put: PutOperation): number => put.estimatedBytes ?? put.value.length;
 
-/** What became of a key at a revision. */
+/** A key's state at one revision. */
 interface Version extends Omit<Change, 'previous'> {
   readonly valueBytes: number;
   /** The size of the replaced value, which compacting this version frees. */
@@ -39,7 +39,7 @@ interface Version extends Omit<Change, 'previous'> {
   readonly expiry: Timer | undefined;
 }
 
-/** A value that is asked of its writer only when somebody reads it: most readers are content with `decoded`. */
+/** Encodes `value` lazily, because most readers use only `decoded`. */
 class Written implements KeyValue {
   readonly key: string;
   readonly createRevision: number;
@@ -62,12 +62,12 @@ class Written implements KeyValue {
   }
 }
 
-/** The store in plain objects, for tests: nothing survives the process. */
+/** An in-memory store for tests. */
 export class MemoryStore implements Store {
   readonly #clock: Clock;
   readonly #watchers: Watchers;
   readonly #newest = new Map<string, Version>();
-  /** Keys in byte order. New ones are put there when a range is asked for, which those of most pods do not live to see. */
+  /** Keys in byte order. New keys are sorted in at the next range read; most pods are deleted before that. */
   readonly #ordered = new SortedMap<string>((a, b) => compareKeys(a, b) < 0);
   readonly #unordered = new Set<string>();
   readonly #log = new SizedQueue<Version>();
@@ -223,7 +223,7 @@ export class MemoryStore implements Store {
   }
 }
 
-/** What watchers may keep: compaction does not touch it. */
+/** A copy that compaction does not modify, so watchers may keep it. */
 const changeOf = ({ type, key, revision, current, older }: Version): Change => ({
   type,
   key,

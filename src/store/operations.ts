@@ -1,6 +1,6 @@
 import { type Operation, type PutOperation, ValueTooLargeError } from './store.ts';
 
-/** A revision holds at most so many operations; etcd's own bound (--max-txn-ops) is 128. */
+/** Maximum operations per transaction. etcd's limit (--max-txn-ops) is 128. */
 export const MAX_OPERATIONS = 4096;
 /** In bytes of UTF-8. Kubernetes' longest keys (group, resource, namespace, name) stay below 1,000. */
 const MAX_KEY_BYTES = 1500;
@@ -23,7 +23,6 @@ export function checkOperations(operations: readonly Operation[], bytesOf = valu
   }
 }
 
-/** No key of the store is that long. */
 export const tooLong = (key: string): boolean =>
   key.length * 3 > MAX_KEY_BYTES && Buffer.byteLength(key) > MAX_KEY_BYTES;
 

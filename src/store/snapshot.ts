@@ -5,7 +5,6 @@ export interface SnapshotRecord {
   readonly value: Buffer;
 }
 
-/** A record on its way back into a store. */
 export interface RestoredRecord extends SnapshotRecord {
   readonly ttlSeconds?: number;
 }

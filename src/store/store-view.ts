@@ -9,7 +9,7 @@ import type {
   WatchSink,
 } from './store.ts';
 
-/** A store seen in another way (measured, encrypted, ...): whatever a subclass does not concern itself with is the store's. */
+/** Base class for Store decorators (metrics, encryption): delegates every method to the wrapped store. */
 export abstract class StoreView implements Store {
   protected readonly store: Store;
 

@@ -1,12 +1,10 @@
 /**
- * The store contract: etcd's model. One sequence of revisions; each key has a value, the revision that made it, the
- * revision that last changed it and a count of its changes. Every driver passes `store.conformance.ts`.
- *
- * Guarantees a driver gives:
- *  - A write's promise resolves after the write is durable, and after every watcher in this process was handed it.
- *  - Revisions only grow, by one a transaction, and never repeat, whatever crashes.
- *  - Reads see every acknowledged write of this process and never one that is not durable.
- *  - A watcher sees each change once, in order of revision, with none left out.
+ * The store interface, with etcd's model: one sequence of revisions, and per key a value, createRevision, modRevision
+ * and version. Every driver passes `conformance.ts` and guarantees:
+ * - A write resolves after it is durable and has been delivered to every watcher in this process.
+ * - Revisions increase by one per transaction and never repeat, even after a crash.
+ * - Reads see every acknowledged write of this process, and never one that is not durable.
+ * - A watcher sees every change exactly once, in revision order.
  */
 export interface Store {
   /** The newest revision that a read started now must see. */
@@ -17,16 +15,16 @@ export interface Store {
   /** All operations or none, at one revision. The same key may not occur twice. */
   txn(operations: readonly Operation[]): Promise<TxnResult>;
   /**
-   * Hands over every change of keys in [start, end) after revision `after` (0: from now). The sink is called
-   * synchronously with batches of changes of whole revisions. Throws `CompactedError` when `after` is compacted.
+   * Delivers every change of keys in [start, end) after revision `after` (0: from now). The sink is called
+   * synchronously with batches of whole revisions. Throws `CompactedError` if `after` is compacted.
    */
   watch(start: string, end: string, after: number, sink: WatchSink): WatchHandle;
   /**
-   * Whether the value would be written otherwise today although it is the same (encrypted with another key): an update
-   * that changes nothing is a write then. Absent: never.
+   * Whether the stored form is outdated (encrypted with an old key), so that a no-op update must still be written. If
+   * absent, values are never stale.
    */
   stale?(key: string): Promise<boolean>;
-  /** Forgets what was replaced or deleted at or before the revision. */
+  /** Discards values that were replaced or deleted at or before the revision. */
   compact(revision: number): Promise<void>;
   /** The oldest revision whose state can still be read. */
   readonly compactedRevision: number;
@@ -38,26 +36,25 @@ export interface KeyValue {
   readonly value: Buffer;
   readonly createRevision: number;
   readonly modRevision: number;
-  /** 1 when created, one more with each change. */
+  /** 1 on creation, incremented by each change. */
   readonly version: number;
-  /** What the writer gave along with the value, when this process wrote it; a cache, never persisted. */
+  /** The writer's decoded object, if this process wrote the value. A cache; never persisted. */
   readonly decoded?: unknown;
 }
 
 export interface RangeOptions {
   /** Read the state as of this revision; absent or 0 means the newest. */
   readonly revision?: number;
-  /** At most so many; 0 means all. */
+  /** 0 means no limit. */
   readonly limit?: number;
   /** Leave values out (they are empty). */
   readonly keysOnly?: boolean;
-  /** Only count. */
   readonly countOnly?: boolean;
 }
 
 export interface RangeResult {
   readonly items: readonly KeyValue[];
-  /** How many keys the whole range has, whatever the limit. */
+  /** The number of keys in the whole range, regardless of the limit. */
   readonly count: number;
   /** The revision that was read. */
   readonly revision: number;
@@ -68,17 +65,17 @@ export type Operation = PutOperation | DeleteOperation | CheckOperation;
 export interface PutOperation {
   readonly type: 'put';
   readonly key: string;
-  /** Where there is `decoded`, it may be made when it is read: a driver that can do without leaves it alone. */
+  /** May be a lazy getter if `decoded` is set, so a driver should read it only if it must. */
   readonly value: Buffer;
   /** The approximate length of a lazy `value`, for a driver that does not read it. */
   readonly estimatedBytes?: number;
   /** A longer value fails the transaction with `ValueTooLargeError`. A driver may have a lower limit of its own. */
   readonly maxBytes?: number;
-  /** The key's modRevision must be this (0: the key must not exist); absent: whatever it is. */
+  /** The required modRevision; 0 means that the key must not exist. If absent, the write is unconditional. */
   readonly expect?: number;
-  /** The key is deleted, by a revision of its own, so many seconds after this write. */
+  /** The key is deleted, in its own revision, this long after the write. */
   readonly ttlSeconds?: number;
-  /** Handed to watchers in this process with the value; see KeyValue.decoded. */
+  /** Passed to watchers in this process; see KeyValue.decoded. */
   readonly decoded?: unknown;
 }
 
@@ -97,7 +94,7 @@ export interface CheckOperation {
 
 export type TxnResult =
   | { readonly ok: true; readonly revision: number }
-  /** A condition did not hold; what the keys of the failed conditions hold now, in the order of the operations. */
+  /** `failed` has the current values of the keys whose conditions failed, in operation order. */
   | { readonly ok: false; readonly revision: number; readonly failed: readonly FailedCondition[] };
 
 export interface FailedCondition {
@@ -111,15 +108,15 @@ export interface Change {
   readonly revision: number;
   /** The new state; absent for a delete. */
   readonly current?: KeyValue;
-  /** The state before; absent where the key was not there, or where that state is already compacted. */
+  /** The previous state; absent if the key did not exist or that state is compacted. */
   readonly previous?: KeyValue;
 }
 
 export interface WatchSink {
   changes(changes: readonly Change[]): void;
-  /** Nothing up to this revision is still to come. Called on request and now and then when there are no changes. */
+  /** All changes up to this revision have been delivered. Called on request, and periodically when idle. */
   progress?(revision: number): void;
-  /** The watch ended and cannot go on (compacted, connection lost for good). */
+  /** The watch ended permanently: its revision was compacted or the connection is lost. */
   ended?(error: Error): void;
 }
 
@@ -127,7 +124,6 @@ export interface WatchHandle {
   stop(): void;
 }
 
-/** The revision asked for is compacted. */
 export class CompactedError extends Error {
   readonly compactedRevision: number;
   constructor(compactedRevision: number) {
@@ -137,7 +133,6 @@ export class CompactedError extends Error {
   }
 }
 
-/** The revision asked for is not reached yet. */
 export class FutureRevisionError extends Error {
   readonly currentRevision: number;
   constructor(currentRevision: number) {
@@ -148,8 +143,8 @@ export class FutureRevisionError extends Error {
 }
 
 /**
- * The driver cannot write (disk full, file damaged, no connection), and nothing of the transaction happened; but where a
- * connection was lost in the middle, nobody knows.
+ * The driver cannot write (disk full, damaged file, no connection). The transaction was not applied, unless the
+ * connection broke during the request: then the outcome is unknown.
  */
 export class StoreUnavailableError extends Error {
   override name = 'StoreUnavailableError';

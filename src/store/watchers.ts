@@ -2,14 +2,14 @@ import type { Logger } from '../utils/log.ts';
 import { inRange } from './keys.ts';
 import { type Change, CompactedError, prefixEnd, type WatchHandle, type WatchSink } from './store.ts';
 
-/** Where watches that start in the past read what they missed. */
+/** The history that watches replay when they start at a past revision. */
 export interface ChangeLog {
-  /** The newest revision that watchers were handed. */
+  /** The latest revision delivered to watchers. */
   readonly revision: number;
   readonly compactedRevision: number;
   /**
-   * Changes of whole revisions after `after`, oldest first, and the revision up to which they are complete: some of
-   * them, or all up to `revision`. Takes a few milliseconds at most.
+   * Changes of whole revisions after `after`, oldest first, complete up to `upTo`. May stop before `revision`, so that
+   * a call takes at most a few milliseconds.
    */
   changesAfter(after: number, start: string, end: string): { readonly changes: readonly Change[]; upTo: number };
 }
@@ -17,16 +17,16 @@ export interface ChangeLog {
 interface Watcher {
   readonly start: string;
   readonly end: string;
-  /** Nearly every watch is of a prefix, and every change is held against every watch: this is the fast way. */
+  /** Fast path: every change is matched against every watch, and nearly all watches are on a prefix. */
   readonly prefix: string | undefined;
   readonly sink: WatchSink;
-  /** Changes up to this revision were handed over, or are not wanted. */
+  /** Changes up to this revision were delivered or precede the watch. */
   seen: number;
-  /** Still reading the past; what commits meanwhile is read from the log in its turn. */
+  /** Still replaying history. Commits made meanwhile are read from the log too. */
   behind: boolean;
 }
 
-/** The watches of one store: live ones are handed each commit, ones that started in the past catch up in slices. */
+/** The watches of one store. Live ones get each commit; those that start in the past catch up in slices. */
 export class Watchers {
   readonly #log: ChangeLog;
   readonly #logger: Logger;
@@ -51,7 +51,7 @@ export class Watchers {
     return { stop: () => void this.#all.delete(watcher) };
   }
 
-  /** Hands over the changes of one commit, which end with `revision`. */
+  /** Delivers one commit's changes, the last of which has `revision`. */
   deliver(changes: readonly Change[], revision: number): void {
     for (const watcher of this.#all) {
       if (!watcher.behind) this.#hand(watcher, changes, revision);

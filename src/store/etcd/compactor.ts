@@ -5,8 +5,8 @@ import type { EtcdClient } from './client.ts';
 const KEY = Buffer.from('compact_rev_key');
 
 /**
- * Forgets history as it ages: each round compacts to the revision that the round before has seen. All API servers of a
- * cluster, Kubernetes' own among them, keep the round under one key, and who counts it up does the work.
+ * Each round compacts to the revision that the previous round saw. All API servers of a cluster, including
+ * kube-apiserver, share one key as the round counter, and the one that increments it compacts.
  */
 export class EtcdCompactor {
   readonly #client: EtcdClient;
@@ -51,7 +51,7 @@ export class EtcdCompactor {
       failure: [{ requestRange: { key: KEY } }],
     });
     const now = Number(header.revision);
-    // Another server was here since, and does the work of this round.
+    // Another server won this round.
     if (!succeeded) return { round: Number(responses[0]?.responseRange?.kvs[0]?.version ?? 0), revision: now };
     if (revision > 0) await this.#client.compact(revision);
     return { round: round + 1, revision: now };

@@ -44,19 +44,19 @@ describe.skipIf(etcdMissing !== undefined)(`EtcdStore${etcdMissing ? `: ${etcdMi
     { remote: true },
   );
 
-  test('one server sees what another one writes, and asks how far it is', async () => {
+  test("one server sees another's writes and current revision", async () => {
     const [one, two] = [await another(), await another()];
     const seen: Change[] = [];
     two.watch('/shared/', '/shared0', 0, { changes: (changes) => seen.push(...changes) });
     const { revision } = await one.txn([put('/shared/a', '1')]);
     expect(await two.revision()).toBeGreaterThanOrEqual(revision);
     expect((await two.get('/shared/a'))?.value.toString()).toBe('1');
-    // A write of one's own comes after it in the watch.
+    // This write resolves only after the earlier event has been delivered.
     await two.txn([put('/other', '1')]);
     expect(seen.map(({ key }) => key)).toEqual(['/shared/a']);
   });
 
-  test('keys live as long as they are to, and not much longer', async () => {
+  test('a key expires soon after its TTL, and not before', async () => {
     const store = await another();
     const gone = new Promise<Change>((resolve) =>
       store.watch('/ttl/', '/ttl0', 0, { changes: ([change]) => change?.type === 'delete' && resolve(change) }),
@@ -67,7 +67,7 @@ describe.skipIf(etcdMissing !== undefined)(`EtcdStore${etcdMissing ? `: ${etcdMi
     expect(realClock.now() - began).toBeGreaterThan(900);
   });
 
-  test('goes on where it was when etcd is killed and comes back; nothing is told twice', async () => {
+  test('a watch resumes without duplicates after etcd is killed and restarted', async () => {
     const store = await another();
     const seen: string[] = [];
     store.watch('/k/', '/k0', 0, { changes: (changes) => seen.push(...changes.map(({ key }) => key)) });
@@ -83,7 +83,7 @@ describe.skipIf(etcdMissing !== undefined)(`EtcdStore${etcdMissing ? `: ${etcdMi
     expect(seen).toEqual(['/k/1', '/k/2', '/k/3']);
   });
 
-  test('history goes as it ages, whoever of the servers is alive', async () => {
+  test('compacts old history while any server is running', async () => {
     const clock = new FakeClock();
     const stores = [];
     for (let i = 0; i < 2; i++) {
@@ -96,7 +96,7 @@ describe.skipIf(etcdMissing !== undefined)(`EtcdStore${etcdMissing ? `: ${etcdMi
     await one?.txn([put('/h', '2')]);
     const past = () => two?.get('/h', first?.revision);
     expect((await past())?.value.toString()).toBe('1');
-    // Rounds are counted, and what one has seen goes with the next.
+    // Each round compacts to the revision that the previous one saw.
     for (let i = 0; i < 50; i++) {
       await clock.advance(60_000);
       const gone = await past()?.then(

@@ -1,19 +1,19 @@
 import type { Clock } from '../../utils/clock.ts';
 import type { EtcdClient } from './client.ts';
 
-/** A lease costs etcd more than a key: writes of about the same time share one, as those of kube-apiserver do. */
+/** Leases are expensive in etcd, so writes that are close in time share one, as in kube-apiserver. */
 const SHARED_MS = 60_000;
 const SHARED_PART = 0.05;
 const MAX_KEYS = 1_000;
 
 interface Lease {
   readonly id: Promise<string>;
-  /** Until when keys may still join it. */
+  /** The lease is reused until this time. */
   readonly until: number;
   keys: number;
 }
 
-/** Times to live: keys go with their lease. */
+/** Implements key TTLs with etcd leases. */
 export class EtcdLeases {
   readonly #client: EtcdClient;
   readonly #clock: Clock;
@@ -24,7 +24,7 @@ export class EtcdLeases {
     this.#clock = clock;
   }
 
-  /** A lease that lives so long at least, and little longer. */
+  /** Returns a lease that lasts at least `ttlSeconds`, and not much longer. */
   of(ttlSeconds: number): Promise<string> {
     const now = this.#clock.now();
     const known = this.#newest.get(ttlSeconds);
@@ -35,7 +35,7 @@ export class EtcdLeases {
     const sharedMs = Math.min(SHARED_MS, ttlSeconds * 1000 * SHARED_PART);
     const id = this.#client.grantLease(Math.ceil(ttlSeconds + sharedMs / 1000));
     this.#newest.set(ttlSeconds, { id, until: now + sharedMs, keys: 1 });
-    // Who comes next asks for another one.
+    // Do not cache a failed grant.
     id.catch(() => this.#newest.delete(ttlSeconds));
     return id;
   }

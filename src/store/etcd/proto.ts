@@ -2,8 +2,8 @@ import type { ServiceDefinition } from '@grpc/proto-loader';
 import { loadProto } from '../../utils/proto.ts';
 
 /**
- * The part of etcd's API, v3, that the store speaks: field numbers as in etcd's api/etcdserverpb/rpc.proto and
- * api/mvccpb/kv.proto. Of fields that exclude each other only one is ever given.
+ * The subset of etcd's v3 API that the store uses. Field numbers match etcd's api/etcdserverpb/rpc.proto and
+ * api/mvccpb/kv.proto. Oneofs are declared as plain fields, of which only one is ever set.
  */
 const proto = `
 service KV {
@@ -58,7 +58,7 @@ message LeaseGrantRequest { int64 ttl = 1; int64 id = 2; }
 message LeaseGrantResponse { ResponseHeader header = 1; int64 id = 2; int64 ttl = 3; string error = 4; }
 `;
 
-/** As they arrive: int64 is a decimal string, and a message that is not there is null. */
+/** Decoded form: int64 is a decimal string, and an absent message is null. */
 export interface Header {
   readonly revision: string;
   readonly raftTerm: string;

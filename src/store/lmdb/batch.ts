@@ -1,19 +1,19 @@
 import type { Change } from '../store.ts';
 import type { ExpiryKey, IndexRecord, State } from './records.ts';
 
-/** Transactions that commit together, in the order in which they came. */
+/** Transactions that commit together, in arrival order. */
 export class Batch {
-  /** The newest record of each key that the batch changes; undefined where it deletes. */
+  /** The latest record of each changed key; undefined for a delete. */
   readonly index = new Map<string, IndexRecord | undefined>();
   readonly log: (readonly [position: number, record: Buffer])[] = [];
   readonly expiry: (readonly [key: ExpiryKey, target: string | undefined])[] = [];
   readonly changes: Change[] = [];
-  /** Who waits for the batch: writes, and answers that rest on its writes. */
+  /** Callers waiting for the commit: writes, and results that depend on them. */
   readonly #waiting: { done(): void; failed(error: Error): void }[] = [];
   bytes = 0;
   readonly opened = performance.now();
 
-  /** What `answer` makes once the batch is durable; it may read what the batch wrote. */
+  /** Resolves with `answer()` once the batch is durable, so `answer` may read the batch's writes. */
   wait<T>(answer: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
       const done = () => {
@@ -40,5 +40,5 @@ export class Batch {
   }
 }
 
-/** The counters of the store while transactions are judged; a commit makes them durable, a failure takes them back. */
+/** The store's counters including uncommitted transactions. Rolled back if the commit fails. */
 export type StateDraft = { -readonly [K in keyof State]: State[K] };

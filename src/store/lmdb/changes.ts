@@ -2,10 +2,10 @@ import type { Change, KeyValue } from '../store.ts';
 import { type LogRecord, revisionOf } from './records.ts';
 import type { Tables } from './tables.ts';
 
-/** Long reads let others have a turn after so long. */
+/** Long reads yield to the event loop after this long. */
 const TURN_MS = 5;
 
-/** What a key holds, from where its value is and what the index or the log says of it. */
+/** Builds a KeyValue from a log position and the metadata in the index or log. */
 export function keyValue(
   key: string,
   position: number,
@@ -15,7 +15,7 @@ export function keyValue(
   return { key, value, createRevision, modRevision: revisionOf(position), version };
 }
 
-/** A change; what it replaced is read from the log when somebody asks, as long as it is there. */
+/** A change whose previous value is read lazily from the log, unless it has been compacted. */
 export class LoggedChange implements Change {
   readonly type: 'put' | 'delete';
   readonly key: string;
@@ -43,7 +43,7 @@ export class LoggedChange implements Change {
   }
 }
 
-/** The share of an event-loop turn that a long read may have. */
+/** The time slice of a long read. */
 export class Turn {
   #end = performance.now() + TURN_MS;
 

@@ -4,8 +4,8 @@ import { silent } from '../../utils/log.ts';
 import { LmdbStore } from './lmdb-store.ts';
 
 /**
- * A process for lmdb.test.ts to kill: writes a few keys over and over, several at a time, and prints "KEY REVISION"
- * for each write that the store has acknowledged, until it is killed or its input ends.
+ * Child process for crash tests. Writes a few keys concurrently and prints "KEY REVISION" for each acknowledged write,
+ * until it is killed or stdin ends.
  */
 const [path = '', round = ''] = process.argv.slice(2);
 const store = await LmdbStore.open({ path, clock: realClock, log: silent, historyMs: 200 });

@@ -79,8 +79,8 @@ interface Root {
 }
 
 /**
- * Address space, not memory or disk: a map that starts small is mapped anew as the file grows, and the old maps stay,
- * so that the same pages count several times as resident memory. A larger file grows the map all the same.
+ * Reserves address space only. A small map is remapped as the file grows and the old maps stay, so the same pages count
+ * several times towards RSS. A larger file still grows the map.
  */
 const MAP_BYTES = 2 ** 36;
 
@@ -94,7 +94,7 @@ function openRoot(path: string, mode: Mode): Root {
     mapSize: MAP_BYTES,
     // Promises resolve when data and meta page are synced, not when they are merely visible.
     overlappingSync: false,
-    // One transaction a batch, as it is handed over; what lmdb would add to it has a promise that nobody watches.
+    // One transaction per batch. lmdb's own batching would create a promise whose rejection is unhandled.
     eventTurnBatching: false,
     txnStartThreshold: 1,
     encoding: 'binary' as const,

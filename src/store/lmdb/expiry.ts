@@ -3,11 +3,11 @@ import type { Operation } from '../store.ts';
 import { revisionOf } from './records.ts';
 import type { Tables } from './tables.ts';
 
-/** At most so many keys are deleted at once, and a failed round is tried again after so long. */
+/** Maximum keys deleted per round. */
 const AT_ONCE = 256;
 const RETRY_MS = 1000;
 
-/** Deletes keys whose time is over, each by a revision of its own. One timer, set for the soonest. */
+/** Deletes expired keys, each in its own revision. One timer waits for the earliest expiry. */
 export class Expiry {
   readonly #tables: Tables;
   readonly #clock: Clock;
@@ -23,7 +23,7 @@ export class Expiry {
     this.#armForSoonest();
   }
 
-  /** A key that expires then was written. */
+  /** Call after writing a key that expires at `time`. */
   arm(time: number): void {
     if (this.#closed || time >= this.#timerAt) return;
     this.#timer?.stop();
@@ -46,7 +46,7 @@ export class Expiry {
   async #expire(): Promise<void> {
     const deletions: Promise<unknown>[] = [];
     for (const { key, position } of this.#tables.expiring(this.#clock.now(), AT_ONCE)) {
-      // The row of a key that was written again is gone; one whose write is on its way fails the condition.
+      // A rewritten key has lost its expiry row, and one with an uncommitted write fails the condition.
       deletions.push(this.#txn([{ type: 'delete', key, expect: revisionOf(position) }]));
     }
     const results = await Promise.allSettled(deletions);

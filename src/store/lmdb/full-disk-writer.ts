@@ -5,8 +5,8 @@ import { type Change, StoreUnavailableError, type TxnResult } from '../store.ts'
 import { LmdbStore } from './lmdb-store.ts';
 
 /**
- * A process for lmdb.test.ts, run with a limit to the size of its files: writes until the store cannot, prints what
- * it finds then as a line of JSON, and, when it is told that there is room again, what it finds after that.
+ * Child process for full-disk tests, run with a file size limit. Writes until the store fails and prints its state as a
+ * JSON line, then does so again once the test signals that there is space.
  */
 const store = await LmdbStore.open({ path: process.argv[2] ?? '', clock: realClock, log: silent });
 const seen: number[] = [];

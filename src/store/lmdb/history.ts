@@ -3,17 +3,16 @@ import type { StateDraft } from './batch.ts';
 import { bytesInFile, positionOf, revisionOf } from './records.ts';
 import type { Tables } from './tables.ts';
 
-/** A slice of compaction takes at most so long, and reads so many changes, before writes and reads get their turn. */
+/** Time and size limits of one compaction slice, so that reads and writes are not blocked. */
 const SLICE_MS = 3;
 const SLICE_CHANGES = 512;
 const RETRY_MS = 1000;
-/** Once history is too large it shrinks to this part of what is allowed, so that compaction does not run at each write. */
+/** Oversized history shrinks to this fraction of its limit, so that compaction does not run on every write. */
 const SHRINK_TO = 0.9;
 
 /**
- * Compaction. The history window ends where changes are older than `historyMs`, where somebody asked for it, or where
- * history would take more than is allowed. Changes leave it one by one, oldest first: what a change replaced goes,
- * and a deletion goes itself; the newest value of a key stays, however old.
+ * Compaction. The history window is limited by `historyMs`, by explicit `compact` calls and by size. Changes are
+ * compacted oldest first, which removes replaced values and tombstones. A key's latest value always stays.
  */
 export class History {
   readonly #tables: Tables;
@@ -21,14 +20,14 @@ export class History {
   readonly #historyMs: number;
   readonly #minimumBytes: number;
   readonly #onDue: () => void;
-  /** The newest sample: when, and what. */
+  /** Time and revision of the latest sample. */
   #lastSample: number;
   #lastRevision: number;
   #timer: Timer | undefined;
   #passed: number[] = [];
   #closed = false;
 
-  /** `onDue` is called when time has moved the end of the window: see `expire`. */
+  /** `onDue` is called when a sample has aged out of the window; see `expire`. */
   constructor(tables: Tables, clock: Clock, options: { historyMs: number; minimumBytes: number; onDue: () => void }) {
     this.#tables = tables;
     this.#clock = clock;
@@ -41,33 +40,33 @@ export class History {
     this.arm();
   }
 
-  /** Now and then, what to note of the time with a commit: everything up to its revision was written by now. */
+  /** Rows to write to the `times` table with a commit: removals of aged samples, and periodically a new sample. */
   sample(revision: number): readonly (readonly [number, number | undefined])[] {
     const removals = this.#passed.map((time) => [time, undefined] as const);
     const now = this.#clock.now();
-    // A commit that only forgets has nothing to be forgotten later; a sample of it would wake an idle store for ever.
+    // Do not sample a compaction-only commit, or an idle store would keep waking up.
     if (revision <= this.#lastRevision || now - this.#lastSample < this.#historyMs / 20) return removals;
     return [...removals, [now, revision]];
   }
 
-  /** After a commit that carried `times`. */
+  /** Call after a commit that wrote `times`. */
   sampled(times: readonly (readonly [number, number | undefined])[]): void {
     if (times.length === 0) return;
     const last = times.at(-1);
     if (last?.[1] !== undefined) [this.#lastSample, this.#lastRevision] = last;
-    // Others may have passed while these were written.
+    // More samples may have aged out during the commit.
     const written = new Set(times.map(([time]) => time));
     this.#passed = this.#passed.filter((time) => !written.has(time));
     if (!this.#timer) this.arm();
   }
 
-  /** After a commit that failed: what it was to forget is forgotten later. */
+  /** Call after a failed commit, to retry its compaction later. */
   failed(): void {
     this.#passed = [];
     this.arm(RETRY_MS);
   }
 
-  /** Sets the timer for the next sample that will leave the window; none when there is nothing to forget. */
+  /** Sets the timer for the next sample to age out, if there is one. */
   arm(soonestMs = 0): void {
     this.#timer?.stop();
     this.#timer = undefined;
@@ -83,7 +82,7 @@ export class History {
     }
   }
 
-  /** Moves the end of the window to where time has moved it. */
+  /** Advances the compacted revision past the samples older than `historyMs`. */
   expire(state: StateDraft): void {
     this.#passed = [];
     for (const { time, revision } of this.#tables.timesUntil(this.#clock.now() - this.#historyMs)) {
@@ -93,12 +92,12 @@ export class History {
     this.arm();
   }
 
-  /** Whether `slice` has something to do. `durable` is the newest revision that can be read. */
+  /** Whether `slice` has work. `durable` is the latest readable revision. */
   due(state: StateDraft, durable: number): boolean {
     return this.#passed.length > 0 || this.#goal(state, durable) > state.swept || this.#oversize(state, durable, 1);
   }
 
-  /** Takes the next changes out of history: what to remove from the log with the commit that makes `state` durable. */
+  /** Compacts the next changes. Returns the log positions to remove in the commit that persists `state`. */
   slice(state: StateDraft, durable: number): number[] {
     const removals: number[] = [];
     const goal = this.#goal(state, durable);
@@ -137,7 +136,7 @@ export class History {
     this.#timer?.stop();
   }
 
-  /** The last position of what is to be forgotten, as far as it is durable. */
+  /** The last durable position to compact. */
   #goal(state: StateDraft, durable: number): number {
     return positionOf(Math.min(state.compacted, durable) + 1, 0) - 1;
   }

@@ -37,7 +37,7 @@ async function write(store: Store, ...operations: Operation[]): Promise<number> 
   return result.revision;
 }
 
-/** Resolves once the store has deleted or written a key under the prefix, so many times. */
+/** Resolves after `count` changes. */
 function changes(store: Store, count: number): Promise<void> {
   return new Promise((resolve) => {
     let left = count;
@@ -53,7 +53,7 @@ function changes(store: Store, count: number): Promise<void> {
 }
 
 describe('LmdbStore', () => {
-  test('a read never sees what is not durable', async () => {
+  test('a read never sees an uncommitted write', async () => {
     const store = await LmdbStore.open({ path: directory(), clock: new FakeClock(), log: silent });
     onTestFinished(() => store.close());
     const one = await write(store, put('/a', '1'));
@@ -66,7 +66,7 @@ describe('LmdbStore', () => {
     if (!answer.ok) expect(answer.failed[0]?.current?.value.toString()).toBe('2');
   });
 
-  test('the disk is at work before a long turn of the event loop is over', async () => {
+  test('a commit starts before a long event loop iteration ends', async () => {
     const path = directory();
     const store = await LmdbStore.open({ path, clock: new FakeClock(), log: silent });
     onTestFinished(() => store.close());
@@ -78,7 +78,7 @@ describe('LmdbStore', () => {
     expect((await Promise.all(writes)).every(({ ok }) => ok)).toBe(true);
   });
 
-  test('everything survives a restart: values, history, revisions, the end of history', async () => {
+  test('values, history, revisions and the compacted revision survive a restart', async () => {
     const path = directory();
     const clock = new FakeClock();
     let store = await LmdbStore.open({ path, clock, log: silent });
@@ -109,7 +109,7 @@ describe('LmdbStore', () => {
     expect(await write(store, put('/a', '4'))).toBe(four + 1);
   });
 
-  test('keys expire also when their time was over while the store was closed', async () => {
+  test('keys expire even if their TTL ended while the store was closed', async () => {
     const path = directory();
     const clock = new FakeClock();
     let store = await LmdbStore.open({ path, clock, log: silent });
@@ -131,7 +131,7 @@ describe('LmdbStore', () => {
     expect(clock.pending).toBe(1); // the history window
   });
 
-  test('history ends where it is older than it has to be kept', async () => {
+  test('compacts history older than historyMs', async () => {
     const clock = new FakeClock();
     const path = directory();
     const store = await LmdbStore.open({ path, clock, log: silent, historyMs: 60_000 });
@@ -150,7 +150,7 @@ describe('LmdbStore', () => {
     const last = await write(store, put('/b', '1'));
     await clock.advance(60_000);
     expect(store.compactedRevision).toBe(last);
-    // What waits to be forgotten is in the file; an idle store has nothing, and sleeps.
+    // Pending compaction is persisted. An idle store has none, and sets no timer.
     await store.close();
     const again = await LmdbStore.open({ path, clock, log: silent, historyMs: 60_000 });
     onTestFinished(() => again.close());
@@ -188,7 +188,7 @@ describe('LmdbStore', () => {
     expect(whileOpen - file).toBeLessThan(commitSize(100, 512, 100 * 2200));
   });
 
-  test('the file is for its owner only', async () => {
+  test('files are accessible only to their owner', async () => {
     const path = directory();
     const store = await LmdbStore.open({ path, clock: new FakeClock(), log: silent });
     onTestFinished(() => store.close());
@@ -196,7 +196,7 @@ describe('LmdbStore', () => {
     expect([mode(path), mode(join(path, 'data.mdb')), mode(join(path, 'lock.mdb'))]).toEqual(['700', '600', '600']);
   });
 
-  test('one process at a time: the second is told who has it', async () => {
+  test('a second open fails and names the process that holds the store', async () => {
     const path = directory();
     const child = crashWriter(path, 0);
     await child.line();
@@ -212,7 +212,7 @@ describe('LmdbStore', () => {
     await store.close();
   });
 
-  test('a full disk fails the writes that did not fit, shows nothing of them, and is got over', async () => {
+  test('a full disk fails writes without exposing them, and the store recovers', async () => {
     const path = directory();
     const script = join(import.meta.dirname, 'full-disk-writer.ts');
     const child = started(spawn('prlimit', ['--fsize=20000000:', process.execPath, script, path]));
@@ -239,14 +239,14 @@ describe('LmdbStore', () => {
     await child.exited;
   });
 
-  test('every acknowledged write is there after a crash, at any moment, and revisions go on', async () => {
+  test('acknowledged writes survive a crash at any point, and revisions keep increasing', async () => {
     const path = directory();
     const below = random(11);
     let highest = 0;
     for (let round = 1; round <= 20; round++) {
       const child = crashWriter(path, round);
       const lines: string[] = [];
-      // Killed after so many acknowledgements, whatever the speed of the machine.
+      // Kill after a number of acknowledgements, so that machine speed does not matter.
       for (let left = 2 + below(150); left > 0; left--) lines.push(await child.line());
       child.process.kill('SIGKILL');
       lines.push(...(await child.rest()));
@@ -293,7 +293,7 @@ function crashWriter(path: string, round: number): Writer {
   return started(spawn(process.execPath, [script, path, String(round)]));
 }
 
-/** A process that prints lines; it does not outlive the test. */
+/** Wraps a child process that prints lines, and kills it when the test ends. */
 function started(child: ChildProcessWithoutNullStreams): Writer {
   onTestFinished(() => void child.kill('SIGKILL'));
   let problems = '';

@@ -37,7 +37,7 @@ import {
 import { Tables } from './tables.ts';
 
 const EMPTY = Buffer.alloc(0);
-/** Writes that wait for the disk, at most. */
+/** Limits on uncommitted writes. */
 const MAX_WAITING = 20_000;
 const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 /** A batch is committed with this many writes, at this age, or after an event loop iteration that adds none. */
@@ -45,7 +45,7 @@ const WORTH_A_COMMIT = 16;
 const MAX_LINGER_MS = 8;
 /** After this many commits of one write each, writers are taken to be sequential, and a write waits for no others. */
 const SEQUENTIAL_AFTER = 2;
-/** A watch that catches up is handed so many changes at a time. */
+/** Batch size for a watch that replays history. */
 const CATCH_UP_CHANGES = 1000;
 const CATCH_UP_BYTES = 2 * 1024 * 1024;
 
@@ -53,21 +53,21 @@ const isRipe = (batch: Batch): boolean =>
   batch.waiting >= WORTH_A_COMMIT || performance.now() - batch.opened >= MAX_LINGER_MS;
 
 export interface LmdbOptions {
-  /** A directory of its own; made with mode 0700. */
+  /** A dedicated directory, created with mode 0700. */
   readonly path: string;
   readonly clock: Clock;
   readonly log: Logger;
   /** How long replaced and deleted values can still be read. */
   readonly historyMs?: number;
-  /** History may take this much, or as much as the live data where that is more. */
+  /** History size limit. The size of the live data applies instead if that is larger. */
   readonly historyBytes?: number;
   readonly beforeMigration?: BeforeMigration;
 }
 
 /**
- * The embedded store. Transactions are judged at once against what is durable and what is on its way, and committed
- * in batches, one after the other: while one batch goes to disk the next one collects. Nobody sees a write, or an
- * answer that rests on it, before it is durable. See README.md and, for the file, tables.ts.
+ * The embedded store. Transactions are checked at once against durable and pending writes, then group-committed: one
+ * batch fills while the previous one syncs. No write, and no result that depends on one, is visible before it is
+ * durable. See README.md, and records.ts for the file layout.
  */
 export class LmdbStore implements Store {
   readonly #tables: Tables;
@@ -76,10 +76,10 @@ export class LmdbStore implements Store {
   readonly #watchers: Watchers;
   readonly #history: History;
   readonly #expiry: Expiry;
-  /** For records until they are in the file. */
+  /** Holds encoded records until they are committed. */
   readonly #memory = new Slab();
   #durable: State;
-  /** As it will be when everything on its way is durable. */
+  /** The state including pending writes. */
   #next: StateDraft;
   #collecting: Batch | undefined;
   #committing: Batch | undefined;
@@ -87,7 +87,7 @@ export class LmdbStore implements Store {
   #running = false;
   /** Consecutive commits that held one write. */
   #loneCommits = 0;
-  /** Resolves when the loop of commits is idle. */
+  /** Resolves when the commit loop is idle. */
   #idle: Promise<void> = Promise.resolve();
   #closed = false;
 
@@ -158,7 +158,7 @@ export class LmdbStore implements Store {
     if (options.countOnly && changed.size === 0) {
       return { items: [], count: this.#tables.count(start, end, read), revision };
     }
-    // What changed since `revision`, as it was then, merged into what did not change.
+    // Merge the old values of keys that changed since `revision` with the unchanged keys.
     const past = [...changed].filter(([, position]) => position > 0).sort(([a], [b]) => compareKeys(a, b));
     const items: KeyValue[] = [];
     const limit = options.limit || Number.POSITIVE_INFINITY;
@@ -245,7 +245,7 @@ export class LmdbStore implements Store {
       await this.#idle;
     }
     this.#watchers.close(new StoreUnavailableError('the store is closed'));
-    // Reads that gave others a turn find the store closed, and let go of their snapshots, before the file goes.
+    // Let reads that yielded notice the close and release their snapshots before the file is unmapped.
     await new Promise((resolve) => setImmediate(resolve));
     await this.#tables.close();
   }
@@ -260,13 +260,13 @@ export class LmdbStore implements Store {
     if (revision > 0 && revision < this.#next.compacted) throw new CompactedError(this.#next.compacted);
   }
 
-  /** Lets others have a turn in the middle of a read. */
+  /** Yields to the event loop during a read. */
   async #pass(turn: Turn): Promise<void> {
     await turn.pass();
     this.#checkOpen();
   }
 
-  /** The batch that has the newest word on a key which is not durable yet. */
+  /** The batch with the latest uncommitted write of a key. */
   #pending(key: string): Batch | undefined {
     if (this.#collecting?.index.has(key)) return this.#collecting;
     return this.#committing?.index.has(key) ? this.#committing : undefined;
@@ -361,16 +361,16 @@ export class LmdbStore implements Store {
     });
   }
 
-  /** One commit after the other, as long as there is something to write. */
+  /** Commits batches in sequence until none is due. */
   async #commits(): Promise<void> {
     let batch = this.#due();
     let durable = batch && this.#commit(batch);
     while (batch) {
       const last = batch;
       const state = await durable;
-      // A full disk has room again once history is compacted, so that is tried without the writes.
+      // Compaction can free space on a full disk, so after failed writes it is retried alone.
       if (!state && last.log.length === 0) return;
-      // The next goes to disk while others hear of the last.
+      // Start the next commit before notifying watchers and writers of this one.
       batch = this.#collecting && !isRipe(this.#collecting) ? undefined : this.#due();
       durable = batch && this.#commit(batch);
       if (!state) continue;
@@ -379,13 +379,13 @@ export class LmdbStore implements Store {
     }
   }
 
-  /** What to commit next. */
+  /** The next batch to commit; an empty one if only compaction is due. */
   #due(): Batch | undefined {
     if (this.#collecting || this.#closed) return this.#collecting;
     return this.#history.due(this.#next, this.#durable.revision) ? new Batch() : undefined;
   }
 
-  /** The state once the batch, and a slice of compaction with it, is durable; undefined where it failed. */
+  /** Commits the batch with a slice of compaction. Returns the new state, or undefined on failure. */
   async #commit(batch: Batch): Promise<State | undefined> {
     this.#collecting = undefined;
     this.#committing = batch;
@@ -409,7 +409,7 @@ export class LmdbStore implements Store {
     return state;
   }
 
-  /** Nothing of the batch happened, so what was judged upon it did not either. */
+  /** Rolls back a failed batch, and the next one, whose conditions were checked against it. */
   #undo(batch: Batch, error: Error): void {
     this.#log.error({ err: error, writes: batch.waiting }, 'the store cannot write');
     const next = this.#collecting;
@@ -426,7 +426,7 @@ export class LmdbStore implements Store {
     this.#schedule();
   }
 
-  /** For each key of the range that changed after a revision: the position of what it was at that revision, or 0. */
+  /** For each key in the range that changed after `revision`: its position at that revision, or 0 if absent. */
   async #since(
     revision: number,
     start: string,

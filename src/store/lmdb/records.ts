@@ -5,10 +5,10 @@ import { CHECKSUM_BYTES } from './checksum.ts';
 /*
  * The file: five tables of one LMDB environment.
  *
- *   index   key                -> IndexRecord: where the newest value is, and what is known without reading it
+ *   index   key                -> IndexRecord: position and metadata of the latest value
  *   log     position           -> LogRecord: every change of the history window, and the value of every live key
- *   expiry  [time, position]   -> key that is due then, if the key's newest position is still this one
- *   times   time               -> revision: everything up to it was written by then
+ *   expiry  [time, position]   -> key that expires then, unless it has been rewritten
+ *   times   time               -> a revision that had been written by then
  *   meta    "format", "state"  -> State
  *
  * A value is written once, to the log; an update moves the index and leaves the old value to compaction. A position
@@ -22,7 +22,7 @@ export interface IndexRecord {
   readonly version: number;
   /** Milliseconds since the epoch; 0: never. */
   readonly expires: number;
-  /** What the log record takes in the file, about. */
+  /** Approximate size of the log record on disk. */
   readonly bytes: number;
 }
 
@@ -31,9 +31,9 @@ export interface LogHeader {
   readonly key: string;
   readonly createRevision: number;
   readonly version: number;
-  /** Of the change that this one replaced; 0: the key was not there. */
+  /** Position of the replaced record; 0 if the key did not exist. */
   readonly previousPosition: number;
-  /** What that one takes in the file, about. */
+  /** Approximate size of the replaced record on disk. */
   readonly previousBytes: number;
 }
 
@@ -45,9 +45,9 @@ export interface State {
   readonly revision: number;
   /** The oldest revision that can be read. */
   readonly compacted: number;
-  /** What changes up to this position replaced is gone from the log. */
+  /** Values replaced by changes up to this position have been removed from the log. */
   readonly swept: number;
-  /** Bytes of the log that only the past needs. */
+  /** Log bytes needed only for reads of old revisions. */
   readonly historyBytes: number;
   /** Bytes of the newest values. */
   readonly liveBytes: number;
@@ -97,7 +97,7 @@ export function decodeState(b: Buffer | undefined): State {
   };
 }
 
-/** LMDB puts what does not fit half a page on pages of its own. */
+/** LMDB stores a row larger than half a page on overflow pages. */
 export const bytesInFile = (keyBytes: number, valueBytes: number): number => {
   const bytes = LOG_HEADER + keyBytes + valueBytes + 16;
   return bytes <= PAGE / 2 ? bytes : Math.ceil((bytes + 16) / PAGE) * PAGE;

@@ -7,7 +7,7 @@ export const NO_SPACE = 'no space left on device';
 export const cannotWrite = (path: string, why: string): StoreUnavailableError =>
   new StoreUnavailableError(`the store cannot write to ${path}: ${why}`);
 
-/** What others may take while a commit goes to disk. */
+/** Margin for other processes that use disk space during a commit. */
 const SPARE_BYTES = 2 ** 20;
 /** For the free list and the trees' upper levels. */
 const BYTES_A_COMMIT = 2 ** 18;
@@ -33,8 +33,8 @@ export function requireSpace(path: string, bytes = 0): void {
 }
 
 /**
- * lmdb rejects with "Commit failed" and a promise of the cause. A full disk it tells with numbers of pages, or, where
- * part of a page did fit, as an input/output error.
+ * lmdb rejects with "Commit failed" and a promise of the cause. It reports a full disk as a message with page counts,
+ * or as an I/O error after a partial page write.
  */
 export async function commitFailureReason(error: unknown, path: string): Promise<string> {
   const cause = error instanceof Error && 'commitError' in error ? error.commitError : error;

@@ -17,7 +17,7 @@ export interface Scan<K> extends ReadOptions {
 
 /** What is used of lmdb's Database; its own types leave out the options of getBinaryFast and useReadTransaction. */
 interface RawTable<K> {
-  /** Good until the next read. */
+  /** Valid until the next read. */
   getBinaryFast(key: K, options: ReadOptions): Buffer | Uint8Array<ArrayBuffer> | undefined;
   getRange(options: Scan<K>): Iterable<{ key: K; value: Buffer }>;
   getKeys(options: Scan<K>): Iterable<K>;

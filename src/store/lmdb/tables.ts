@@ -25,7 +25,7 @@ import type { ReadOptions, Scan } from './table.ts';
 /** A killed backup leaves its snapshot in LMDB's reader table, where it keeps freed pages from being reused. */
 const COMMITS_PER_READER_CHECK = 32;
 
-/** A commit's writes. Nothing in here can fail but the commit as a whole. */
+/** The writes of one commit. They succeed or fail together. */
 export interface Writes {
   readonly index: ReadonlyMap<string, IndexRecord | undefined>;
   readonly log: readonly (readonly [position: number, record: Buffer])[];
@@ -57,14 +57,14 @@ export class Tables {
     return this.#env.file;
   }
 
-  /** What the last commit left. */
+  /** The state as of the last commit. */
   loadState(): State {
     return decodeState(this.#env.meta.get('state', this.#read));
   }
 
   /**
-   * Writes all or nothing. Resolves when the data and the page that makes them count are on disk (LMDB without
-   * overlapping sync: fdatasync, then the meta page through a descriptor opened O_DSYNC).
+   * Atomic. Resolves when the data and meta pages are durable (LMDB without overlapping sync: fdatasync, then the meta
+   * page through an O_DSYNC descriptor).
    */
   async commit(writes: Writes): Promise<void> {
     const { directory } = this.#owned;
@@ -92,7 +92,7 @@ export class Tables {
         }
         this.#env.meta.put('state', encodeState(writes.state));
       });
-      // In the same transaction. lmdb begins when this turn of the event loop is over, unless more follows.
+      // Joins the same transaction. Without this extra write, lmdb would start only after this event loop iteration.
       this.#env.meta.put('format', encodeFormat());
       await committed;
     } catch (error) {
@@ -105,7 +105,7 @@ export class Tables {
     this.#pages.committed(changes, bytes);
   }
 
-  /** The state to read in several turns; call `done` after. */
+  /** Pins the current snapshot for a read that yields. Dispose of it afterwards. */
   pin(): ReadOptions & Disposable {
     const { transaction } = this.#read;
     transaction.use();
@@ -133,7 +133,7 @@ export class Tables {
     return this.#env.index.count({ start, end, transaction: read.transaction });
   }
 
-  /** Undefined also after `close`: changes that watchers were handed may outlive the store. */
+  /** Also undefined after `close`, because changes delivered to watchers may outlive the store. */
   change(position: number, read: ReadOptions = this.#read): LogRecord | undefined {
     if (this.#closed) return undefined;
     const b = this.#env.log.get(position, read);
@@ -153,7 +153,7 @@ export class Tables {
     }
   }
 
-  /** What expires at or before `time`, soonest first. */
+  /** Keys that expire at or before `time`, earliest first. */
   *expiring(time: number, limit: number): Iterable<{ time: number; position: number; key: string }> {
     const scan: Scan<ExpiryKey> = { start: [0, 0], end: [time + 1, 0], limit, transaction: this.#read.transaction };
     for (const { key, value } of this.#env.expiry.range(scan)) {
@@ -161,7 +161,7 @@ export class Tables {
     }
   }
 
-  /** Times of writes up to `time`, oldest first. */
+  /** Revision samples up to `time`, oldest first. */
   *timesUntil(time: number): Iterable<{ time: number; revision: number }> {
     for (const { key, value } of this.#env.times.range({
       start: 0,
