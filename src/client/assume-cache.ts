@@ -3,8 +3,8 @@ import type { Informer } from './informer.ts';
 import { keyOf } from './store.ts';
 
 /**
- * An informer's objects as they will be soon: with what has just been written, or is about to be, until the informer has
- * seen a newer version (kube-scheduler's AssumeCache). Two decisions in a row then do not give the same volume away.
+ * Overlays pending and recent writes on an informer's cache until it sees a newer version (kube-scheduler's
+ * AssumeCache), so that two consecutive decisions cannot assign the same volume.
  */
 export class AssumeCache<T extends KubeObject> {
   readonly #informer: Informer<T>;
@@ -28,20 +28,20 @@ export class AssumeCache<T extends KubeObject> {
     return known && this.#current(known);
   }
 
-  /** What the informer's index finds, as it will be soon. */
+  /** Index lookup with assumed objects in place of the cached ones. */
   byIndex(index: string, value: string): T[] {
     const found = this.#informer.store.byIndex(index, value);
     return this.#assumed.size === 0 ? found : found.map((object) => this.#current(object));
   }
 
-  /** `object` is made from the version that the informer shows, or from a newer one. */
+  /** `object` must be based on the informer's version or a newer one. */
   assume(object: T): void {
     const { namespace = '', name } = object.metadata;
     const known = this.#informer.store.get(namespace, name);
     if (known && !isNewer(known, object)) this.#assumed.set(keyOf(object), object);
   }
 
-  /** It did not come true. */
+  /** Reverts `assume`. */
   restore(object: T): void {
     this.#assumed.delete(keyOf(object));
   }
@@ -55,7 +55,6 @@ export class AssumeCache<T extends KubeObject> {
   }
 }
 
-/** Whether `a` is a later version than `b` of the same object. */
 function isNewer(a: KubeObject, b: KubeObject): boolean {
   return BigInt(a.metadata.resourceVersion || 0) > BigInt(b.metadata.resourceVersion || 0);
 }

@@ -5,11 +5,11 @@ export interface BackoffOptions {
   readonly random: () => number;
   readonly initialMs: number;
   readonly maximumMs: number;
-  /** A pause in calls of this length starts over from `initialMs`. */
+  /** The backoff resets after this long without a call. */
   readonly resetMs: number;
 }
 
-/** Delays that double from call to call, each stretched by up to its own length again so that clients spread out. */
+/** Exponential backoff with up to 100% jitter. */
 export class Backoff {
   readonly #options: BackoffOptions;
   #step = 0;
@@ -19,7 +19,7 @@ export class Backoff {
     this.#options = options;
   }
 
-  /** Milliseconds to wait before the next try. */
+  /** Returns the next delay in milliseconds. */
   next(): number {
     const { clock, random, initialMs, maximumMs, resetMs } = this.#options;
     const now = clock.now();

@@ -8,7 +8,7 @@ export interface Client {
   resource<T extends KubeObject>(type: ResourceType<T>): ResourceClient<T>;
   /** A client with the same connection and another User-Agent, which shows in managedFields and audit logs. */
   as(userAgent: string): Client;
-  /** A GET of a path that is not a resource: "/version", "/apis". Parsed when the answer is JSON. */
+  /** GETs a non-resource path such as "/version" or "/apis". Parses a JSON response. */
   raw(path: string, signal?: AbortSignal): Promise<unknown>;
   close(): Promise<void>;
 }
@@ -44,7 +44,7 @@ export interface ListOptions {
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan';
   readonly limit?: number;
   readonly continue?: string;
-  /** Answer with metadata only (PartialObjectMetadata); the objects' other fields are absent. */
+  /** Return PartialObjectMetadata. */
   readonly metadataOnly?: boolean;
   /**
    * "network": only the labels, addresses and named ports of pods, or labels of namespaces. "no-heartbeats": a watch of
@@ -61,7 +61,7 @@ export interface WatchOptions extends ListOptions {
 
 export interface WatchHandler<T> {
   event(type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK', object: T): void;
-  /** Called once. `error` is absent when the watch ended in the ordinary way (time-out, stop). */
+  /** Called once. `error` is absent after a timeout or `stop`. */
   end(error?: Error): void;
 }
 

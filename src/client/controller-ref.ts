@@ -8,7 +8,7 @@ import type { Informer } from './informer.ts';
 
 const INDEX = 'controller';
 
-/** The uid of an object's controller; those that have none are found by their namespace. */
+/** The UID of an object's controller. Orphans are indexed by namespace. */
 export const controllerKey = (object: KubeObject): string =>
   controllerOf(object)?.uid ?? orphanIndexKey(object.metadata.namespace);
 
@@ -34,7 +34,7 @@ export function controlledBy<T extends KubeObject>(
 export const countControlledBy = <T extends KubeObject>(informer: Informer<T>, owner: KubeObject): number =>
   informer.store.countByIndex(INDEX, owner.metadata.uid);
 
-/** The owner a reference means, unless another object has taken its name. */
+/** Resolves an owner reference. Undefined if the owner was replaced by another object with the same name. */
 export function resolveControllerRef<T extends KubeObject>(
   owners: Informer<T>,
   namespace: string,
@@ -55,18 +55,18 @@ export interface ClaimOptions<T extends KubeObject, O extends KubeObject> {
   readonly owner: O;
   readonly owners: ResourceType<O>;
   readonly selector: Selector;
-  /** Asked besides the selector. */
+  /** An additional filter besides the selector. */
   readonly matches?: (object: T) => boolean;
-  /** Objects for which this is false are neither adopted nor let go. */
+  /** Objects for which this is false are neither adopted nor released. */
   readonly negotiable?: (object: T) => boolean;
-  /** Added to what is adopted, taken off what is let go. */
+  /** Added on adoption, removed on release. */
   readonly finalizer?: string;
 }
 
 /**
- * The objects that an owner controls, after adopting orphans that match its selector and letting go of objects that
- * no longer do (ControllerRefManager). Adoption asks the server first whether the owner still is what the informer
- * shows, because a deleted owner must not gain anything:
+ * Returns the objects that an owner controls, after adopting orphans that match its selector and releasing objects that
+ * no longer match (ControllerRefManager). Adoption first reads the owner from the server, because a deleted owner must
+ * not adopt:
  * https://github.com/kubernetes/design-proposals-archive/blob/main/api-machinery/controller-ref.md
  */
 export async function claimOwnedObjects<T extends KubeObject, O extends KubeObject>(
@@ -111,7 +111,7 @@ async function adopt<T extends KubeObject, O extends KubeObject>(
   try {
     return await client.resource(objects.type).patch(namespace, name, { type: 'strategic', body });
   } catch (error) {
-    // Gone, or another object by now: nothing to adopt.
+    // The object was deleted or replaced.
     if (isNotFound(error) || isReason(error, 'Conflict', 'Invalid')) return undefined;
     throw error;
   }

@@ -23,7 +23,7 @@ async function logged(error: Error): Promise<Record<string, unknown>[]> {
   return lines;
 }
 
-test('what the server refuses is told in its words, without a stack', async () => {
+test('logs a rejected request with its message and no stack trace', async () => {
   const [line, ...others] = await logged(errors.forbidden({ group: '', resource: 'pods' }, 'p', 'exceeded quota: q'));
   expect(others).toEqual([]);
   expect(line).toMatchObject({
@@ -35,13 +35,13 @@ test('what the server refuses is told in its words, without a stack', async () =
   expect(line).not.toHaveProperty('err');
 });
 
-test('a mistake of our own is told with its stack, a conflict not at all', async () => {
+test('logs an unexpected error with its stack trace, and no warning for a conflict', async () => {
   const [line] = await logged(new TypeError('x is not a function'));
   expect(line).toMatchObject({ err: { type: 'TypeError', stack: expect.stringContaining('controller.test.ts') } });
   expect(await logged(errors.conflict({ group: '', resource: 'pods' }, 'p', 'changed'))).toEqual([]);
 });
 
-test('a key does not wait for long because the server was away, however often', async () => {
+test('backoff does not grow while the server is unreachable', async () => {
   const clock = new FakeClock();
   const queue = new WorkQueue({ name: 'test', clock });
   let tries = 0;

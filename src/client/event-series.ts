@@ -5,13 +5,13 @@ import { LruMap } from '../utils/lru-map.ts';
 import type { CorrelatedEvent } from './event-correlator.ts';
 
 const RECORDS = 4096;
-/** From the third occurrence on, the count is written so much later, with all that came meanwhile. */
+/** From the third occurrence on, count updates are batched for this long. */
 const FLUSH_MS = 6 * 60_000;
-/** Of a note, in bytes: the API refuses longer ones. */
+/** The API rejects longer notes. */
 const MAX_NOTE_BYTES = 1024;
 
 /**
- * Counts repetitions of events of events.k8s.io/v1 in the `series` of the first one.
+ * Counts repeated events.k8s.io/v1 Events in the `series` of the first one.
  * https://kubernetes.io/docs/reference/kubernetes-api/cluster-resources/event-v1/
  */
 export class EventSeries {
@@ -19,7 +19,7 @@ export class EventSeries {
   readonly #flush: (event: Draft<Event>) => void;
   readonly #seen = new LruMap<string, { event: Draft<Event>; isDue: boolean }>(RECORDS);
 
-  /** `flush` gets events whose series has grown since it was written, to hand them to `correlate` in their turn. */
+  /** `flush` receives events whose series has grown since the last write, and must queue them for `correlate`. */
   constructor(clock: Clock, flush: (event: Draft<Event>) => void) {
     this.#clock = clock;
     this.#flush = flush;
@@ -48,7 +48,6 @@ export class EventSeries {
   }
 }
 
-/** The message, cut to what a note may hold. */
 export function truncateNote(message: string): string {
   if (Buffer.byteLength(message) <= MAX_NOTE_BYTES) return message;
   const more = ' ...';

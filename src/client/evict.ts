@@ -5,15 +5,15 @@ import type { Clock } from '../utils/clock.ts';
 import type { Distribution, Registry, Values } from '../utils/metrics.ts';
 import type { Client } from './client.ts';
 
-/** Why a pod goes, as its condition DisruptionTarget tells. */
+/** Reason and message of the DisruptionTarget condition. */
 export interface Disruption {
   readonly reason: string;
   readonly message: string;
 }
 
 /**
- * Deletes a pod that cannot stay where it is, after its status says why, which Jobs read. Resolves to false when it was
- * gone already. https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
+ * Sets a pod's DisruptionTarget condition, which Jobs read, and then deletes it. Returns false if it no longer exists.
+ * https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions
  */
 export async function evict(client: Client, clock: Clock, pod: Pod, disruption: Disruption): Promise<boolean> {
   const { namespace = '', name, uid, generation } = pod.metadata;
@@ -41,7 +41,7 @@ export async function evict(client: Client, clock: Clock, pod: Pod, disruption: 
   }
 }
 
-/** Pods that a controller evicted, and how late, under kube-controller-manager's names. */
+/** Eviction count and latency, under kube-controller-manager's metric names. */
 export class EvictionMetrics {
   readonly #total: Values;
   readonly #latency: Distribution;

@@ -19,7 +19,7 @@ const map = (name: string, version: number, uid = name): ConfigMap => ({
   },
 });
 
-/** A server whose every step the test decides. */
+/** A fake server that the test drives step by step. */
 class Script {
   items: ConfigMap[] = [];
   version = 10;
@@ -68,7 +68,7 @@ async function start(prepare: (script: Script) => void = () => {}) {
   return { clock, script, informer, told };
 }
 
-test('list, then watch from there', async () => {
+test('lists, then watches from the resourceVersion of the list', async () => {
   const { script, informer, told } = await start((s) => s.items.push(map('a', 1), map('b', 2)));
   await informer.hasSynced;
   expect(script.lists).toEqual([{ resourceVersion: '0' }]);
@@ -84,7 +84,7 @@ test('list, then watch from there', async () => {
   expect(script.stopped).toBe(1);
 });
 
-test('a watch that ends in the ordinary way goes on from the last version, without a list', async () => {
+test('resumes a closed watch from the last resourceVersion without relisting', async () => {
   const { script, informer } = await start();
   script.handler?.event('ADDED', map('a', 15));
   script.handler?.end();
@@ -94,7 +94,7 @@ test('a watch that ends in the ordinary way goes on from the last version, witho
   informer.stop();
 });
 
-test('a server that ends every watch at once is not asked in a loop', async () => {
+test('backs off when a watch closes immediately', async () => {
   const { script, clock, informer } = await start();
   script.handler?.end();
   await settle();
@@ -104,7 +104,7 @@ test('a server that ends every watch at once is not asked in a loop', async () =
   informer.stop();
 });
 
-test('after 410 a list brings what was missed: changes, deletions, and a name that is now another object', async () => {
+test('relists after 410 Gone and delivers missed updates, deletions and recreations', async () => {
   const { script, clock, informer, told } = await start((s) => s.items.push(map('a', 1), map('b', 2), map('c', 3)));
   told.length = 0;
   script.items = [map('a', 20), map('c', 21, 'other'), map('d', 22)];
@@ -117,7 +117,7 @@ test('after 410 a list brings what was missed: changes, deletions, and a name th
   informer.stop();
 });
 
-test('a broken connection lists again, not older than what is known, later each time', async () => {
+test('relists from the last resourceVersion with backoff after a connection error', async () => {
   const { script, clock, informer } = await start();
   script.handler?.end(new Error('gone'));
   script.listError = new Error('refused');
@@ -130,7 +130,7 @@ test('a broken connection lists again, not older than what is known, later each 
   informer.stop();
 });
 
-test('a handler that throws does not keep others from hearing; one added late hears everything', async () => {
+test('a throwing handler does not affect others, and a late handler gets the cached objects', async () => {
   const { script, informer, told } = await start((s) => s.items.push(map('a', 1)));
   informer.addHandler({
     onAdd: () => {

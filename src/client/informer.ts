@@ -11,11 +11,11 @@ import { GuardedWork, templateOf, type WorkRecord } from './work-guard.ts';
 
 /** Called synchronously, in the order of the changes. Exceptions are logged. */
 export interface ResourceEventHandler<T> {
-  /** `initial`: the object was there when the informer (or this handler) started. */
+  /** `initial`: the object existed when the informer started or this handler was added. */
   onAdd?(object: T, initial: boolean): void;
-  /** Also called for objects that a list after a lost watch shows again, when their resourceVersion changed. */
+  /** Also called after a relist, for objects whose resourceVersion changed. */
   onUpdate?(before: T, object: T): void;
-  /** The last state known; after a lost watch that may be older than the state at deletion. */
+  /** Receives the last known state, which after a relist may be older than the state at deletion. */
   onDelete?(object: T): void;
 }
 
@@ -43,7 +43,7 @@ type ListWatcher<T extends KubeObject> = Pick<ResourceClient<T>, 'type' | 'list'
 
 interface Listener<T> {
   readonly handler: ResourceEventHandler<T>;
-  /** Whoever has gone hears nothing more, even of an event that others are being told of. */
+  /** Stops delivery at once, even in the middle of dispatching an event. */
   removed: boolean;
 }
 
@@ -62,10 +62,10 @@ export class Informer<T extends KubeObject> {
   readonly #log: Logger;
   readonly #onSyncError: InformerDependencies['onSyncError'];
   readonly #random: () => number;
-  /** Replaced, never changed: a handler may come or go while the others are told of an event. */
+  /** Copy-on-write: handlers may be added or removed during a dispatch. */
   #listeners: readonly Listener<T>[] = [];
   readonly #abort = new AbortController();
-  /** Handlers have never seen an object that was skipped, so it comes to them as new. */
+  /** Handlers never saw a skipped object, so it is delivered as an add. */
   readonly #guarded = GuardedWork.create((key) => {
     const { namespace, name } = splitKey(key);
     const object = this.#indexer.get(namespace, name);
@@ -93,8 +93,8 @@ export class Informer<T extends KubeObject> {
       clock: this.#clock,
       random: this.#random,
       initialMs: 800,
-      // client-go waits up to 30 s, for control planes that thousands of nodes come back to at once. Here a server that
-      // was killed is back in a second, and its nodes' services should not be out of date for a minute.
+      // client-go backs off to 30 s, to protect control planes with thousands of reconnecting nodes. Skiff's server
+      // restarts in a second, and nodes' Service rules should not stay stale for a minute.
       maximumMs: 2_000,
       resetMs: 10_000,
     });
@@ -102,7 +102,7 @@ export class Informer<T extends KubeObject> {
       this.#resolveSynced = resolve;
       this.#rejectSynced = reject;
     });
-    this.hasSynced.catch(() => {}); // a stopped informer nobody waits for is no error
+    this.hasSynced.catch(() => {}); // avoids an unhandled rejection on stop
   }
 
   get store(): Lister<T> {
@@ -118,13 +118,13 @@ export class Informer<T extends KubeObject> {
     return this.#resourceVersion;
   }
 
-  /** Adds an index unless one of that name is there; informers are shared, so equal names must mean equal functions. */
+  /** Does nothing if the index exists. Informers are shared, so a name must always mean the same function. */
   addIndex(name: string, of: IndexFunction<T>, part?: IndexedPart<T>): this {
     if (!this.#indexer.hasIndex(name)) this.#indexer.addIndex(name, of, part);
     return this;
   }
 
-  /** The same for a tally. */
+  /** Like `addIndex`, for a tally. */
   addTally(name: string, make: () => Tally<T>): this {
     if (!this.#indexer.hasTally(name)) this.#indexer.addTally(name, make());
     return this;
@@ -166,13 +166,13 @@ export class Informer<T extends KubeObject> {
         }
         const started = this.#clock.now();
         const events = await this.#watch();
-        // A server that ends every watch at once must not be asked in a loop.
+        // Avoids a hot loop when the server closes every watch immediately.
         if (events === 0 && this.#clock.now() - started < 1000) await this.#clock.sleep(this.#backoff.next(), signal);
       } catch (error) {
         if (signal.aborted) return;
         const delay = this.#backoff.next();
         if (isReason(error, 'Expired', 'Gone', 'Timeout')) {
-          // The server has forgotten, or never reached, this version: take whatever is newest.
+          // The resourceVersion is too old or too new: list the latest state.
           relist = true;
           listFrom = '';
         } else if (!isReason(error, 'TooManyRequests') || !this.#synced) {
@@ -223,7 +223,7 @@ export class Informer<T extends KubeObject> {
     }
   }
 
-  /** Resolves with the number of events when the watch ends in the ordinary way. */
+  /** Resolves with the number of events when the watch closes without an error. */
   #watch(): Promise<number> {
     const { signal } = this.#abort;
     return new Promise((resolve, reject) => {
@@ -282,7 +282,7 @@ export class Informer<T extends KubeObject> {
     record?.end();
   }
 
-  /** Every event of every object comes through here once for each handler: nothing is allocated. */
+  /** Hot path: runs per event and handler, so it must not allocate. */
   #notify({ handler, removed }: Listener<T>, before: T | undefined, after: T | undefined, initial = false): void {
     if (removed) return;
     try {
@@ -317,10 +317,7 @@ export class InformerFactory {
     this.#dependencies = dependencies;
   }
 
-  /**
-   * With `metadataOnly` the objects need have nothing but apiVersion, kind and metadata, and the type says so: where whole
-   * ones are kept already, those serve.
-   */
+  /** With `metadataOnly`, only apiVersion, kind and metadata are guaranteed. An existing full informer is reused. */
   informer<T extends KubeObject>(
     type: ResourceType<T>,
     options: InformerOptions & { readonly metadataOnly: true },

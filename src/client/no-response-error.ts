@@ -1,4 +1,4 @@
-/** No server answered: it is not there, or went away before the end. Whether it did what was asked nobody knows. */
+/** The server was unreachable or the connection broke. The request may or may not have been processed. */
 export class NoResponseError extends Error {
   override name = 'NoAnswerError';
 }

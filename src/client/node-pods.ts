@@ -3,7 +3,7 @@ import type { Informer } from './informer.ts';
 
 const INDEX = 'node';
 
-/** Lets `podsOnNode` find the pods of a node. */
+/** Adds the index that `podsOnNode` needs. */
 export function indexByNode(pods: Informer<Pod>): Informer<Pod> {
   return pods.addIndex(
     INDEX,
@@ -12,7 +12,7 @@ export function indexByNode(pods: Informer<Pod>): Informer<Pod> {
   );
 }
 
-/** The informer must have gone through `indexByNode`. */
+/** Needs `indexByNode`. */
 export function podsOnNode(pods: Informer<Pod>, node: string): Pod[] {
   return pods.store.byIndex(INDEX, node);
 }

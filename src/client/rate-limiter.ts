@@ -1,8 +1,8 @@
 import type { Clock } from '../utils/clock.ts';
 
-/** Decides how long a key waits before it is tried again. */
+/** Computes a key's retry delay. */
 export interface RateLimiter {
-  /** Milliseconds to wait; counts as one more failure of the key. */
+  /** Records a failure and returns the delay in milliseconds. */
   when(key: string): number;
   forget(key: string): void;
   /** Failures since the key was last forgotten. */

@@ -26,7 +26,7 @@ async function setUp(batchMs?: number) {
   return { clock, client, recorder, all };
 }
 
-test('an event says who, about what, when and how often', async () => {
+test('an event has its source, object, timestamps and count', async () => {
   const { recorder, all } = await setUp();
   recorder.event(about, 'Normal', 'Started', 'Started container c');
   const [event] = await all();
@@ -45,7 +45,7 @@ test('an event says who, about what, when and how often', async () => {
   });
 });
 
-test('what happens again is counted', async () => {
+test('a repeated event increments the count', async () => {
   const { clock, recorder, all } = await setUp();
   for (let i = 0; i < 3; i++) {
     recorder.event(about, 'Warning', 'BackOff', 'Back-off restarting');
@@ -60,7 +60,7 @@ test('what happens again is counted', async () => {
   });
 });
 
-test('ten messages of one reason become one event', async () => {
+test('combines similar events from the tenth message of a reason', async () => {
   const { recorder, all } = await setUp();
   for (let i = 0; i < 12; i++) recorder.event(about, 'Warning', 'Failed', `message ${i}`);
   const written = await all();
@@ -69,7 +69,7 @@ test('ten messages of one reason become one event', async () => {
   expect(combined).toMatchObject({ count: 3, message: '(combined from similar events): message 11' });
 });
 
-test('one component tells 25 events about one object, then one in five minutes', async () => {
+test('rate-limits each component to 25 events per object, then one per five minutes', async () => {
   const { clock, recorder, all } = await setUp();
   for (let i = 0; i < 30; i++) recorder.event(about, 'Normal', `Reason${i}`, 'm');
   expect(await all()).toHaveLength(25);
@@ -83,7 +83,7 @@ test('one component tells 25 events about one object, then one in five minutes',
   expect(reasons).not.toContain('TooMuch');
 });
 
-test('an event that was deleted meanwhile is written anew', async () => {
+test('recreates an event that was deleted', async () => {
   const { client, recorder, all } = await setUp();
   recorder.event(about, 'Normal', 'Again', 'm');
   for (const event of await all()) await client.resource(events).delete('ns', event.metadata.name);
@@ -91,7 +91,7 @@ test('an event that was deleted meanwhile is written anew', async () => {
   expect(await all()).toHaveLength(1);
 });
 
-test('events of events.k8s.io are counted in a series: at once the second time, later from then on', async () => {
+test('events.k8s.io series are written at the second occurrence, then batched', async () => {
   const { clock, recorder, all } = await setUp();
   for (let i = 0; i < 5; i++)
     recorder.event(about, 'Warning', 'FailedScheduling', 'ä'.repeat(600), { action: 'Scheduling' });

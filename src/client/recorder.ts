@@ -87,7 +87,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
   const correlator = new EventCorrelator(clock);
   const series = new EventSeries(clock, enqueue);
   const machine = options.host ?? hostname();
-  // All controllers share the recorder: what went wrong must not wait behind the news of thousands of pods.
+  // All controllers share the recorder, so warnings must not queue behind thousands of Normal events.
   const warnings = new SizedQueue<Queued>();
   const others = new SizedQueue<Queued>();
   const abort = new AbortController();
@@ -143,7 +143,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     if (abort.signal.aborted) return;
     const queue = event.type === 'Warning' ? warnings : others;
     if (queue.length >= MAX_QUEUE_LENGTH || queue.bytes >= MAX_QUEUE_BYTES) {
-      // Told once for each flood: a line for every event would cost more than the event.
+      // Logged once per overflow, because a log line costs more than the event.
       const { involvedObject: about, reason, message } = event;
       if (dropped++ === 0) log.error({ about, reason, message }, 'too many queued events, event dropped');
       return;
@@ -184,7 +184,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
         return;
       } catch (error) {
         if (error instanceof ApiError) {
-          // Nothing to wonder at where the namespace goes, as client-go sees it too, or has gone meanwhile.
+          // Expected when the namespace is terminating or deleted.
           log[isNamespaceTerminating(error) || isNotFound(error) ? 'debug' : 'warn'](
             { err: error, reason: correlated.event.reason },
             'server rejected event',
@@ -226,7 +226,6 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
   };
 }
 
-/** How others point at an object. */
 export function referenceTo(object: KubeObject | ObjectReference): ObjectReference {
   if (!('metadata' in object)) return object;
   const { name, namespace, uid, resourceVersion } = object.metadata;

@@ -6,7 +6,7 @@ import { silent } from '../utils/log.ts';
 import { InformerFactory } from './informer.ts';
 import { indexBySelector } from './selector-index.ts';
 
-test('finds what selects an object, each once, as selectors change', async () => {
+test('finds each matching selector once, and follows selector changes', async () => {
   const clock = new FakeClock();
   const server = await memoryServer({ clock, namespaces: ['a', 'b'] });
   const api = server.client.resource(configmaps);

@@ -6,13 +6,12 @@ import { Tally } from './tally.ts';
 
 const INDEX = 'selector';
 
-/** With these cached, a pod that lacks a key costs one look-up however long the selector is. */
+/** Cached so that a pod that lacks a key costs one lookup, however long the selector is. */
 const keys = new WeakMap<Labels, readonly string[]>();
 
 /**
- * Finds the objects of a pod's namespace whose labels to match the pod has, without asking each: selectors are many, but
- * the combinations of keys in them few, and it takes one look-up for each of those. Objects for which `matchLabelsOf` gives
- * undefined select nothing.
+ * Finds the objects in a pod's namespace whose matchLabels select the pod. Selectors are many but use few distinct key
+ * sets, and each key set costs one lookup. An object selects nothing if `matchLabelsOf` returns undefined.
  */
 export function indexBySelector<T extends KubeObject>(
   informer: Informer<T>,

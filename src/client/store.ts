@@ -1,30 +1,28 @@
 import type { KubeObject } from '../api/resource.ts';
 import type { Tally, TallyEntry } from './tally.ts';
 
-/** Values under which an object is found in an index; most functions give none or one. */
+/** Returns an object's index keys, usually none or one. */
 export type IndexFunction<T> = (object: T) => readonly string[];
 
-/** The part of an object that an index depends on, beside its key: updates that leave it alone cost the index nothing. */
+/** The part of an object that an index depends on, besides its key. Updates that keep it skip reindexing. */
 export type IndexedPart<T> = (object: T) => unknown;
 
-/** Read access to what an informer has seen. The objects are shared and immutable; arrays are the caller's own. */
+/** Read access to an informer's cache. Objects are shared and immutable; returned arrays are copies. */
 export interface Lister<T extends KubeObject> {
   /** `namespace` is "" for cluster-scoped objects. */
   get(namespace: string, name: string): T | undefined;
-  /** All objects, or those of a namespace. No order is promised. */
+  /** All objects, or those of a namespace, in no particular order. */
   list(namespace?: string): T[];
-  /** Objects for which the index's function gave `value`. Throws for an index that was never added. */
+  /** Objects indexed under `value`. Throws for an unknown index. */
   byIndex(index: string, value: string): T[];
-  /** How many objects `byIndex` would give. */
   countByIndex(index: string, value: string): number;
-  /** How many objects a namespace has. */
   countIn(namespace: string): number;
-  /** What a tally counts under `value`, one of each sort. Throws for a tally that was never added. */
+  /** The groups that a tally counts under `value`. Throws for an unknown tally. */
   alike(tally: string, value: string): readonly TallyEntry<T>[];
   readonly size: number;
 }
 
-/** An object's place in the store: indices point here, so that a new version that is found as before costs them nothing. */
+/** Indexes point to the slot, so an update with unchanged index keys does not touch them. */
 interface Slot<T> {
   object: T;
 }
@@ -35,7 +33,7 @@ interface Index<T> {
   readonly buckets: Map<string, Set<Slot<T>>>;
 }
 
-/** Objects by namespace and name, with secondary indices kept in step (client-go's Indexer). */
+/** Objects by namespace and name, with secondary indexes (client-go's Indexer). */
 export class Indexer<T extends KubeObject> implements Lister<T> {
   readonly #namespaces = new Map<string, Map<string, Slot<T>>>();
   readonly #indices = new Map<string, Index<T>>();
@@ -104,7 +102,7 @@ export class Indexer<T extends KubeObject> implements Lister<T> {
     for (const object of this.list()) tally.change(undefined, object);
   }
 
-  /** Returns what was there before. */
+  /** Returns the previous object. */
   set(object: T): T | undefined {
     const { namespace = '', name } = object.metadata;
     let names = this.#namespaces.get(namespace);
@@ -127,7 +125,7 @@ export class Indexer<T extends KubeObject> implements Lister<T> {
     return old;
   }
 
-  /** Returns what was removed. */
+  /** Returns the removed object. */
   delete(namespace: string, name: string): T | undefined {
     const names = this.#namespaces.get(namespace);
     const slot = names?.get(name);
@@ -148,7 +146,7 @@ function objectsOf<T>(slots: { values(): Iterable<Slot<T>> } | undefined): T[] {
   return objects;
 }
 
-/** The slot's object is about to be replaced by a newer version of it. */
+/** Reindexes a slot before `object` replaces its content. */
 function move<T>(index: Index<T>, slot: Slot<T>, object: T): void {
   if (index.part && index.part(slot.object) === index.part(object)) return;
   const before = index.of(slot.object);

@@ -8,7 +8,7 @@ const thing = (name: string, team: string, size: string) => ({
   metadata: { name, uid: name, resourceVersion: '1', creationTimestamp: '', labels: { team, size } },
 });
 
-test('objects are counted by what makes them alike, as they come, change and go', () => {
+test('counts objects by group across adds, updates and deletes', () => {
   const store = new Indexer<ReturnType<typeof thing>>();
   store.set(thing('a', 'red', 'small'));
   const labels = ({ metadata }: ReturnType<typeof thing>) => metadata.labels;

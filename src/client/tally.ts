@@ -1,12 +1,12 @@
-/** One of several objects that are alike, and how many they are. */
+/** A representative of a group of equivalent objects, and the group's size. */
 export interface TallyEntry<T> {
   readonly one: T;
   readonly count: number;
 }
 
 /**
- * Objects counted instead of listed. `of` says under which value each is counted, `traits` what makes two of them alike;
- * both depend on the object alone. Who wants to know how many of thousands are in some state looks at one of each sort.
+ * Incremental counts, so that a caller inspects one representative per group instead of thousands of objects. `of`
+ * returns an object's index key and `traits` its group. Both must depend only on the object.
  */
 export class Tally<T> {
   readonly #of: (object: T) => string;
@@ -14,7 +14,7 @@ export class Tally<T> {
   readonly #areAlike: (before: T, after: T) => boolean;
   readonly #sorts = new Map<string, Map<string, { readonly one: T; count: number }>>();
 
-  /** `areAlike`: whether two versions of an object are counted in the same place, where that is found out faster. */
+  /** `areAlike` is an optional fast check that an update changes neither index key nor group. */
   constructor(
     of: (object: T) => string,
     traits: (object: T) => string,
@@ -29,7 +29,7 @@ export class Tally<T> {
     return [...(this.#sorts.get(value)?.values() ?? [])];
   }
 
-  /** `before` is what was counted, `after` what is to be; undefined where there is none. */
+  /** `before` is undefined for an add, `after` for a delete. */
   change(before: T | undefined, after: T | undefined): void {
     if (before && after && this.#areAlike(before, after)) return;
     const [from, to] = [before && this.#of(before), after && this.#of(after)];

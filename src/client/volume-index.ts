@@ -3,13 +3,13 @@ import { storageClassOf } from '../api/storage-class.ts';
 import type { AssumeCache } from './assume-cache.ts';
 import type { Informer } from './informer.ts';
 
-/** Volumes that are reserved by the claim they are for, the others by their class. */
+/** Indexes reserved volumes by claimRef, and the others by storage class. */
 const INDEX = 'use';
 
 const ofClaim = (namespace = '', name = ''): string => `claim ${namespace}/${name}`;
 const ofClass = (object: PersistentVolume | PersistentVolumeClaim): string => `class ${storageClassOf(object) ?? ''}`;
 
-/** Lets `reservedVolumes` and `candidateVolumes` find volumes without looking at all of them. */
+/** Adds the index that `reservedVolumes` and `candidateVolumes` need. */
 export function indexVolumes(volumes: Informer<PersistentVolume>): Informer<PersistentVolume> {
   return volumes.addIndex(INDEX, (volume) => {
     const { claimRef } = volume.spec;
@@ -17,14 +17,14 @@ export function indexVolumes(volumes: Informer<PersistentVolume>): Informer<Pers
   });
 }
 
-/** The volumes that are reserved for a claim of that name, be it there or not. */
+/** Volumes whose claimRef has this name, whether or not the claim exists. */
 export const reservedVolumes = (
   volumes: Informer<PersistentVolume>,
   namespace: string | undefined,
   name: string | undefined,
 ): PersistentVolume[] => volumes.store.byIndex(INDEX, ofClaim(namespace, name));
 
-/** The volumes that may do for a claim: those reserved for its name, and the free ones of its class. */
+/** Volumes reserved for the claim's name, and unreserved volumes of its storage class. */
 export function candidateVolumes(
   volumes: AssumeCache<PersistentVolume>,
   claim: PersistentVolumeClaim,

@@ -10,14 +10,14 @@ const make = () => {
   return { clock, queue: new WorkQueue({ name: 'test', clock }) };
 };
 
-test('keys come once, in the order in which they were first added', async () => {
+test('deduplicates keys and keeps FIFO order', async () => {
   const { queue } = make();
   for (const key of ['a', 'b', 'a', 'c', 'b']) queue.add(key);
   expect([await queue.get(), await queue.get(), await queue.get()]).toEqual(['a', 'b', 'c']);
   expect(queue.length).toBe(0);
 });
 
-test('a key added while it is worked on comes again when that is done', async () => {
+test('a key added during processing is requeued after done', async () => {
   const { queue } = make();
   queue.add('a');
   await queue.get();
@@ -28,7 +28,7 @@ test('a key added while it is worked on comes again when that is done', async ()
   expect(queue.length).toBe(1);
 });
 
-test('of several delays the first to end counts', async () => {
+test('the earliest of several delays wins', async () => {
   const { clock, queue } = make();
   queue.addAfter('a', 1000);
   queue.addAfter('a', 500);
@@ -54,7 +54,7 @@ test('one timer serves all delays, in their order', async () => {
   expect([queue.length, clock.pending]).toEqual([500, 0]);
 });
 
-test('a clock that is set back does not hold up what is delayed', async () => {
+test('setting the clock back does not postpone delayed keys', async () => {
   const clock = new FakeClock();
   let back = 0;
   const queue = new WorkQueue({
@@ -72,7 +72,7 @@ test('a clock that is set back does not hold up what is delayed', async () => {
   expect(queue.length).toBe(2);
 });
 
-test('failures in a row wait twice as long each, until forgotten', async () => {
+test('backoff doubles with each failure and resets on forget', async () => {
   const { clock, queue } = make();
   for (const ms of [5, 10, 20, 40]) {
     queue.addRateLimited('a');
@@ -89,7 +89,7 @@ test('failures in a row wait twice as long each, until forgotten', async () => {
   expect(queue.length).toBe(1);
 });
 
-test('after a burst of 100 retries all keys together get 10 a second', async () => {
+test('limits retries to 10 per second overall after a burst of 100', async () => {
   const { clock, queue } = make();
   for (let i = 0; i < 120; i++) queue.addRateLimited(`k${i}`);
   await clock.advance(5);
@@ -100,7 +100,7 @@ test('after a burst of 100 retries all keys together get 10 a second', async () 
   expect(queue.length).toBe(120);
 });
 
-test('shutting down wakes those who wait and forgets what is delayed', async () => {
+test('shutDown wakes waiting workers and drops delayed keys', async () => {
   const { clock, queue } = make();
   const waiting = queue.get();
   queue.addAfter('a', 1000);
@@ -136,7 +136,7 @@ test('no two workers ever have the same key, and no addition is lost', async () 
   );
 });
 
-test('a failed reconcile is tried again; stop waits for what is running and starts nothing more', async () => {
+test('retries a failed reconcile; stop waits for running reconciles and starts no more', async () => {
   const { clock, queue } = make();
   const seen: string[] = [];
   let finish = () => {};
@@ -167,7 +167,7 @@ test('a failed reconcile is tried again; stop waits for what is running and star
   expect(seen).not.toContain('late');
 });
 
-test('a paused key comes once when the pause is over, if it was added; others do not wait', async () => {
+test('adds of a paused key are coalesced until the pause ends, without delaying other keys', async () => {
   const { clock, queue } = make();
   for (const key of ['wanted', 'quiet', 'slow']) {
     queue.add(key);

@@ -44,14 +44,14 @@ export class WorkQueue {
   readonly #clock: Clock;
   readonly #limiter: RateLimiter;
   readonly #metrics: WorkQueueMetrics | undefined;
-  /** Ordered as added; the value is when. */
+  /** Time of each add, in FIFO order. */
   readonly #queue = new Map<string, number>();
-  /** Kept while keys wait: a new iterator would step over all that was taken before. */
+  /** Reused while keys are queued, because a new Map iterator would scan all deleted entries. */
   #head: Iterator<string, undefined> | undefined;
   readonly #processing = new Map<string, number>();
-  /** Added while being worked on. */
+  /** Keys added during processing. */
   readonly #again = new Set<string>();
-  /** Keys that are not handed out at present, and whether they were added meanwhile. */
+  /** `isWanted`: the key was added during the pause. */
   readonly #paused = new Map<string, { readonly timer: Timer; isWanted: boolean }>();
   /** One timer serves all delays: thousands of keys may wait. */
   readonly #delayed = new Heap<Delayed>(
@@ -182,7 +182,7 @@ export class WorkQueue {
     this.#timer = undefined;
     let now = this.#time();
     if (now < at) {
-      this.#setBack += at - now; // the timer knows better how much time has passed
+      this.#setBack += at - now; // trust the timer over the system clock
       now = at;
     }
     let next = this.#delayed.peek();

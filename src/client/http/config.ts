@@ -1,4 +1,4 @@
-/** How to reach and convince an API server; `loadKubeconfig` makes one. Certificates and keys are PEM. */
+/** Address and credentials of an API server; see `loadKubeconfig`. Certificates and keys are PEM. */
 export interface ClientConfig {
   /** "https://127.0.0.1:6443"; "http://..." speaks HTTP/2 without TLS. */
   readonly server: string;
@@ -6,12 +6,12 @@ export interface ClientConfig {
   /** Client certificate and its key. */
   readonly cert?: string;
   readonly key?: string;
-  /** Bearer token; a function is asked for each request, for tokens that are renewed. */
+  /** Bearer token. A function is called for each request, so that tokens can rotate. */
   readonly token?: string | (() => string | Promise<string>);
-  /** Name to expect in the server's certificate where it is not the host of `server`. */
+  /** Name to verify in the server's certificate. Default: the host of `server`. */
   readonly serverName?: string;
   readonly insecureSkipTlsVerify?: boolean;
-  /** The context's namespace; "default" where it names none. */
+  /** The context's namespace, or "default". */
   readonly namespace?: string;
 }
 

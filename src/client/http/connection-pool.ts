@@ -28,7 +28,7 @@ export class ConnectionPool {
   readonly #config: ClientConfig;
   readonly #clock: Clock;
   readonly #fallbackServers: () => readonly string[];
-  /** With the time of the last sign of life. */
+  /** The value is the time of the last received data. */
   readonly #connections = new Map<Connection, number>();
   readonly #closed = new AbortController();
   #preferred: string;
@@ -153,7 +153,7 @@ class Probe {
     });
   }
 
-  /** Any bytes are a sign of life: the answer may be queued behind a large response. */
+  /** Any received bytes count, because the reply may be queued behind a large response. */
   get heard(): boolean {
     return this.#passed || this.connection.bytesRead > this.#bytesBefore;
   }

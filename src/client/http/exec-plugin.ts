@@ -11,7 +11,7 @@ import type { KubeconfigSection } from './kubeconfig.ts';
 
 const TIMEOUT_MS = 60_000;
 const MAX_OUTPUT_BYTES = 1024 * 1024;
-/** For tokens that name no expiry. */
+/** For tokens without an expiration time. */
 const DEFAULT_LIFETIME_MS = 5 * 60_000;
 /** A token must outlast the request that carries it. */
 const EXPIRY_MARGIN_MS = 10_000;

@@ -77,7 +77,7 @@ test('requests carry method, path, query, token, agent and body', async () => {
   ]);
 });
 
-test('items of a list get the type that the wire leaves out', async () => {
+test('sets apiVersion and kind on list items', async () => {
   const { client } = await serve((stream) =>
     answer(stream, 200, {
       kind: 'ConfigMapList',
@@ -90,7 +90,7 @@ test('items of a list get the type that the wire leaves out', async () => {
   expect(list.items[0]).toMatchObject({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } });
 });
 
-test('a Status becomes an ApiError, and so does an answer that is none', async () => {
+test('an error response becomes an ApiError, with or without a Status body', async () => {
   const { client } = await serve((stream, headers) => {
     if (headers[':path']?.endsWith('/a')) {
       answer(stream, 409, {
@@ -119,7 +119,7 @@ test('a Status becomes an ApiError, and so does an answer that is none', async (
   expect(isReason(other, 'Forbidden') && other.message).toBe('go away');
 });
 
-test('a request is sent again when the server says when', async () => {
+test('retries after Retry-After', async () => {
   let asked = 0;
   const { client } = await serve((stream) => {
     if (++asked < 3) answer(stream, 429, { kind: 'Status', status: 'Failure', code: 429 }, { 'retry-after': '0.001' });
@@ -144,7 +144,7 @@ test('many requests share a connection, and a broken one is replaced', async () 
   expect(sessions()).toBe(2);
 });
 
-test('a connection that is broken, and not yet closed, is not asked for a sign of life', async () => {
+test('does not ping a connection that is destroyed but not yet closed', async () => {
   const { server } = await serve((stream) => answer(stream, 200, map('a')));
   const { port } = server.address() as AddressInfo;
   const clock = new FakeClock();
@@ -160,7 +160,7 @@ test('a connection that is broken, and not yet closed, is not asked for a sign o
   for (const run of timers) run();
 });
 
-test('watch events arrive in order however the bytes are cut', async () => {
+test('watch events arrive in order across chunk boundaries', async () => {
   const text = [1, 2, 3].map((n) => `${JSON.stringify({ type: 'ADDED', object: map(`ü${n}`) })}\n`).join('');
   const { client } = await serve((stream) => {
     stream.respond({ ':status': 200, 'content-type': 'application/json' });
@@ -181,7 +181,7 @@ test('watch events arrive in order however the bytes are cut', async () => {
   expect(names).toEqual(['ü1', 'ü2', 'ü3']);
 });
 
-test('a watch ends with the error the server sends, with a refusal, or when the connection breaks', async () => {
+test('a watch ends with an error on an ERROR event, a rejected request or a broken connection', async () => {
   const { client } = await serve((stream, headers) => {
     const path = headers[':path'] ?? '';
     if (path.includes('/refused/'))
@@ -215,15 +215,14 @@ test('a stopped watch closes its stream', async () => {
   expect(ends).toBe(1);
 });
 
-test('a server that cannot be reached is an error, not a wait', async () => {
+test('rejects when the server is unreachable', async () => {
   const { client, server } = await serve(() => {});
   server.close();
   await expect(client.resource(configmaps).get('ns', 'a')).rejects.toThrow(/ECONNREFUSED/);
 });
 
-test('a configuration with a new certificate gets a new connection; what is open stays where it is', async () => {
+test('a new client certificate opens a new connection and keeps open watches', async () => {
   const { server, sessions } = await serve((stream, headers) => {
-    // A watch stays open; everything else is answered.
     if (headers[':path']?.includes('watch')) stream.respond({ ':status': 200, 'content-type': 'application/json' });
     else answer(stream, 200, map('a'));
   });

@@ -41,7 +41,7 @@ const PATCH_TYPES = {
   apply: 'application/apply-patch+yaml',
 } as const;
 
-/** A Client over HTTP/2. Connections are made when first needed and remade when they break. */
+/** A Client over HTTP/2. Connects on first use and reconnects automatically. */
 export function createHttpClient(options: HttpClientOptions): Client {
   const pool = new ConnectionPool(options.config, options.clock, options.fallbackServers);
   const transport = new Transport(pool, options.config, options.clock, options.impersonate);
@@ -67,7 +67,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     this.#userAgent = userAgent;
   }
 
-  // What the server answers on a resource's path is of the resource's type; that is the one thing taken on trust here.
+  // The response is assumed to have the resource's type; it is not validated.
   async #send<R>(method: string, path: string, body?: object, contentType?: string, accept?: string): Promise<R> {
     const answer = await this.#transport.request({
       method,
@@ -106,7 +106,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     );
     const { kind } = this.type;
     const apiVersion = apiVersionOf(this.type);
-    // Items of typed lists come without their type.
+    // List items lack apiVersion and kind on the wire.
     const items = (list.items ?? []).map((item) => ({ ...item, apiVersion, kind }));
     return { apiVersion, kind: `${kind}List`, metadata: list.metadata, items };
   }

@@ -44,7 +44,7 @@ afterEach(async () => {
   await memory.close();
 });
 
-/** Resolves when the condition holds; looked at whenever something was told. */
+/** `until` resolves once its condition holds, which is rechecked at each `tell`. */
 function teller() {
   const waiting = new Set<() => void>();
   return {
@@ -64,7 +64,7 @@ function teller() {
   };
 }
 
-test('every verb, as over the in-process transport', async () => {
+test('every verb behaves as with the in-process client', async () => {
   const maps = client.resource(configmaps);
   const made = await maps.create('ns', { metadata: { name: 'a' }, data: { k: 'v' } });
   expect(made).toEqual(await memory.client.resource(configmaps).get('ns', 'a'));
@@ -92,7 +92,7 @@ test('every verb, as over the in-process transport', async () => {
   expect(await client.raw('/version')).toMatchObject({ major: '1', minor: '36' });
 });
 
-test('status and binding', async () => {
+test('updates status and creates a binding', async () => {
   const resource = client.resource(pods);
   const pod = await resource.create('ns', {
     metadata: { name: 'p' },
@@ -109,9 +109,9 @@ test('status and binding', async () => {
   expect((await resource.get('ns', 'p')).spec.nodeName).toBe('n1');
 });
 
-test('an informer follows, and catches up after the server was away', async () => {
+test('an informer catches up after a server restart', async () => {
   const { tell, until } = teller();
-  // The pauses between tries are not what is tested here.
+  // Shortens the retry backoff.
   const eager = { now: () => realClock.now(), after: realClock.after.bind(realClock), sleep: () => realClock.sleep(2) };
   const factory = new InformerFactory(client, { clock: eager, log: silent, random: () => 0 });
   const informer = factory.informer<ConfigMap>(configmaps, { namespace: 'ns' });

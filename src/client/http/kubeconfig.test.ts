@@ -29,7 +29,7 @@ contexts:
   context: {cluster: one, user: exec}
 `;
 
-test('the current context, with data inside', () => {
+test('reads the current context with inline credentials', () => {
   expect(parseKubeconfig(text, { directory: '/' })).toEqual({
     server: 'https://127.0.0.1:6443',
     namespace: 'default',
@@ -39,7 +39,7 @@ test('the current context, with data inside', () => {
   });
 });
 
-test('another context, with files beside', () => {
+test('reads a named context with relative file paths', () => {
   const directory = mkdtempSync(join(tmpdir(), 'kubeconfig-'));
   try {
     writeFileSync(join(directory, 'config'), text);
@@ -54,7 +54,7 @@ test('another context, with files beside', () => {
   }
 });
 
-test('what is missing or not supported is named', () => {
+test('names a missing context and an unsupported field', () => {
   expect(() => parseKubeconfig(text, { directory: '/', context: 'x' })).toThrow('there is no context "x"');
   expect(() => parseKubeconfig(text, { directory: '/', context: 'c' })).toThrow('"exec", which is not supported');
 });

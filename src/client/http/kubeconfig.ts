@@ -8,9 +8,8 @@ import { KubeconfigDocument } from './kubeconfig-document.ts';
 export const MAX_KUBECONFIG_BYTES = 64 * 1024 * 1024;
 
 /**
- * Reads a kubeconfig file as kubectl does: cluster, user and namespace of a context (default: current-context).
- * Paths inside are relative to the file. Client certificates, tokens and token files are understood; exec plugins,
- * auth providers and passwords are an error that says so.
+ * Reads the cluster, user and namespace of a kubeconfig context (default: current-context). Paths are relative to the
+ * file. Supports client certificates, tokens and token files; throws for exec plugins, auth providers and passwords.
  * https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/
  */
 export function loadKubeconfig(file: string, context?: string): ClientConfig {
@@ -22,7 +21,7 @@ export function loadKubeconfig(file: string, context?: string): ClientConfig {
 }
 
 export interface KubeconfigOptions {
-  /** What relative paths are relative to. */
+  /** Base directory for relative paths. */
   readonly directory: string;
   readonly context?: string;
   /** Named in error messages. */

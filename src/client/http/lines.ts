@@ -1,4 +1,4 @@
-/** Cuts a stream of chunks into lines (without the newline), copying only lines that cross a chunk's border. */
+/** Splits chunks into lines, without the newline. Copies only lines that span chunks. */
 export class LineSplitter {
   readonly #maximum: number;
   #parts: Buffer[] = [];

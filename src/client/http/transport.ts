@@ -17,14 +17,14 @@ export interface RequestOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The server ends a request after 60 s itself; this is for one that does not. */
+/** Longer than the server's own 60 s request timeout. */
 const REQUEST_MS = 75_000;
-/** A list of everything a large cluster has; more is taken for a mistake. */
+/** Large enough for any list of a large cluster. */
 const MAX_RESPONSE_BYTES = 1 << 30;
-/** How often a request is sent again because the server asked for it (Retry-After) or the connection broke (GET only). */
+/** Maximum retries after Retry-After or, for GET only, a broken connection. */
 const RETRIES = 10;
 
-/** Sends requests, and sends them again where that is safe and asked for. */
+/** Sends requests and retries them where that is safe. */
 export class Transport {
   readonly #pool: ConnectionPool;
   readonly #config: ClientConfig;
@@ -38,7 +38,7 @@ export class Transport {
     this.#impersonate = impersonate;
   }
 
-  /** The parsed answer. Rejects with ApiError for an answer that is no success. */
+  /** Returns the parsed response. Rejects with ApiError for a non-2xx status. */
   async request(options: RequestOptions): Promise<unknown> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -58,7 +58,7 @@ export class Transport {
     }
   }
 
-  /** Opens a stream whose answer was a success; its data has not been read. Rejects with ApiError otherwise. */
+  /** Returns the unread stream of a successful response. Rejects with ApiError for a non-2xx status. */
   async open(options: RequestOptions): Promise<http2.ClientHttp2Stream> {
     const { stream, status, headers } = await this.#send(options);
     if (status >= 200 && status < 300) return stream;
@@ -115,7 +115,7 @@ export class Transport {
   }
 }
 
-/** All of a stream's data; rejects when the stream ends early. */
+/** Rejects if the stream ends early. */
 function read(stream: http2.ClientHttp2Stream): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
@@ -126,7 +126,7 @@ function read(stream: http2.ClientHttp2Stream): Promise<Buffer> {
       if (length > MAX_RESPONSE_BYTES) stream.destroy(new Error(`the response exceeds ${MAX_RESPONSE_BYTES} bytes`));
     });
     stream.once('end', () => {
-      // A reset stream ends too.
+      // A reset stream also emits 'end'.
       if (stream.rstCode === 0 && !stream.aborted) resolve(Buffer.concat(chunks, length));
     });
     stream.once('error', reject);
@@ -145,7 +145,7 @@ function toError(code: number, headers: http2.IncomingHttpHeaders, bytes: Buffer
       return new ApiError(retry ? { ...value, code, details: { ...details, retryAfterSeconds } } : { ...value, code });
     }
   } catch {
-    // Not JSON: something between us and the API server answered.
+    // Not JSON: the response came from a proxy.
   }
   return new ApiError({
     apiVersion: 'v1',
@@ -176,7 +176,7 @@ export function isStatus(value: unknown): value is Status {
   return typeof value === 'object' && value !== null && 'kind' in value && value.kind === 'Status' && 'status' in value;
 }
 
-/** The server did not begin with the request, so that it may be sent again whatever it is. */
+/** The server did not process the request, so even a write can be retried. */
 function isRefused(error: unknown): boolean {
   return error instanceof Error && error.message.includes('NGHTTP2_REFUSED_STREAM');
 }

@@ -6,7 +6,7 @@ import type { WatchHandler, WatchSession } from '../client.ts';
 import { LineSplitter } from './lines.ts';
 import { isStatus, type Transport } from './transport.ts';
 
-/** An object may have 3 MiB as a request; as an event it may be somewhat longer. */
+/** Well above the 3 MiB request limit, because an event can be larger than the request that wrote the object. */
 const MAX_EVENT_BYTES = 16 << 20;
 
 export interface WatchRequest {
@@ -14,13 +14,13 @@ export interface WatchRequest {
   readonly path: () => string;
   readonly accept: string;
   readonly userAgent: string;
-  /** What objects are to be called, where the server calls them PartialObjectMetadata. */
+  /** Replaces the apiVersion and kind of PartialObjectMetadata objects. */
   readonly rename: { readonly apiVersion: string; readonly kind: string } | undefined;
 }
 
 /**
- * Reads a watch's events as they come. The handler runs before more is read from the connection, so a slow handler
- * slows the server down instead of filling memory.
+ * Streams watch events. The handler runs before more is read, so a slow handler causes backpressure instead of filling
+ * memory.
  */
 export function runWatch<T extends KubeObject>(
   transport: Transport,
@@ -43,7 +43,7 @@ export function runWatch<T extends KubeObject>(
       abort.abort();
       return;
     }
-    // The server watches objects of the resource's type; see HttpResourceClient.
+    // The object's type is not validated, as in HttpResourceClient.
     const object = event.object as T;
     const renamed = request.rename ? { ...object, ...request.rename } : object;
     handler.event(event.type, renamed);
