@@ -8,21 +8,21 @@ const served = (runtimeConfig: readonly string[], gates = featureGates) => {
 };
 const both = ['podgroups', 'workloads'];
 
-test('a version that is not stable is served where it is asked for, and its feature is on', () => {
+test('serves an alpha version only if --runtime-config and its feature gate enable it', () => {
   expect(served([])).toEqual([]);
   expect(served(['scheduling.k8s.io/v1alpha2=true'])).toEqual(both);
   expect(served(['scheduling.k8s.io/v1alpha2'])).toEqual(both);
   expect(served(['scheduling.k8s.io/v1alpha2=true'], [])).toEqual([]);
 });
 
-test('the more exact word counts', () => {
+test('the more specific --runtime-config key wins', () => {
   expect(served(['api/alpha=true'])).toEqual(both);
   expect(served(['api/all=true', 'api/alpha=false'])).toEqual([]);
   expect(served(['api/alpha=true', 'scheduling.k8s.io/v1alpha2=false'])).toEqual([]);
   expect(served(['api/all=true', 'scheduling.k8s.io/v1alpha2/workloads=false'])).toEqual(['podgroups']);
 });
 
-test('stable versions are always there, and who wants them gone is told', () => {
+test('always serves stable versions, and reports entries that it cannot honor', () => {
   const { serves, unsupported } = readFeatureFlags({ runtimeConfig: ['apps/v1=false', 'batch/v1beta1=true'] });
   expect(serves('apps', 'v1', 'deployments')).toBe(true);
   expect(unsupported).toEqual(['apps/v1=false', 'batch/v1beta1=true']);

@@ -7,7 +7,7 @@ import { ConfigurationError } from '../utils/configuration-error.ts';
 import type { Logger } from '../utils/log.ts';
 import { messageOf } from '../utils/message-of.ts';
 
-/** kube-apiserver's flags about what is there at all, by their names. */
+/** The kube-apiserver flags that enable features and API versions. */
 export interface FeatureFlags {
   /** "GenericWorkload=true". */
   readonly featureGates?: readonly string[];
@@ -15,25 +15,25 @@ export interface FeatureFlags {
   readonly runtimeConfig?: readonly string[];
 }
 
-/** What a server has that others do not. */
+/** A server's enabled feature gates and API versions. */
 export interface Features {
   readonly gates: FeatureGates;
   /** Whether a built-in resource is served. */
   serves(group: string, version: string, resource: string): boolean;
 }
 
-/** Versions that are served only where a gate is on, too. */
+/** API versions that also need a feature gate. */
 const gated: Readonly<Record<string, FeatureGate>> = {
   'scheduling.k8s.io/v1alpha2': 'GenericWorkload',
   'storagemigration.k8s.io/v1beta1': 'StorageVersionMigrator',
 };
 
-/** Such versions are always served: Skiff's own components need them. */
+/** Stable versions are always served, because Skiff's own components need them. */
 const isStable = (version: string): boolean => /^v\d+$/.test(version);
 
 export const defaultFeatures: Features = { gates: noGates, serves: (_group, version) => isStable(version) };
 
-/** The gates, and the versions that they are about. */
+/** Serves the stable versions and those whose feature gate is on. */
 export const featuresOf = (gates: FeatureGates): Features => ({
   gates,
   serves: (group, version) => {
@@ -42,7 +42,7 @@ export const featuresOf = (gates: FeatureGates): Features => ({
   },
 });
 
-/** In this order a later one is heard over those before it. */
+/** Later entries override earlier ones. */
 const classes: readonly (readonly [name: string, versions: RegExp])[] = [
   ['api/all', /^/],
   ['api/ga', /^v\d+$/],
@@ -51,8 +51,8 @@ const classes: readonly (readonly [name: string, versions: RegExp])[] = [
 ];
 
 /**
- * Reads the flags as kube-apiserver v1.36 does; throws a ConfigurationError, in its words, for what it would not start
- * with. `unheeded`: what it would heed and Skiff does not, or not in full, for a warning.
+ * Parses the flags like kube-apiserver v1.36, and throws a ConfigurationError with its message for invalid ones.
+ * `unsupported` lists valid entries that Skiff ignores in whole or in part, for a warning.
  */
 export function readFeatureFlags(flags: FeatureFlags): Features & { readonly unsupported: readonly string[] } {
   try {
@@ -92,7 +92,7 @@ function readRuntimeConfig(pairs: readonly string[]) {
   for (const [key, on] of asked) {
     const [group = '', version = '', ...more] = key.split('/');
     if (classes.some(([name]) => name === key)) {
-      // Stable versions stay; of the others Skiff has few.
+      // Stable versions cannot be disabled, and Skiff implements few of the others.
       if (on !== (key === 'api/ga')) unsupported.push(`${key}=${on}`);
       continue;
     }

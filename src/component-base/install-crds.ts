@@ -12,7 +12,7 @@ const ESTABLISH_TIMEOUT_MS = 30_000;
 export interface CrdInstallation {
   readonly addon: string;
   readonly crds: readonly CrdManifest[];
-  /** Standard APIs that several controllers can share. Somebody else's definition of one is used as it is. */
+  /** Standard APIs that several controllers can share. An existing third-party definition is left unchanged. */
   readonly shared?: readonly CrdManifest[];
 }
 

@@ -3,7 +3,7 @@ import type { Destination } from './node-tunnel.ts';
 
 /** How to reach the kubelet of a node. */
 export interface KubeletAddress extends Destination {
-  /** The authority that signs kubelets, and the certificate that the API server shows them. */
+  /** The kubelet CA and the API server's client certificate. */
   readonly tls: Pick<
     ConnectionOptions,
     'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized' | 'checkServerIdentity'
@@ -11,6 +11,6 @@ export interface KubeletAddress extends Destination {
 }
 
 export interface NodeConnector {
-  /** Throws ApiError where the node is not known or says no address. */
+  /** Throws ApiError if the node is unknown or has no address. */
   kubeletFor(nodeName: string): KubeletAddress | Promise<KubeletAddress>;
 }

@@ -25,7 +25,7 @@ function render(lines: string[]): void {
   if (virtual !== undefined) gauge('process_virtual_memory_bytes', 'Address space in use, in bytes.', virtual);
 }
 
-/** Undefined where there is no such thing, as on other systems than Linux. */
+/** Undefined if the value is unavailable, as on systems other than Linux. */
 function ofProcess(read: () => number): number | undefined {
   try {
     const value = read();

@@ -44,7 +44,7 @@ test('has each built-in kind once, and none that cannot be listed', () => {
   expect(catalog.byKind('events.k8s.io', 'Event')).toBeUndefined();
 });
 
-test('has custom resources from when they are established until their definition goes', async () => {
+test('has a custom resource from when its CRD is established until it is deleted', async () => {
   let changes = 0;
   catalog.onChange(() => changes++);
   const definition = await define();
@@ -59,7 +59,7 @@ test('has custom resources from when they are established until their definition
   expect(changes).toBe(1);
   const resource = cluster.client.resource(customresourcedefinitions);
   await resource.delete('', name);
-  // Nobody empties the resource here.
+  // No controller removes the cleanup finalizer in this test.
   await resource.patch('', name, { type: 'merge', body: { metadata: { finalizers: null } } });
   await cluster.quiet();
   expect(catalog.byKind('example.com', 'Thing')).toBeUndefined();

@@ -6,20 +6,20 @@ import { defaultFeatures, type Features } from './features.ts';
 
 export interface CatalogEntry extends ResourceType {
   readonly verbs: readonly string[];
-  /** Defined by a CustomResourceDefinition, and gone with it. */
+  /** Defined by a CustomResourceDefinition. */
   readonly custom: boolean;
 }
 
 /**
- * Every resource that objects are kept under, each in one version, for controllers that deal with all of them. Custom
- * resources come and go with their definitions; `onChange` tells.
+ * Every stored resource in one version, for controllers that handle all resources. `onChange` reports added and removed
+ * custom resources.
  */
 export class ResourceCatalog {
   readonly #builtin: ReadonlyMap<string, CatalogEntry>;
   readonly #definitions: Informer<CustomResourceDefinition>;
   readonly #listeners = new Set<() => void>();
   readonly #custom = new Map<string, CatalogEntry>();
-  /** What each definition has in the catalog, by the definition's name. */
+  /** Catalog key by CRD name. */
   readonly #keys = new Map<string, string>();
   readonly #stop: () => void;
 
@@ -37,7 +37,7 @@ export class ResourceCatalog {
     });
   }
 
-  /** Resolves when custom resources are known too. */
+  /** Resolves when the CRDs are loaded. */
   get hasSynced(): Promise<void> {
     return this.#definitions.hasSynced;
   }
@@ -66,7 +66,7 @@ export class ResourceCatalog {
     this.#listeners.clear();
   }
 
-  /** One definition at a time: there may be thousands. */
+  /** Incremental, because there may be thousands of CRDs. */
   #set(definition: string, entry: CatalogEntry | undefined): void {
     const key = entry && keyOf(entry);
     const before = this.#keys.get(definition);
@@ -89,7 +89,7 @@ export class ResourceCatalog {
 
 const keyOf = (type: { readonly group: string; readonly kind: string }): string => `${type.group}/${type.kind}`;
 
-/** The model has the version that clients prefer first; Events are kept under the core group. */
+/** The model lists the preferred version first. Events are stored under the core group. */
 function builtIn({ serves }: Features): ReadonlyMap<string, CatalogEntry> {
   const all = new Map<string, CatalogEntry>();
   for (const { group, version, resources, addOn } of model.groups) {

@@ -4,25 +4,25 @@ import type { Informer } from '../client/informer.ts';
 export interface Metered {
   readonly nodes: Informer<Node>;
   readonly pods: Informer<Pod>;
-  /** What a node uses; undefined where it cannot be asked. */
+  /** Undefined if the node cannot be scraped. */
   usageOf(node: string): Promise<NodeUsage | undefined>;
   /** Milliseconds since the epoch. */
   now(): number;
 }
 
 export interface Usage {
-  /** Billionths of a core. */
+  /** Nanocores. */
   readonly cpu: number;
   /** Bytes. */
   readonly memory: number;
-  /** When the second look was. Milliseconds since the epoch. */
+  /** Time of the later sample, in milliseconds since the epoch. */
   readonly time: number;
-  /** How long before the first one was. Milliseconds. */
+  /** Milliseconds between the two samples. */
   readonly window: number;
 }
 
 export interface NodeUsage {
   readonly node: Usage | undefined;
-  /** Only pods of which all containers are known. */
+  /** Only pods with samples for all containers. */
   readonly pods: ReadonlyMap<string, ReadonlyMap<string, Usage>>;
 }

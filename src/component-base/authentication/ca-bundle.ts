@@ -1,29 +1,29 @@
 import { X509Certificate } from 'node:crypto';
 import type { PeerCertificate } from './credentials.ts';
 
-/** Who signs the certificates of clients, or of front proxies. They may be replaced while connections stand. */
+/** Trusted CAs for client or front-proxy certificates. Can be replaced while connections are open. */
 export class CaBundle {
   #certificates: readonly X509Certificate[];
   #since = Number.NEGATIVE_INFINITY;
-  /** Signatures are checked once a connection. */
+  /** Caches the signature check per connection. */
   #known = new WeakMap<PeerCertificate, number | false>();
 
-  /** `pem`: certificates; "" for nobody. Throws for a text that holds none, or something that only claims to be one. */
+  /** An empty `pem` trusts no CA. Throws if any other text has no certificate or a malformed one. */
   constructor(pem: string) {
     this.#certificates = certificatesOf(pem);
   }
 
-  /** The certificates, and nothing else that the text held. */
+  /** The certificates only, without other content of the input. */
   get pem(): string {
     return this.#certificates.map(String).join('');
   }
 
-  /** When they became what they are (`performance.now()`); as long as they were never replaced, before all time. */
+  /** Time of the last replacement (`performance.now()`), or -Infinity. */
   get since(): number {
     return this.#since;
   }
 
-  /** Throws as the constructor does, and changes nothing then. */
+  /** Throws like the constructor, and then keeps the current CAs. */
   replace(pem: string): void {
     const next = certificatesOf(pem);
     if (next.map(String).join('') === this.pem) return;
@@ -32,7 +32,7 @@ export class CaBundle {
     this.#known = new WeakMap();
   }
 
-  /** When the one of them ends (ms since the epoch) that signed this very certificate; undefined: none did. */
+  /** Expiry (ms since the epoch) of the CA that directly signed the certificate; undefined if none did. */
   endOfSigner(certificate: PeerCertificate): number | undefined {
     let end = this.#known.get(certificate);
     if (end === undefined) {
@@ -51,7 +51,6 @@ export class CaBundle {
   }
 }
 
-/** Throws for a text that holds no certificates, or something that only claims to be one; none for "". */
 export function certificatesOf(pem: string): X509Certificate[] {
   if (pem === '') return [];
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g) ?? [];

@@ -7,20 +7,20 @@ import { extraKeys } from './users.ts';
 
 export interface ClientCertificatesOptions {
   readonly clock: Pick<Clock, 'now'>;
-  /** --client-ca-file; absent: whoever TLS trusts. */
+  /** --client-ca-file. If absent, every certificate that passed TLS verification is accepted. */
   readonly clients?: CaBundle;
   readonly frontProxies?: FrontProxies;
 }
 
-/** A handshake that was under way when authorities were replaced may have been judged by those before. Milliseconds. */
+/** A handshake in progress during a CA rotation may have been verified against the old CAs. */
 const HANDSHAKE_MS = 10_000;
 
 const UNTRUSTED = 'the client certificate is not signed by a trusted CA or has expired';
 const ENDED = 'the client certificate expired after the connection was established';
 
 /**
- * Who a client is by the certificate of its connection. TLS judges a certificate once, when the connection is made;
- * here it is asked about at every request, for certificates end and authorities are replaced while connections stand.
+ * X.509 client certificate authentication. TLS verifies a certificate only at the handshake. This checks it on every
+ * request, because certificates expire and CAs rotate while connections stay open.
  */
 export class ClientCertificates {
   readonly #options: ClientCertificatesOptions;
@@ -31,7 +31,7 @@ export class ClientCertificates {
     this.#options = options;
   }
 
-  /** The user, or why the certificate makes none; undefined: there is no certificate, or it names nobody. */
+  /** Returns the user or an error message; undefined without a certificate or a common name. */
   userOf({ headers, peerCertificate: shown, verified, connected }: Credentials): UserInfo | string | undefined {
     if (shown?.subject === undefined) return undefined;
     if (!verified) return UNTRUSTED;
@@ -49,12 +49,12 @@ export class ClientCertificates {
     if (!clients) return !isProxy;
     const end = clients.endOfSigner(shown);
     if (end !== undefined) return now < end;
-    // Others may have been shown that lead from it to its authority. TLS knows them and tells nobody; what it found
-    // counts unless it may have found them to lead to a front proxy's authority, or to one that is trusted no longer.
+    // The chain may have intermediate CAs, which TLS verified but does not expose. Accept its result unless the chain
+    // could end at a front-proxy CA or at a CA that has since been removed.
     return !isProxy && !frontProxies?.hasOthers && connected > clients.since + HANDSHAKE_MS;
   }
 
-  /** One object for all requests of a connection. */
+  /** Cached, so that all requests of a connection share one UserInfo. */
   #userOfSubject(certificate: PeerCertificate): UserInfo | string | undefined {
     if (!this.#users.has(certificate)) this.#users.set(certificate, userOfSubject(certificate));
     return this.#users.get(certificate);
@@ -72,7 +72,7 @@ export class ClientCertificates {
 const list = (value: string | readonly string[] | undefined): readonly string[] =>
   value === undefined ? [] : typeof value === 'string' ? [value] : value;
 
-/** The attribute of a subject that says which of all users of a name it is: the CNCF's arc, Kubernetes' number. */
+/** OID of the subject attribute that holds the user's UID, under the CNCF's arc. */
 const UID = '1.3.6.1.4.1.57683.2';
 
 /** The common name is the user, organizations are its groups. Undefined for a certificate without a common name. */

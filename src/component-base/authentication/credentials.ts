@@ -1,8 +1,8 @@
 export type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
 
-/** What TLS knows of the client: node:tls' DetailedPeerCertificate has this shape. */
+/** A subset of node:tls' DetailedPeerCertificate. */
 export interface PeerCertificate {
-  /** By the short names of attributes (CN, O), or their object identifiers. */
+  /** Keyed by short attribute name (CN, O) or OID. */
   readonly subject?: Readonly<Record<string, string | readonly string[] | undefined>>;
   /** "Dec 24 12:00:00 2036 GMT" */
   readonly valid_to?: string;
@@ -16,10 +16,10 @@ export interface Credentials {
   /** Names in lower case. */
   readonly headers: Headers;
   readonly peerCertificate?: PeerCertificate;
-  /** Whether TLS found the certificate to be signed by an authority, for clients, and in date, when it connected. */
+  /** Whether the TLS handshake verified the certificate's chain, client usage and validity period. */
   readonly verified: boolean;
-  /** When that was (`performance.now()`); absent: just now. */
+  /** Time of the handshake (`performance.now()`). Default: now. */
   readonly connected?: number;
-  /** Of the request's URL, as sent. */
+  /** The request's URL path, as sent. */
   readonly path: string;
 }

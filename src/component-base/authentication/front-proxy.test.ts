@@ -38,7 +38,7 @@ describe('FrontProxies', () => {
     'x-remote-extra-example.com%2fscope': 'all',
   };
 
-  it('believes what a front proxy says of its client', () => {
+  it('authenticates the user in the request headers', () => {
     const peerCertificate = show(proxies, 'front-proxy-client', 'x');
     expect(authenticate({ headers, peerCertificate, verified: true, path: '/' })).toEqual({
       name: 'alice',
@@ -48,7 +48,7 @@ describe('FrontProxies', () => {
     });
   });
 
-  it('reads the headers that it was told of, the first user, all groups', () => {
+  it('reads the configured headers: the first username and all groups', () => {
     const ask = authenticator({
       allowedNames: [],
       headers: { username: ['X-A', 'X-B'], uid: [], group: ['X-G', 'X-H'], extraPrefix: ['X-E-', 'X-F-'] },
@@ -62,20 +62,20 @@ describe('FrontProxies', () => {
     });
   });
 
-  it('makes nobody a user by a certificate that is for front proxies', () => {
+  it('does not accept a front-proxy certificate as a client certificate', () => {
     const peerCertificate = show(proxies, 'front-proxy-client', 'system:masters');
     expect(() => authenticate({ headers: {}, peerCertificate, verified: true, path: '/' })).toThrow('Unauthorized');
     const other = show(proxies, 'admin', 'system:masters');
     expect(() => authenticate({ headers, peerCertificate: other, verified: true, path: '/' })).toThrow('Unauthorized');
   });
 
-  it('nor by one of an authority that theirs has signed', () => {
+  it('rejects a certificate from an intermediate of the front-proxy CA', () => {
     const peerCertificate = show(testAuthority('between', proxies), 'admin', 'system:masters');
     const ask = authenticator({ hasOthers: true });
     expect(() => ask({ headers, peerCertificate, verified: true, path: '/' })).toThrow('Unauthorized');
   });
 
-  it('does not look at the headers of anybody else', () => {
+  it('ignores the headers without a front-proxy certificate', () => {
     const peerCertificate = show(clients, 'front-proxy-client', 'staff');
     expect(authenticate({ headers, peerCertificate, verified: true, path: '/' })).toMatchObject({
       name: 'front-proxy-client',

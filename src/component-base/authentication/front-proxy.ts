@@ -2,16 +2,16 @@ import type { CaBundle } from './ca-bundle.ts';
 import type { Headers, PeerCertificate } from './credentials.ts';
 import type { UserInfo } from './user.ts';
 
-/** Where front proxies say who the client is. Of users and uids the first header with a value counts, of groups all do. */
+/** Headers that carry the user. For username and UID the first non-empty header wins; groups are merged. */
 export interface RequestHeaders {
   readonly username: readonly string[];
   readonly uid: readonly string[];
   readonly group: readonly string[];
-  /** What headers begin with that tell more. */
+  /** Prefixes of the headers for UserInfo.extra. */
   readonly extraPrefix: readonly string[];
 }
 
-/** What Kubernetes' own servers send and read. */
+/** The headers that Kubernetes' own servers use. */
 export const standardRequestHeaders: RequestHeaders = {
   username: ['X-Remote-User'],
   uid: ['X-Remote-Uid'],
@@ -20,24 +20,24 @@ export const standardRequestHeaders: RequestHeaders = {
 };
 
 export interface FrontProxyOptions {
-  /** Who signs the certificates of front proxies (--requestheader-client-ca-file). */
+  /** --requestheader-client-ca-file. */
   readonly authorities: CaBundle;
-  /** Whether others than this server sign with them: certificates may then come through authorities in between. */
+  /** Whether the CAs also sign outside this server, so that chains may have intermediate CAs. */
   readonly hasOthers: boolean;
-  /** Common names that count (--requestheader-allowed-names); empty: all. */
+  /** Allowed common names (--requestheader-allowed-names). Empty allows all. */
   readonly allowedNames: readonly string[];
   readonly headers: RequestHeaders;
 }
 
 /**
- * Servers before this one that found out who the client is: their certificates are of an authority of their own, and
- * make nobody a user; the user stands in headers.
+ * Request header authentication. A front proxy presents a certificate from a separate CA and passes the user in
+ * headers. Its certificate never authenticates a user by itself.
  * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#authenticating-proxy
  */
 export class FrontProxies {
   readonly #authorities: CaBundle;
   readonly #allowedNames: ReadonlySet<string>;
-  /** In lower case, as requests have them. */
+  /** Lowercased to match request headers. */
   readonly #headers: RequestHeaders;
   readonly hasOthers: boolean;
 
@@ -53,18 +53,18 @@ export class FrontProxies {
     };
   }
 
-  /** Whether this reads a header (in lower case). */
+  /** Whether a lowercase header name is one of the configured headers. */
   readonly reads = (header: string): boolean => {
     const { username, uid, group, extraPrefix } = this.#headers;
     return [...username, ...uid, ...group].includes(header) || extraPrefix.some((prefix) => header.startsWith(prefix));
   };
 
-  /** Whether a certificate, which TLS has found to be good, is of these authorities. */
+  /** Whether a TLS-verified certificate was signed by an unexpired front-proxy CA. */
   signed(certificate: PeerCertificate, now: number): boolean {
     return now < (this.#authorities.endOfSigner(certificate) ?? Number.NEGATIVE_INFINITY);
   }
 
-  /** The user whom a front proxy names; undefined for all who are none, or name nobody. */
+  /** The user in the headers; undefined if the common name is not allowed or there is no username. */
   user(headers: Headers, { subject }: PeerCertificate): UserInfo | undefined {
     const first = (names: readonly string[]) => names.map((header) => values(headers[header])[0]).find(Boolean);
     const name = first(this.#headers.username);
@@ -86,14 +86,14 @@ export class FrontProxies {
 
 const lower = (name: string): string => name.trim().toLowerCase();
 
-/** The servers keep repeated ones of these headers apart: a comma belongs to a name. */
+/** Not split on commas, which may be part of a name. The HTTP servers keep repeated identity headers separate. */
 const values = (header: string | readonly string[] | undefined): string[] =>
   [header ?? []]
     .flat()
     .map((value) => Buffer.from(value, 'latin1').toString('utf8'))
     .filter((value) => value !== '');
 
-/** Keys have what a header's name may not have as %XX. */
+/** Extra keys are percent-encoded in header names. */
 function unescaped(key: string): string {
   try {
     return decodeURIComponent(key);

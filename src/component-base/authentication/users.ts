@@ -1,7 +1,7 @@
 import { dns1123LabelProblems, dns1123SubdomainProblems } from '../../api/names.ts';
 import type { UserInfo } from './user.ts';
 
-/** Names that Kubernetes gives to users and groups of its own. */
+/** Well-known Kubernetes users and groups. */
 export const anonymousUser: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
 export const groups = {
   masters: 'system:masters',
@@ -40,8 +40,8 @@ export function splitServiceAccountUsername(user: string): { namespace: string; 
 const authenticated = new WeakMap<UserInfo, UserInfo>();
 
 /**
- * Adds system:authenticated to whoever proved who they are. The same user makes the same object: what is worked out for
- * a user, such as their flow schemas, is remembered by it.
+ * Adds the system:authenticated group. Returns the same object for the same input, because per-user caches such as flow
+ * schema matches are keyed by object identity.
  */
 export function asAuthenticated(user: UserInfo): UserInfo {
   if (user.groups.includes(groups.authenticated) || user.groups.includes(groups.unauthenticated)) return user;

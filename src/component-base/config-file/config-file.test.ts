@@ -54,7 +54,7 @@ describe('decodeConfig', () => {
   });
 });
 
-it('names flag and file, and reads no more than it should', () => {
+it('errors name the flag and file, and the file size is limited', () => {
   const path = join(dir, 'fence.yaml');
   expect(() => readConfigFile(path, fences, '--fence')).toThrow(`--fence: ${path} does not exist`);
   expect(() => readConfigFile(dir, fences, '--fence')).toThrow(`--fence: ${dir} is a directory`);
@@ -67,7 +67,7 @@ it('names flag and file, and reads no more than it should', () => {
 });
 
 describe('watchFile', () => {
-  it('tells of a change within a minute where the system tells nothing, and of none where the text is the same', async () => {
+  it('polls once a minute without file system events, and ignores unchanged content', async () => {
     const path = join(dir, 'a');
     writeFileSync(path, 'one');
     const clock = new FakeClock();
@@ -92,7 +92,7 @@ describe('watchFile', () => {
     expect(clock.pending).toBe(0);
   });
 
-  it("follows a link that is replaced, as a volume's are", () => {
+  it('follows a replaced symlink, as in a ConfigMap volume', () => {
     for (const name of ['1', '2']) {
       mkdirSync(join(dir, name));
       writeFileSync(join(dir, name, 'f'), name);
@@ -110,7 +110,7 @@ describe('watchFile', () => {
   });
 });
 
-it('keeps a configuration in force, and the old one where the new one is bad', async () => {
+it('applies a valid change and keeps the previous configuration after an invalid one', async () => {
   const path = join(dir, 'c');
   writeFileSync(path, 'good 1');
   const clock = new FakeClock(1_000);

@@ -2,30 +2,29 @@ import { groupVersions } from '../../api/groups.ts';
 import type { FieldData, ObjectSchema } from '../../schema/model.ts';
 import { resolveModel } from '../../schema/resolve.ts';
 
-/** A field of a configuration file: what src/api's tables say of one, without protobuf's number. */
+/** A field definition as in src/api, without the protobuf tag. */
 export type ConfigField = Omit<FieldData, 'tag'>;
 
-/** Types of one version by name; fields name each other, scalars, or types of src/api by file ("meta/v1.ObjectMeta"). */
+/** One version's types by name. Fields refer to these types, to scalars, or to src/api ("meta/v1.ObjectMeta"). */
 export type ConfigTypes = Readonly<Record<string, Readonly<Record<string, ConfigField>>>>;
 
-/** One version of a kind of file, with the schema that its text is read by. */
 export interface ConfigVersion {
   /** "apiserver.config.k8s.io/v1" */
   readonly apiVersion: string;
   readonly schema: ObjectSchema;
 }
 
-/** A kind of configuration file. `T` is how the object looks when it has been decoded, in every version. */
+/** A kind of configuration file. `T` is the decoded type, shared by all versions. */
 export interface ConfigKind<T extends object> {
   readonly kind: string;
   readonly versions: readonly ConfigVersion[];
-  /** Never there: keeps `T`. */
+  /** Phantom field that carries `T`; never set. */
   readonly type?: T;
 }
 
 /**
- * Describes a kind of configuration file. `versions`: types by apiVersion; the one named like the kind is the file.
- * apiVersion and kind are always known fields of it.
+ * Defines a kind of configuration file. `versions` maps each apiVersion to its types. The type named like the kind is
+ * the root, and implicitly has apiVersion and kind.
  */
 export function configKind<T extends object>(
   kind: string,

@@ -10,17 +10,16 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import { readTextFile } from '../../utils/text-file.ts';
 import type { ConfigKind } from './kinds.ts';
 
-/** A configuration file that has been read. */
 export interface ConfigFile<T> {
   readonly object: T;
-  /** As the file has it. */
+  /** As written in the file. */
   readonly apiVersion: string;
   readonly text: string;
 }
 
 /**
- * Reads a configuration file, YAML or JSON, strictly: unknown fields, and names given twice, are refused, in
- * Kubernetes' words. Throws a ConfigurationError that names the flag and the file.
+ * Reads a YAML or JSON configuration file strictly: unknown and duplicate fields are rejected with Kubernetes'
+ * messages. Throws a ConfigurationError that names the flag and the file.
  */
 export function readConfigFile<T extends object>(path: string, kind: ConfigKind<T>, flag: string): ConfigFile<T> {
   const text = readTextFile(path, flag);
@@ -32,15 +31,12 @@ export function readConfigFile<T extends object>(path: string, kind: ConfigKind<
   }
 }
 
-/** A text or value is not a file of the kind. The message is Kubernetes' and does not show what the text holds. */
+/** A decoding error. The message matches Kubernetes' and never quotes the content. */
 export class ConfigError extends Error {
   override name = 'ConfigError';
 }
 
-/**
- * Decodes the text of a configuration file; constant defaults of the schema are filled in. Throws ConfigError.
- * For files that are read again while the server runs.
- */
+/** Decodes a configuration file's text and applies the schema's defaults, for reloads. Throws ConfigError. */
 export function decodeConfig<T extends object>(text: string, kind: ConfigKind<T>): ConfigFile<T> {
   if (text.trim() === '') throw new ConfigError('empty config data');
   try {
@@ -52,7 +48,7 @@ export function decodeConfig<T extends object>(text: string, kind: ConfigKind<T>
   }
 }
 
-/** The same for a value inside a file of another kind (AdmissionConfiguration's plugins have such). */
+/** Like `decodeConfig`, for an embedded configuration such as a plugin's in an AdmissionConfiguration. */
 export function decodeConfigValue<T extends object>(
   value: unknown,
   kind: ConfigKind<T>,
@@ -93,6 +89,6 @@ function atLine(text: string, path: string): string {
   return line === undefined ? '' : ` (line ${line})`;
 }
 
-/** As metrics tell of a configuration: "sha256:..." in hexadecimal; "" for none. */
+/** The value of the `hash` label in reload metrics; "" without a configuration. */
 export const configHash = (text: string): string =>
   text === '' ? '' : `sha256:${createHash('sha256').update(text).digest('hex')}`;

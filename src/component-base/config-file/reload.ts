@@ -8,21 +8,22 @@ import { type WatchedFile, watchFile } from './watch.ts';
 export interface ReloadOptions {
   readonly clock: Clock;
   readonly log: Logger;
-  /** What the file is to people and metrics: apiserver_{what}_config_controller_automatic_reloads_total. */
+  /** Used in logs and in metric names: apiserver_{what}_config_controller_automatic_reloads_total. */
   readonly what: 'authentication' | 'authorization' | 'encryption';
   readonly registry?: Registry;
-  /** The text that is in force. */
+  /** The active configuration. */
   readonly text: string;
-  /** Puts another text in force; where it throws, or rejects, the one before stays. Never run twice at a time. */
+  /** Activates a new configuration. If it throws, the previous one stays active. Calls are serialized. */
   apply(text: string): void | Promise<void>;
 }
 
-/** kube-apiserver tells several servers apart by this; one server's numbers need no name. */
+/** Left empty. kube-apiserver uses this label to distinguish servers. */
 const id = 'apiserver_id_hash';
 
 /**
- * Keeps a configuration file in force while the server runs: a change is applied, a bad one is logged and counted and
- * changes nothing. Metrics carry Kubernetes' names. https://kubernetes.io/docs/reference/access-authn-authz/authentication/#using-authentication-configuration
+ * Reloads a configuration file when it changes. An invalid change is logged, counted and ignored. Metrics have
+ * Kubernetes' names.
+ * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#using-authentication-configuration
  */
 export function reloadConfig(path: string, options: ReloadOptions): WatchedFile {
   const { clock, log, what, registry } = options;

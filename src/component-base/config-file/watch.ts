@@ -4,30 +4,30 @@ import { basename, dirname } from 'node:path';
 import type { Clock, Timer } from '../../utils/clock.ts';
 import { readBounded } from '../../utils/text-file.ts';
 
-/** However little the system tells of changes, the file is looked at so often. Milliseconds, kube-apiserver's. */
+/** Poll interval in milliseconds, as in kube-apiserver, in case file system events are missed. */
 const POLL = 60_000;
-/** Several events of one change are one. Milliseconds. */
+/** Debounce for file system events, in milliseconds. */
 const PAUSE = 50;
 
 export interface WatchedFile {
-  /** Looks now. */
+  /** Rereads the file now. */
   check(): void;
   stop(): void;
 }
 
 export interface FileWatchOptions {
   readonly clock: Clock;
-  /** What the file held when it was read before; absent: what it holds now. */
+  /** The content to compare against. Default: the current content. */
   readonly text?: string;
-  /** The file holds something else. What is thrown goes to `onError`. */
+  /** Exceptions go to `onError`. */
   onChange(text: string): void;
-  /** The file cannot be read (any more); told at every look. */
+  /** Called for every failed read. */
   onError(error: unknown): void;
 }
 
 /**
- * Tells when the content of a file changes, whether it is written, replaced, or a link on the way to it is (as volumes
- * of Kubernetes change). Does not keep the process alive.
+ * Reports changes to a file's content, whether it is written, replaced, or a symlink in its path is swapped (as in
+ * ConfigMap volumes). Does not keep the process alive.
  */
 export function watchFile(path: string, options: FileWatchOptions): WatchedFile {
   const { clock } = options;
@@ -56,7 +56,7 @@ export function watchFile(path: string, options: FileWatchOptions): WatchedFile 
         check();
       });
     });
-    // Where the directory goes away, or the system has no watches left, there is still the clock.
+    // Polling still works if the directory is removed or inotify watches run out.
     watcher.on('error', () => watcher?.close());
   } catch {
     watcher = undefined;

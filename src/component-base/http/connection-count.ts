@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Limits } from './limits.ts';
 
-/** Connections by where they come from: none may have so many that others find no place. */
+/** Limits connections in total and per remote address, so that one client cannot exhaust them. */
 export class ConnectionCount {
   readonly #limits: Pick<Limits, 'connections' | 'connectionsPerAddress'>;
   readonly #byAddress = new Map<string, number>();
@@ -11,7 +11,7 @@ export class ConnectionCount {
     this.#limits = limits;
   }
 
-  /** Counts a connection until it closes; false where it is one too many, which the caller closes. */
+  /** Counts a connection until it closes. Returns false if it exceeds a limit; the caller must then close it. */
   admit(socket: Socket): boolean {
     const address = socket.remoteAddress ?? '';
     const count = this.#byAddress.get(address) ?? 0;

@@ -6,11 +6,11 @@ export class Connection {
   static readonly #all = new WeakMap<object, Connection>();
   readonly socket: TLSSocket;
   readonly remoteAddress: string;
-  /** Since when the handshake is done (`performance.now()`). */
+  /** End of the handshake (`performance.now()`). */
   readonly since = performance.now();
-  /** Further headers in which front proxies name users. */
+  /** Matches additional front-proxy identity headers. */
   readonly proxyHeaders: HeaderTest | undefined;
-  /** Asks the client to send no more on this connection; what is under way is answered. Only HTTP/2 can. */
+  /** Sends GOAWAY; requests in flight complete. HTTP/2 only. */
   retire: (() => void) | undefined;
   #peer: PeerCertificate | undefined | null = null;
 
@@ -21,25 +21,25 @@ export class Connection {
     Connection.#all.set(socket, this);
   }
 
-  /** That of a socket which another protocol's server has handed on. */
+  /** Returns the Connection of a socket that was handed over from another protocol's server. */
   static of(socket: TLSSocket): Connection {
     return Connection.#all.get(socket) ?? new Connection(socket);
   }
 
   /**
-   * Whether a header (in lower case) says who the client is. Its values may hold commas, and no server behind this one
-   * is to see what a client has said in it.
+   * Whether a lowercase header carries identity. Its values may contain commas, and a client's values must not be
+   * forwarded to backends.
    */
   identifies(header: string): boolean {
     return identityHeader.test(header) || (this.proxyHeaders?.(header) ?? false);
   }
 
-  /** The client's certificate was signed by an authority that was trusted when the connection was made. */
+  /** Whether the client certificate passed verification at the handshake. */
   get verified(): boolean {
     return this.socket.authorized;
   }
 
-  /** The certificate that the client showed, whether or not it is to be trusted. */
+  /** The client certificate, verified or not. */
   get peerCertificate(): PeerCertificate | undefined {
     if (this.#peer === null) {
       const certificate = this.socket.getPeerCertificate();
@@ -49,8 +49,8 @@ export class Connection {
   }
 }
 
-/** Says yes to some headers, which it is given in lower case. */
+/** Receives lowercase header names. */
 export type HeaderTest = (header: string) => boolean;
 
-/** Headers by which users act as others, and those in which front proxies name users. */
+/** Impersonation and front-proxy headers. */
 const identityHeader = /^(?:impersonate-|x-remote-)/;

@@ -1,4 +1,4 @@
-/** What one client may take of the server. All times in milliseconds, all sizes in bytes. */
+/** Limits of the HTTP server. Times are in milliseconds, sizes in bytes. */
 export interface Limits {
   /** Request line and headers together. */
   readonly headerBytes: number;
@@ -10,26 +10,26 @@ export interface Limits {
   readonly headersTimeoutMs: number;
   /** From the first byte of a request to its last. */
   readonly bodyTimeoutMs: number;
-  /** How long a connection may stand without a request. */
+  /** Maximum idle time of a connection. */
   readonly idleTimeoutMs: number;
   readonly handshakeTimeoutMs: number;
-  /** HTTP/2 streams open at a time on one connection. */
+  /** Maximum concurrent HTTP/2 streams per connection. */
   readonly concurrentStreams: number;
-  /** Requests under way that read, and that write; long-running ones do not count. kube-apiserver's numbers. */
+  /** Maximum concurrent read and mutating requests, except long-running ones. The defaults are kube-apiserver's. */
   readonly requestsInFlight: number;
   readonly mutatingRequestsInFlight: number;
-  /** From a request's start to the end of its answer, but for long-running ones. */
+  /** From a request's start to the end of its response. Long-running requests are exempt. */
   readonly requestTimeoutMs: number;
-  /** Connections at a time, in all and from one address; more are closed as they come. */
+  /** Maximum connections, in total and per address. Further ones are closed on accept. */
   readonly connections: number;
   readonly connectionsPerAddress: number;
-  /** Of the requests over HTTP/2, after so many the client is asked to connect anew (0 to 0.02): it may find another server. */
+  /** Probability (0 to 0.02) that an HTTP/2 request triggers a GOAWAY, which rebalances clients across servers. */
   readonly goawayChance: number;
-  /** A closing server answers new requests with 429 for as long as others are under way. */
+  /** During shutdown, reject new requests with 429 until those in flight have drained. */
   readonly shutdownSendsRetryAfter: boolean;
-  /** Over how long a closing server ends its watches; 0: all at once. */
+  /** Period over which watches are ended during shutdown; 0 ends all at once. */
   readonly watchEndMs: number;
-  /** How long a closing server lets requests finish that it has accepted. */
+  /** Grace period for requests in flight during shutdown. */
   readonly shutdownMs: number;
 }
 

@@ -7,7 +7,7 @@ const versions: Readonly<Record<string, SecureVersion>> = {
   VersionTLS13: 'TLSv1.3',
 };
 
-/** Go's names of what its TLS can do, and OpenSSL's. */
+/** Maps Go's cipher suite names to OpenSSL's. */
 const suites: Readonly<Record<string, string>> = {
   TLS_AES_128_GCM_SHA256: 'TLS_AES_128_GCM_SHA256',
   TLS_AES_256_GCM_SHA384: 'TLS_AES_256_GCM_SHA384',
@@ -33,7 +33,7 @@ const suites: Readonly<Record<string, string>> = {
   TLS_RSA_WITH_AES_256_GCM_SHA384: 'AES256-GCM-SHA384',
 };
 
-/** Of Go's list, what no OpenSSL of today can do: taken, and not offered. */
+/** Suites that Go knows and current OpenSSL lacks. They are accepted but not offered. */
 const gone: ReadonlySet<string> = new Set([
   'TLS_ECDHE_ECDSA_WITH_RC4_128_SHA',
   'TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA',

@@ -1,29 +1,29 @@
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContext, type SecureVersion, type TlsOptions } from 'node:tls';
 
-/** PEM texts: a certificate, those that lead from it to its authority, and its key. */
+/** A certificate chain and its private key, as PEM. */
 export interface ServingPair {
   readonly cert: string | Buffer;
   readonly key: string | Buffer;
 }
 
-/** A certificate for clients that name one of these hosts; without names, its own count. */
+/** An SNI certificate. Empty `names` means the names in the certificate. */
 export interface NamedServingPair extends ServingPair {
   readonly names: readonly string[];
 }
 
 export interface ServerTls extends ServingPair {
-  /** PEM: who signs client certificates. */
+  /** Client CAs, as PEM. */
   readonly ca?: string | Buffer;
   /** --tls-sni-cert-key. */
   readonly sni?: readonly NamedServingPair[];
   /** --tls-min-version. Default TLS 1.2. */
   readonly minVersion?: SecureVersion;
-  /** --tls-cipher-suites, by OpenSSL's names. Default: what Go offers. */
+  /** --tls-cipher-suites, as OpenSSL names. Default: Go's suites. */
   readonly ciphers?: readonly string[];
 }
 
-/** What Go offers, in its order. */
+/** Go's default suites, in its order of preference. */
 const defaultCiphers = [
   'TLS_AES_128_GCM_SHA256',
   'TLS_AES_256_GCM_SHA384',
@@ -37,9 +37,9 @@ const defaultCiphers = [
 ];
 const tls13 = defaultCiphers.filter((name) => name.startsWith('TLS_'));
 
-/** For a server, and for `setSecureContext`, which forgets whatever it is not told again. */
+/** Returns the complete options, because `setSecureContext` resets any that are omitted. */
 export function secureOptions({ cert, key, ca, minVersion = 'TLSv1.2', ciphers }: ServerTls): TlsOptions {
-  // As in Go, the suites of TLS 1.3 are not a matter of choice.
+  // As in Go, TLS 1.3 suites are not configurable.
   const suites = ciphers ? [...tls13, ...ciphers.filter((name) => !name.startsWith('TLS_'))] : defaultCiphers;
   const old = minVersion < 'TLSv1.2';
   return {
@@ -47,22 +47,22 @@ export function secureOptions({ cert, key, ca, minVersion = 'TLSv1.2', ciphers }
     key,
     ca,
     minVersion,
-    // As Go prefers it; a fifth less work than 256 bits, and no weaker for it in practice.
+    // Prefers AES-128, as Go does: a fifth less work than AES-256, and no weaker in practice.
     honorCipherOrder: true,
-    // OpenSSL speaks TLS 1.0 and 1.1 at its lowest level alone.
+    // OpenSSL allows TLS 1.0 and 1.1 only at security level 0.
     ciphers: [...suites, ...(old ? ['@SECLEVEL=0'] : [])].join(':'),
-    // An authority in the file is trusted, be it another's, as for Go.
+    // As in Go, an intermediate CA in the bundle is a trust anchor.
     allowPartialTrustChain: true,
   };
 }
 
-/** Chooses by the host that a client names; undefined: the server's own certificate. */
+/** Selects a certificate by SNI host name; undefined means the default certificate. */
 export type ChooseContext = (host: string) => SecureContext | undefined;
 
 export function contextChooser(tls: ServerTls): ChooseContext {
   const byName = new Map<string, SecureContext>();
   const explicit = new Map<string, SecureContext>();
-  // The first of a name counts, and a name that was given counts more than one that a certificate has.
+  // Earlier entries win, and explicit names override names taken from a certificate.
   for (const pair of [...(tls.sni ?? [])].reverse()) {
     const context = createSecureContext(secureOptions({ ...tls, ...pair }));
     const given = pair.names.length > 0;

@@ -1,5 +1,5 @@
 /**
- * Calls of webhooks: JSON over HTTPS to a URL or a service, over connections that are kept.
+ * Webhook client: JSON over HTTPS to a URL or Service, with keep-alive connections.
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#contacting-the-webhook
  */
 
@@ -21,28 +21,28 @@ export interface WebhookTarget {
     readonly path?: string;
     readonly port?: number;
   };
-  /** PEM certificates in base64; those that the system trusts where it is absent. */
+  /** Base64 of PEM certificates. Default: the system's trust store. */
   readonly caBundle?: string;
 }
 
 export interface CallOptions {
   readonly timeoutMs: number;
-  /** Ends the call when the client that waits for it went away. */
+  /** Cancels the call when the API client disconnects. */
   readonly signal?: AbortSignal | undefined;
-  /** The largest answer that is read, in bytes; default 10 MiB. */
+  /** Maximum response size. Default 10 MiB. */
   readonly maxBytes?: number;
 }
 
 const MAX_BYTES = 10 * 1024 * 1024;
-/** Configurations whose connections are kept, as many as kube-apiserver keeps clients. */
+/** Size of the client cache, as in kube-apiserver. */
 const MAX_CLIENTS = 200;
-/** Connections to one webhook at a time; further calls wait for one, for no longer than their timeout. */
+/** Maximum connections per webhook. Further calls wait, up to their timeout. */
 const MAX_SOCKETS = 512;
 const IDLE_MS = 90_000;
 
-/** Where a configuration's calls go, and the connections there. */
+/** The address and connection pool of one webhook configuration. */
 interface Client {
-  /** As messages name it, without its query. */
+  /** For error messages; has no query. */
   readonly address: string;
   readonly options: RequestOptions;
   readonly agent: Agent;
@@ -53,10 +53,10 @@ export class WebhookClient {
   readonly #resolve: ResolveService;
   readonly #clock: Clock;
   readonly #credentials: ((host: string) => KubeconfigUser | undefined) | undefined;
-  /** In order of their last use. */
+  /** In LRU order. */
   readonly #clients = new Map<string, Client>();
 
-  /** `credentials`: what webhooks are shown, by "HOST:PORT". */
+  /** `credentials` returns the client credentials for "HOST:PORT". */
   constructor(resolve: ResolveService, clock: Clock, credentials?: (host: string) => KubeconfigUser | undefined) {
     this.#resolve = resolve;
     this.#clock = clock;
@@ -64,8 +64,8 @@ export class WebhookClient {
   }
 
   /**
-   * Posts a JSON body and gives the JSON of the answer. Rejects with WebhookCallError, in the words of Go's client;
-   * "failed calling webhook ..." belongs to the caller.
+   * Posts a JSON body and returns the parsed response. Rejects with a WebhookCallError that has Go's message; the
+   * caller adds "failed calling webhook ...".
    */
   async call(target: WebhookTarget, body: object, options: CallOptions): Promise<unknown> {
     const client = this.#client(target);
@@ -93,7 +93,6 @@ export class WebhookClient {
     }
   }
 
-  /** Ends the connections that are kept. */
   close(): void {
     for (const { agent } of this.#clients.values()) agent.destroy();
     this.#clients.clear();
@@ -109,7 +108,7 @@ export class WebhookClient {
     this.#clients.set(key, client);
     if (this.#clients.size > MAX_CLIENTS) {
       const [oldest = ''] = this.#clients.keys();
-      // Calls under way end by themselves; only the idle connections are of no use any more.
+      // Close only idle connections, so that calls in flight complete.
       const agent = this.#clients.get(oldest)?.agent;
       for (const sockets of Object.values(agent?.freeSockets ?? {}))
         for (const socket of sockets ?? []) socket.destroy();
@@ -125,7 +124,7 @@ function newClient(
 ): Client {
   const agent = new TunnelAgent({ keepAlive: true, maxSockets: MAX_SOCKETS, scheduling: 'lifo', timeout: IDLE_MS });
   const ca = caBundle ? Buffer.from(caBundle, 'base64') : undefined;
-  // As for Go, whatever is in the bundle is trusted: a server's own certificate, too, which is what tests often give.
+  // As in Go, every certificate in the bundle is a trust anchor, even a leaf. Tests often rely on that.
   const common = { method: 'POST', allowPartialTrustChain: true, ...(ca && { ca }) };
   if (service) {
     const servername = `${service.name}.${service.namespace}.svc`;
@@ -163,8 +162,8 @@ function newClient(
 const certificateOf = (user: KubeconfigUser | undefined): RequestOptions =>
   user?.cert === undefined ? {} : { cert: user.cert, key: user.key };
 
-/** Without doubled and trailing slashes, as kube-apiserver asks for it. */
+/** Removes duplicate and trailing slashes, as kube-apiserver does. */
 const cleanPath = (path: string): string => posix.join('/', path).replace(/(?<=.)\/$/, '');
 
-/** Rejects with an Error whose message tells why there is none. */
+/** Rejects with the reason if the Service cannot be resolved. */
 export type ResolveService = (service: NonNullable<WebhookTarget['service']>) => Destination | Promise<Destination>;

@@ -3,29 +3,29 @@ import { KubeconfigDocument } from '../../client/http/kubeconfig-document.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json.ts';
 import { readTextFile } from '../../utils/text-file.ts';
 
-/** What a webhook that the API server asks is shown. */
+/** The credentials that the API server presents to a webhook. */
 export interface KubeconfigUser {
   /** PEM: the client's certificate and key. */
   readonly cert?: string;
   readonly key?: string;
-  /** Of the Authorization header. Read anew now and then where it comes from a file. */
+  /** Returns the Authorization header. A token file is reread periodically. */
   readonly authorization?: () => string;
 }
 
-/** Where a webhook that the API server asks is, and what it is shown. */
+/** Address and credentials of a webhook. */
 export interface WebhookKubeconfig extends KubeconfigUser {
-  /** "https://HOST:PORT/PATH": asked exactly so. */
+  /** "https://HOST:PORT/PATH", used verbatim. */
   readonly server: string;
-  /** PEM: who signs the server's certificate; absent: those that the system trusts. */
+  /** PEM. Default: the system's trust store. */
   readonly ca?: string;
   readonly serverName?: string;
   readonly insecureSkipTlsVerify?: boolean;
 }
 
 /**
- * Reads a file in the kubeconfig format that `flag` names: the cluster and user of its current context. Client
- * certificates, tokens, token files and passwords are understood; programs that fetch credentials are refused. Throws a
- * ConfigurationError. https://kubernetes.io/docs/reference/access-authn-authz/webhook/
+ * Reads the cluster and user of a webhook kubeconfig's current context. Supports client certificates, tokens, token
+ * files and passwords, but not exec plugins. Throws a ConfigurationError that names `flag`.
+ * https://kubernetes.io/docs/reference/access-authn-authz/webhook/
  */
 export function readWebhookKubeconfig(path: string, flag: string): WebhookKubeconfig {
   const config = open(path, flag);
@@ -48,8 +48,8 @@ export function readWebhookKubeconfig(path: string, flag: string): WebhookKubeco
 }
 
 /**
- * All users of a file in the kubeconfig format by their names, and the one of its current context: for webhooks whose
- * users are named like their servers. Throws a ConfigurationError.
+ * Reads all users of a kubeconfig, and the current context's user name, for webhooks whose credentials are looked up by
+ * host name. Throws a ConfigurationError.
  */
 export function readKubeconfigUsers(
   path: string,

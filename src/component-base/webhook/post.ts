@@ -3,7 +3,7 @@ import { type RequestOptions, request } from 'node:https';
 import { TunnelAgent } from '../node-tunnel.ts';
 import { type HttpResponse, WebhookCallError } from './response.ts';
 
-/** Once more where a kept connection turns out to be closed: nobody has read the request. */
+/** Retries once if a keep-alive connection was already closed, since the server has not read the request. */
 export async function postRequest(options: RequestOptions, body: Buffer, maxBytes: number): Promise<HttpResponse> {
   try {
     return await post(options, body, maxBytes);
@@ -44,7 +44,7 @@ async function collect(answer: IncomingMessage, maxBytes: number): Promise<HttpR
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of answer) {
-    // Without an encoding, streams of HTTP give buffers.
+    // A stream without an encoding yields Buffers.
     const bytes = chunk as Buffer;
     size += bytes.length;
     if (size > maxBytes) throw new WebhookCallError(`the response exceeds ${maxBytes} bytes`);

@@ -10,13 +10,13 @@ import { plainHttp, transportProblem } from './transport-problem.ts';
 
 export interface RemoteWebhookOptions {
   readonly clock: Clock;
-  /** In [0, 1): spreads retries. */
+  /** Returns values in [0, 1), for retry jitter. */
   readonly random: () => number;
-  /** Of each attempt. Milliseconds. */
+  /** Timeout per attempt. */
   readonly timeoutMs: number;
-  /** Of the first retry; default 500, kube-apiserver's. Each waits half as long again, up to four of them. Milliseconds. */
+  /** Initial retry delay; default 500, as in kube-apiserver. Grows by a factor of 1.5, for up to four retries. */
   readonly retryMs?: number;
-  /** Hears of each attempt: the status of its answer, or "<error>" where there was none, and its time in seconds. */
+  /** Called per attempt with the HTTP status, or "<error>" without a response, and the duration. */
   readonly observe?: (code: string, seconds: number) => void;
 }
 
@@ -27,13 +27,13 @@ const MAX_BYTES = 10 * 1024 * 1024;
 const MAX_SOCKETS = 128;
 const IDLE_MS = 90_000;
 
-/** A webhook that a kubeconfig names: reviews are posted to it as JSON, over connections that are kept. */
+/** A webhook configured by a kubeconfig. Posts reviews as JSON over keep-alive connections. */
 export class RemoteWebhook {
   readonly #config: WebhookKubeconfig;
   readonly #options: RemoteWebhookOptions;
   readonly #where: RequestOptions;
   readonly #agent: Agent;
-  /** As messages name it. */
+  /** For error messages. */
   readonly #address: string;
 
   constructor(config: WebhookKubeconfig, options: RemoteWebhookOptions) {
@@ -45,7 +45,7 @@ export class RemoteWebhook {
     const host = hostname.replace(/^\[|\]$/g, '');
     this.#agent = new Agent({ keepAlive: true, maxSockets: MAX_SOCKETS, scheduling: 'lifo', timeout: IDLE_MS });
     const servername = config.serverName ?? (isIP(host) === 0 ? host : undefined);
-    // As client-go asks: the server hears how long it is waited for.
+    // Like client-go, pass the timeout to the server.
     const path = `${pathname.replace(/(?<=.)\/$/, '')}?timeout=${formatDuration(BigInt(Math.round(options.timeoutMs * 1e6)))}`;
     this.#address = `${protocol}//${authority}${path}`;
     this.#where = {
@@ -64,14 +64,14 @@ export class RemoteWebhook {
   }
 
   /**
-   * Posts an object and resolves with the JSON of the answer. What may pass (500, 504, 429, a Retry-After, a connection
-   * that was reset) is tried again. Rejects with WebhookCallError, in the words of Go's client.
+   * Posts an object and returns the parsed response. Retries transient failures (500, 504, 429, Retry-After, connection
+   * reset). Rejects with a WebhookCallError that has Go's message.
    */
   post(body: object): Promise<unknown> {
     return this.#attempts(Buffer.from(JSON.stringify(body)), readWebhookResponse, mayPass);
   }
 
-  /** Posts JSON of which nothing but the status of the answer counts; tried again whatever went wrong. */
+  /** Posts JSON and checks only the response status. Retries every failure. */
   async send(json: string): Promise<void> {
     await this.#attempts(Buffer.from(json), (answer) => answer.status >= 300 && readWebhookResponse(answer), always);
   }

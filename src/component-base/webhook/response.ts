@@ -1,12 +1,12 @@
-/** What a webhook's HTTP answer means: JSON, or an error in the words of client-go. */
+/** Converts a webhook's HTTP response to JSON, or to an error with client-go's message. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { genericStatusMessage } from '../../api/status-messages.ts';
 import { parseErrorMessage, typeMetaError } from '../../api/unrecognized.ts';
 import { isJsonObject, parseJson } from '../../schema/json.ts';
 
-/** A call that gave no answer, or none that can be used. */
+/** The call failed or returned an unusable response. */
 export class WebhookCallError extends Error {
-  /** The status of the answer; 503 where there was none. */
+  /** The HTTP status, or 503 without a response. */
   readonly code: number;
 
   constructor(message: string, code = 503) {
@@ -16,7 +16,7 @@ export class WebhookCallError extends Error {
   }
 }
 
-/** Of an answer that says nothing else, at most. */
+/** Maximum length of a non-Status body quoted in an error. */
 const MAX_TEXT = 2048;
 
 export function readWebhookResponse({ status, headers, body }: HttpResponse): unknown {
@@ -37,13 +37,13 @@ function parsed(body: Buffer): unknown {
   try {
     return parseJson(body.toString());
   } catch (error) {
-    // Kubernetes reads what does not begin as an object as YAML, and finds a string.
+    // Kubernetes parses a body that does not start with "{" as YAML, which yields a string.
     if (!/^\s*\{/.test(body.toString())) return body.toString();
     throw new WebhookCallError(parseErrorMessage(error, body));
   }
 }
 
-/** A Status that tells of a failure, where the answer is one. */
+/** Undefined unless the value is a failure Status. */
 function failure(value: unknown): { readonly message: string; readonly code: number } | undefined {
   if (!isJsonObject(value) || value.kind !== 'Status' || value.apiVersion !== 'v1') return undefined;
   if (value.status === 'Success') return undefined;
@@ -53,13 +53,13 @@ function failure(value: unknown): { readonly message: string; readonly code: num
   };
 }
 
-/** As client-go words a status without more information. */
+/** client-go's message for an error response. */
 function refusal(status: number, type: string, body: Buffer): string {
   let said: unknown;
   try {
     said = parseJson(body.toString());
   } catch {
-    // No JSON: text, perhaps.
+    // Not JSON; may be plain text.
   }
   const told = failure(said);
   if (told) return told.message;

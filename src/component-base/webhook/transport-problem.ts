@@ -1,4 +1,4 @@
-/** What went wrong on the way to a webhook, in the words of Go's net, tls and x509, which people search for. */
+/** Maps webhook transport errors to the messages of Go's net, tls and x509 packages, which users search for. */
 import { getServers } from 'node:dns';
 import type { RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
@@ -27,14 +27,14 @@ const untrusted = new Set([
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
 ]);
 
-/** The other side ended the connection before it had answered. */
+/** The peer closed the connection before responding. */
 const endings = new Set([
   'socket hang up',
   'aborted',
   'Client network socket disconnected before secure TLS connection was established',
 ]);
 
-/** Who was asked for a name. */
+/** The " on ADDRESS:53" part of a DNS lookup error. */
 function nameServer(): string {
   const [first] = getServers();
   return first ? ` on ${isIP(first) === 0 ? first : `${isIP(first) === 6 ? `[${first}]` : first}:53`}` : '';
@@ -42,7 +42,7 @@ function nameServer(): string {
 
 const verify = (why: string): string => `tls: failed to verify certificate: x509: ${why}`;
 
-/** Said where what answers does not speak TLS. */
+/** Go's message for a server that does not speak TLS. */
 export function plainHttp(error: unknown): string | undefined {
   const { code, message } = error as TransportError;
   return code === 'ERR_SSL_WRONG_VERSION_NUMBER' || (code === 'EPROTO' && message.includes('wrong version number'))
