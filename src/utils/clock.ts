@@ -1,13 +1,13 @@
 import { turns } from './turns.ts';
 
-/** A timer that can be stopped; stopping one that has fired does nothing. */
+/** Stopping a timer that has fired does nothing. */
 export interface Timer {
   stop(): void;
 }
 
 /**
- * Where time comes from. Nothing outside this file calls Date.now, setTimeout or setInterval for behaviour that a
- * test would want to turn: controllers, queues, leases and workers take a Clock.
+ * An injectable time source. Behaviour that tests need to control (controllers, queues, leases, workers) uses a Clock
+ * instead of Date.now, setTimeout or setInterval.
  */
 export interface Clock {
   /** Milliseconds since the epoch. */
@@ -60,7 +60,7 @@ class RealClock extends BaseClock {
 
 export const realClock: Clock = new RealClock();
 
-/** A clock that moves only when it is told to. */
+/** A clock that moves only on `advance`. */
 export class FakeClock extends BaseClock {
   #now: number;
   #serial = 0;
@@ -86,7 +86,7 @@ export class FakeClock extends BaseClock {
     return this.#timers.size;
   }
 
-  /** Moves time forward, firing timers in order; what a timer's promises wait for runs before the next one fires. */
+  /** Moves time forward and fires timers in order, settling promises between them. */
   async advance(ms: number): Promise<void> {
     const end = this.#now + ms;
     for (;;) {
@@ -105,7 +105,7 @@ export class FakeClock extends BaseClock {
   }
 }
 
-/** Lets promise callbacks and immediates that are due run to their end. */
+/** Runs pending promise callbacks and immediates. */
 export async function settle(rounds = 3): Promise<void> {
   for (let calm = 0; calm < rounds; ) {
     await new Promise<void>((resolve) => setImmediate(resolve));

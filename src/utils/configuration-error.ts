@@ -1,6 +1,6 @@
 import { messageOf } from './message-of.ts';
 
-/** A flag, or a file that a flag names, makes no sense; starting again does not help. */
+/** An invalid flag or configuration file. Restarting does not help. */
 export class ConfigurationError extends Error {
   override name = 'ConfigurationError';
 }

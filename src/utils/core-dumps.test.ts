@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-/** Crashes with a secret in its memory, after it has shown what dumps of it and of a child are to hold. */
+/** Prints the core dump settings of itself and a child, then crashes with a secret in memory. */
 const program = `
 const { preventCoreDumps, allowCoreDumps } = await import(${JSON.stringify(join(import.meta.dirname, 'core-dumps.ts'))});
 const { readFileSync } = await import('node:fs');
@@ -21,14 +21,14 @@ globalThis.secret = Buffer.from(['very', 'secret', process.pid].join('-').repeat
 process.abort();
 `;
 
-test.runIf(existsSync('/proc/self/coredump_filter'))('a crash leaves nothing of the memory on disk', () => {
+test.runIf(existsSync('/proc/self/coredump_filter'))('a crash writes no memory to disk', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'skiff-core-'));
   try {
     const script = 'ulimit -c unlimited; exec "$0" --input-type=module -e "$1"';
     const { stdout, signal } = spawnSync('sh', ['-c', script, process.execPath, program], { cwd, encoding: 'utf8' });
     const { before, own, childs, limits } = JSON.parse(stdout);
     expect([signal, own, childs]).toEqual(['SIGABRT', 0, before]);
-    // Where the system writes dumps beside the program, there is one to look into.
+    // Catches a dump if core_pattern writes to the working directory.
     for (const file of readdirSync(cwd)) expect(readFileSync(join(cwd, file)).includes('very-secret-')).toBe(false);
     // Registers can hold the secret too. Only a limit of 1 also stops a dump to a piped core_pattern.
     expect(readdirSync(cwd)).toEqual([]);

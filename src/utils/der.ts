@@ -1,4 +1,4 @@
-/** The little of ASN.1 DER that certificates and certificate requests need. */
+/** The subset of ASN.1 DER that certificates and CSRs need. */
 
 export const tags = {
   boolean: 0x01,
@@ -48,7 +48,7 @@ export function oid(dotted: string): Buffer {
   return encode(tags.oid, Buffer.from(bytes));
 }
 
-/** A point in time, in the form that RFC 5280 wants: two-digit years up to 2049. */
+/** RFC 5280 requires UTCTime up to 2049, and GeneralizedTime after that. */
 export function time(ms: number): Buffer {
   const text = `${new Date(ms).toISOString().replace(/[-:T]/g, '').slice(0, 14)}Z`;
   return text < '2050'
@@ -56,7 +56,7 @@ export function time(ms: number): Buffer {
     : encode(tags.generalizedTime, Buffer.from(text));
 }
 
-/** One decoded element. `bytes` is all of it, `body` what it holds. */
+/** `bytes` includes the tag and length; `body` is the content. */
 export interface Element {
   readonly tag: number;
   readonly bytes: Buffer;
@@ -87,7 +87,6 @@ export function decode(input: Buffer): Element {
   return element;
 }
 
-/** What a constructed element holds. */
 export function children(parent: Element): Element[] {
   const list: Element[] = [];
   for (let at = 0; at < parent.body.length; ) {

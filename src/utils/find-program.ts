@@ -16,7 +16,7 @@ export function findProgram(name: string): string | undefined {
       accessSync(path, constants.X_OK);
       return path;
     } catch {
-      // Not there; the next directory may have it.
+      // Try the next directory.
     }
   }
   return undefined;

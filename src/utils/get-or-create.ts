@@ -1,4 +1,3 @@
-/** The map's value for a key; where it has none, one is made and kept. */
 export function getOrCreate<K, V>(
   map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
   key: K,

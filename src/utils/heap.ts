@@ -4,7 +4,7 @@ interface Entry<T> {
   at: number;
 }
 
-/** A binary heap of keyed items: the least first, any of them removable by its key. */
+/** A binary min-heap whose items can be updated and removed by key. */
 export class Heap<T> {
   readonly #entries: Entry<T>[] = [];
   readonly #index = new Map<string, Entry<T>>();
@@ -36,7 +36,7 @@ export class Heap<T> {
     return this.#entries.map(({ item }) => item);
   }
 
-  /** Adds the item, or takes the place of the one with its key. */
+  /** Adds the item, or replaces the one with the same key. */
   push(item: T): void {
     const key = this.#keyOf(item);
     let entry = this.#index.get(key);
@@ -63,7 +63,7 @@ export class Heap<T> {
     return entry.item;
   }
 
-  /** Moves an entry up or down from a free position to where it belongs. */
+  /** Sifts an entry up or down from a vacant position. */
   #settle(entry: Entry<T>, from: number): void {
     const entries = this.#entries;
     let at = from;
@@ -82,7 +82,7 @@ export class Heap<T> {
     this.#move(entry, at);
   }
 
-  /** Returns the position that it leaves. */
+  /** Returns the vacated position. */
   #move(entry: Entry<T>, to: number): number {
     const from = entry.at;
     this.#entries[to] = entry;

@@ -51,4 +51,4 @@ test.each([
   ['fd00:1:0:0:0:0:0:0', 'fd00:1::'],
   ['10.0.0.1', '10.0.0.1'],
   ['None', 'None'],
-])('%s is spelt %s', (address, text) => expect(canonicalAddress(address)).toBe(text));
+])('the canonical form of %s is %s', (address, text) => expect(canonicalAddress(address)).toBe(text));

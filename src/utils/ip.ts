@@ -19,7 +19,7 @@ export function familyOfRange(cidr: string): IPFamily | undefined {
   return Number(prefix) <= widthOf(family) ? family : undefined;
 }
 
-/** The address's 4 or 16 bytes; undefined when it is not one. */
+/** The address's 4 or 16 bytes; undefined if it is invalid. */
 export function addressBytes(address: string): Uint8Array | undefined {
   if (isIPv4(address)) return Uint8Array.from(address.split('.'), Number);
   if (familyOf(address) !== 'IPv6') return undefined;
@@ -40,20 +40,20 @@ export function addressBytes(address: string): Uint8Array | undefined {
   return Uint8Array.from(all.flatMap((word) => [word >> 8, word & 0xff]));
 }
 
-/** The number an address is, for arithmetic; undefined when it is not one. */
+/** The address as an integer; undefined if it is invalid. */
 export function addressNumber(address: string): bigint | undefined {
   return addressBytes(address)?.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
 }
 
-/** The address that a number is, in its shortest spelling (RFC 5952 for IPv6). */
+/** Formats an integer as an address, in canonical form (RFC 5952 for IPv6). */
 export function addressText(value: bigint, family: IPFamily): string {
   if (family === 'IPv4') return [24n, 16n, 8n, 0n].map((by) => (value >> by) & 0xffn).join('.');
   const words = Array.from({ length: 8 }, (_, i) => ((value >> BigInt(112 - 16 * i)) & 0xffffn).toString(16));
-  // URL writes IPv6 addresses just so.
+  // URL serializes IPv6 addresses in that form.
   return new URL(`http://[${words.join(':')}]`).hostname.slice(1, -1);
 }
 
-/** One spelling for each address; a text that is none stays as it is. */
+/** Returns invalid input unchanged. */
 export function canonicalAddress(address: string): string {
   const family = familyOf(address);
   const value = addressNumber(address);
@@ -63,8 +63,8 @@ export function canonicalAddress(address: string): string {
 const octets = /^[0-9]+(?:\.[0-9]+){3}$/;
 
 /**
- * The address that a text has always been read as, in its one spelling: octets may begin with zeros, and an IPv4 address
- * in IPv6's clothes (::ffff:1.2.3.4) is itself. Undefined when it is not an address.
+ * Lenient legacy parsing: accepts octets with leading zeros and unwraps IPv4-mapped addresses (::ffff:1.2.3.4). Returns
+ * the canonical form, or undefined if the address is invalid.
  */
 export function looseAddress(text: string): string | undefined {
   if (isIPv4(text)) return text;
@@ -81,7 +81,6 @@ export function looseAddress(text: string): string | undefined {
 export const joinHostPort = (host: string, port: number): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** Bits of an address. */
 export const widthOf = (family: IPFamily): number => (family === 'IPv4' ? 32 : 128);
 
 /** Whether `cidr` contains `address`; false when either is malformed or the families differ. */

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { KeyedLock } from './keyed-lock.ts';
 
-it('does work of one key in order, whatever becomes of it, and that of others meanwhile', async () => {
+it('serializes work per key, even after a failure, and runs other keys concurrently', async () => {
   const lock = new KeyedLock();
   const log: string[] = [];
   const work =

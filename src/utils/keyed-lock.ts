@@ -1,4 +1,4 @@
-/** Does what concerns the same thing one after the other, in the order of calls. */
+/** A FIFO mutex per key. */
 export class KeyedLock {
   readonly #last = new Map<string, Promise<unknown>>();
 

@@ -1,4 +1,3 @@
-/** What clocks on the wall show. */
 export interface WallTime {
   readonly year: number;
   /** 1 to 12. */
@@ -8,7 +7,7 @@ export interface WallTime {
   readonly minute: number;
 }
 
-/** Time in a zone of the time zone database; absent, this process' own. Throws RangeError for a zone there is not. */
+/** Wall-clock time in an IANA time zone; by default the process's. Throws RangeError for an unknown zone. */
 export class LocalTime {
   readonly #format: Intl.DateTimeFormat;
 
@@ -32,21 +31,21 @@ export class LocalTime {
     return { year, month, day, hour, minute };
   }
 
-  /** When a day begins; months and days beyond the last count on. */
+  /** The start of a day. Months and days that are out of range roll over. */
   toMs(year: number, month: number, day: number): number {
     const wanted = Date.UTC(year, month - 1, day);
     const guess = wanted - this.offset(wanted);
-    // The offset at the guess may be another one than at the time that was looked up first.
+    // A DST change may lie between the guess and the first lookup.
     return wanted - this.offset(guess);
   }
 
-  /** Milliseconds by which the wall is ahead of UTC; zones differ from it by whole minutes. */
+  /** The UTC offset in milliseconds, assumed to be whole minutes. */
   offset(ms: number): number {
     const { year, month, day, hour, minute } = this.at(ms);
     return Date.UTC(year, month - 1, day, hour, minute) - Math.floor(ms / 60_000) * 60_000;
   }
 
-  /** As RFC 3339 has it: "2026-01-01T05:00:00+05:00". */
+  /** RFC 3339: "2026-01-01T05:00:00+05:00". */
   format(ms: number): string {
     const offset = this.offset(ms) / 60_000;
     const local = new Date(ms + offset * 60_000).toISOString().slice(0, 19);
@@ -57,11 +56,11 @@ export class LocalTime {
   }
 }
 
-/** Names of three letters that the time zone database has; ICU knows more of them. */
+/** The three-letter names in the IANA database. ICU accepts more. */
 const shortNames = /^(?:CET|EET|EST|GMT|HST|MET|MST|PRC|ROC|ROK|UCT|UTC|WET)$/;
 
 function isTimeZone(name: string): boolean {
-  // What else ICU takes are offsets, and names in any case.
+  // ICU also accepts offsets, and ignores case.
   if (!/^[A-Z]/.test(name) || (/^[A-Z]{3}$/.test(name) && !shortNames.test(name))) return false;
   try {
     const { timeZone } = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions();
@@ -71,7 +70,7 @@ function isTimeZone(name: string): boolean {
   }
 }
 
-/** Why a text names no time zone, as Go's time.LoadLocation says it; undefined where it names one. */
+/** The error of Go's time.LoadLocation for an invalid name; undefined for a valid one. */
 export function timeZoneProblem(name: string): string | undefined {
   if (name === '' || name === 'Local') return undefined;
   if (name.includes('..') || /^[/\\]/.test(name)) return 'time: invalid location name';

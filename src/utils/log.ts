@@ -24,7 +24,7 @@ const standardError = {
   },
 };
 
-/** Writes one plain line wherever the log goes: a command's last words, which a person reads. */
+/** Writes a plain-text line to the log's destinations, for a command's final message to the user. */
 export const logPlain = (text: string): void => standardError.write(`${text}\n`);
 
 /** A logger that writes JSON lines to standard error. Components take a child: `log.child({ component: 'scheduler' })`. */

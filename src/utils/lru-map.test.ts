@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { LruMap } from './lru-map.ts';
 
-it('drops what was not used for longest, and says so', () => {
+it('evicts the least recently used entry and reports it', () => {
   const dropped: number[] = [];
   const map = new LruMap<string, number>(2, (value) => dropped.push(value));
   map.set('a', 1);

@@ -61,7 +61,7 @@ export class LruMap<K, V> {
     for (const key of this.#entries.keys()) this.delete(key);
   }
 
-  /** A copy, the one not used for longest first. */
+  /** A copy, least recently used first. */
   entries(): [K, V][] {
     const entries: [K, V][] = [];
     for (let entry = this.#oldest; entry; entry = entry.newer) entries.push([entry.key, entry.value]);

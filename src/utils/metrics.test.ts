@@ -7,7 +7,7 @@ const lines = (family: { render(lines: string[]): void }): string[] => {
   return all;
 };
 
-test('counts by labels, quoted', () => {
+test('renders counters with escaped label values', () => {
   const values = new Values('counter', 'things_total', 'Things.');
   expect(lines(values)).toEqual([]);
   values.add(labelText({ a: 'x"y\n', b: 1 }));
@@ -20,7 +20,7 @@ test('counts by labels, quoted', () => {
   ]);
 });
 
-test('ranges count what is in those below too', () => {
+test('histogram buckets are cumulative', () => {
   const histogram = new Histogram('t_seconds', 'Times.', [1, 2]);
   for (const value of [0.5, 1, 1.5, 7]) histogram.observe('k="v"', value);
   expect(lines(histogram).slice(2)).toEqual([

@@ -1,10 +1,10 @@
-/** Numbers about a process in Prometheus' text format, https://prometheus.io/docs/instrumenting/exposition_formats/ */
+/** Metrics in the Prometheus text format: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 export type Labels = Readonly<Record<string, string | number>>;
 
-/** Distinct sets of labels that a family keeps; what comes after them is not counted. */
+/** Maximum label sets per family. Further series are dropped. */
 const MAX_SERIES = 10_000;
 
 export interface Family {
@@ -18,7 +18,7 @@ export function metricsText(...families: readonly (Family | undefined)[]): strin
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
-/** `a="x",b="y"` with the values quoted as the format wants it. */
+/** Formats labels as `a="x",b="y"`, with values escaped. */
 export function labelText(labels: Labels): string {
   return Object.entries(labels)
     .map(([name, value]) => `${name}="${String(value).replace(/[\\"\n]/g, (c) => (c === '\n' ? '\\n' : `\\${c}`))}"`)
@@ -32,12 +32,12 @@ export function header(lines: string[], name: string, type: 'counter' | 'gauge' 
   lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`);
 }
 
-/** One number of a family. What is counted often keeps hold of it and looks nothing up. */
+/** The value of one series. Hot paths keep it to avoid a lookup. */
 export interface Cell {
   value: number;
 }
 
-/** Counts or measures by labels. */
+/** A counter or gauge family. */
 export class Values implements Family {
   readonly #name: string;
   readonly #type: 'counter' | 'gauge';
@@ -50,7 +50,7 @@ export class Values implements Family {
     this.#help = help;
   }
 
-  /** `labels` as `labelText` has them. */
+  /** `labels` comes from `labelText`. */
   add(labels: string, amount = 1): void {
     this.of(labels).value += amount;
   }
@@ -59,7 +59,7 @@ export class Values implements Family {
     this.of(labels).value = value;
   }
 
-  /** The number of these labels, 0 at first; one that nobody sees where there are too many. */
+  /** Gets or creates a series. Above the series limit, returns a cell that is not exported. */
   of(labels: string): Cell {
     const found = this.#values.get(labels);
     if (found) return found;
@@ -68,12 +68,11 @@ export class Values implements Family {
     return cell;
   }
 
-  /** Forgets one number. */
   delete(labels: string): void {
     this.#values.delete(labels);
   }
 
-  /** Forgets all numbers: for gauges that are filled anew when somebody looks. */
+  /** For gauges that are recomputed on each scrape. */
   clear(): void {
     this.#values.clear();
   }
@@ -85,14 +84,14 @@ export class Values implements Family {
   }
 }
 
-/** How values are spread over ranges, for one set of labels. */
+/** One series of a histogram. */
 export class Distribution {
   count = 0;
   sum = 0;
   readonly #bounds: readonly number[];
   readonly #inRange: Uint32Array;
 
-  /** `bounds`: the upper ends of the ranges, the least first. */
+  /** `bounds`: the buckets' upper bounds, ascending. */
   constructor(bounds: readonly number[]) {
     this.#bounds = bounds;
     this.#inRange = new Uint32Array(bounds.length);
@@ -106,7 +105,7 @@ export class Distribution {
     if (i < this.#bounds.length) this.#inRange[i] = (this.#inRange[i] ?? 0) + 1;
   }
 
-  /** `from`: leaves the ranges below out. */
+  /** Omits buckets with a bound below `from`. */
   render(lines: string[], name: string, labels: string, from = 0): void {
     const first = labels === '' ? '' : `${labels},`;
     let below = 0;
@@ -122,7 +121,6 @@ export class Distribution {
   }
 }
 
-/** Distributions by labels. */
 export class Histogram implements Family {
   readonly #name: string;
   readonly #help: string;
@@ -139,7 +137,7 @@ export class Histogram implements Family {
     this.of(labels).observe(value);
   }
 
-  /** The distribution of these labels; one that nobody sees where there are too many. */
+  /** Gets or creates a series. Above the series limit, returns one that is not exported. */
   of(labels: string): Distribution {
     const found = this.#values.get(labels);
     if (found) return found;
@@ -155,17 +153,14 @@ export class Histogram implements Family {
   }
 }
 
-/** Upper ends of ranges that Prometheus' clients have where none are given. */
+/** The default buckets of Prometheus clients. */
 export const defaultBounds: readonly number[] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-/** Upper ends of ranges: `count` of them, each `factor` times the one before. */
+/** Exponential bucket bounds. */
 export const exponential = (start: number, factor: number, count: number): readonly number[] =>
   Array.from({ length: count }, (_, i) => start * factor ** i);
 
-/**
- * What a process tells of itself: families by name, each made once, by the component that counts. Whoever asks for one
- * that is there gets it, so that the parts of a process share them.
- */
+/** A process's metric families by name. Requesting an existing name returns that family, so components can share it. */
 export class Registry implements Family {
   readonly #families = new Map<string, Values | Histogram>();
   readonly #others: Family[] = [];
@@ -186,7 +181,7 @@ export class Registry implements Family {
     return made;
   }
 
-  /** Families that are computed when somebody looks. */
+  /** Adds a family that is computed on each scrape. */
   add(family: Family): void {
     this.#others.push(family);
   }

@@ -18,7 +18,7 @@ test('a new file is private, and so is a directory made for it', () => {
   expect(statSync(join(dir, 'new')).mode & 0o777).toBe(0o700);
 });
 
-test('the new text takes the place of the old file in one step', () => {
+test('replaces the file atomically', () => {
   const file = join(dir, 'file');
   writeFileSync(file, 'old');
   const before = statSync(file).ino;
@@ -27,7 +27,7 @@ test('the new text takes the place of the old file in one step', () => {
   expect(statSync(file).ino).not.toBe(before);
 });
 
-test('a file with this text is left alone', () => {
+test('does not rewrite unchanged content', () => {
   const file = join(dir, 'file');
   replaceFile(file, 'text');
   const before = statSync(file);
@@ -35,7 +35,7 @@ test('a file with this text is left alone', () => {
   expect(statSync(file).ino).toBe(before.ino);
 });
 
-test('what cannot be written leaves nothing behind', () => {
+test('a failed write leaves no temporary file', () => {
   const file = join(dir, 'taken');
   mkdirSync(join(file, 'inside'), { recursive: true });
   expect(() => replaceFile(file, 'text')).toThrow('EISDIR');

@@ -4,8 +4,8 @@ import { fsyncPath } from './fsync.ts';
 import { makeDirectorySync } from './make-directory.ts';
 
 /**
- * Writes a file with mode 0600, all or nothing: whoever is killed while writing, or finds the disk full, leaves the
- * old file as it was. A file that has the text already is not written again.
+ * Atomically writes a file with mode 0600: a crash or a full disk leaves the old file intact. Does nothing if the
+ * content is unchanged.
  */
 export function replaceFile(path: string, text: string): void {
   if (contentOf(path) === text) return;

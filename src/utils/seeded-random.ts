@@ -1,4 +1,4 @@
-/** Numbers in [0, 1) that look random and are the same for the same seed (mulberry32). */
+/** A seeded PRNG (mulberry32) with values in [0, 1). */
 export function seededRandom(seed: number): () => number {
   let state = seed;
   return () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Slab } from './slab.ts';
 
-test('buffers keep what was written to them, whatever else is cut', () => {
+test('later allocations do not overwrite earlier buffers', () => {
   const slab = new Slab();
   const texts = Array.from({ length: 500 }, (_, i) => `${i} ä€𝄞 `.repeat(i * 7));
   const written = texts.map((text) => slab.write([text]).bytes);

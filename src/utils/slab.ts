@@ -1,16 +1,16 @@
 const SLAB_BYTES = 256 * 1024;
-/** Longer ones are not worth the rest of a slab that they would leave unused. */
+/** Larger buffers are allocated separately, because they would waste the rest of a slab. */
 const LARGEST = SLAB_BYTES / 4;
 
 /**
- * Buffers that live briefly and go together, cut from larger pieces of memory: to V8 each piece is one thing to keep
- * and to free, where each buffer would be. A piece lives as long as any buffer cut from it.
+ * A slab allocator for short-lived buffers that are freed together. V8 then tracks one allocation per slab instead of
+ * one per buffer. A slab lives as long as any of its buffers.
  */
 export class Slab {
   #memory = Buffer.alloc(0);
   #at = 0;
 
-  /** Not filled: whoever takes it writes all of it. */
+  /** Returns uninitialized memory, which the caller must overwrite. */
   take(length: number): Buffer {
     if (length > LARGEST) return Buffer.allocUnsafeSlow(length);
     this.#reserve(length);
@@ -20,8 +20,8 @@ export class Slab {
   }
 
   /**
-   * Several texts or their bytes, one after the other, as UTF-8: putting long texts together first would copy them.
-   * `ends` says at which byte each of them ends.
+   * Writes strings (as UTF-8) and bytes back to back, without the copy that concatenation would make. `ends` has the
+   * end offset of each.
    */
   write(texts: readonly (string | Uint8Array)[]): { readonly bytes: Buffer; readonly ends: readonly number[] } {
     let most = 0;

@@ -4,7 +4,7 @@ import { SortedMap } from './sorted-map.ts';
 
 const key = fc.string({ unit: fc.constantFrom('a', 'b', '/', '0', 'z'), minLength: 1, maxLength: 4 });
 
-test('behaves as a map sorted anew each time', () => {
+test('matches a Map whose keys are sorted for each query', () => {
   const step = fc.record({ do: fc.constantFrom('set' as const, 'set' as const, 'delete' as const), key });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 2000 }), key, key, fc.nat(50), (steps, start, end, limit) => {

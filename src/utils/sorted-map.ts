@@ -1,11 +1,11 @@
-/** Where a full chunk is split; inserting moves at most so many references. */
+/** Chunks are split at this size, which bounds the cost of an insert. */
 const LARGEST = 128;
 
 type Before = (a: string, b: string) => boolean;
 
 /**
- * String keys in order, with inserts and deletes that cost little however many there are: a list of sorted chunks, as a
- * B-tree of two levels. The order is that of UTF-16 units, which for keys of ASCII is byte order, or `before`.
+ * A map with ordered string keys and cheap inserts and deletes: a list of sorted chunks, like a two-level B-tree. Keys
+ * are ordered by `before`, by default by UTF-16 code units, which is byte order for ASCII.
  */
 export class SortedMap<V> {
   readonly #before: Before;
@@ -84,7 +84,7 @@ export class SortedMap<V> {
     if (chunk.length > LARGEST) this.#chunks.splice(c + 1, 0, chunk.splice(LARGEST >> 1));
   }
 
-  /** The chunk that holds the key or would: the last one that starts at or before it. */
+  /** The last chunk that starts at or before the key. */
   #chunkOf(key: string): number {
     let low = 0;
     let high = this.#chunks.length;

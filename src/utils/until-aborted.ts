@@ -1,4 +1,4 @@
-/** Waits for work that cannot be stopped; rejects with the signal's reason when nobody wants its result any more. */
+/** Awaits work that cannot be cancelled. Rejects with the signal's reason on abort. */
 export function untilAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   if (signal.aborted) {
     work.catch(() => {});

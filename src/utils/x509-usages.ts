@@ -1,4 +1,4 @@
-/** What a certificate may be used for, in the words of the certificates API (certificates.k8s.io). */
+/** Key usages, with the names of certificates.k8s.io. */
 import * as der from './der.ts';
 
 /** In the order of their bits. */
@@ -36,7 +36,7 @@ export type ExtendedKeyUsage = keyof typeof extendedOids;
 const isKeyUsage = (usage: string): usage is KeyUsage => keyUsages.some((known) => known === usage);
 const isExtendedUsage = (usage: string): usage is ExtendedKeyUsage => Object.hasOwn(extendedOids, usage);
 
-/** Tells the two kinds of usages apart. Throws for words that are neither. */
+/** Splits usages into key usages and extended key usages. Throws for unknown ones. */
 export function sortUsages(words: readonly string[]): {
   readonly usages: readonly KeyUsage[];
   readonly extendedUsages: readonly ExtendedKeyUsage[];
@@ -59,7 +59,7 @@ export function encodeKeyUsages(usages: readonly KeyUsage[]): Buffer {
   return der.bitString(Buffer.from(bytes), unused);
 }
 
-/** Object identifiers of extended usages, each once. */
+/** Deduplicated OIDs of the extended key usages. */
 export function extendedKeyUsageOids(usages: readonly ExtendedKeyUsage[]): string[] {
   const wanted = new Set(usages.map((usage) => extendedOids[usage]));
   return [...new Set(Object.values(extendedOids))].filter((oid) => wanted.has(oid));

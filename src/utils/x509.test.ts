@@ -27,7 +27,7 @@ function authority() {
 }
 
 describe('certificates', () => {
-  test('an authority signs what OpenSSL reads and verifies', () => {
+  test('OpenSSL parses and verifies a certificate signed by a CA', () => {
     const pair = authority();
     const ca = loadCa(pair);
     const owner = generateKey();
@@ -61,7 +61,7 @@ describe('certificates', () => {
     expect(ca.notAfter).toBe(now + 30 * year);
   });
 
-  test('a request comes back as it was made', () => {
+  test('a CSR round-trips', () => {
     const key = generateKey();
     const request = parseCertificateRequest(
       createCertificateRequest({
@@ -80,7 +80,7 @@ describe('certificates', () => {
     expect(request.publicKey.equals(key.publicKey)).toBe(true);
   });
 
-  test('a request that somebody else signed is refused', () => {
+  test('rejects a CSR signed with another key', () => {
     const text = createCertificateRequest({
       subject: { commonName: 'a', organizations: [] },
       publicKey: generateKey().publicKey,

@@ -17,7 +17,7 @@ import { type ExtendedKeyUsage, encodeKeyUsages, extendedKeyUsageOids, type KeyU
 export interface Subject {
   readonly commonName: string;
   readonly organizations: readonly string[];
-  /** What else the name says: its attributes' types, as object identifiers, and values. */
+  /** Other subject attributes, as OID and value. */
   readonly further?: readonly (readonly [type: string, value: string])[];
 }
 
@@ -37,9 +37,9 @@ export interface KeyPair {
 
 export interface CertificateOptions {
   readonly subject: Subject;
-  /** Of the new certificate's owner. */
+  /** The subject's public key. */
   readonly publicKey: KeyObject;
-  /** Who signs; absent: the owner itself, with `signingKey` its private key. */
+  /** If absent, the certificate is self-signed and `signingKey` is the subject's private key. */
   readonly issuer?: { readonly subject: Buffer; readonly keyId: Buffer };
   readonly signingKey: KeyObject;
   /** Milliseconds since the epoch. */
@@ -64,7 +64,7 @@ const oids = {
   rsaPss: '1.2.840.113549.1.1.10',
   extensionRequest: '1.2.840.113549.1.9.14',
 } as const;
-/** A new P-256 key: made and used in well under a millisecond, where RSA takes a hundred. */
+/** P-256, because it takes well under a millisecond where RSA takes a hundred. */
 export function generateKey(): { publicKey: KeyObject; privateKey: KeyObject } {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' });
 }
@@ -74,7 +74,7 @@ export function privateKeyPem(key: KeyObject): string {
   return pkcs8.toString();
 }
 
-/** Attributes that go into a certificate, in this order; what else a request names does not. */
+/** The subject attributes copied from a CSR into a certificate, in order. */
 const nameOrder: readonly string[] = [
   '2.5.4.6', // country
   oids.organization,
@@ -222,7 +222,7 @@ export function createCertificate(options: CertificateOptions): string {
     extension(oids.basicConstraints, der.sequence(...(isCa ? [der.boolean(true)] : [])), true),
     ...(isCa ? [extension(oids.subjectKeyId, der.octetString(keyId))] : []),
     extension(oids.authorityKeyId, der.sequence(der.encode(0x80, issuer?.keyId ?? keyId))),
-    // Nothing but these names says whose it is where the subject is empty.
+    // subjectAltName is critical if the subject is empty.
     ...(hasNames(names) ? [extension(oids.subjectAltName, encodeAltNames(names), name.length === 2)] : []),
   ];
   const content = der.sequence(
@@ -238,16 +238,15 @@ export function createCertificate(options: CertificateOptions): string {
   return pem('CERTIFICATE', signed(content, signingKey));
 }
 
-/** A certificate authority, ready to sign. */
 export interface CertificateAuthority {
   readonly subject: Buffer;
   readonly keyId: Buffer;
   readonly key: KeyObject;
-  /** Milliseconds since the epoch; nothing it signs outlives it. */
+  /** Milliseconds since the epoch. Caps the expiry of issued certificates. */
   readonly notAfter: number;
 }
 
-/** Reads an authority from PEM texts. Throws where they are malformed. */
+/** Throws for malformed PEM. */
 export function loadCa(pair: KeyPair): CertificateAuthority {
   const bytes = unpem(pair.cert, 'CERTIFICATE');
   const certificate = bytes && der.children(der.decode(bytes))[0];
@@ -273,7 +272,7 @@ function decodeTime(element: der.Element): number {
   return ms;
 }
 
-/** What a PKCS#10 request asks for; its signature has been checked. */
+/** A PKCS#10 request whose signature has been verified. */
 export interface CertificateRequest {
   readonly subject: Subject;
   readonly names: SubjectAltNames;
@@ -299,7 +298,7 @@ export function parseCertificateRequest(text: string): CertificateRequest {
   return { subject: decodeName(subject), names: requestedNames(attributes), publicKey };
 }
 
-/** What Go's crypto/x509 says, whose words the API server's clients see. */
+/** The messages of Go's crypto/x509, which API clients see. */
 const mismatches: Readonly<Record<string, string>> = {
   rsa: 'crypto/rsa: verification error',
   ec: 'x509: ECDSA verification failure',
@@ -331,7 +330,7 @@ const sha2Bytes: Readonly<Record<string, number>> = {
   '2.16.840.1.101.3.4.2.3': 64,
 };
 
-/** Of RSASSA-PSS (RFC 4055) Go knows SHA-2 with the same hash in MGF1 and a salt of the hash's length, and no other. */
+/** Go accepts RSASSA-PSS (RFC 4055) only with SHA-2, the same hash in MGF1, and a salt of the hash's length. */
 function pssDigestOf(algorithm: der.Element): string | undefined {
   const { type, parameters } = algorithmIdentifier(algorithm);
   if (type !== oids.rsaPss || !parameters) return undefined;
