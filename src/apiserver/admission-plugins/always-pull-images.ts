@@ -9,7 +9,7 @@ const lists = ['initContainers', 'containers', 'ephemeralContainers'] as const;
 const containersOf = (spec: Pod['spec']): readonly (Container | EphemeralContainer)[] =>
   lists.flatMap((list): readonly (Container | EphemeralContainer)[] => spec[list] ?? []);
 
-/** An update that brings no image is none of the plugin's business. */
+/** Updates that add no image are ignored. */
 function bringsNoImage(request: AdmissionRequest): boolean {
   if (request.operation !== 'UPDATE') return false;
   const known = new Set(containersOf(oldObjectOf<Pod>(request).spec).map(({ image }) => image));
@@ -17,8 +17,7 @@ function bringsNoImage(request: AdmissionRequest): boolean {
 }
 
 /**
- * Every image is pulled anew, with the pod's credentials: nobody runs another tenant's private image because it happens
- * to be on the node.
+ * Forces imagePullPolicy Always, so that a pod cannot run another tenant's cached private image without credentials.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#alwayspullimages
  */
 export function alwaysPullImages(): AdmissionPlugin {
@@ -30,7 +29,7 @@ export function alwaysPullImages(): AdmissionPlugin {
     admit(request) {
       if (bringsNoImage(request)) return;
       const { spec } = mutableOf<Pod>(request);
-      // What containers and volumes are may be shared; they are replaced, not changed.
+      // Containers and volumes may be shared, so copy them instead of mutating.
       for (const list of lists)
         if (spec[list]) Object.assign(spec, { [list]: spec[list].map((c) => ({ ...c, imagePullPolicy: 'Always' })) });
       if (spec.volumes?.some(({ image }) => image))
@@ -52,7 +51,7 @@ export function alwaysPullImages(): AdmissionPlugin {
       });
       if (found.length === 0) return;
       const texts = found.map((one) => admissionForbidden(request, aggregate([one])).message);
-      // Kubernetes loses the status of several errors on their way, and of one as well.
+      // Kubernetes aggregates these errors, which loses their status even if there is only one.
       throw errors.unknown(texts.length === 1 ? (texts[0] ?? '') : `[${texts.join(', ')}]`);
     },
   };

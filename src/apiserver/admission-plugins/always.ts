@@ -1,10 +1,10 @@
 import { admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
-/** Lets everything through: of use in lists of plugins alone. */
+/** A no-op, so that the name is valid in plugin lists. */
 export const alwaysAdmit = (): AdmissionPlugin => ({ name: 'AlwaysAdmit', handles: () => false });
 
-/** Refuses whatever would change something, for tests. */
+/** Rejects all writes, for tests. */
 export function alwaysDeny(): AdmissionPlugin {
   const deny = (request: AdmissionRequest) => {
     throw admissionForbidden(request, 'admission control is denying all modifications');

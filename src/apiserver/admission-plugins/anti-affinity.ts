@@ -5,7 +5,7 @@ import type { AdmissionPlugin } from '../interfaces/admission.ts';
 const hostname = 'kubernetes.io/hostname';
 
 /**
- * No pod keeps others off more than its node: a whole zone, for one.
+ * Restricts required pod anti-affinity to the hostname topology, so that one pod cannot block a whole zone.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#limitpodhardantiaffinitytopology
  */
 export function limitPodHardAntiAffinityTopology(): AdmissionPlugin {

@@ -56,18 +56,18 @@ export interface PluginDependencies {
   readonly clock: Clock;
   readonly random: () => number;
   readonly registry?: Registry;
-  /** Plugins that have folders of their own. */
+  /** Plugins implemented in other folders. */
   readonly others: Readonly<Partial<Record<PluginName, () => AdmissionPlugin>>>;
-  /** What Kubernetes' storage checks, between the plugins that change objects and those that look at the result. */
+  /** Checks that Kubernetes makes in its storage layer, between mutating and validating admission. */
   readonly beforeValidation: AdmissionPlugin;
 }
 
-/** For each attempt to have images reviewed; kube-apiserver's. Milliseconds. */
+/** Timeout of each ImageReview attempt, as in kube-apiserver. */
 const REVIEW_MS = 30_000;
 
 /**
- * The plugins of the settings in Kubernetes' order. JobValidation has a name and nothing to do: it is about Jobs that are
- * given PodGroups, which v1.36 does only where its feature gate WorkloadWithJob is on.
+ * Builds the enabled plugins in Kubernetes' order. JobValidation is a no-op: it concerns Jobs with PodGroups, which
+ * v1.36 has only with the WorkloadWithJob feature gate.
  */
 export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugin[] {
   const { readers, settings, authorizer, clock, random, others } = parts;

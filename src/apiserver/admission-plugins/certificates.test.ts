@@ -23,7 +23,7 @@ const only: Authorizer = {
   }),
 };
 
-test('approving and signing take the right to, for the signer', async () => {
+test('approving and signing require permission on the signer', async () => {
   const plugins = [certificateApproval(only), certificateSigning(only)];
   const update = (sub: string, signer: string, status: object = {}): TestRequest => ({
     resource: `${resource.replace('.', `/${sub}.`)}`,
@@ -47,7 +47,7 @@ test('approving and signing take the right to, for the signer', async () => {
   );
 });
 
-test('nobody becomes system:masters by certificate', async () => {
+test('rejects client certificate requests for system:masters', async () => {
   const plugins = [certificateSubjectRestriction()];
   const create = (object: object) => runPlugins(plugins, { resource, kind, object });
   await create(csr('kubernetes.io/kube-apiserver-client', ['devs']));

@@ -10,7 +10,7 @@ import type { Authorizer } from '../interfaces/authorizer.ts';
 
 const group = 'certificates.k8s.io';
 
-/** Whether the user may do `verb` to the signer, or to all signers of its domain. */
+/** Whether the user has `verb` on the signer or on its domain's wildcard. */
 async function maySign(
   request: AdmissionRequest,
   authorizer: Authorizer,
@@ -59,14 +59,14 @@ function signerCheck(
 }
 
 /**
- * Approving takes the right to approve for the request's signer.
+ * Approving a CSR requires the verb approve on its signer.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#certificateapproval
  */
 export const certificateApproval = (authorizer: Authorizer): AdmissionPlugin =>
   signerCheck('CertificateApproval', 'approval', 'approve', authorizer, () => true);
 
 /**
- * Putting a certificate into a request takes the right to sign for its signer.
+ * Setting a CSR's certificate requires the verb sign on its signer.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#certificatesigning
  */
 export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin =>
@@ -75,15 +75,15 @@ export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin =>
       objectOf<CertificateSigningRequest>(request).status,
       oldObjectOf<CertificateSigningRequest>(request).status,
     ];
-    // Failing a request is the signer's word too.
+    // Marking a request Failed also requires the verb sign.
     return (
       now?.certificate !== before?.certificate || !isDeepStrictEqual(now?.conditions ?? [], before?.conditions ?? [])
     );
   });
 
 /**
- * Trust bundles of a signer are published by who may attest for it. Kubernetes v1.36 serves them to those who ask for
- * its beta versions only.
+ * Writing a signer's ClusterTrustBundle requires the verb attest. Kubernetes v1.36 serves the kind only if its beta API
+ * is enabled.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#clustertrustbundleattest
  */
 export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugin {
@@ -95,7 +95,7 @@ export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugi
       resource === 'clustertrustbundles' &&
       subresource === '',
     async validate(request) {
-      // The resource names the kind, which the model does not have.
+      // Cast, because the type model has no ClusterTrustBundle.
       const { signerName = '' } =
         (request.object as { readonly spec?: { readonly signerName?: string } } | undefined)?.spec ?? {};
       if (signerName !== '' && !(await maySign(request, authorizer, 'attest', signerName)))
@@ -105,7 +105,7 @@ export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugi
 }
 
 /**
- * Nobody gets a client certificate of system:masters.
+ * Rejects client certificate requests for system:masters.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#certificatesubjectrestriction
  */
 export function certificateSubjectRestriction(): AdmissionPlugin {

@@ -5,9 +5,8 @@ import type { AdmissionPlugin } from '../interfaces/admission.ts';
 const keys = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'] as const;
 
 /**
- * Pods stay for five minutes on a node that is not ready or not reachable, unless they say otherwise.
+ * Adds default tolerations for not-ready and unreachable nodes. The arguments are their tolerationSeconds.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#defaulttolerationseconds
- * Seconds: on a node that is not ready, and on one that is not reachable.
  */
 export function defaultTolerationSeconds(notReady = 300, unreachable = 300): AdmissionPlugin {
   const seconds = { 'node.kubernetes.io/not-ready': notReady, 'node.kubernetes.io/unreachable': unreachable } as const;

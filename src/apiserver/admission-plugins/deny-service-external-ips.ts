@@ -3,7 +3,7 @@ import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
- * No service takes over addresses of its own choice, which may be somebody else's.
+ * Rejects new externalIPs, with which a Service could intercept traffic to any address.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#denyserviceexternalips
  */
 export function denyServiceExternalIPs(): AdmissionPlugin {

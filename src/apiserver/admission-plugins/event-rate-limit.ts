@@ -14,11 +14,9 @@ type LimitType = (typeof limitTypes)[number];
 
 export interface EventLimit {
   readonly type: LimitType;
-  /** Events a second in the long run. */
   readonly qps: number;
-  /** Events at once. */
   readonly burst: number;
-  /** Of how many namespaces, users or objects the count is kept. */
+  /** Number of namespaces, users or objects whose buckets are kept. */
   readonly cacheSize?: number;
 }
 
@@ -36,7 +34,7 @@ const kind = configKind<{ readonly limits?: readonly Partial<EventLimit>[] }>('C
   },
 });
 
-/** The plugin's part of the admission configuration. Throws a ConfigurationError. */
+/** Reads the plugin's configuration. Throws a ConfigurationError. */
 export function readEventLimits(configurations: PluginConfigurations): readonly EventLimit[] {
   const { limits = [] } = configurations.of(name, kind) ?? {};
   const found: FieldError[] = [];
@@ -57,12 +55,12 @@ export function readEventLimits(configurations: PluginConfigurations): readonly 
   return read;
 }
 
-/** Counts of one limit: a bucket a key, that fills up as time goes. */
+/** A token bucket per key. */
 class Limiter {
   readonly type: LimitType;
   readonly #limit: EventLimit;
   readonly #clock: Clock;
-  /** In order of their last use. */
+  /** In LRU order. */
   readonly #buckets = new Map<string, { tokens: number; at: number }>();
 
   constructor(limit: EventLimit, clock: Clock) {
@@ -90,7 +88,7 @@ class Limiter {
 }
 
 /**
- * Events come no faster than the limits say.
+ * Rate-limits Events.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#eventratelimit
  */
 export function eventRateLimit(limits: readonly EventLimit[], clock: Clock): AdmissionPlugin {
@@ -119,7 +117,7 @@ function keyOf(type: LimitType, request: AdmissionRequest): string {
   if (type === 'Namespace') return request.target.namespace;
   if (type === 'User') return request.context.user.name;
   if (type === 'Server') return '';
-  // An event of events.k8s.io has the same under other names.
+  // events.k8s.io has other names for these fields.
   const event = objectOf<Event & Pick<NewEvent, 'regarding' | 'deprecatedSource'>>(request);
   const [source, of] = [event.source ?? event.deprecatedSource, event.involvedObject ?? event.regarding];
   return [source?.component, source?.host, of?.kind, of?.namespace, of?.name, of?.uid, of?.apiVersion].join('');

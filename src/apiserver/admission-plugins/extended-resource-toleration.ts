@@ -5,12 +5,12 @@ import { mutableOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import { withTolerations } from './tolerations.ts';
 
-/** Whether a resource is one that nodes advertise beside those of Kubernetes: "example.com/gpu". */
+/** Whether the name is an extended resource, such as "example.com/gpu". */
 const isExtended = (name: string): boolean =>
   !isNative(name) && !name.startsWith('requests.') && qualifiedNameProblems(`requests.${name}`).length === 0;
 
 /**
- * Pods that ask for an extended resource may run on nodes that are tainted with its name.
+ * Adds a toleration for each extended resource that a pod requests.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#extendedresourcetoleration
  */
 export function extendedResourceToleration(): AdmissionPlugin {

@@ -9,17 +9,17 @@ import { readTolerationRestrictions, type TolerationRestrictions } from './pod-t
 import { type LimitedResource, readLimitedResources } from './quota/configuration.ts';
 import { readWebhookCredentials, type WebhookCredentials } from './webhook-credentials.ts';
 
-/** kube-apiserver's flags about admission, by their names. */
+/** kube-apiserver's admission flags. */
 export interface AdmissionFlags {
   readonly enableAdmissionPlugins?: readonly string[];
   readonly disableAdmissionPlugins?: readonly string[];
   readonly admissionControlConfigFile?: string;
-  /** Seconds that pods stay on a node that is not ready or not reachable, unless they say otherwise. */
+  /** Default tolerationSeconds for not-ready and unreachable nodes. */
   readonly defaultNotReadyTolerationSeconds?: number;
   readonly defaultUnreachableTolerationSeconds?: number;
 }
 
-/** Which plugins work, and how. */
+/** The enabled plugins and their configuration. */
 export interface AdmissionSettings {
   readonly plugins: ReadonlySet<PluginName>;
   readonly notReadyTolerationSeconds?: number;
@@ -35,8 +35,8 @@ export interface AdmissionSettings {
 }
 
 /**
- * Reads the file that the flags name, as far as it is about plugins that work. `on`: those that work unless they are
- * disabled. Throws a ConfigurationError for what makes no sense, in words that name flag, file and plugin.
+ * Reads the configuration of the enabled plugins; `on` is the default set. Throws a ConfigurationError that names the
+ * flag, file and plugin.
  */
 export function readAdmissionFlags(flags: AdmissionFlags, on: ReadonlySet<PluginName>): AdmissionSettings {
   const { admissionControlConfigFile: file } = flags;

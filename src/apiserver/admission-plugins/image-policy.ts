@@ -12,16 +12,16 @@ import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.
 const name = 'ImagePolicyWebhook';
 const auditPrefix = 'imagepolicywebhook.image-policy.k8s.io/';
 const failedOpen = 'alpha.image-policy.k8s.io/failed-open';
-/** Answers that are remembered. */
+/** Size of the response cache. */
 const MAX_RESPONSES = 1024;
 
 export interface ImagePolicySettings {
   readonly kubeconfig: WebhookKubeconfig;
-  /** How long answers are good, before the first retry, in milliseconds; 0: answers are asked for every time. */
+  /** Cache TTLs and the initial retry backoff. A TTL of 0 disables caching. */
   readonly allowTtlMs: number;
   readonly denyTtlMs: number;
   readonly retryBackoffMs: number;
-  /** What becomes of pods while nobody answers. */
+  /** Whether to admit pods when the webhook fails. */
   readonly defaultAllow: boolean;
 }
 
@@ -31,7 +31,7 @@ interface Decoded extends Omit<ImagePolicySettings, 'kubeconfig'> {
   readonly file: string;
 }
 
-/** The plugin's part of the admission configuration, which has no kind. Throws a ConfigurationError. */
+/** Reads the plugin's configuration, which has no kind. Throws a ConfigurationError. */
 export function readImagePolicy(configurations: PluginConfigurations): ImagePolicySettings | undefined {
   const decoded = configurations.check(name, decode);
   if (!decoded) return undefined;
@@ -58,7 +58,7 @@ function decode(value: unknown): Decoded {
   };
 }
 
-/** 0 stands for the usual, -1 turns it off. In milliseconds. */
+/** Returns milliseconds. 0 selects the default and -1 disables. */
 function duration(
   value: unknown,
   field: string,
@@ -84,16 +84,16 @@ interface Answer {
 export interface ImagePolicyOptions {
   readonly settings: ImagePolicySettings;
   readonly clock: Clock;
-  /** Posts a review; resolves with the JSON of the answer. */
+  /** Posts an ImageReview and resolves with the parsed response. */
   readonly ask: (review: object) => Promise<unknown>;
 }
 
 /**
- * A webhook says which images may run.
+ * Admits pods whose images a webhook allows.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#imagepolicywebhook
  */
 export function imagePolicyWebhook({ settings, clock, ask }: ImagePolicyOptions): AdmissionPlugin {
-  /** By what was asked, in order of their last use. */
+  /** By review spec. */
   const answers = new LruMap<string, { readonly answer: Answer; readonly until: number }>(MAX_RESPONSES);
 
   const answered = async (spec: object): Promise<Answer> => {
@@ -136,13 +136,13 @@ export function imagePolicyWebhook({ settings, clock, ask }: ImagePolicyOptions)
   };
 
   function failed(request: AdmissionRequest, error: unknown): void {
-    // Kubernetes wraps a refusal in a refusal here.
+    // Kubernetes nests one Forbidden message in another here.
     if (!settings.defaultAllow) {
       const why = messageOf(error);
       throw admissionForbidden(request, admissionForbidden(request, why).message);
     }
     request.context.audit?.add(`${auditPrefix}failed-open`, 'true');
-    // The object that is stored is the one that validation sees; nobody else has it yet.
+    // Safe to mutate during validation: this object is the one to be stored, and is not shared yet.
     const { metadata } = mutableOf<Pod>(request);
     metadata.annotations = { ...metadata.annotations, [failedOpen]: 'true' };
   }

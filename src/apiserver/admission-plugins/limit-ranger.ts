@@ -8,7 +8,7 @@ import type { AdmissionPlugin } from '../interfaces/admission.ts';
 const annotation = 'kubernetes.io/limit-ranger';
 
 /**
- * Gives containers the requests and limits that the namespace's limit ranges say, and refuses what is outside them.
+ * Applies the default requests and limits of the namespace's LimitRanges, and enforces their bounds.
  * https://kubernetes.io/docs/concepts/policy/limit-range/
  */
 export function limitRanger(readers: Pick<AdmissionReaders, 'limitRanges'>): AdmissionPlugin {
@@ -53,7 +53,7 @@ function setDefaults(pod: Mutable<Pod>, range: LimitRange): void {
   }
   const notes: string[] = [];
   const merge = (container: Mutable<Container>, what: string) => {
-    // What containers hold may be shared; it is replaced, not changed.
+    // `resources` may be shared, so copy it instead of mutating.
     const resources = { ...container.resources };
     for (const [kind, defaults] of [
       ['requests', requests],
@@ -173,10 +173,10 @@ function outside(values: readonly Labelled[], crosses: (quantity: string) => boo
 
 const show = canonicalQuantity;
 
-/** Beyond this, thousandths do not fit into 64 bits, and whole units are compared. */
+/** Above this, milli-units overflow int64, so whole units are compared. */
 const MAX_MILLI = (2n ** 63n - 1n) / 1000n;
 
-/** How Kubernetes reads several quantities to compare them: in thousandths, rounded up, or in units where one is huge. */
+/** As in Kubernetes, quantities are compared in milli-units, rounded up, or in whole units if one is too large. */
 function amounts(...quantities: readonly (string | undefined)[]): readonly bigint[] {
   const units = quantities.map((quantity = '0') => quantityValue(quantity));
   return units.every((value) => value <= MAX_MILLI)

@@ -93,7 +93,7 @@ test.each<Omit<Write, 'user'>>([
   { volume: volumeIn('Bound') },
   { volume: volumeIn('Released', 'Retain') },
   { volume: volumeIn('Released'), node: 'b' },
-])('nobody may order the deletion of data that was not released (%#)', async (one) => {
+])('rejects a delete order for data that was not released (%#)', async (one) => {
   await expect(write({ user: provisioner, to: 'delete', ...one })).rejects.toThrow('would erase a volume');
 });
 

@@ -1,6 +1,6 @@
 import { ConfigurationError } from '../../utils/configuration-error.ts';
 
-/** Every built-in plugin in the order in which Kubernetes v1.36 asks them, whatever the order in flags. */
+/** All built-in plugins in v1.36's order, regardless of the order in flags. */
 export const allOrderedPlugins = [
   'AlwaysAdmit',
   'NamespaceAutoProvision',
@@ -47,7 +47,6 @@ export const allOrderedPlugins = [
 
 export type PluginName = (typeof allOrderedPlugins)[number];
 
-/** Those that only work where somebody has asked for them. */
 const defaultOff: ReadonlySet<PluginName> = new Set([
   'AlwaysAdmit',
   'AlwaysDeny',
@@ -65,7 +64,7 @@ const defaultOff: ReadonlySet<PluginName> = new Set([
   'PodTolerationRestriction',
 ]);
 
-/** What kube-apiserver turns on by itself. */
+/** kube-apiserver's default set. */
 export const defaultOnPlugins: ReadonlySet<PluginName> = new Set(
   allOrderedPlugins.filter((name) => !defaultOff.has(name)),
 );
@@ -73,8 +72,8 @@ export const defaultOnPlugins: ReadonlySet<PluginName> = new Set(
 const isPlugin = (name: string): name is PluginName => allOrderedPlugins.some((known) => known === name);
 
 /**
- * The plugins of --enable-admission-plugins and --disable-admission-plugins, on top of those that are on by themselves.
- * Throws a ConfigurationError, in kube-apiserver's words, for names that are unknown or in both.
+ * Applies --enable-admission-plugins and --disable-admission-plugins to the default set. Throws a ConfigurationError
+ * with kube-apiserver's message for a name that is unknown or in both lists.
  */
 export function selectPlugins(
   enable: readonly string[],

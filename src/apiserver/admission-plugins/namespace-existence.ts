@@ -3,12 +3,12 @@ import { messageOf } from '../../utils/message-of.ts';
 import { type AdmissionReaders, admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
-/** Namespaces are of no namespace, whatever their path says. */
+/** Namespace objects are cluster-scoped, although their path has a namespace. */
 const isNamespaced = ({ target: { namespace, resource } }: AdmissionRequest): boolean =>
   namespace !== '' && !(resource.group === '' && resource.data.kind === 'Namespace');
 
 /**
- * Makes the namespace of what is made, where it is not there.
+ * Creates the namespace of a new object if it is missing.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#namespaceautoprovision
  */
 export function namespaceAutoProvision(
@@ -30,7 +30,7 @@ export function namespaceAutoProvision(
 }
 
 /**
- * Nothing is done in a namespace that is not there.
+ * Rejects requests in a namespace that does not exist.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#namespaceexists
  */
 export function namespaceExists(readers: Pick<AdmissionReaders, 'namespace' | 'fresh'>): AdmissionPlugin {

@@ -3,15 +3,15 @@ import { ApiError, errors } from '../../api/errors.ts';
 import { type AdmissionReaders, admissionForbidden, resourceOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
-/** Namespaces that a cluster cannot be without. */
+/** Namespaces that cannot be deleted. */
 const immortal: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);
 
-/** Asking whether one may do something must work in namespaces that do not exist. */
+/** Access reviews must work in namespaces that do not exist. */
 const exempt = (group: string, resource: string): boolean =>
   group === 'authorization.k8s.io' && resource === 'localsubjectaccessreviews';
 
 /**
- * Nothing is made in a namespace that does not exist or is going away; the namespaces of the system stay.
+ * Rejects new objects in missing or terminating namespaces, and the deletion of system namespaces.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#namespacelifecycle
  */
 export function namespaceLifecycle(readers: Pick<AdmissionReaders, 'namespace' | 'fresh'>): AdmissionPlugin {

@@ -4,7 +4,7 @@ import { quote } from '../../schema/quote.ts';
 import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
-/** The features that updates of pods may need of their node, and which do. */
+/** Node features, and the pod updates that need each. */
 const features: readonly { readonly name: string; needs(pod: Pod, old: Pod): boolean }[] = [
   {
     name: 'InPlacePodLevelResourcesVerticalScaling',
@@ -21,9 +21,7 @@ const features: readonly { readonly name: string; needs(pod: Pod, old: Pod): boo
   },
 ];
 
-/**
- * A pod that runs is not changed in ways that its node knows nothing of (KEP-5328).
- */
+/** Rejects pod updates that need a feature that the node has not declared (KEP-5328). */
 export function nodeDeclaredFeatureValidator(readers: { node(name: string): Node | undefined }): AdmissionPlugin {
   return {
     name: 'NodeDeclaredFeatureValidator',

@@ -40,7 +40,7 @@ function configured(text: string, enableAdmissionPlugins: readonly string[] = []
 }
 
 describe('flags', () => {
-  test('turn plugins on and off, in the words of kube-apiserver', () => {
+  test("enable and disable plugins, with kube-apiserver's errors", () => {
     const plugins = selectPlugins(['AlwaysPullImages'], ['Priority']);
     expect(plugins.has('AlwaysPullImages') && !plugins.has('Priority') && plugins.has('LimitRanger')).toBe(true);
     expect(() => selectPlugins(['Foo'], [])).toThrow('enable-admission-plugins plugin "Foo" is unknown');
@@ -50,7 +50,7 @@ describe('flags', () => {
     );
   });
 
-  test('find on what kube-apiserver v1.36 lists in its help, in its order', () => {
+  test('default to the plugins and order of kube-apiserver v1.36', () => {
     expect([...defaultOnPlugins].join(', ')).toBe(
       'NamespaceLifecycle, LimitRanger, ServiceAccount, TaintNodesByCondition, PodSecurity, Priority, ' +
         'DefaultTolerationSeconds, DefaultStorageClass, StorageObjectInUseProtection, PodGroupProtection, ' +
@@ -61,7 +61,7 @@ describe('flags', () => {
     );
   });
 
-  test('a file tells plugins what to do, strictly', () => {
+  test('decode the configuration file strictly', () => {
     const plugin = (name: string, configuration: object) => `plugins: ${JSON.stringify([{ name, configuration }])}\n`;
     const security = (more: object) =>
       plugin('PodSecurity', {
@@ -109,7 +109,7 @@ test('LimitPodHardAntiAffinityTopology', async () => {
   );
 });
 
-test('DenyServiceExternalIPs lets stay what was', async () => {
+test('DenyServiceExternalIPs allows existing addresses', async () => {
   const service = (...externalIPs: string[]) => ({ metadata: { name: 's' }, spec: { externalIPs } });
   const request = (object: object, oldObject?: object): TestRequest => ({
     resource: 'services',
@@ -161,7 +161,7 @@ test('PodTolerationRestriction', async () => {
   ).toEqual([{ operator: 'Exists' }]);
 });
 
-test('EventRateLimit fills up as time goes', async () => {
+test('EventRateLimit refills over time', async () => {
   const clock = new FakeClock();
   const plugins = [eventRateLimit([{ type: 'Namespace', qps: 1, burst: 2 }], clock)];
   const event: TestRequest = { resource: 'events', kind: 'Event', object: { metadata: { name: 'e' } } };
@@ -175,7 +175,7 @@ test('EventRateLimit fills up as time goes', async () => {
   await runPlugins(plugins, event);
 });
 
-test('ImagePolicyWebhook asks once, and says what becomes of pods while nobody answers', async () => {
+test('ImagePolicyWebhook caches responses and applies defaultAllow on failure', async () => {
   const clock = new FakeClock();
   let asked = 0;
   const settings = {

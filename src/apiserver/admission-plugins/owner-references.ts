@@ -7,7 +7,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 
-/** Owners of the object that its deletion will wait for, and did not before. */
+/** Owner references that newly set blockOwnerDeletion. */
 function newlyBlocking(now: readonly OwnerReference[], before: readonly OwnerReference[]): OwnerReference[] {
   const blocked = new Set(before.filter((ref) => ref.blockOwnerDeletion).map((ref) => ref.uid));
   return now.filter((ref) => ref.blockOwnerDeletion && !blocked.has(ref.uid));
@@ -23,8 +23,8 @@ function kindsOf(resources: ResourceTable, { apiVersion, kind }: OwnerReference)
 }
 
 /**
- * Who names an owner must be able to delete the object, as the owner's deletion will; who makes that deletion wait must
- * be able to change the owner's finalizers.
+ * Setting ownerReferences requires permission to delete the object; setting blockOwnerDeletion requires permission to
+ * update the owner's finalizers.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#ownerreferencespermissionenforcement
  */
 export function ownerReferencesPermissionEnforcement(

@@ -63,7 +63,7 @@ describe('NamespaceLifecycle', () => {
     const review = { resource: 'localsubjectaccessreviews.authorization.k8s.io', kind: 'LocalSubjectAccessReview' };
     await runPlugins(plugins, { ...review, namespace: 'none', object: {} });
   });
-  test('no such namespace', async () => {
+  test('rejects a missing namespace', async () => {
     const error = await refusal(runPlugins(plugins, { ...pod(), namespace: 'none' }));
     expect(error.status).toMatchObject({ code: 404, message: 'namespaces "none" not found' });
   });
@@ -75,7 +75,7 @@ describe('NamespaceLifecycle', () => {
     expect((await refusal(create({}))).status.code).toBe(404);
     await create({ fresh });
   });
-  test('a namespace that is going', async () => {
+  test('rejects new objects in a terminating namespace', async () => {
     const error = await refusal(runPlugins(plugins, { ...pod(), namespace: 'going' }));
     expect(error.status).toMatchObject({
       code: 403,
@@ -91,7 +91,7 @@ describe('NamespaceLifecycle', () => {
       },
     });
   });
-  test('namespaces that stay', async () => {
+  test('rejects the deletion of system namespaces', async () => {
     const request: TestRequest = { resource: 'namespaces', kind: 'Namespace', operation: 'DELETE', name: 'default' };
     const error = await refusal(runPlugins(plugins, request));
     expect(error.message).toBe('namespaces "default" is forbidden: this namespace may not be deleted');
@@ -116,10 +116,10 @@ describe('ServiceAccount', () => {
     });
   });
   test.each([
-    ['the pod says no', pod({ automountServiceAccountToken: false }), account()],
-    ['the account says no', pod(), account({ automountServiceAccountToken: false })],
+    ['the pod disables automount', pod({ automountServiceAccountToken: false }), account()],
+    ['the account disables automount', pod(), account({ automountServiceAccountToken: false })],
     [
-      'every container has something there',
+      'every container already has a mount at the path',
       pod({
         containers: [
           { name: 'c', volumeMounts: [{ name: 'v', mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }] },
@@ -127,11 +127,11 @@ describe('ServiceAccount', () => {
       }),
       account(),
     ],
-  ])('does not where %s', async (_why, request, found) => {
+  ])('does not mount the token if %s', async (_why, request, found) => {
     const { object } = await runPlugins(plugin(found), request);
     expect(object).not.toHaveProperty('spec.volumes');
   });
-  test('no such account', async () => {
+  test('rejects a missing account', async () => {
     const error = await refusal(runPlugins(plugin(undefined), pod()));
     expect(error.message).toBe(
       'pods "p" is forbidden: error looking up service account ns/default: serviceaccount "default" not found',
@@ -145,7 +145,7 @@ describe('ServiceAccount', () => {
     );
     expect(error.message).toContain('a mirror pod may not reference secrets');
   });
-  test('accounts that limit secrets', async () => {
+  test('enforces mountable secrets', async () => {
     const strict = account({
       metadata: meta('default', { annotations: { 'kubernetes.io/enforce-mountable-secrets': 'true' } }),
     });
@@ -289,7 +289,7 @@ describe('storage and ingress', () => {
     kind: 'PersistentVolumeClaim',
     object: { metadata: { name: 'v' }, spec },
   });
-  test('the newest default class, and the finalizer', async () => {
+  test('sets the newest default class and the protection finalizer', async () => {
     const plugins = [defaultStorageClass(readersOf({ storageClasses: () => classes })), storageObjectInUseProtection()];
     expect((await runPlugins(plugins, claim({}))).object).toMatchObject({
       metadata: { finalizers: ['kubernetes.io/pvc-protection'] },
@@ -299,7 +299,7 @@ describe('storage and ingress', () => {
       spec: { storageClassName: '' },
     });
   });
-  test('growing', async () => {
+  test('allows expansion only of bound claims whose class permits it', async () => {
     const plugins = [
       persistentVolumeClaimResize(readersOf({ storageClass: (name) => classes.find((c) => c.metadata.name === name) })),
     ];
@@ -356,11 +356,11 @@ function recorded(file: string, id: string): readonly Step[] {
   return corpus.cases.find((c) => c.id === id)?.steps ?? [];
 }
 
-describe.skipIf(!existsSync(parity))('recorded answers (need ../shared/parity)', () => {
+describe.skipIf(!existsSync(parity))('recorded responses (need ../shared/parity)', () => {
   test('machinery/limit-range', async () => {
     const [make, ...pods] = recorded('scenarios.json', 'machinery/limit-range');
     const made: Pick<LimitRange, 'spec'> = JSON.parse(JSON.stringify(make?.body));
-    // What the API's own defaulting adds to the range.
+    // Defaults that the API server adds to the LimitRange.
     const [first, ...others] = made.spec.limits;
     const range: LimitRange = {
       apiVersion: 'v1',
@@ -377,7 +377,7 @@ describe.skipIf(!existsSync(parity))('recorded answers (need ../shared/parity)',
     expect(pods).toHaveLength(4);
     for (const step of pods) {
       const body = JSON.parse(JSON.stringify(step.body));
-      // The API's own defaulting: a limit is a request too.
+      // API defaulting: requests default to limits.
       for (const c of body.spec.containers)
         if (c.resources?.limits) c.resources.requests = { ...c.resources.limits, ...c.resources.requests };
       const run = runPlugins(plugins, { resource: 'pods', kind: 'Pod', object: body });
@@ -425,7 +425,7 @@ describe.skipIf(!existsSync(parity))('recorded answers (need ../shared/parity)',
     }
   });
 
-  test('the token volume is the recorded one', async () => {
+  test('the token volume matches the recording', async () => {
     const step = recorded('scenarios.json', 'machinery/pod-security')[3];
     const plugins = [
       serviceAccount(readersOf({ serviceAccount: () => account() }), {

@@ -8,7 +8,7 @@ const FINALIZER = 'scheduling.k8s.io/podgroup-protection';
 const isNewGroup: AdmissionPlugin['handles'] = (operation, group, resource, subresource) =>
   operation === 'CREATE' && group === 'scheduling.k8s.io' && resource === 'podgroups' && subresource === '';
 
-/** PodGroups stay while pods name them: a finalizer that a controller takes away. */
+/** Adds the finalizer that keeps a PodGroup while pods reference it. A controller removes it. */
 export function podGroupProtection(): AdmissionPlugin {
   return {
     name: 'PodGroupProtection',
@@ -20,7 +20,7 @@ export function podGroupProtection(): AdmissionPlugin {
   };
 }
 
-/** A PodGroup that says what it was made from is only made from what there is. */
+/** Rejects a PodGroup that references a missing Workload or template. */
 export function podGroupWorkloadExists(readers: Pick<AdmissionReaders, 'workload' | 'fresh'>): AdmissionPlugin {
   return {
     name: 'PodGroupWorkloadExists',

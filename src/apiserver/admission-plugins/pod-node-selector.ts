@@ -10,7 +10,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.
 const annotation = 'scheduler.alpha.kubernetes.io/node-selector';
 const clusterDefault = 'clusterDefaultNodeSelector';
 
-/** Selectors by namespace, and by "clusterDefaultNodeSelector" for namespaces that say nothing: "a=b,c=d". */
+/** Selectors ("a=b,c=d") by namespace. "clusterDefaultNodeSelector" is for namespaces without the annotation. */
 export type NodeSelectors = Readonly<Record<string, string>>;
 
 /** Decodes `podNodeSelectorPluginConfig: {...}`, which has no kind. */
@@ -29,7 +29,7 @@ export function decodeNodeSelectors(value: unknown): NodeSelectors {
   return decoded;
 }
 
-/** The labels of "a=b,c=d". `problem` makes the error to throw for what is no such text. */
+/** Parses "a=b,c=d". `problem` builds the error for invalid text. */
 function selectorLabels(text: string, problem: (why: string) => Error): ReadonlyMap<string, string> {
   const labels = new Map<string, string>();
   if (text === '') return labels;
@@ -47,14 +47,14 @@ function selectorLabels(text: string, problem: (why: string) => Error): Readonly
 }
 
 /**
- * Pods run on the nodes that their namespace is for.
+ * Applies and enforces the node selector of a pod's namespace.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#podnodeselector
  */
 export function podNodeSelector(
   readers: Pick<AdmissionReaders, 'namespace' | 'fresh'>,
   selectors: NodeSelectors,
 ): AdmissionPlugin {
-  // A selector that a namespace's annotation has makes no sense: Kubernetes passes the error on as it is.
+  // Kubernetes returns the parse error of an invalid annotation unwrapped.
   const labelsOf = (text: string) => selectorLabels(text, errors.unknown);
   const wantedBy = (namespace: Namespace) => {
     const own = namespace.metadata.annotations?.[annotation];

@@ -7,7 +7,7 @@ import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
 /**
- * A pod is not resized beyond what its node has.
+ * Rejects a resize that exceeds the node's allocatable resources.
  * https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
 export function podResizeValidator(readers: { node(name: string): Node | undefined }): AdmissionPlugin {

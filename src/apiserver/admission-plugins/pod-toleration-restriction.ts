@@ -16,7 +16,7 @@ const annotations = {
   whitelist: 'scheduler.alpha.kubernetes.io/tolerationsWhitelist',
 } as const;
 
-/** What namespaces get that say nothing themselves. */
+/** Defaults for namespaces without annotations. */
 export interface TolerationRestrictions {
   readonly default?: readonly Toleration[];
   readonly whitelist?: readonly Toleration[];
@@ -30,7 +30,7 @@ const kind = configKind<TolerationRestrictions>('Configuration', {
 
 const name = 'PodTolerationRestriction';
 
-/** The plugin's part of the admission configuration. Throws a ConfigurationError. */
+/** Reads the plugin's configuration. Throws a ConfigurationError. */
 export function readTolerationRestrictions(configurations: PluginConfigurations): TolerationRestrictions {
   const restrictions = configurations.of(name, kind) ?? {};
   const found: FieldError[] = [];
@@ -42,7 +42,7 @@ export function readTolerationRestrictions(configurations: PluginConfigurations)
 }
 
 /**
- * Pods get the tolerations of their namespace, and no others than it allows.
+ * Adds the namespace's default tolerations to pods, and enforces its whitelist.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#podtolerationrestriction
  */
 export function podTolerationRestriction(
@@ -98,6 +98,6 @@ function listOf({ metadata }: Namespace, key: string): readonly Toleration[] | u
   }
   const isList = Array.isArray(value) && value.every((one) => typeof one === 'object' && one !== null);
   if (!isList) throw errors.unknown(`json: cannot unmarshal into Go value of type []v1.Toleration`);
-  // Objects each; fields of another type are found when the pod is validated.
+  // Only checked to be objects; pod validation catches wrong field types.
   return value as readonly Toleration[];
 }

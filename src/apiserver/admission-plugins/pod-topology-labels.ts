@@ -5,7 +5,7 @@ import type { AdmissionPlugin } from '../interfaces/admission.ts';
 const labels = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
 
 /**
- * Pods carry the zone and the region of their node, which they can read through the downward API.
+ * Copies the node's zone and region labels to its pods, for the downward API.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#podtopologylabels (KEP-4742)
  */
 export function podTopologyLabels(readers: { node(name: string): Node | undefined }): AdmissionPlugin {

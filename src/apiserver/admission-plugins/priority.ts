@@ -4,11 +4,11 @@ import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf, oldObje
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 
 /**
- * A pod gets its priority from its class, or from the cluster's default one; there is one default at most.
+ * Sets a pod's priority from its PriorityClass or the global default, and allows at most one default.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  */
 export function priority(readers: Pick<AdmissionReaders, 'priorityClass' | 'priorityClasses'>): AdmissionPlugin {
-  /** The lowest of the default classes, should there be several for a moment. */
+  /** If a race left several defaults, the lowest wins. */
   const defaultClass = (): PriorityClass | undefined => {
     let found: PriorityClass | undefined;
     for (const c of readers.priorityClasses()) if (c.globalDefault && (!found || c.value < found.value)) found = c;
@@ -26,7 +26,7 @@ export function priority(readers: Pick<AdmissionReaders, 'priorityClass' | 'prio
       const { spec } = mutableOf<Pod>(request);
       if (request.operation === 'UPDATE') {
         const old = oldObjectOf<Pod>(request).spec;
-        // A client that does not know the fields leaves them out; they cannot change anyway.
+        // Older clients omit these immutable fields.
         if (spec.priority === undefined && old.priority !== undefined) spec.priority = old.priority;
         if (spec.preemptionPolicy === undefined && old.preemptionPolicy !== undefined)
           spec.preemptionPolicy = old.preemptionPolicy;

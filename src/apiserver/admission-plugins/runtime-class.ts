@@ -6,7 +6,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.
 import { mergeTolerations } from './tolerations.ts';
 
 /**
- * A pod's runtime class says what the sandbox costs and where it can run.
+ * Applies a RuntimeClass's overhead and scheduling constraints to pods.
  * https://kubernetes.io/docs/concepts/containers/runtime-class/
  */
 export function runtimeClass(readers: Pick<AdmissionReaders, 'runtimeClass'>): AdmissionPlugin {

@@ -8,23 +8,23 @@ import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.
 import { ENFORCE_MOUNTABLE_SECRETS } from '../strategies/core/config.ts';
 
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** An hour and a bit: by the odd number the token request is known to come from here (see the token subresource). */
+/** The token subresource recognises injected tokens by this exact lifetime. */
 const podTokenSeconds = 3607;
 
 export interface ServiceAccountPluginOptions {
-  /** The characters after "kube-api-access-". */
+  /** Generates the suffix of "kube-api-access-". */
   readonly suffix: () => string;
 }
 
 /**
- * Every pod runs as a service account, and sees its token unless somebody does not want that.
+ * Defaults a pod's service account and mounts its token, unless automountServiceAccountToken is false.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#serviceaccount
  */
 export function serviceAccount(
   readers: Pick<AdmissionReaders, 'serviceAccount' | 'fresh'>,
   options: ServiceAccountPluginOptions,
 ): AdmissionPlugin {
-  // What all pods have is one value, which nobody changes.
+  // Frozen, because all pods share it.
   const projected = deepFreeze({ sources: tokenSources(), defaultMode: 0o644 });
   return {
     name: 'ServiceAccount',
@@ -43,7 +43,7 @@ export function serviceAccount(
       }
       const { spec } = pod;
       spec.serviceAccountName ||= 'default';
-      // The alias of old follows.
+      // Keep the deprecated alias in sync.
       spec.serviceAccount = spec.serviceAccountName;
       const { namespace } = request.target;
       const name = spec.serviceAccountName;
@@ -120,7 +120,7 @@ function mirrorPodProblem({ spec }: Pod): string | undefined {
 
 type Reader = Pick<Container, 'name' | 'env' | 'envFrom'>;
 
-/** What containers read of secrets that the account does not mention. */
+/** Reports an env or envFrom reference to a Secret that the account does not list. */
 function limitEnvironment(what: string, containers: readonly Reader[], account: ServiceAccount): string | undefined {
   const mountable = new Set(account.secrets?.map((ref) => ref.name));
   const refused = (where: string, secret: string) =>

@@ -16,7 +16,7 @@ export function defaultStorageClass(readers: Pick<AdmissionReaders, 'storageClas
       operation === 'CREATE' && group === '' && resource === 'persistentvolumeclaims' && subresource === '',
     admit(request) {
       const claim = mutableOf<PersistentVolumeClaim>(request);
-      // "" says that no class is wanted.
+      // "" explicitly requests no class.
       if (storageClassOf(claim) !== undefined) return;
       const chosen = defaultClass(readers.storageClasses());
       if (chosen) claim.spec.storageClassName = chosen.metadata.name;
@@ -31,7 +31,7 @@ const finalizers: Readonly<Record<string, string>> = {
 };
 
 /**
- * Claims and volumes stay while something uses them: a finalizer that the protection controllers take away.
+ * Adds the finalizer that keeps claims and volumes while they are in use. The protection controllers remove it.
  * https://kubernetes.io/docs/concepts/storage/persistent-volumes/#storage-object-in-use-protection
  */
 export function storageObjectInUseProtection(): AdmissionPlugin {
@@ -52,7 +52,7 @@ export function storageObjectInUseProtection(): AdmissionPlugin {
 }
 
 /**
- * A bound claim grows only where its class lets it.
+ * Allows expanding a bound claim only if its class has allowVolumeExpansion.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#persistentvolumeclaimresize
  */
 export function persistentVolumeClaimResize(readers: Pick<AdmissionReaders, 'storageClass'>): AdmissionPlugin {

@@ -6,7 +6,7 @@ const key = 'node.kubernetes.io/not-ready';
 const effect = 'NoSchedule';
 
 /**
- * A new node takes no pods until it is known to be ready.
+ * Taints new nodes as not ready, so that no pods are scheduled before they are.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#taintnodesbycondition
  */
 export function taintNodesByCondition(): AdmissionPlugin {

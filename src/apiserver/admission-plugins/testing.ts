@@ -6,7 +6,7 @@ import { AdmissionChain } from '../admission/chain.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import type { AdmissionOperation, AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
-/** Readers over nothing, but for what a test gives. */
+/** Empty readers with the given overrides. */
 export function readersOf(given: Partial<AdmissionReaders> = {}): AdmissionReaders {
   return {
     namespace: () => undefined,
@@ -46,7 +46,7 @@ export interface TestRequest {
 
 const schema: ObjectSchema = { node: 'object', name: 'test', fields: new Map(), atomic: false };
 
-/** Runs both phases as the registry does; answers with the object as the plugins left it, and their warnings. */
+/** Runs both admission phases as the registry does. Returns the resulting object and the warnings. */
 export async function runPlugins(plugins: readonly AdmissionPlugin[], test: TestRequest) {
   const [resourceAndSub = '', ...group] = test.resource.split('.');
   const [resource = '', subresource = ''] = resourceAndSub.split('/');

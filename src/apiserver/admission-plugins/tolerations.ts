@@ -45,7 +45,7 @@ function isSuperset(wide: Toleration, narrow: Toleration): boolean {
 /** More tolerations of one key and value differ only in their seconds. Keeping a redundant one changes nothing. */
 const MAX_COMPARED = 16;
 
-/** Both lists, without those that another one covers; of equal ones the first stays. */
+/** Merges two lists and drops tolerations that another covers. Of equal ones, the first is kept. */
 export function mergeTolerations(first: readonly Toleration[], second: readonly Toleration[]): Toleration[] {
   const seen = new Set<string>();
   const all = [...first, ...second].filter((one) => seen.size < seen.add(identity(one)).size);
@@ -65,12 +65,12 @@ export function mergeTolerations(first: readonly Toleration[], second: readonly 
   return all.filter((one, i) => !isRedundant(one, i)).map((one) => ({ ...one }));
 }
 
-/** Whether one of the list covers each toleration; a list of nothing allows everything. */
+/** Whether `list` covers each toleration. An empty list allows everything. */
 export function allAllowed(tolerations: readonly Toleration[], list: readonly Toleration[]): boolean {
   return list.length === 0 || tolerations.every((one) => list.some((wide) => isSuperset(wide, one)));
 }
 
-/** Puts each added toleration in the place of those of its key, effect, operator and value, or at the end. */
+/** Each added toleration replaces those with the same key, effect, operator and value, or is appended. */
 export function withTolerations(tolerations: readonly Toleration[], added: readonly Toleration[]): Toleration[] {
   const untimed = (one: Toleration) => identity({ ...one, tolerationSeconds: undefined });
   const exact = new Set(tolerations.map(identity));

@@ -8,12 +8,12 @@ const kind = configKind<{ readonly kubeConfigFile?: string }>('WebhookAdmissionC
   'apiserver.config.k8s.io/v1': { WebhookAdmissionConfiguration: { kubeConfigFile: { type: 'string' } } },
 });
 
-/** What webhooks are shown, by where they are: "HOST:PORT". */
+/** Client credentials for a webhook by "HOST:PORT". */
 export type WebhookCredentials = (host: string) => KubeconfigUser | undefined;
 
 /**
- * The users of the kubeconfig that a plugin of webhooks is given. They are named like the servers they are for:
- * "webhook.ns.svc", "webhook.example.com:8443", "*.example.com", "*".
+ * Reads the users in a webhook plugin's kubeconfig. Each is named after the servers it is for: "webhook.ns.svc",
+ * "webhook.example.com:8443", "*.example.com", "*".
  * https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/#authenticate-apiservers
  */
 export function readWebhookCredentials(

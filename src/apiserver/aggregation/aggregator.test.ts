@@ -43,11 +43,11 @@ let cluster: TestCluster;
 let extension: Server;
 let caBundle: string;
 const asked: Asked[] = [];
-/** The things in the namespace "full". */
+/** Objects in the namespace "full". */
 const left = [{ metadata: { name: 'a' } }];
-/** Ends the answer to .../slow. */
+/** Ends the response to .../slow. */
 let finish: () => void = () => {};
-/** The extension server is of a time before OpenAPI v3. */
+/** Makes the extension server serve only OpenAPI v2. */
 let isOld = false;
 
 beforeAll(async () => {
@@ -151,7 +151,7 @@ function ask(path: string, method = 'GET', headers: Record<string, string> = {},
   });
 }
 
-/** Asks to leave HTTP: the answer, and the connection where the server agreed. */
+/** Requests a protocol upgrade. Returns the response, and the socket if the server accepted. */
 function upgrade(path: string, protocol: string): Promise<{ answer: IncomingMessage; socket?: Duplex }> {
   const { url, ...tls } = credentials();
   const headers = { connection: 'Upgrade', upgrade: protocol, 'x-remote-user': 'somebody' };
@@ -171,7 +171,7 @@ async function textOf(answer: IncomingMessage): Promise<string> {
 
 const available = (service: APIService) => service.status.conditions?.find(({ type }) => type === 'Available');
 
-/** Waits until the APIService stands as it is asked to. */
+/** Waits until the APIService's Available condition has this reason. */
 const settled = (reason: string) =>
   cluster.waitFor(async () => {
     const condition = available(await cluster.client.resource(apiservices).get('', `v1.${GROUP}`));
@@ -179,7 +179,7 @@ const settled = (reason: string) =>
   });
 
 describe('Aggregator', () => {
-  it('says why a server cannot be reached, and answers 503 for it', async () => {
+  it('reports why a server is unavailable and returns 503 for it', async () => {
     await cluster.client.resource(apiservices).create('', {
       metadata: { name: `v1.${GROUP}` },
       spec: {
@@ -200,7 +200,7 @@ describe('Aggregator', () => {
     expect(await textOf(answer)).toBe('service unavailable\n');
   });
 
-  it('passes requests on as their user, and nothing that the client says of itself', async () => {
+  it('proxies requests as the authenticated user and strips client identity headers', async () => {
     await cluster.client.resource(services).create('default', {
       metadata: { name: 'api' },
       spec: { type: 'ExternalName', externalName: 'localhost' },
@@ -226,7 +226,7 @@ describe('Aggregator', () => {
     expect(got?.headers['x-remote-extra-power']).toBeUndefined();
   });
 
-  it('passes on the path that was authorized, and none that leads elsewhere', async () => {
+  it('proxies the authorized path and rejects path traversal', async () => {
     const { url, ...tls } = credentials();
     const raw = (path: string) =>
       new Promise<IncomingMessage>((resolve, reject) => {
@@ -250,7 +250,7 @@ describe('Aggregator', () => {
     expect(asked).toHaveLength(before);
   });
 
-  it('passes long answers on as they come', async () => {
+  it('streams responses', async () => {
     const answer = await ask(`${PATH}/slow?watch=true`);
     const [first] = await once(answer, 'data');
     expect(String(first)).toBe('first');
@@ -258,7 +258,7 @@ describe('Aggregator', () => {
     expect(await textOf(answer)).toBe('last');
   });
 
-  it.each(['SPDY/3.1', 'websocket'])('lets both ends talk %s', async (protocol) => {
+  it.each(['SPDY/3.1', 'websocket'])('proxies a %s upgrade', async (protocol) => {
     const { answer, socket } = await upgrade(`${PATH}/namespaces/default/things/a/exec?command=x`, protocol);
     expect(answer.statusCode).toBe(101);
     expect(answer.headers.upgrade).toBe(protocol);
@@ -276,21 +276,21 @@ describe('Aggregator', () => {
     ['refused', 403, 'no'],
     ['unmoved', 503, 'invalid upgrade response: status code 200\n'],
     ['gone', 503, 'unexpected EOF\n'],
-  ])('tells a client that cannot leave HTTP why: %s', async (path, status, text) => {
+  ])('reports a failed upgrade to the client: %s', async (path, status, text) => {
     const { answer, socket } = await upgrade(`${PATH}/${path}`, 'SPDY/3.1');
     expect(socket).toBeUndefined();
     expect(answer.statusCode).toBe(status);
     expect(await textOf(answer)).toBe(text);
   });
 
-  it('follows no redirect, and lets none pass', async () => {
+  it('neither follows nor forwards redirects', async () => {
     const answer = await ask(`${PATH}/moved`);
     expect(answer.statusCode).toBe(502);
     expect(answer.headers.location).toBeUndefined();
     expect(await textOf(answer)).toBe('the backend attempted to redirect this request, which is not permitted');
   });
 
-  it("adds its own headers to the server's", async () => {
+  it("merges its own response headers with the backend's", async () => {
     const { headers } = await ask(`${PATH}/cookies`, 'GET', { 'audit-id': 'of-mine' });
     expect(headers['cache-control']).toBe('no-cache, private, max-age=5');
     expect(headers['access-control-allow-origin']).toBeUndefined();
@@ -299,7 +299,7 @@ describe('Aggregator', () => {
     expect(asked.at(-1)?.headers.host).toMatch(/^(localhost|127\.0\.0\.1):/);
   });
 
-  it('tells of the server in discovery and OpenAPI', async () => {
+  it('includes the server in discovery and OpenAPI', async () => {
     const json = async (path: string, accept = 'application/json') =>
       JSON.parse(await textOf(await ask(path, 'GET', { accept })));
     const list = await json('/apis');
@@ -329,7 +329,7 @@ describe('Aggregator', () => {
     expect(await textOf(protobuf)).toContain('test.Thing');
   });
 
-  it('makes documents of OpenAPI v3 of those of v2 for servers that have no others', async () => {
+  it('derives OpenAPI v3 from v2 for a server without v3', async () => {
     const path = `apis/${GROUP}/v1`;
     const urlOf = async () =>
       JSON.parse(await textOf(await ask('/openapi/v3'))).paths[path]?.serverRelativeURL as string;
@@ -359,7 +359,7 @@ describe('Aggregator', () => {
     expect(JSON.parse(await textOf(await ask(`/openapi/v3/${path}?hash=AB12`)))).toMatchObject({ openapi: '3.0.0' });
   });
 
-  it('empties namespaces that are deleted', async () => {
+  it('deletes aggregated objects with their namespace', async () => {
     await cluster.client.resource(namespaces).create('', { metadata: { name: 'full' } });
     await cluster.client.resource(namespaces).delete('', 'full');
     await cluster.waitFor(async () => {
@@ -372,7 +372,7 @@ describe('Aggregator', () => {
     expect(deleted?.headers['x-remote-user']).toBe('system:serviceaccount:kube-system:namespace-controller');
   });
 
-  it('says that what a server had may not be there any more', async () => {
+  it('marks the discovery of an unavailable server as stale', async () => {
     const slow = await ask(`${PATH}/slow?watch=true`);
     await once(slow, 'data');
     await cluster.client.resource(services).delete('default', 'api');
@@ -382,7 +382,7 @@ describe('Aggregator', () => {
     const group = all.items.find(({ metadata }: { metadata: { name: string } }) => metadata.name === GROUP);
     expect(group.versions).toEqual([{ version: 'v1', freshness: 'Stale' }]);
     expect((await ask(PATH)).statusCode).toBe(503);
-    // Nobody knows what is in a namespace then, and it stays.
+    // Stale discovery blocks namespace deletion.
     await cluster.client.resource(namespaces).create('', { metadata: { name: 'kept' } });
     await cluster.client.resource(namespaces).delete('', 'kept');
     const failure = await cluster.waitFor(async () => {
@@ -394,12 +394,12 @@ describe('Aggregator', () => {
       reason: 'DiscoveryFailed',
       message: `Discovery failed for some groups, 1 failing: unable to retrieve the complete list of server APIs: ${GROUP}/v1: stale GroupVersion discovery: ${GROUP}/v1`,
     });
-    // What is under way goes on.
+    // Requests in flight continue.
     finish();
     expect(await textOf(slow)).toBe('last');
   });
 
-  it('leaves what is its own alone', async () => {
+  it('serves local APIServices itself', async () => {
     const { items } = await cluster.client.resource(apiservices).list('');
     const local = items.filter(({ spec }) => !spec.service);
     expect(local.map((one) => available(one)?.reason)).toEqual(local.map(() => 'Local'));
@@ -407,7 +407,7 @@ describe('Aggregator', () => {
     expect((await ask('/api/v1/namespaces/default/configmaps/own')).statusCode).toBe(200);
   });
 
-  it('forgets a server with its APIService', async () => {
+  it('stops proxying when the APIService is deleted', async () => {
     await cluster.client.resource(apiservices).delete('', `v1.${GROUP}`);
     const answer = await ask(`${PATH}/namespaces/default/things`);
     expect(answer.statusCode).toBe(404);

@@ -20,7 +20,7 @@ import { type DiscoveredResource, fetchResources, type JsonResponse, requestJson
 import { RemoteOpenApi } from './remote-openapi.ts';
 import { RemoteError, RemoteServer } from './remote-server.ts';
 
-/** A group-version that another server has, as discovery tells of it. */
+/** Discovery information of a group-version served by an extension API server. */
 export interface RemoteVersion {
   readonly group: string;
   readonly version: string;
@@ -35,11 +35,11 @@ export interface AggregatorOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly resolve: ResolveService;
-  /** Proves to extension API servers that this is the front proxy. */
+  /** The front-proxy client certificate. */
   readonly client: KeyPair | undefined;
 }
 
-/** One APIService that is not of this server, and how it stands with it. */
+/** State of a non-local APIService. */
 interface Remote {
   readonly server: RemoteServer;
   /** "apis/wardle.example.com/v1alpha1" */
@@ -49,30 +49,30 @@ interface Remote {
   readonly openApi: RemoteOpenApi;
   timer: Timer | undefined;
   checking: boolean;
-  /** Something has changed since the check under way began. */
+  /** Something changed during the running check, so another is needed. */
   again: boolean;
   failures: number;
 }
 
 const OPENAPI = '/openapi/v3/';
-/** An extension server that says nothing of itself any more is noticed in this time. */
+/** Interval between periodic availability checks. */
 const RESYNC_MS = 30_000;
 const FIRST_RETRY_MS = 5;
-/** Bodies that are passed on; extension servers have limits of their own. */
+/** Maximum size of a proxied request body. Extension servers have their own limits. */
 const BODY_BYTES = 100 * 1024 * 1024;
 
 const internal: RequestContext = { user: loopbackUser, userAgent: 'kube-apiserver', warn: () => {} };
 
 /**
- * The aggregation layer: APIServices say which group-versions other servers have; requests for those are passed on,
- * and whether each can be reached stands in its status.
+ * The aggregation layer: proxies requests for the group-versions that APIServices delegate to extension API servers,
+ * and reports availability in APIService status.
  * https://kubernetes.io/docs/concepts/extend-kubernetes/api-extension/apiserver-aggregation/
  */
 export class Aggregator {
   readonly ready: Promise<void>;
   readonly #options: AggregatorOptions;
   readonly #all = new Map<string, APIService>();
-  /** By the path of their group-version. */
+  /** By group-version path. */
   readonly #remotes = new Map<string, Remote>();
   readonly #services = new Map<string, Service>();
   readonly #slices = new Map<string, EndpointSlice>();
@@ -90,12 +90,12 @@ export class Aggregator {
     this.ready = feed.ready;
   }
 
-  /** Another number whenever `versions`, `openApiPaths` or `openApiParts` are others. */
+  /** Changes whenever `versions`, `openApiPaths` or `openApiParts` change. */
   get generation(): number {
     return this.#generation;
   }
 
-  /** The group-versions of other servers. */
+  /** The group-versions of extension servers. */
   versions(): readonly RemoteVersion[] {
     return [...this.#remotes.values()].map(({ server, current, resources }) => {
       const { group = '', version = '', groupPriorityMinimum, versionPriority } = server.service.spec;
@@ -104,7 +104,7 @@ export class Aggregator {
     });
   }
 
-  /** The highest groupPriorityMinimum that a group's APIServices ask for; their own group is before all others. */
+  /** The highest groupPriorityMinimum of the group's APIServices. apiregistration.k8s.io always comes first. */
   groupPriority(group: string): number {
     if (group === apiservices.group) return Number.POSITIVE_INFINITY;
     let highest = 0;
@@ -114,12 +114,12 @@ export class Aggregator {
     return highest;
   }
 
-  /** Documents of OpenAPI v3 that other servers have: their paths in the index, and where each can be had. */
+  /** Index path and URL of each OpenAPI v3 document of an extension server. */
   openApiPaths(): readonly (readonly [path: string, url: string])[] {
     return [...this.#remotes.values()].flatMap(({ openApi }) => [...openApi.index]);
   }
 
-  /** What other servers add to the document of OpenAPI v2: those of high priority first. */
+  /** The extension servers' parts of the OpenAPI v2 document, highest priority first. */
   openApiParts(): readonly SwaggerPart[] {
     const specOf = ({ server }: Remote) => server.service.spec;
     const priority = (remote: Remote) => this.groupPriority(specOf(remote).group ?? '');
@@ -128,17 +128,17 @@ export class Aggregator {
       .flatMap(({ openApi }) => openApi.part ?? []);
   }
 
-  /** A document of OpenAPI v3 made here, for a server that has none. */
+  /** The OpenAPI v3 document derived from v2, for a server without v3. */
   openApiDocument(path: string): Json | undefined {
     return this.#remotes.get(path)?.openApi.made;
   }
 
-  /** Whether a path belongs to another server: its group-version's or below it, or its OpenAPI document's. */
+  /** Whether an extension server serves the path: its group-version, a path below it, or its OpenAPI document. */
   has(path: string): boolean {
     return this.#remotes.size > 0 && this.#remoteOf(path) !== undefined;
   }
 
-  /** Passes a request on that has been authorized, and whose path `has` knows. */
+  /** Proxies an authorized request whose path `has` accepts. */
   async serve(request: Request): Promise<void> {
     const remote = this.#remoteOf(request.info.path);
     if (!remote || !isAvailable(this.#all.get(remote.server.service.metadata.name))) {
@@ -148,7 +148,7 @@ export class Aggregator {
     await proxyRequest(request, remote.server, BODY_BYTES);
   }
 
-  /** Asks another server for a path below its group-version. Rejects with a RemoteError where it cannot be asked. */
+  /** Requests a path below an extension server's group-version. Rejects with a RemoteError if it is unavailable. */
   async ask(user: UserInfo, method: string, path: string): Promise<JsonResponse> {
     const remote = this.#remoteOf(path.split('?', 1)[0] ?? '');
     if (!remote || !isAvailable(this.#all.get(remote.server.service.metadata.name))) {
@@ -170,7 +170,7 @@ export class Aggregator {
     return root === 'apis' ? this.#remotes.get(`apis/${group}/${version}`) : undefined;
   }
 
-  /** Documents of its own this server tells itself; paths below /apis are no other server's than the group's. */
+  /** Only documents below /apis are proxied, and only to the server of that group. */
   #remoteWithDocument(path: string): Remote | undefined {
     const [root, group, version] = path.split('/', 3);
     if (root !== 'apis') return undefined;
@@ -234,7 +234,7 @@ export class Aggregator {
     remote.server.close();
   }
 
-  /** Services and their endpoints are followed from the first APIService that needs them. */
+  /** Services and EndpointSlices are watched only once an APIService needs them. */
   #followEndpoints(): Promise<unknown> {
     const { core, clock } = this.#options;
     const touch = (namespace: string, name: string) => {
@@ -304,7 +304,7 @@ export class Aggregator {
     }
   }
 
-  /** What the server has, for discovery and OpenAPI. */
+  /** Refreshes the server's discovery and OpenAPI documents. */
   async #discover(remote: Remote): Promise<void> {
     const resources = fetchResources(remote.server).catch((error: unknown) => {
       if (!(error instanceof RemoteError)) throw error;
@@ -336,7 +336,7 @@ export class Aggregator {
     try {
       await core.update(internal, target, { object: { ...service, status: { conditions } } }, {});
     } catch (error) {
-      // What changed it tells of itself, and is looked at then.
+      // The watch delivers the change, which triggers another check.
       if (!isConflict(error) && !isNotFound(error) && !this.#stopped) throw error;
     }
   }

@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => fixture[Symbol.asyncDispose]());
 
-test('extension API servers are told whom to trust, whatever becomes of the config map', async () => {
+test('publishes extension-apiserver-authentication and repairs changes to it', async () => {
   const [old, next, proxies] = ['old', 'next', 'proxies'].map((name) => testAuthority(name).cert) as [
     string,
     string,
@@ -39,7 +39,7 @@ test('extension API servers are told whom to trust, whatever becomes of the conf
   trust.stop();
 });
 
-test('servers that share a store tell of each other, and take back what was their own', async () => {
+test('servers that share a store merge their CAs and remove only their own retired ones', async () => {
   const { client, clock } = fixture;
   const [first, second, third] = ['first', 'second', 'third'].map((name) => testAuthority(name).cert) as [
     string,

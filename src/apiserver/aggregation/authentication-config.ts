@@ -10,10 +10,10 @@ import type { ClientTrust } from '../authentication/client-trust.ts';
 import type { BootstrapClient } from '../bootstrap/client.ts';
 
 const meta = { name: 'extension-apiserver-authentication', namespace: 'kube-system' };
-/** However little there is to do; kube-apiserver's. Milliseconds. */
+/** Resync interval, as in kube-apiserver. */
 const KEEP_MS = 60_000;
 
-/** This long after its end a certificate is still told of: clocks differ. Milliseconds. */
+/** An expired certificate stays published this long, to allow for clock skew. */
 const SLACK_MS = 300_000;
 
 type Data = Readonly<Record<string, string>>;
@@ -21,13 +21,14 @@ type Data = Readonly<Record<string, string>>;
 export interface AuthenticationConfigOptions {
   readonly clock: Clock;
   readonly log: Logger;
-  /** Other API servers over the same store tell of theirs, which stay beside this one's until they end. */
+  /** Other API servers share the store. Their certificates are kept until they expire. */
   readonly shared?: boolean;
 }
 
 /**
- * Keeps the config map by which extension API servers learn how to know this server and its users: written now, when the
- * authorities change, and when somebody else has changed it, within a minute. `ready` rejects where the first write fails.
+ * Maintains the extension-apiserver-authentication ConfigMap, which extension API servers use to authenticate this
+ * server and its users. Writes it at start and when the CAs change, and repairs outside changes within a minute.
+ * `ready` rejects if the first write fails.
  * https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/
  */
 export function syncAuthenticationConfig(
@@ -37,7 +38,7 @@ export function syncAuthenticationConfig(
 ): { readonly ready: Promise<void>; stop(): void } {
   let timer: Timer | undefined;
   let stopped = false;
-  /** All certificates that this server has told of, each after its key: those that it no longer does are not others'. */
+  /** CAs that this server published, prefixed by their data key, so that it can remove retired ones. */
   const told = new Set<string>();
   const wanted = (live: Data): Data => {
     const own = trust.published;
@@ -72,12 +73,12 @@ async function write(client: BootstrapClient, wanted: (live: Data) => Data): Pro
     if (!live) await resource.create(meta.namespace, { metadata: meta, data });
     else if (!deepEqual(live.data ?? {}, data)) await resource.update({ ...live, data });
   } catch (error) {
-    // Whoever was first, a minute later all is well.
+    // Another writer won the race; the next resync repairs the ConfigMap.
     if (!isAlreadyExists(error) && !isConflict(error)) throw error;
   }
 }
 
-/** What several servers say together: certificates that have not ended, and the names and headers of all. */
+/** Merges the data of several servers: the unexpired certificates, and the union of names and headers. */
 function combined(live: Data, own: Data, told: ReadonlySet<string>, now: number): Data {
   const data: Record<string, string> = {};
   for (const key of new Set([...Object.keys(live), ...Object.keys(own)])) {
@@ -92,7 +93,7 @@ function combined(live: Data, own: Data, told: ReadonlySet<string>, now: number)
 
 const hasEnded = (pem: string, now: number): boolean => new X509Certificate(pem).validToDate.getTime() < now - SLACK_MS;
 
-/** None in what is no such text: somebody else has written it. */
+/** Returns no certificates for invalid PEM, which another writer may have stored. */
 function readCaFile(pem: string): string[] {
   try {
     return certificatesOf(pem).map(String);

@@ -4,14 +4,13 @@ import type { EndpointSlice } from '../../api/discovery/v1.gen.ts';
 import { quote } from '../../schema/quote.ts';
 import { aggregatorUser, RemoteError, type RemoteServer } from './remote-server.ts';
 
-/** The question must be answered quickly. */
 const CHECK_MS = 5_000;
 
 export type Availability = Omit<APIServiceCondition, 'type' | 'lastTransitionTime'>;
 
 const not = (reason: string, message: string): Availability => ({ status: 'False', reason, message });
 
-/** What can be told from a service and its endpoints alone; undefined where nothing speaks against it. */
+/** Why the Service and its endpoints make the APIService unavailable, or undefined. */
 export function serviceProblem(
   { spec }: APIService,
   service: Service | undefined,
@@ -34,7 +33,7 @@ export function serviceProblem(
   return not('MissingEndpoints', `endpointslices for ${where} have no addresses with port name ${quote(portName)}`);
 }
 
-/** Asks an extension API server for what it must be able to tell: the resources of its group-version. */
+/** Checks that an extension API server serves discovery for its group-version. */
 export async function checkDiscovery(server: RemoteServer): Promise<Availability> {
   const { spec } = server.service;
   const path = `/apis/${spec.group}/${spec.version}`;

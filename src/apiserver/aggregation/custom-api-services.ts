@@ -9,13 +9,13 @@ import { feedObjects } from '../resources/object-feed.ts';
 
 const AUTOMANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 const internal: RequestContext = { user: loopbackUser, userAgent: 'kube-apiserver', warn: () => {} };
-/** Behind everything built in. */
+/** Lower than all built-in groups. */
 const PRIORITIES = { groupPriorityMinimum: 1000, versionPriority: 100 };
 const RETRY_MS = 1_000;
 
 /**
- * Sees to it that each group-version of custom resources has its APIService, and that those go with the last
- * definition that has the group-version. One that somebody made by hand is left alone.
+ * Keeps an APIService for each group-version of custom resources, and deletes it with the last such CRD. Manually
+ * created APIServices are left alone.
  */
 export function registerCustomApiServices(options: {
   readonly core: ApiCore;
@@ -27,7 +27,7 @@ export function registerCustomApiServices(options: {
   if (!resource) throw new Error('the API server does not have apiservices');
   const definitions = new Map<string, CustomResourceDefinition>();
   const live = new Map<string, APIService>();
-  /** Names to look at; each is looked at by one at a time. */
+  /** APIService names to reconcile, one at a time. */
   const queue = new Set<string>();
   let working = false;
   let stopped = false;
@@ -66,7 +66,7 @@ export function registerCustomApiServices(options: {
         await sync(name);
       } catch (error) {
         if (stopped) return;
-        // What somebody else did meanwhile is told by the watch.
+        // The watch delivers the concurrent change.
         if (isAlreadyExists(error) || isConflict(error) || isNotFound(error)) continue;
         log.warn({ err: error, apiService: name }, 'Failed to register APIService');
         timer = clock.after(RETRY_MS, () => enqueue([name]));

@@ -1,4 +1,4 @@
-/** Passes requests on to extension API servers. */
+/** Proxies requests to extension API servers. */
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { readBody } from '../http/encoding/bodies.ts';
 import type { Request } from '../http/request/request.ts';
@@ -9,18 +9,18 @@ import { forwardableHeaders, forwardablePath } from '../http/upstream/forwardabl
 import { joinUpgraded } from '../http/upstream/upgrade.ts';
 import { RemoteError, type RemoteServer } from './remote-server.ts';
 
-/** Whom the server lets in is its business on its own address, not on this one's. */
+/** Stripped from responses: the backend's CORS policy must not apply to this server's origin. */
 const corsHeaders = ['credentials', 'headers', 'methods', 'origin'].map((what) => `access-control-allow-${what}`);
 
-/** Hands a request that may be made, as its user, to an extension API server, and the answer to the client. */
+/** Proxies an authorized request to an extension API server as the requesting user. */
 export async function proxyRequest(request: Request, server: RemoteServer, bodyLimit: number): Promise<void> {
   const { exchange, user, info } = request;
-  // Kubernetes has no such names, and who would follow these steps might come to what was not authorized.
+  // Dot segments are never valid names, and the backend could resolve them to an unauthorized path.
   if (info.path.split('/').some((part) => part === '.' || part === '..')) {
     respondText(exchange, 400, '400 Bad Request');
     return;
   }
-  // One for the client and the server, so that their audit logs can be joined.
+  // The client and the backend get the same audit ID, so that audit logs can be joined.
   const own = commonHeaders(exchange, '');
   if (exchange.upgrade) return proxyUpgrade(request, exchange.upgrade, server, own);
   try {
@@ -50,7 +50,7 @@ export async function proxyRequest(request: Request, server: RemoteServer, bodyL
 async function passOn(exchange: Exchange, answer: IncomingMessage, own: OwnHeaders): Promise<void> {
   const code = answer.statusCode ?? 502;
   if (code >= 300 && code <= 399 && answer.headers.location) {
-    // A client would follow with its credentials, wherever the server sends it.
+    // A client would follow the redirect with its credentials.
     answer.destroy();
     const text = Buffer.from('the backend attempted to redirect this request, which is not permitted');
     exchange.respond(502, { ...own, 'content-type': 'text/plain; charset=utf-8' }, [text]);
@@ -80,7 +80,7 @@ function forwarded(exchange: Exchange, own: OwnHeaders): OutgoingHttpHeaders {
   return headers;
 }
 
-/** From the answer to an upgrade on, every byte goes both ways; the protocols are the two ends' business. */
+/** After a successful upgrade, bytes are relayed in both directions without being parsed. */
 async function proxyUpgrade(
   { exchange, user, info }: Request,
   upgrade: Upgrade,

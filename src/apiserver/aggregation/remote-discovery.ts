@@ -1,4 +1,4 @@
-/** What an extension API server says that it has. */
+/** Fetches discovery from extension API servers. */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
@@ -7,9 +7,9 @@ import { messageOf } from '../../utils/message-of.ts';
 import { aggregatorUser, RemoteError, type RemoteServer } from './remote-server.ts';
 
 const FETCH_MS = 5_000;
-/** A request of a controller may take as long as one of any client. */
+/** Controller requests get the default request timeout. */
 const ASK_MS = 60_000;
-/** More is nobody's list of resources. */
+/** Maximum response size. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
 const ACCEPT =
@@ -18,7 +18,7 @@ const ACCEPT =
 /** An entry of APIVersionDiscovery's `resources`. */
 export type DiscoveredResource = Readonly<Record<string, unknown>>;
 
-/** The resources of the server's group-version, as aggregated discovery has them. Rejects with a RemoteError. */
+/** The resources of the server's group-version, in aggregated discovery format. Rejects with a RemoteError. */
 export async function fetchResources(server: RemoteServer): Promise<readonly DiscoveredResource[]> {
   const { group = '', version = '' } = server.service.spec;
   const { value: all } = await fetchJson(server, '/apis', ACCEPT).catch(() => ({ value: undefined }));
@@ -32,7 +32,7 @@ export async function fetchResources(server: RemoteServer): Promise<readonly Dis
 }
 
 export interface Fetched {
-  /** Undefined where the tag is the one already known. */
+  /** Undefined if the tag is unchanged. */
   readonly value: unknown;
   /** The server's ETag, or a hash of the text. */
   readonly tag: string;
@@ -62,11 +62,11 @@ export async function fetchJson(server: RemoteServer, path: string, accept: stri
 
 export interface JsonResponse {
   readonly status: number;
-  /** The text where it is not JSON. */
+  /** The raw text if the body is not JSON. */
   readonly value: unknown;
 }
 
-/** What a server answers to a user, whatever its status. Rejects with a RemoteError. */
+/** Makes a request as `user` and returns the response, whatever its status. Rejects with a RemoteError. */
 export async function requestJson(
   server: RemoteServer,
   user: UserInfo,
@@ -93,7 +93,7 @@ async function textOf(answer: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of answer) {
-    // Without an encoding, streams of HTTP give buffers.
+    // A stream without an encoding yields Buffers.
     const bytes = chunk as Buffer;
     size += bytes.length;
     if (size > MAX_BYTES) throw new RemoteError(`the response exceeds ${MAX_BYTES} bytes`);
@@ -102,7 +102,7 @@ async function textOf(answer: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-/** An APIResourceList's resources, with their subresources below them. */
+/** Converts an APIResourceList to aggregated discovery, nesting subresources. */
 function fromLegacy(list: readonly DiscoveredResource[]): DiscoveredResource[] {
   const kindOf = ({ group = '', version = '', kind }: DiscoveredResource) => ({ group, version, kind });
   return list
@@ -134,7 +134,7 @@ function record(value: unknown): Readonly<Record<string, unknown>> | undefined {
     : undefined;
 }
 
-/** The objects in a member that is a list. */
+/** The objects in the array `value[member]`. */
 function records(value: unknown, member: string): readonly Readonly<Record<string, unknown>>[] {
   const list = record(value)?.[member];
   if (!Array.isArray(list)) return [];

@@ -1,4 +1,4 @@
-/** The documents of OpenAPI that an extension API server has. */
+/** Fetches the OpenAPI documents of an extension API server. */
 
 import { jsonDocument } from '../openapi/documents.ts';
 import { openApi3Of } from '../openapi/from-v2.ts';
@@ -11,22 +11,22 @@ import { fetchJson } from './remote-discovery.ts';
 import { RemoteError, type RemoteServer } from './remote-server.ts';
 
 const JSON_TYPE = 'application/json';
-/** As much as an index names documents; more is nobody's. */
+/** Maximum number of paths in the OpenAPI index. */
 const MAX_PATHS = 10_000;
 
 export class RemoteOpenApi {
-  /** Of version 3: paths of documents, with where each can be had. */
+  /** OpenAPI v3 document URLs by path. */
   index: ReadonlyMap<string, string> = new Map();
-  /** Of version 2: what is the group-version's. */
+  /** The group-version's part of OpenAPI v2. */
   part: SwaggerPart | undefined;
-  /** Of version 3, made of that of version 2 where the server has no other. */
+  /** OpenAPI v3 derived from v2, if the server has no v3. */
   made: Json | undefined;
-  /** The server has nothing of version 3. */
+  /** The server does not serve OpenAPI v3. */
   #isLegacy = false;
   #indexTag: string | undefined;
   #partTag: string | undefined;
 
-  /** Asks the server for what it has; what it does not tell stays as it was. Answers whether something is new. */
+  /** Fetches the documents, keeping the old ones on failure. Returns whether anything changed. */
   async refresh(server: RemoteServer): Promise<boolean> {
     const index = await this.#refreshIndex(server);
     return (await this.#refreshPart(server)) || index;
@@ -58,7 +58,7 @@ export class RemoteOpenApi {
     const { group, version } = server.service.spec;
     this.part = await orNothing(async () => {
       const part = partBelow(found.value, `/apis/${group}/${version}/`);
-      // What cannot be written in protobuf would spoil the whole document for those who read that.
+      // A part that protobuf cannot encode would break the merged document for protobuf clients.
       const trial: Json = { ...part };
       await inSlices(encodeGnostic(trial));
       return part;
@@ -81,15 +81,15 @@ export class RemoteOpenApi {
   }
 }
 
-/** Undefined for what is no document. */
+/** Returns undefined for a malformed document. */
 const orNothing = <T>(read: () => Promise<T>): Promise<T | undefined> =>
   read().catch((error: unknown) => {
-    // RangeError: deeper than anything that is meant to be read.
+    // RangeError: nested too deeply.
     if (!(error instanceof TypeError || error instanceof RangeError)) throw error;
     return undefined;
   });
 
-/** What a server does not say is no reason to stop. */
+/** Turns a RemoteError into undefined. */
 const orUndefined = <T>(promise: Promise<T>, told?: (error: RemoteError) => void): Promise<T | undefined> =>
   promise.catch((error: unknown) => {
     if (!(error instanceof RemoteError)) throw error;

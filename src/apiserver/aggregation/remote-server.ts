@@ -10,31 +10,31 @@ import { messageOf } from '../../utils/message-of.ts';
 import type { KeyPair } from '../../utils/x509.ts';
 import type { UpgradeAnswer } from '../http/upstream/upgrade.ts';
 
-/** Connections that wait for the next request. */
+/** Maximum number of idle keep-alive connections. */
 const MAX_FREE_SOCKETS = 25;
 const CONNECT_MS = 30_000;
 
-/** What the requests to an extension API server look like to it: who asks stands in headers. */
+/** Headers that carry the user to an extension API server. */
 const remoteHeader = { user: 'x-remote-user', uid: 'x-remote-uid', group: 'x-remote-group' } as const;
 const remoteExtraPrefix = 'x-remote-extra-';
 
-/** The user of this server's own questions. */
+/** The user of the aggregator's own requests. */
 export const aggregatorUser: UserInfo = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
 /** A request without its body. */
 interface Question {
   readonly method: string;
-  /** With its query. */
+  /** Includes the query. */
   readonly path: string;
   readonly headers: OutgoingHttpHeaders;
   readonly user: UserInfo;
   readonly signal: AbortSignal;
 }
 
-/** An extension API server could not be asked; the message is for clients. */
+/** A request to an extension API server failed. The message is shown to clients. */
 export class RemoteError extends Error {
   override name = 'RemoteError';
-  /** What the server answered, where that is what is wrong. */
+  /** The HTTP status, if the server responded with an error. */
   readonly status: number | undefined;
   constructor(message: string, status?: number) {
     super(message);
@@ -42,7 +42,7 @@ export class RemoteError extends Error {
   }
 }
 
-/** The way to the extension API server behind one APIService, as its spec was when this was made. */
+/** Client for the extension API server of one APIService. Later changes of the spec need a new instance. */
 export class RemoteServer {
   readonly service: APIService;
   readonly #resolve: ResolveService;
@@ -50,17 +50,14 @@ export class RemoteServer {
   readonly #client: KeyPair | undefined;
   readonly #agent = new TunnelAgent({ keepAlive: true, maxFreeSockets: MAX_FREE_SOCKETS, scheduling: 'lifo' });
 
-  /**
-   * `client` proves to the server that this is the front proxy whose headers it may believe; it is looked at for each
-   * connection, for certificates are renewed.
-   */
+  /** `client` is the front-proxy client certificate. It is read for each connection because it is rotated. */
   constructor(service: APIService, resolve: ResolveService, client: KeyPair | undefined) {
     this.service = service;
     this.#resolve = resolve;
     this.#client = client;
     const { spec } = service;
     this.#tls = {
-      // As for Go, whatever is in the bundle is trusted: a server's own certificate, too.
+      // As in Go, any certificate in the bundle is a trust anchor, even a leaf.
       allowPartialTrustChain: true,
       servername: `${spec.service?.name}.${spec.service?.namespace}.svc`,
       ...(spec.insecureSkipTLSVerify && { rejectUnauthorized: false }),
@@ -68,10 +65,7 @@ export class RemoteServer {
     };
   }
 
-  /**
-   * Asks for a path with its query, and answers when the head of the answer is there. Rejects with a RemoteError in
-   * Go's words. `body` undefined: none.
-   */
+  /** Resolves when the response headers arrive. Rejects with a RemoteError worded as in Go. */
   async ask(options: Question & { readonly body?: Buffer | undefined }): Promise<IncomingMessage> {
     const { method, path, body, signal } = options;
     const where = { ...this.#tls, ...this.#client, ...(await this.address()) };
@@ -91,8 +85,8 @@ export class RemoteServer {
   }
 
   /**
-   * Asks to leave HTTP, over a connection of its own. `upgraded` is that connection, and what was read of it past the
-   * answer's head; undefined where the server would not. Rejects with a RemoteError.
+   * Requests a protocol upgrade on a dedicated connection. `upgraded` has that connection and the bytes read past the
+   * response headers, or is undefined if the server declined. Rejects with a RemoteError.
    */
   async upgrade(options: Question): Promise<UpgradeAnswer> {
     const { method, path, signal } = options;
@@ -123,12 +117,12 @@ export class RemoteServer {
     });
   }
 
-  /** Ends idle connections; requests under way go on. */
+  /** Closes idle connections. Requests in flight continue. */
   close(): void {
     for (const sockets of Object.values(this.#agent.freeSockets)) for (const one of sockets ?? []) one.destroy();
   }
 
-  /** Where the service can be reached. Rejects with a RemoteError. */
+  /** Resolves the Service's address. Rejects with a RemoteError. */
   async address(): Promise<Destination> {
     const { namespace = '', name = '', port = 443 } = this.service.spec.service ?? {};
     try {
@@ -139,7 +133,7 @@ export class RemoteServer {
   }
 }
 
-/** What a request says of itself; the names of the host come from where it goes. */
+/** Adds the user headers, and the host headers for the destination. */
 function headersFor({ headers, user }: Question, { host, port }: Destination): OutgoingHttpHeaders {
   const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   const forwarded = 'x-forwarded-uri' in headers ? { 'x-forwarded-host': authority } : {};
@@ -159,10 +153,10 @@ function userHeaders({ name, uid, groups, extra }: UserInfo): OutgoingHttpHeader
   return headers;
 }
 
-/** Headers are bytes: UTF-8 in the guise of Latin-1, and nothing that would end the header. */
+/** Encodes UTF-8 as Latin-1, since headers are bytes, and replaces control characters. */
 const bytes = (text: string): string => Buffer.from(text.replace(/\p{Cc}/gu, ' ')).toString('latin1');
 
-/** What a header's name may not have, and the percent sign, as %XX. */
+/** Percent-encodes "%" and the bytes that a header name cannot contain. */
 const escapeKey = (key: string): string =>
   [...Buffer.from(key)]
     .map((byte) => {

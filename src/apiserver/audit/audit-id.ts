@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Exchange } from '../http/transport/exchange.ts';
 
-/** What a request is called in audit events and its answer: as its client called it, else by a name of its own. */
+/** The request's Audit-ID header, or a generated ID. */
 export function auditIdOf(exchange: Exchange): string {
   if (exchange.auditID === undefined) {
     const given = exchange.headers['audit-id'];

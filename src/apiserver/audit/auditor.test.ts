@@ -81,8 +81,8 @@ const eventsOf = (name = 'audit.log'): Event[] =>
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 
-describe('the log', () => {
-  it('tells of a request when it comes and when it is answered', async () => {
+describe('log backend', () => {
+  it('logs the RequestReceived and ResponseComplete stages', async () => {
     const { http2 } = await start(everything).then((s) => ({ http2: s.http2.bind(s) }));
     const answer = await http2('GET', `${MAPS}/a`, { 'audit-id': 'mine', 'x-forwarded-for': '1.2.3.4, nobody' });
     expect(answer.headers['audit-id']).toBe('mine');
@@ -98,7 +98,7 @@ describe('the log', () => {
     });
   });
 
-  it('says no more than the level, and nothing of what is left out', async () => {
+  it('honours the level and omitStages', async () => {
     const s = await start(['- level: None', '  verbs: [list]', '- level: Metadata', '  omitStages: [RequestReceived]']);
     await s.http1('GET', MAPS);
     await s.http1('GET', `${MAPS}/a`);
@@ -116,7 +116,7 @@ describe('the log', () => {
     });
   });
 
-  it('tells of refusals: of strangers once, of others with the reason', async () => {
+  it('logs one event for a 401, and the reason for a 403', async () => {
     const s = await start(everything);
     await s.http1('GET', '/version', { authorization: 'Bearer wrong', 'audit-id': 'stranger' });
     await s.http1('GET', '/version', { authorization: 'Bearer jane', 'audit-id': 'jane' });
@@ -133,7 +133,7 @@ describe('the log', () => {
     expect(readFileSync(path('audit.log'), 'utf8')).not.toContain('Bearer');
   });
 
-  it('tells when the answer to a watch begins, and when it ends', async () => {
+  it('logs ResponseStarted and ResponseComplete for a watch', async () => {
     const s = await start(everything);
     const session = s.session();
     const stream = session.request({ ':path': `${MAPS}?watch=1` });
@@ -148,14 +148,14 @@ describe('the log', () => {
   });
 });
 
-it('blocking-strict: who cannot be recorded is not served', async () => {
-  // Every write to it fails as on a full disk.
+it('blocking-strict rejects a request whose event cannot be stored', async () => {
+  // Writes to /dev/full fail with ENOSPC.
   const s = await start(everything, { auditLogPath: '/dev/full', auditLogMode: 'blocking-strict', auditLogMaxsize: 0 });
   const { status, body } = await s.http1('GET', `${MAPS}/a`);
   expect([status, body.toString()]).toEqual([500, expect.stringContaining('failed to store audit event')]);
 });
 
-describe('the webhook', () => {
+describe('webhook backend', () => {
   const lists: { items: Event[] }[] = [];
   let answers: number[] = [];
   const cert = testCertificate();
@@ -195,7 +195,7 @@ describe('the webhook', () => {
     hook.close();
   });
 
-  it('is sent batches; what waits is sent at the end', async () => {
+  it('sends batches and flushes on close', async () => {
     const s = await start(everything, { auditWebhookConfigFile: path('hook.yaml') });
     await s.http1('GET', `${MAPS}/a`);
     expect(lists).toEqual([]);
@@ -204,7 +204,7 @@ describe('the webhook', () => {
     expect(lists[0]?.items[0]).not.toHaveProperty('kind');
   });
 
-  it('blocking: the answer waits for it, and for another try', async () => {
+  it('blocking mode delays the response until a retry succeeds', async () => {
     answers = [200, 500];
     const flags = { auditWebhookMode: 'blocking', auditWebhookInitialBackoff: 1 };
     const s = await start(everything, { auditWebhookConfigFile: path('hook.yaml'), ...flags });
@@ -213,8 +213,8 @@ describe('the webhook', () => {
   });
 });
 
-describe('the log of refused requests', () => {
-  it('says what clients are not told', async () => {
+describe('denial log', () => {
+  it('records details that clients do not get', async () => {
     const s = await start(['- level: None']);
     await s.http1('GET', '/version', { authorization: 'Bearer wrong' });
     const { headers } = await s.http1('GET', '/version', { authorization: 'Bearer jane' });
@@ -232,7 +232,7 @@ describe('the log of refused requests', () => {
     expect(more).toEqual([]);
   });
 
-  it('keeps a hundred a second', () => {
+  it('records at most 100 requests a second', () => {
     refusals = openDenialLog(path('refused.log'), {
       clock,
       log: silent,
@@ -243,7 +243,7 @@ describe('the log of refused requests', () => {
     const error = forbidden({ ...attributes, user: jane, path: '/x' }, '');
     const exchange = { url: '/x', headers: {}, connection: { remoteAddress: '127.0.0.1' }, auditID: 'x' };
     const request = {
-      // Of an exchange nothing else is looked at.
+      // The log reads no other fields of the exchange.
       exchange: exchange as unknown as Parameters<DenialLog['note']>[0]['exchange'],
       info: { ...attributes, path: '/x', isResource: false, named: false, rest: '', watchPath: false },
       requestor: jane,

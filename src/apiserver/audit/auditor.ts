@@ -11,10 +11,9 @@ import { AuditedExchange } from './exchange.ts';
 import type { PolicyRules } from './policy.ts';
 import { AuditRecord } from './record.ts';
 
-/** A backend with what its mode says of requests whose events it cannot store. */
 export interface AuditSink {
   readonly backend: Backend;
-  /** "blocking-strict": a request is refused when the event of its arrival cannot be stored. */
+  /** "blocking-strict": reject a request if its RequestReceived event cannot be stored. */
   readonly strict: boolean;
 }
 
@@ -25,10 +24,13 @@ export interface AuditorOptions {
   readonly clock: Clock;
 }
 
-/** How long a closing server waits for what is on its way to a webhook. Milliseconds. */
+/** How long shutdown waits for backends to flush. */
 const CLOSE_MS = 5_000;
 
-/** Records requests as a policy wants it. https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/ */
+/**
+ * Records requests according to an audit policy.
+ * https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/
+ */
 export class Auditor {
   readonly #options: AuditorOptions;
 
@@ -37,8 +39,8 @@ export class Auditor {
   }
 
   /**
-   * A request, once it is known who asks: undefined where it is not to be recorded. Who gets an exchange goes on with
-   * it in place of the other one, and first waits for the event of its arrival: `received`.
+   * Starts auditing a request after authentication. Returns undefined if the policy does not record it. Otherwise the
+   * caller must use the returned exchange instead of the original, and wait for `received` first.
    */
   begin(
     exchange: Exchange,
@@ -66,7 +68,7 @@ export class Auditor {
     return new AuditedExchange(exchange, record);
   }
 
-  /** Stores the event of a request's arrival; false where the request must be refused for want of it. */
+  /** Stores the RequestReceived event. Returns false if that failed and the request must be rejected. */
   received({ record }: AuditedExchange): boolean | Promise<boolean> {
     const stored = record.received();
     if (stored instanceof Promise) return stored.then((ok) => this.#allowed(ok));
@@ -78,7 +80,7 @@ export class Auditor {
     return stored;
   }
 
-  /** A request that was refused before anybody asked who may: 401, or a time that makes no sense. */
+  /** Records a request rejected before authorization: 401, or an invalid timeout. */
   refused(exchange: Exchange, info: RequestInfo, status: Status, received: number): AuditedExchange | undefined {
     const audited = this.begin(exchange, info, undefined, received);
     if (audited) void audited.record.refused(status);
@@ -101,7 +103,7 @@ export class Auditor {
     return Promise.all(later).then((all) => stored && all.every(Boolean));
   };
 
-  /** Stores what waits. */
+  /** Flushes the backends. */
   async close(): Promise<void> {
     const { sinks, clock } = this.#options;
     await Promise.race([Promise.all(sinks.map(({ backend }) => backend.close())), clock.sleep(CLOSE_MS)]);

@@ -2,15 +2,15 @@ import type { Logger } from '../../utils/log.ts';
 import { labelText, type Registry, type Values } from '../../utils/metrics.ts';
 import { type AuditEvent, eventLine } from './event.ts';
 
-/** Where events go. */
+/** A destination for audit events. */
 export interface Backend {
-  /** Whether all were stored; in the same turn where that is known. What is not stored has been counted and logged. */
+  /** Returns whether all events were stored, synchronously if possible. The backend counts and logs dropped events. */
   process(events: readonly AuditEvent[]): boolean | Promise<boolean>;
-  /** Stores what waits; nothing is taken after it. */
+  /** Flushes pending events. No more are accepted afterwards. */
   close(): Promise<void>;
 }
 
-/** kube-apiserver's numbers about auditing. */
+/** kube-apiserver's audit metrics. */
 export class AuditMetrics {
   readonly #events: Values;
   readonly #errors: Values;
@@ -53,10 +53,10 @@ const levelLabels: Readonly<Record<string, string>> = Object.fromEntries(
   ['None', 'Metadata', 'Request', 'RequestResponse'].map((level) => [level, labelText({ level })]),
 );
 
-/** Lines of events that a log entry about lost ones shows at most. */
+/** Maximum number of dropped events shown in one log entry. */
 const MAX_LINES = 5;
 
-/** Counts and logs events that were lost: as lines, which show nothing of objects. */
+/** Counts dropped events and logs them in the legacy format, which contains no objects. */
 export class DroppedEvents {
   readonly #metrics: AuditMetrics;
   readonly #log: Logger;

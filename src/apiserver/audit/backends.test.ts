@@ -32,7 +32,7 @@ const event = (more: Partial<AuditEvent> = {}): AuditEvent => ({
   ...more,
 });
 
-/** Keeps what it is given; answers when it is told to. */
+/** Records batches. With `pending`, the test decides when each call resolves. */
 class Kept implements Backend {
   readonly batches: (readonly AuditEvent[])[] = [];
   pending: ((ok: boolean) => void)[] | undefined;
@@ -68,7 +68,7 @@ const lost = (plugin: string): number => {
   );
 };
 
-it('events are lines of JSON, or text', () => {
+it('formats events as JSON or legacy lines', () => {
   expect(eventJson(event())).toBe(
     '{"kind":"Event","apiVersion":"audit.k8s.io/v1","level":"RequestResponse","auditID":"id","stage":"ResponseComplete",' +
       '"requestURI":"/api/v1/pods?x=\\"y\\"","verb":"list","user":{"username":"jane","uid":"2","groups":["devs"]},' +
@@ -83,10 +83,10 @@ it('events are lines of JSON, or text', () => {
   );
 });
 
-describe('batches', () => {
+describe('batching', () => {
   const options = { bufferSize: 4, maxBatchSize: 2, maxBatchWait: 30_000 };
 
-  it('go when they are full, or have waited', async () => {
+  it('sends a batch when it is full or maxBatchWait has passed', async () => {
     const kept = new Kept();
     const batching = new BatchingBackend(kept, options, clock, losses);
     for (let i = 0; i < 3; i++) batching.process([event()]);
@@ -96,7 +96,7 @@ describe('batches', () => {
     expect(kept.sizes).toEqual([2, 1]);
   });
 
-  it('count against the byte limit until the backend has answered', async () => {
+  it('counts batches in flight against the byte limit', async () => {
     const kept = new Kept();
     kept.pending = [];
     const batching = new BatchingBackend(kept, { ...options, maxBatchSize: 1 }, clock, losses);
@@ -113,7 +113,7 @@ describe('batches', () => {
     expect(kept.sizes).toEqual([1, 1, 1]);
   });
 
-  it('are throttled', async () => {
+  it('throttles batches', async () => {
     const kept = new Kept();
     const batching = new BatchingBackend(kept, { ...options, throttle: { qps: 1, burst: 1 } }, clock, losses);
     for (let i = 0; i < 4; i++) batching.process([event()]);
@@ -125,7 +125,7 @@ describe('batches', () => {
     expect(kept.sizes).toEqual([2, 2]);
   });
 
-  it('what does not fit is lost and counted; what waits is stored at the end', async () => {
+  it('drops and counts events when the buffer is full, and flushes on close', async () => {
     const kept = new Kept();
     const batching = new BatchingBackend(kept, { ...options, maxBatchSize: 100 }, clock, losses);
     for (let i = 0; i < 6; i++) expect(batching.process([event()])).toBe(true);
@@ -143,7 +143,7 @@ describe('batches', () => {
     expect(lost('buffered')).toBe(3);
   });
 
-  it('keep no more than 64 MiB', () => {
+  it('buffers at most 64 MiB', () => {
     const batching = new BatchingBackend(
       new Kept(),
       { ...options, bufferSize: 1000, maxBatchSize: 1000 },
@@ -156,7 +156,7 @@ describe('batches', () => {
   });
 });
 
-it('long events lose their objects, or are lost; batches are split', () => {
+it('truncates or drops large events and splits large batches', () => {
   const kept = new Kept();
   const size = Buffer.byteLength(eventJson(event())) + 1;
   const truncating = new TruncatingBackend(kept, { maxEventSize: size + 60, maxBatchSize: 2 * size }, losses);
@@ -169,14 +169,14 @@ it('long events lose their objects, or are lost; batches are split', () => {
   expect(lost('truncate')).toBe(1);
 });
 
-describe('files', () => {
+describe('log rotation', () => {
   let dir: string;
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'skiff-audit-'));
   });
   afterEach(() => rmSync(dir, { recursive: true }));
 
-  it('are put aside when they are full, packed, and removed', async () => {
+  it('rotates full files, compresses them and removes old ones', async () => {
     const path = join(dir, 'logs', 'audit.log');
     const options = { path, maxBytes: 10, maxBackups: 2, maxAgeDays: 0, compress: true, clock, log: silent };
     const file = new RotatingFile(options);
@@ -193,14 +193,14 @@ describe('files', () => {
     expect(statSync(join(dir, 'logs')).mode & 0o777).toBe(0o700);
   });
 
-  it('are kept for so many days', async () => {
+  it('removes backups older than maxAgeDays', async () => {
     const path = join(dir, 'a.log');
     const options = { path, maxBytes: 4, maxBackups: 0, maxAgeDays: 1, compress: false, clock, log: silent };
     const days: string[][] = [];
     for (let i = 0; i < 4; i++) {
       const file = new RotatingFile(options);
       if (i < 3) file.write(Buffer.from(`${i}..\n`));
-      // Waits until old files are tidied up.
+      // Waits for the cleanup of old files.
       await file.close();
       days.push(readdirSync(dir));
       await clock.advance(20 * 3_600_000);

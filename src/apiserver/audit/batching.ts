@@ -3,21 +3,21 @@ import type { Backend, DroppedEvents } from './backend.ts';
 import type { AuditEvent } from './event.ts';
 
 export interface BatchOptions {
-  /** Events that may wait. */
+  /** Maximum number of buffered events. */
   readonly bufferSize: number;
   readonly maxBatchSize: number;
-  /** Milliseconds that an event waits for others. */
+  /** Milliseconds before a partial batch is sent. */
   readonly maxBatchWait: number;
-  /** Batches a second on average, and at a time; absent: as they come. */
+  /** Rate limit in batches. Default: unlimited. */
   readonly throttle?: { readonly qps: number; readonly burst: number };
 }
 
-/** Bytes of events that wait or are being sent, whatever their number. */
+/** Limit on the bytes of buffered and in-flight events. */
 const MAX_BYTES = 64 * 1024 * 1024;
-/** Batches that a slow backend has at a time; more wait in the buffer. */
+/** Maximum number of concurrent batches. */
 const MAX_IN_FLIGHT = 8;
 
-/** Gathers events and hands them on in batches, beside the requests; what does not fit into the buffer is lost. */
+/** Buffers events and sends them in asynchronous batches. Drops events when the buffer is full. */
 export class BatchingBackend implements Backend {
   readonly #inner: Backend;
   readonly #options: BatchOptions;
@@ -28,7 +28,7 @@ export class BatchingBackend implements Backend {
   #underWay = 0;
   #timer: Timer | undefined;
   #scheduled = false;
-  /** Batches that may be sent now, as of `#refilled`. */
+  /** Token bucket, as of `#refilled`. */
   #tokens: number;
   #refilled: number;
   #closed = false;
@@ -63,7 +63,7 @@ export class BatchingBackend implements Backend {
     if (this.#waiting.length === 0) return;
     if (this.#waiting.length >= maxBatchSize || this.#closed) {
       if (this.#scheduled) return;
-      // After the request at hand.
+      // Send after the current request.
       this.#scheduled = true;
       setImmediate(() => {
         this.#scheduled = false;
@@ -113,7 +113,7 @@ export class BatchingBackend implements Backend {
     });
   }
 
-  /** Takes leave to send a batch: 0, or the milliseconds until there is. */
+  /** Takes a token and returns 0, or returns the milliseconds until one is available. */
   #tokenIn(): number {
     const { throttle } = this.#options;
     if (!throttle) return 0;
@@ -140,6 +140,6 @@ export class BatchingBackend implements Backend {
   }
 }
 
-/** About as much memory as an event keeps. */
+/** Approximate memory use of an event. */
 const weightOf = ({ requestObject = '', responseObject = '', requestURI }: AuditEvent): number =>
   1024 + requestURI.length + requestObject.length + responseObject.length;

@@ -10,40 +10,39 @@ import { type AuditEvent, eventJson, responseStatus } from './event.ts';
 import type { LineSink } from './log-backend.ts';
 import { sourceIPs } from './source-ips.ts';
 
-/** Annotations of refused requests that Kubernetes' events do not have. */
+/** Skiff's own audit annotations for denied requests. */
 export const denialAnnotations = {
   /** "authenticator", "authorizer", "admission plugin", "limit". */
   by: 'refusal.skiff.dev/by',
-  /** Its name. */
+  /** Name of the plugin. */
   plugin: 'refusal.skiff.dev/plugin',
-  /** What was wrong with the credentials. */
+  /** Why the credentials were rejected. */
   why: 'refusal.skiff.dev/why',
-  /** Of priority and fairness. */
+  /** API Priority and Fairness classification. */
   flowSchema: 'refusal.skiff.dev/flow-schema',
   priorityLevel: 'refusal.skiff.dev/priority-level',
-  /** Whom the request wanted to act as. */
+  /** The user that the request tried to impersonate. */
   impersonates: 'refusal.skiff.dev/impersonates',
-  /** What the authorizer was asked, in JSON. */
+  /** The authorizer attributes, as JSON. */
   asked: 'refusal.skiff.dev/asked',
 } as const;
 
-/** Requests a second that are remembered; who is refused more often is known by then. */
+/** Rate limit of the log; further denials are dropped. */
 const MAX_PER_SECOND = 100;
 
-/** What is known of a request when it is refused. */
 export interface DeniedRequest {
   readonly exchange: Exchange;
   readonly info: RequestInfo;
-  /** Who asks, where that is known. */
+  /** The authenticated user, if any. */
   readonly requestor: UserInfo | undefined;
-  /** As whom. */
+  /** The user after impersonation. */
   readonly user: UserInfo | undefined;
   readonly noted: Readonly<Record<string, string>>;
 }
 
 /**
- * Remembers requests that were refused, as audit events with the reasons that clients are not told: what
- * `skiff explain denied` reads. Costs nothing where nothing is refused.
+ * Logs denied requests for `skiff explain denied`, as audit events with the reasons that clients do not get. Allowed
+ * requests cost nothing.
  */
 export class DenialLog {
   readonly #lines: LineSink;
@@ -58,7 +57,7 @@ export class DenialLog {
     this.#log = log;
   }
 
-  /** Notes a request if `error` is a refusal; what is wrong with a request by itself is none. */
+  /** Logs the request if `error` is a denial, as opposed to an invalid request. */
   note(request: DeniedRequest, error: ApiError): void {
     const refusal = denialOf(error);
     if (!isDenial(error, refusal)) return;
@@ -81,7 +80,6 @@ export class DenialLog {
   }
 }
 
-/** Whether a client was told no, and not merely that it is mistaken. */
 function isDenial(error: ApiError, refusal: Denial | undefined): boolean {
   const { code } = error;
   if (code === 401 || code === 403 || code === 429) return true;

@@ -3,7 +3,7 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { quote } from '../../schema/quote.ts';
 import type { Level, Stage } from './policy.ts';
 
-/** The object that a request is about; "" and absent are the same. */
+/** The target of a request. Empty fields are omitted. */
 export interface ObjectReference {
   readonly resource: string;
   readonly namespace: string;
@@ -36,7 +36,7 @@ export interface AuditEvent {
   readonly userAgent: string;
   readonly objectRef: ObjectReference | undefined;
   readonly responseStatus: ResponseStatus | undefined;
-  /** JSON texts. */
+  /** Serialized JSON. */
   readonly requestObject: string | undefined;
   readonly responseObject: string | undefined;
   /** Milliseconds since the epoch. */
@@ -45,7 +45,7 @@ export interface AuditEvent {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-/** What of a Status an event tells. */
+/** The fields of a Status that an event includes. */
 export const responseStatus = ({ status, message, reason, details, code }: Status): ResponseStatus => ({
   ...(status && { status }),
   ...(message && { message }),
@@ -88,7 +88,7 @@ function referenceText(reference: ObjectReference): string {
 let lastTime = Number.NaN;
 let lastText = '';
 
-/** metav1.MicroTime; many events fall into one millisecond. */
+/** Formats a metav1.MicroTime. Cached, because many events share a millisecond. */
 function timeText(ms: number): string {
   if (ms !== lastTime) {
     lastTime = ms;
@@ -97,7 +97,7 @@ function timeText(ms: number): string {
   return lastText;
 }
 
-/** The event as JSON on one line, without its end, fields in Kubernetes' order. */
+/** One line of JSON without the newline, with fields in Kubernetes' order. */
 export function eventJson(event: AuditEvent): string {
   const { impersonatedUser, sourceIPs, userAgent, objectRef, requestObject, responseObject, annotations } = event;
   let text = `{"kind":"Event","apiVersion":"audit.k8s.io/v1","level":"${event.level}","auditID":${JSON.stringify(event.auditID)}`;
@@ -124,7 +124,7 @@ function statusText(status: ResponseStatus): string {
   return rest === '}' ? '{"metadata":{}}' : `{"metadata":{},${rest}`;
 }
 
-/** The event in a line of the format "legacy", without its end. */
+/** One line in the "legacy" format, without the newline. */
 export function eventLine(event: AuditEvent): string {
   const { user, impersonatedUser } = event;
   const names = (list: readonly string[]) => list.map(quote).join(',');

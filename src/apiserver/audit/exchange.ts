@@ -3,10 +3,10 @@ import type { Connection } from '../../component-base/http/connection.ts';
 import type { Exchange, ResponseHeaders, ResponseStream, Upgrade } from '../http/transport/exchange.ts';
 import type { AuditRecord } from './record.ts';
 
-/** Answers of the server's own that are objects begin so. */
+/** Prefix of the API objects that this server serializes. */
 const OBJECT = '{"kind":"';
 
-/** A request that is recorded: tells its record of the answer, which waits where a backend takes its time. */
+/** Captures the response for the audit record, and delays it while a blocking backend stores the event. */
 export class AuditedExchange implements Exchange {
   readonly record: AuditRecord;
   readonly auditID: string;
@@ -17,7 +17,7 @@ export class AuditedExchange implements Exchange {
   readonly version: '1.1' | '2';
   readonly upgrade?: Upgrade;
   readonly #inner: Exchange;
-  /** An answer that waits for the record to be stored. */
+  /** Status code of a response that waits for its event to be stored. */
   #waiting = 0;
 
   constructor(inner: Exchange, record: AuditRecord) {

@@ -14,7 +14,7 @@ import { RotatingFile } from './rotating-file.ts';
 import { TruncatingBackend } from './truncate.ts';
 import { WebhookBackend } from './webhook-backend.ts';
 
-/** kube-apiserver's flags about auditing, by their names. Durations in milliseconds, sizes in bytes but for maxsize. */
+/** kube-apiserver's audit flags. Durations are in milliseconds, and sizes other than maxsize in bytes. */
 export interface AuditFlags {
   readonly auditPolicyFile?: string;
   readonly auditLogPath?: string;
@@ -55,7 +55,7 @@ export interface AuditDependencies {
   readonly clock: Clock;
   readonly log: Logger;
   readonly registry: Registry;
-  /** In [0, 1): spreads retries. */
+  /** Returns a number in [0, 1), for retry jitter. */
   readonly random: () => number;
 }
 
@@ -63,10 +63,10 @@ const modes = ['batch', 'blocking', 'blocking-strict'] as const;
 type Mode = (typeof modes)[number];
 const formats = ['legacy', 'json'] as const;
 const VERSION = 'audit.k8s.io/v1';
-/** For each attempt to hand events over; kube-apiserver's. Milliseconds. */
+/** Timeout of each webhook attempt, as in kube-apiserver. */
 const POST_MS = 30_000;
 
-/** What both backends have flags for. */
+/** Flags common to the log and webhook backends. */
 interface Shared {
   readonly name: 'log' | 'webhook';
   readonly mode: string;
@@ -116,7 +116,7 @@ function webhookFlags(flags: AuditFlags): Shared {
   };
 }
 
-/** What is wrong with flags, in kube-apiserver's words. */
+/** Validates the flags, with kube-apiserver's messages. */
 function problems(shared: Shared): string[] {
   const { name, mode, qps, burst } = shared;
   const found: string[] = [];
@@ -155,10 +155,7 @@ function logProblems(flags: AuditFlags): string[] {
   return found;
 }
 
-/**
- * What records requests as the flags say; undefined where nothing is to be recorded. Throws a ConfigurationError, in
- * words that name the flag, for what makes no sense.
- */
+/** Returns undefined if auditing is off. Throws a ConfigurationError that names the invalid flag. */
 export function createAuditor(flags: AuditFlags, environment: AuditDependencies): Auditor | undefined {
   const { auditLogPath, auditWebhookConfigFile, auditPolicyFile } = flags;
   const found = [
@@ -221,9 +218,9 @@ function webhook(file: string, retryMs: number, { clock, random }: AuditDependen
   );
 }
 
-/** As kube-apiserver nests them: events are cut to size before they wait. */
+/** Wraps the backend in kube-apiserver's order: events are truncated before they are buffered. */
 function sinkOf(backend: Backend, shared: Shared, clock: Clock, losses: DroppedEvents): AuditSink {
-  // `problems` has looked at it.
+  // Validated by `problems`.
   const mode = shared.mode as Mode;
   const { bufferSize, maxBatchSize, maxBatchWait, throttle, qps, burst, maxEventSize, truncateBatchSize } = shared;
   let made = backend;
@@ -237,7 +234,7 @@ function sinkOf(backend: Backend, shared: Shared, clock: Clock, losses: DroppedE
 
 const DENIAL_LOG_BYTES = 8 * 1024 * 1024;
 
-/** The log of refused requests: some ten thousand of them, and as many again in the file before. */
+/** Holds roughly ten thousand denials, and as many in one backup file. */
 export function openDenialLog(path: string, { clock, log }: AuditDependencies): DenialLog {
   const file = { path, maxBytes: DENIAL_LOG_BYTES, maxBackups: 1, maxAgeDays: 30, compress: false, clock, log };
   return new DenialLog(new RotatingFile(file), clock, log);

@@ -5,20 +5,19 @@ import type { RotatingFile } from './rotating-file.ts';
 
 export type LogFormat = 'json' | 'legacy';
 
-/** Where lines go. */
 export interface LineSink {
   write(bytes: Uint8Array): void;
   close(): Promise<void>;
 }
 
-/** Standard output: "-" of --audit-log-path. */
+/** For `--audit-log-path=-`. */
 export const standardOutput: LineSink = {
   write(bytes) {
     for (let written = 0; written < bytes.length; ) {
       try {
         written += writeSync(1, bytes, written);
       } catch (error) {
-        // A pipe whose reader is behind.
+        // Retry while the pipe is full.
         if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
       }
     }
@@ -26,12 +25,12 @@ export const standardOutput: LineSink = {
   close: () => Promise.resolve(),
 };
 
-/** Text that may wait for the end of a turn. Characters. */
+/** Maximum number of characters buffered within one event loop turn. */
 const MAX_BUFFERED = 256 * 1024;
 
 /**
- * Writes events to a file, a line each. A line is with the system when `process` returns; with `together`, at the end of
- * the turn of the event loop, with those of all requests that were answered in it: a tenth of the cost.
+ * Writes one line per event, before `process` returns. With `together`, the lines of one event loop turn are written at
+ * its end, at a tenth of the cost.
  */
 export class LogBackend implements Backend {
   readonly #out: LineSink | RotatingFile;

@@ -26,31 +26,31 @@ describe('rules', () => {
     ['none', '{}', {}, true],
     ['a user', '{"users":["jane"]}', {}, true],
     ['another user', '{"users":["bob"]}', {}, false],
-    ['a user, asked of nobody', '{"users":["jane"]}', { user: undefined }, false],
+    ['a user, for an unauthenticated request', '{"users":["jane"]}', { user: undefined }, false],
     ['a group', '{"userGroups":["ops","devs"]}', {}, true],
     ['another verb', '{"verbs":["list"]}', {}, false],
     ['a namespace', '{"namespaces":["default"]}', {}, true],
     ['no namespace', '{"namespaces":[""]}', { namespace: '', resource: 'nodes' }, true],
-    ['a namespace, asked of a path', '{"namespaces":["default"]}', health, false],
-    ['a group of resources', '{"resources":[{"group":""}]}', log, true],
+    ['a namespace, for a non-resource request', '{"namespaces":["default"]}', health, false],
+    ['an API group', '{"resources":[{"group":""}]}', log, true],
     ['any group', '{"resources":[{"group":"*","resources":["pods"]}]}', { group: 'x' }, true],
     ['a resource', '{"resources":[{"resources":["pods"]}]}', {}, true],
-    ['a resource, asked of its subresource', '{"resources":[{"resources":["pods"]}]}', log, false],
+    ['a resource, for a subresource request', '{"resources":[{"resources":["pods"]}]}', log, false],
     ['a subresource', '{"resources":[{"resources":["pods/log"]}]}', log, true],
-    ['a subresource of any', '{"resources":[{"resources":["*/log"]}]}', log, true],
-    ['all of a resource', '{"resources":[{"resources":["pods/*"]}]}', {}, true],
-    ['everything', '{"resources":[{"resources":["*"]}]}', log, true],
+    ['*/subresource', '{"resources":[{"resources":["*/log"]}]}', log, true],
+    ['resource/*', '{"resources":[{"resources":["pods/*"]}]}', {}, true],
+    ['any resource', '{"resources":[{"resources":["*"]}]}', log, true],
     ['a name', '{"resources":[{"resources":["pods"],"resourceNames":["web"]}]}', {}, true],
     ['another name', '{"resources":[{"resources":["pods"],"resourceNames":["db"]}]}', {}, false],
     ['a path', '{"nonResourceURLs":["/healthz*"]}', health, true],
     ['any path', '{"nonResourceURLs":["*"]}', health, true],
-    ['any path, asked of a resource', '{"nonResourceURLs":["*"]}', {}, false],
+    ['any path, for a resource request', '{"nonResourceURLs":["*"]}', {}, false],
   ])('%s', (_what, rule, asked, fits) => {
     const rules = new PolicyRules(policyOf(`[{"level":"Metadata",${rule.slice(1)}]`.replace(',}', '}')));
     expect(rules.evaluate(request(asked)) !== undefined).toBe(fits);
   });
 
-  it('the first that fits counts, and says more than the policy', () => {
+  it('the first matching rule wins and overrides the policy defaults', () => {
     const policy = policyOf(
       '[{"level":"None","users":["bob"]},{"level":"Request","omitStages":["Panic"],"omitManagedFields":false},{"level":"Metadata"}]',
     );
@@ -64,7 +64,7 @@ describe('rules', () => {
   });
 });
 
-it('tells what is wrong in the words of v1.36', () => {
+it('reports validation errors as v1.36 does', () => {
   const found = (rules: string, more = {}) => aggregate(policyProblems({ ...policyOf(rules), ...more }));
   expect(found('[{}]')).toBe('rules[0].level: Required value');
   expect(found('[{"level":"All"}]')).toBe(

@@ -7,11 +7,9 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 export const levels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const;
-/** How much of a request is recorded. */
 export type Level = (typeof levels)[number];
 
 export const stages = ['RequestReceived', 'ResponseStarted', 'ResponseComplete', 'Panic'] as const;
-/** When in a request's life an event is written. */
 export type Stage = (typeof stages)[number];
 
 interface GroupResources {
@@ -62,7 +60,7 @@ export const policyKind = configKind<Policy>('Policy', {
   },
 });
 
-/** Reads the file that --audit-policy-file names. Throws a ConfigurationError, in Kubernetes' words. */
+/** Reads --audit-policy-file. Throws a ConfigurationError with Kubernetes' messages. */
 export function readPolicy(path: string): Policy {
   const flag = '--audit-policy-file';
   const { object } = readConfigFile(path, policyKind, flag);

@@ -17,22 +17,22 @@ import { type AuditEvent, type ObjectReference, type ResponseStatus, responseSta
 import type { RequestPolicy, Stage } from './policy.ts';
 import { sourceIPs } from './source-ips.ts';
 
-/** Takes events; resolves with false where one could not be stored. Answers in the same turn where it can. */
+/** Returns false if the event could not be stored; synchronously if possible. */
 export type EventSink = (event: AuditEvent) => boolean | Promise<boolean>;
 
-/** Requests that took longer say where the time went. Milliseconds. */
+/** Requests slower than this many milliseconds get latency annotations. */
 const SLOW = 500;
 const USER_AGENT_LENGTH = 1024;
 
 const early: ResponseStatus = { status: 'Success', message: 'Connection closed early', code: 200 };
 
-/** What is known of one request that the policy wants recorded; makes its events. */
+/** Collects the audit data of one request and emits its events. */
 export class AuditRecord implements AuditAnnotations, RequestObserver {
   readonly auditID: string;
-  /** May go on as long as it likes: says when its answer begins, too. */
+  /** Long-running requests also emit ResponseStarted. */
   readonly long: boolean;
   impersonatedUser: UserInfo | undefined;
-  /** The API asked for is deprecated. */
+  /** The requested API is deprecated. */
   deprecated = false;
   readonly #take: EventSink;
   readonly #policy: RequestPolicy;
@@ -63,7 +63,7 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
       readonly policy: RequestPolicy;
       readonly take: EventSink;
       readonly clock: Clock;
-      /** When the request came: milliseconds since the epoch. */
+      /** Milliseconds since the epoch. */
       readonly received: number;
     },
   ) {
@@ -86,7 +86,7 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
     }
   }
 
-  /* ---- what is heard on the way ---- */
+  /* ---- collection ---- */
 
   add(key: string, value: string, level?: AuditLevel): void {
     this.#annotations ??= new CollectedAnnotations();
@@ -113,9 +113,9 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
     if (this.#wantsRequest) this.#requestObject = this.#shown(JSON.stringify(object));
   }
 
-  /** How the object is to be deleted, as the body said. */
+  /** Records the DeleteOptions of the request body. */
   deleted(options: object): void {
-    // Kubernetes tells the version that its own code knows.
+    // Kubernetes logs the internal version.
     const told = { kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal', ...options };
     if (this.#wantsRequest) this.#requestObject = JSON.stringify({ ...told, apiVersion: 'meta.k8s.io/__internal' });
   }
@@ -124,27 +124,26 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
     if (this.#wantsRequest && patch !== undefined) this.#requestObject = JSON.stringify(patch);
   }
 
-  /** The answer is an object; `json` makes its text, in JSON whatever the client reads. */
+  /** Records the response object. `json` must return JSON, whatever the negotiated media type. */
   answers(json: () => Uint8Array | string): void {
     if (!this.#wantsResponse || this.#responseObject !== undefined) return;
     const made = json();
     this.#responseObject = this.#shown(typeof made === 'string' ? made : Buffer.from(made).toString());
   }
 
-  /** The same of an answer that may be a Status. */
+  /** Like `answers`, for an object that may be a Status. */
   answersObject(object: { readonly kind?: string }, json: () => Uint8Array): void {
-    // The kind says what it is.
+    // Safe cast: the kind is checked.
     if (object.kind === 'Status') this.answersStatus(object as Status);
     else this.answers(json);
   }
 
-  /** The answer is a Status. */
   answersStatus(status: Status): void {
     this.#status = responseStatus(status);
     this.#responseObject = this.#wantsResponse ? JSON.stringify(status) : undefined;
   }
 
-  /** The answer begins. */
+  /** Records the response code. */
   answered(code: number): void {
     this.#status = { ...this.#status, code };
   }
@@ -155,14 +154,14 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
     return this.#emit('RequestReceived', this.#received);
   }
 
-  /** Of long-running requests: their answer begins. */
+  /** Emits ResponseStarted for a long-running request. */
   started(): boolean | Promise<boolean> {
     if (this.#started || !this.long) return true;
     this.#started = true;
     return this.#emit('ResponseStarted');
   }
 
-  /** The only event of a request that was refused before anybody looked at it. */
+  /** Emits the only event of a request that was rejected before authorization. */
   refused(status: Status): boolean | Promise<boolean> {
     this.answersStatus(status);
     this.#started = true;
@@ -180,7 +179,7 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
     return this.#emit('ResponseComplete');
   }
 
-  /** The server failed; `kind` of error is all that is told of it. */
+  /** Emits the Panic stage. Only the `kind` of the error is recorded. */
   panicked(kind: string): void {
     if (this.#complete) return;
     this.#complete = true;
@@ -239,7 +238,7 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
     return this.#policy.level === 'RequestResponse';
   }
 
-  /** On one line, and without managed fields where the policy says so. */
+  /** Compacts the JSON to one line and applies omitManagedFields. */
   #shown(json: string): string {
     const text = json.trimEnd();
     if (!this.#policy.omitManagedFields) return text.includes('\n') ? JSON.stringify(parseExactJson(text)) : text;
@@ -253,7 +252,7 @@ export class AuditRecord implements AuditAnnotations, RequestObserver {
   }
 }
 
-/** An authorizer that failed has decided nothing. */
+/** An authorizer error is not recorded as a decision. */
 const decisionTold = ({ allowed, reason, error }: AuthorizerDecision): Record<string, string> =>
   !allowed && error !== undefined
     ? { 'authorization.k8s.io/reason': 'internal error' }

@@ -9,13 +9,13 @@ import { makeDirectorySync } from '../../utils/make-directory.ts';
 
 export interface RotatingFileOptions {
   readonly path: string;
-  /** Bytes after which another file is begun; 0: never. */
+  /** Size at which the file is rotated; 0 disables rotation. */
   readonly maxBytes: number;
-  /** Older files that are kept; 0: all. */
+  /** Number of backups to keep; 0 keeps all. */
   readonly maxBackups: number;
-  /** Days that they are kept; 0: for ever. */
+  /** 0 keeps backups indefinitely. */
   readonly maxAgeDays: number;
-  /** Whether they are packed by gzip. */
+  /** Whether to gzip backups. */
   readonly compress: boolean;
   readonly clock: Clock;
   readonly log: Logger;
@@ -25,8 +25,8 @@ const DAY = 24 * 60 * 60 * 1000;
 const PACKED = '.gz';
 
 /**
- * A file that grows to a size and is then put aside under a name with the time in it, as kube-apiserver's log rotation
- * names them (audit-2026-01-01T00-00-00.000.log). Only its owner may read any of them.
+ * A log file rotated by size, with kube-apiserver's backup names (audit-2026-01-01T00-00-00.000.log). All files are
+ * readable only by their owner.
  */
 export class RotatingFile {
   readonly #options: RotatingFileOptions;
@@ -35,7 +35,7 @@ export class RotatingFile {
   #closed = false;
   #tidying: Promise<void> = Promise.resolve();
 
-  /** Throws what the system says where the file cannot be written. */
+  /** Throws the system error if the file cannot be opened. */
   constructor(options: RotatingFileOptions) {
     this.#options = options;
     makeDirectorySync(dirname(options.path), 0o700);
@@ -44,7 +44,7 @@ export class RotatingFile {
     if (options.maxBytes > 0) this.#tidySoon();
   }
 
-  /** Appends; throws what the system says. */
+  /** Appends. Throws system errors. */
   write(bytes: Uint8Array): void {
     const { maxBytes } = this.#options;
     if (maxBytes > 0 && this.#size > 0 && this.#size + bytes.length > maxBytes) this.#rotate();
@@ -65,7 +65,7 @@ export class RotatingFile {
     this.#tidySoon();
   }
 
-  /** Packs and removes older files, one round at a time. */
+  /** Queues a pass that compresses and removes old backups. */
   #tidySoon(): void {
     this.#tidying = this.#tidying
       .then(() => this.#tidy())
@@ -93,7 +93,7 @@ export class RotatingFile {
     }
   }
 
-  /** Waits for what is being tidied up. */
+  /** Waits for a running cleanup. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -102,7 +102,7 @@ export class RotatingFile {
   }
 }
 
-/** When a backup was put aside; undefined for other files. */
+/** The rotation time in a backup's name; undefined for other files. */
 function timeOf(name: string, prefix: string, extension: string): number | undefined {
   const plain = name.endsWith(PACKED) ? name.slice(0, -PACKED.length) : name;
   if (!plain.startsWith(prefix) || !plain.endsWith(extension)) return undefined;

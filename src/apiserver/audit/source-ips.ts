@@ -3,8 +3,8 @@ import { canonicalAddress } from '../../utils/ip.ts';
 import type { Exchange } from '../http/transport/exchange.ts';
 
 /**
- * Where a request comes from, the first first: what X-Forwarded-For and X-Real-Ip say, which anybody can write, and the
- * other end of the connection, which is sure.
+ * The client addresses, origin first: X-Forwarded-For and X-Real-Ip, which can be spoofed, then the peer address of the
+ * connection.
  */
 export function sourceIPs({ headers, connection }: Exchange): readonly string[] {
   const remote = connection.remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');

@@ -7,7 +7,7 @@ export interface TruncateOptions {
   readonly maxBatchSize: number;
 }
 
-/** Takes the objects out of events that are too long, drops those that are too long without, and splits batches. */
+/** Strips the objects from oversized events, drops events that are still too large, and splits batches. */
 export class TruncatingBackend implements Backend {
   readonly #inner: Backend;
   readonly #options: TruncateOptions;

@@ -1,7 +1,7 @@
 import type { Backend, DroppedEvents } from './backend.ts';
 import { type AuditEvent, eventJson } from './event.ts';
 
-/** Posts a text, which is JSON; rejects where it was not taken. */
+/** Posts a JSON body. Rejects if the webhook does not accept it. */
 export type Post = (body: string) => Promise<void>;
 
 /** Sends events to a webhook, as an EventList each time. https://kubernetes.io/docs/tasks/debug/debug-cluster/audit/#webhook-backend */

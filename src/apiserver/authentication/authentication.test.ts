@@ -15,7 +15,7 @@ import { defaultIssuer, ServiceAccountTokens } from './service-account-tokens.ts
 import { TokenFile } from './token-file.ts';
 
 describe('token file', () => {
-  test('users with and without groups', () => {
+  test('parses users with and without groups', () => {
     const file = new TokenFile('t1,jane,1,"devs,ops"\r\n\nt2,bob,2\n"a""b",carol,"",x\n,,,\n \n"","",""\n', 'f');
     expect(file.authenticate('t1')).toEqual({ name: 'jane', uid: '1', groups: ['devs', 'ops'] });
     expect(file.authenticate('t2')).toEqual({ name: 'bob', uid: '2', groups: [] });
@@ -32,7 +32,7 @@ describe('token file', () => {
     ['a,b,"c', 'unclosed " in line 1'],
     ['a,b,"c"d', 'after a closing " in line 1'],
     ['a,b"b,c', 'bare " in line 1'],
-  ])('%j is refused', (text, message) => {
+  ])('rejects %j', (text, message) => {
     expect(() => new TokenFile(text, 'f')).toThrow(message);
   });
 });
@@ -72,7 +72,7 @@ describe('service account tokens', () => {
     }
   };
 
-  test('a token is its service account', () => {
+  test('a token authenticates as its service account', () => {
     const { token, expires } = tokens.issue(spec);
     expect(expires).toBe(clock.now() / 1000 + 3600);
     expect(tokens.authenticateToken(token, tokens.audiences)?.user).toEqual({
@@ -89,7 +89,7 @@ describe('service account tokens', () => {
     });
   });
 
-  test.each(['ES256', 'RS256'])('others verify %s tokens with the published keys', async (algorithm) => {
+  test.each(['ES256', 'RS256'])('%s tokens verify with the published keys', async (algorithm) => {
     const key =
       algorithm === 'ES256'
         ? signingKey
@@ -107,7 +107,7 @@ describe('service account tokens', () => {
     expect(issuer.authenticateToken(token, issuer.audiences)?.user.uid).toBe('u1');
   });
 
-  test('a token ends with its time, its account and its pod', async () => {
+  test('a token is invalid once it expires or its account or pod is deleted', async () => {
     const { token } = tokens.issue(spec);
     live.set('pod/ns/p', { uid: 'other' });
     expect(reviewed(token)).toBe('pod UID (other) does not match service account pod ref claim (u2)');
@@ -122,13 +122,13 @@ describe('service account tokens', () => {
     expect(reviewed(token)).toBe('service account token has expired');
   });
 
-  test('a token for others is not for the API server', () => {
+  test('rejects a token for another audience', () => {
     const { token } = tokens.issue({ ...spec, audiences: ['vault'] });
     expect(reviewed(token)).toContain('is invalid for the target audiences');
     expect(reviewed(token, 'vault')).toBe('system:serviceaccount:ns:default');
   });
 
-  test('what was tampered with, is unsigned or of others is refused', () => {
+  test('rejects tampered, unsigned and foreign tokens', () => {
     const { token } = tokens.issue(spec);
     const [header = '', payload = '', signature = ''] = token.split('.');
     const claims = JSON.parse(Buffer.from(payload, 'base64url').toString());
@@ -141,7 +141,7 @@ describe('service account tokens', () => {
     for (const junk of ['', 'x', 'a.b.c', '..', 'x'.repeat(1e5)]) expect(reviewed(junk)).toBeUndefined();
   });
 
-  test('the authenticator takes what is right and refuses what is wrong', () => {
+  test('the authenticator accepts valid credentials and rejects invalid ones', () => {
     const { audiences } = tokens;
     const file = new TokenFile('secret,jane,1,devs', 'f');
     const known = audienceAgnostic(audiences, (token) => file.authenticate(token));
@@ -170,7 +170,7 @@ describe('service account tokens', () => {
     expect(authenticate({ ...nothing, headers: { 'sec-websocket-protocol': protocol } })).toEqual(named('jane'));
   });
 
-  test('a user is one object for all requests with the same credentials', () => {
+  test('reuses the user object for the same credentials', () => {
     const file = new TokenFile('secret,jane,1,devs', 'f');
     const known = audienceAgnostic(tokens.audiences, (token) => file.authenticate(token));
     const authenticate = createAuthenticator({
@@ -191,7 +191,7 @@ describe('service account tokens', () => {
     }
   });
 
-  test('anonymous requests may be taken nowhere, or at some paths', () => {
+  test('anonymous requests can be disabled or limited to some paths', () => {
     const ask = (anonymous: AnonymousOptions, path: string) =>
       createAuthenticator({ audiences: [], anonymous })({ headers: {}, verified: false, path });
     expect(ask({ enabled: false }, '/livez')).toBeUndefined();
@@ -220,7 +220,7 @@ describe('impersonation', () => {
     allowed = /^impersonate /;
   });
 
-  test('of old: a user and groups', async () => {
+  test('legacy impersonation of a user and groups', async () => {
     const headers = { 'impersonate-user': 'jane', 'impersonate-group': ['devs', 'ops'] };
     expect(await act(headers)).toEqual({ user: { name: 'jane', groups: ['devs', 'ops', 'system:authenticated'] } });
     expect(asked).toEqual([
@@ -231,7 +231,7 @@ describe('impersonation', () => {
     ]);
   });
 
-  test('a service account has its groups, the anonymous user is not authenticated', async () => {
+  test('adds service account groups, and does not add system:authenticated to the anonymous user', async () => {
     const headers = { 'impersonate-user': 'system:serviceaccount:ns:sa' };
     expect((await act(headers)).user.groups).toEqual([
       'system:serviceaccounts',
@@ -242,7 +242,7 @@ describe('impersonation', () => {
     expect((await act({ 'impersonate-user': 'system:anonymous' })).user.groups).toEqual(['system:unauthenticated']);
   });
 
-  test('uid and extra', async () => {
+  test('authorizes uid and extra', async () => {
     const headers = { 'impersonate-user': 'a', 'impersonate-uid': '7', 'impersonate-extra-x.test%2fy': 'z' };
     expect(await act(headers)).toMatchObject({ user: { uid: '7', extra: { 'x.test/y': ['z'] } } });
     expect(asked.slice(2)).toEqual([
@@ -251,7 +251,7 @@ describe('impersonation', () => {
     ]);
   });
 
-  test('within limits: the request, and who is acted as, are allowed on their own', async () => {
+  test('constrained impersonation authorizes the request and the identity separately', async () => {
     allowed = /^impersonate(-on)?:/;
     expect(await act({ 'impersonate-user': 'jane', 'impersonate-group': 'devs' })).toEqual({
       user: { name: 'jane', groups: ['devs', 'system:authenticated'] },
@@ -279,7 +279,7 @@ describe('impersonation', () => {
     expect((await act({ 'impersonate-user': 'system:node:n2' }, agent)).constraint).toBe('impersonate:arbitrary-node');
   });
 
-  test('nobody becomes a master within limits, or by keys that are none', async () => {
+  test('constrained impersonation rejects system:masters and invalid extra keys', async () => {
     allowed = /^impersonate(-on)?:/;
     await expect(act({ 'impersonate-user': 'jane', 'impersonate-group': 'system:masters' })).rejects.toThrow(
       'groups.authentication.k8s.io "system:masters" is forbidden: User "root" cannot impersonate:user-info resource "groups" in API group "authentication.k8s.io" at the cluster scope: impersonating the system:masters group is not allowed',
@@ -289,7 +289,7 @@ describe('impersonation', () => {
     );
   });
 
-  test('refusals tell of the narrowest mode, until another was of use', async () => {
+  test('a denial names the narrowest mode, unless another mode succeeded earlier', async () => {
     allowed = /^impersonate users? jane$/;
     const impersonation = new Impersonation(authorizer);
     const as = (user: string) =>
@@ -306,7 +306,7 @@ describe('impersonation', () => {
   });
 });
 
-test('names of service accounts', () => {
+test('parses service account usernames', () => {
   expect(splitServiceAccountUsername('system:serviceaccount:a:b')).toEqual({ namespace: 'a', name: 'b' });
   for (const name of ['system:serviceaccount:a', 'system:serviceaccount:a:b:c', 'system:serviceaccount:A:b', 'jane'])
     expect(splitServiceAccountUsername(name)).toBeUndefined();

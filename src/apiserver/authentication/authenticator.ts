@@ -7,29 +7,29 @@ import { deniedBy } from '../interfaces/denial.ts';
 import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfaces/token-authenticator.ts';
 
 export interface AuthenticatorOptions {
-  /** Whoever knows bearer tokens, in one. */
+  /** The union of all bearer token authenticators. */
   readonly tokens?: TokenAuthenticator;
-  /** --api-audiences: what a token has to be for. */
+  /** --api-audiences. */
   readonly audiences: readonly string[];
-  /** Absent: certificates make nobody a user. */
+  /** If absent, client certificates do not authenticate. */
   readonly certificates?: ClientCertificates;
-  /** Who shows no credentials; default: is system:anonymous wherever. The authorizer then says what that user may. */
+  /** By default, requests without credentials are system:anonymous on every path. */
   readonly anonymous?: AnonymousOptions;
-  /** Hears why credentials were refused; nothing of them is in it. */
+  /** Called with the reason for an authentication failure, which never contains the credentials. */
   readonly refused?: (why: string) => void;
 }
 
 /** --anonymous-auth, or `anonymous` of an AuthenticationConfiguration. */
 export interface AnonymousOptions {
   readonly enabled: boolean;
-  /** The only paths that take anonymous requests; absent: all do. */
+  /** Paths that allow anonymous requests. Default: all. */
   readonly paths?: ReadonlySet<string>;
 }
 
 /**
- * Answers who makes a request, in the same turn where that is known. Undefined: nobody showed credentials and anonymous
- * requests are off. Throws, or rejects with, 401 for credentials that are wrong, unless others beside them are right
- * (a client certificate and a stale token).
+ * Authenticates a request, synchronously if possible. Returns undefined if it has no credentials and anonymous requests
+ * are off. Throws or rejects with 401 for invalid credentials, unless other credentials of the request are valid (a
+ * client certificate with a stale token).
  */
 export type Authenticate = (credentials: Credentials) => UserInfo | undefined | Promise<UserInfo | undefined>;
 
@@ -71,13 +71,13 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticate
 
 const UNKNOWN_TOKEN = 'the bearer token was not recognized by any authenticator';
 
-/** `why` is for the log of refused requests: clients are told nothing. */
+/** `why` goes to the denial log, not to the client. */
 const unauthorized = (why: string): ApiError => deniedBy(errors.unauthorized(), { by: 'authenticator', why });
 
 const list = (value: string | readonly string[] | undefined): readonly string[] =>
   value === undefined ? [] : typeof value === 'string' ? [value] : value;
 
-/** What the subprotocol of a WebSocket begins with by which browsers send a token. */
+/** Prefix of the WebSocket subprotocol in which browsers send a bearer token. */
 export const tokenProtocol = 'base64url.bearer.authorization.k8s.io.';
 
 /** The token of `Authorization: Bearer`; browsers, which cannot set it on a WebSocket, send it as a subprotocol. */

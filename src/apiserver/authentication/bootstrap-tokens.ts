@@ -4,7 +4,7 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { Clock } from '../../utils/clock.ts';
 
 export interface BootstrapTokenOptions {
-  /** Of kube-system. */
+  /** Reads a Secret in kube-system. */
   readonly secret: (name: string) => Secret | undefined;
   readonly clock: Pick<Clock, 'now'>;
 }
@@ -15,8 +15,8 @@ const timeForm = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 const groupForm = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
 
 /**
- * Finds whose a bootstrap token is: machines that join show them once, to get certificates. Each is a secret in
- * kube-system. https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/
+ * Authenticates bootstrap tokens, which joining nodes use to request certificates. Each is a Secret in kube-system.
+ * https://kubernetes.io/docs/reference/access-authn-authz/bootstrap-tokens/
  */
 export function bootstrapTokens({ secret, clock }: BootstrapTokenOptions): (token: string) => UserInfo | undefined {
   return (token) => {
@@ -31,7 +31,7 @@ export function bootstrapTokens({ secret, clock }: BootstrapTokenOptions): (toke
     if (expected.length !== given.length || !timingSafeEqual(expected, given)) return undefined;
     if (text('token-id').toString() !== id) return undefined;
     const expiration = text('expiration').toString();
-    // What cannot be read has ended.
+    // An unparsable expiration counts as expired.
     if (expiration !== '' && !(timeForm.test(expiration) && Date.parse(expiration) > clock.now())) return undefined;
     if (text('usage-bootstrap-authentication').toString() !== 'true') return undefined;
     const groups = groupsOf(text('auth-extra-groups').toString());
@@ -39,7 +39,7 @@ export function bootstrapTokens({ secret, clock }: BootstrapTokenOptions): (toke
   };
 }
 
-/** Undefined where one is not a group that bootstrap tokens may be in. */
+/** Returns undefined if a group is not allowed for bootstrap tokens. */
 function groupsOf(extra: string): string[] | undefined {
   const named = extra === '' ? [] : extra.split(',');
   if (!named.every((group) => groupForm.test(group))) return undefined;

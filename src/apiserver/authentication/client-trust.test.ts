@@ -28,7 +28,7 @@ const file = (name: string, ...pem: readonly string[]) => {
 };
 
 describe('--client-ca-file', () => {
-  /** A server, and connections to it, each kept for all that is asked on it; they say whom they are taken for. */
+  /** Starts a server that responds with the authenticated user. Each `connect` keeps one connection alive. */
   async function start(flags: ClientTrustFlags) {
     const trust = new ClientTrust(flags, { clock, log: silent });
     const authenticate = createAuthenticator({
@@ -74,7 +74,7 @@ describe('--client-ca-file', () => {
   const user = (authority: typeof old, commonName: string, notAfter?: number) =>
     authority.issue({ commonName, extendedUsages: ['client auth'], ...(notAfter !== undefined && { notAfter }) });
 
-  it('is read again when it changes, and connections that stand are judged by what is in force', async () => {
+  it('reloads the file and applies it to open connections', async () => {
     const path = file('ca.crt', old.cert);
     const { connect, stop } = await start({ clientCaFile: path });
     const [ann, bob] = [connect(user(old, 'ann')), connect(user(next, 'bob'))];
@@ -93,7 +93,7 @@ describe('--client-ca-file', () => {
     await stop();
   });
 
-  it('lets nobody in any more whose certificate has ended, on a connection of before too', async () => {
+  it('rejects an expired certificate, even on an open connection', async () => {
     const { connect, stop } = await start({ clientCaFile: file('ca.crt', old.cert) });
     const ann = connect(user(old, 'ann', Date.now() + 3_600_000));
     expect(await ann.ask()).toBe('ann');
@@ -102,7 +102,7 @@ describe('--client-ca-file', () => {
     await stop();
   });
 
-  it('takes certificates that come with those that lead to it', async () => {
+  it('accepts a certificate with its intermediates', async () => {
     const path = file('ca.crt', old.cert);
     const { connect, stop } = await start({ clientCaFile: path });
     const between = testAuthority('between', old);
@@ -116,7 +116,7 @@ describe('--client-ca-file', () => {
   });
 });
 
-describe('what extension API servers are told', () => {
+describe('data published to extension API servers', () => {
   const published = (flags: ClientTrustFlags, own = true) => {
     const options = { clock, log: silent, ...(own && { own: { clients: old.cert, frontProxies: next.cert } }) };
     const trust = new ClientTrust(flags, options);
@@ -124,7 +124,7 @@ describe('what extension API servers are told', () => {
     return trust.published;
   };
 
-  it('is what the flags say, beside the own authorities', () => {
+  it("combines the flags with the cluster's CAs", () => {
     expect(published({})).toEqual({
       'client-ca-file': old.cert,
       'requestheader-allowed-names': '["front-proxy-client"]',
@@ -148,7 +148,7 @@ describe('what extension API servers are told', () => {
     });
   });
 
-  it('is nothing but what the flags say where there are no own ones, as in kube-apiserver', () => {
+  it('has only the flag values without cluster CAs, as in kube-apiserver', () => {
     expect(published({}, false)).toEqual({});
     expect(published({ requestheaderClientCaFile: file('p.crt', proxies.cert) }, false)).toEqual({
       'requestheader-allowed-names': '[]',
@@ -164,7 +164,7 @@ describe('what extension API servers are told', () => {
     [{ requestheaderUsernameHeaders: [' '] }, 'empty value in "requestheader-username-headers"'],
     [{ requestheaderAllowedNames: [''] }, 'empty value in "requestheader-allowed-names"'],
     [{ clientCaFile: '/nowhere' }, '--client-ca-file: /nowhere does not exist'],
-  ])('is refused where it makes no sense: %j', (flags, words) => {
+  ])('rejects invalid flags: %j', (flags, words) => {
     expect(() => published(flags)).toThrow(words);
   });
 });

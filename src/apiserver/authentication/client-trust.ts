@@ -10,7 +10,7 @@ import { ConfigurationError } from '../../utils/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { readTextFile } from '../../utils/text-file.ts';
 
-/** kube-apiserver's flags about client certificates, by their names. */
+/** kube-apiserver's client certificate and request header flags. */
 export interface ClientTrustFlags {
   readonly clientCaFile?: string;
   readonly requestheaderAllowedNames?: readonly string[];
@@ -21,27 +21,24 @@ export interface ClientTrustFlags {
   readonly requestheaderUsernameHeaders?: readonly string[];
 }
 
-/** PEM: authorities of the cluster's own, which are trusted whatever the flags say. */
+/** The cluster's own CAs as PEM. They are trusted regardless of the flags. */
 export interface ClusterCas {
   readonly clients: string;
-  /** Signs nothing but the certificate by which extension API servers know this server. */
+  /** Signs only the front-proxy client certificate. */
   readonly frontProxies: string;
 }
 
 export interface ClientTrustOptions {
-  /** Absent: only what the flags name is trusted. */
+  /** If absent, only the CAs from the flags are trusted. */
   readonly own?: ClusterCas;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Common names of the front proxies of `ClusterCas`. */
+/** Allowed common names for `ClusterCas.frontProxies`. */
 const ownNames = ['front-proxy-client'];
 
-/**
- * Whose certificates make users, and whose make front proxies. The files of the flags are read again when they change;
- * connections that stand are judged by what is in force.
- */
+/** The client CAs and front-proxy CAs. CA files are reloaded when they change, which also affects open connections. */
 export class ClientTrust {
   readonly clients: CaBundle | undefined;
   readonly frontProxies: FrontProxies | undefined;
@@ -52,7 +49,7 @@ export class ClientTrust {
   readonly #listeners: (() => void)[] = [];
   #own: ClusterCas | undefined;
 
-  /** Throws a ConfigurationError for what kube-apiserver refuses, and for files without certificates. */
+  /** Throws a ConfigurationError for flags that kube-apiserver rejects, and for files without certificates. */
   constructor(flags: ClientTrustFlags, { own, clock, log }: ClientTrustOptions) {
     this.#own = own;
     this.#headers = readHeaders(flags, own !== undefined, log);
@@ -77,13 +74,13 @@ export class ClientTrust {
     });
   }
 
-  /** PEM: all of them, for TLS to ask clients for; undefined where no certificate would make anybody anything. */
+  /** All CAs as PEM, for the TLS certificate request; undefined if there are none. */
   get pem(): string | undefined {
     return `${this.clients?.pem ?? ''}${this.#proxyCas?.pem ?? ''}` || undefined;
   }
 
   /**
-   * What extension API servers are told, as data of the config map kube-system/extension-apiserver-authentication.
+   * The data of the ConfigMap kube-system/extension-apiserver-authentication.
    * https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/
    */
   get published(): Readonly<Record<string, string>> {
@@ -101,7 +98,7 @@ export class ClientTrust {
     };
   }
 
-  /** The cluster's own authorities are others now. */
+  /** Replaces the cluster's own CAs. */
   setOwn(own: ClusterCas): void {
     this.#own = own;
     this.#refresh();
@@ -127,7 +124,7 @@ export class ClientTrust {
   }
 }
 
-/** A file of certificates. What replaces it and holds none changes nothing. */
+/** A watched CA file. A new version without certificates is ignored. */
 class CaFile {
   readonly #watched: WatchedFile;
   #pem: string;
@@ -173,7 +170,7 @@ const flagOf = {
   extraPrefix: 'requestheader-extra-headers-prefix',
 } as const;
 
-/** `standard`: what is not given is what Kubernetes' own servers send; else it is nothing, as kube-apiserver has it. */
+/** With `standard`, unset flags default to the X-Remote-* headers; otherwise they are empty, as in kube-apiserver. */
 function readHeaders(flags: ClientTrustFlags, standard: boolean, log: Logger): RequestHeaders {
   const given: Record<keyof RequestHeaders, readonly string[] | undefined> = {
     username: flags.requestheaderUsernameHeaders,

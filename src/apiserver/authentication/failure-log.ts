@@ -1,10 +1,10 @@
 import type { Clock } from '../../utils/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 
-/** Refusals that are logged in a second; the rest is somebody's flood. */
+/** Rate limit, so that clients cannot flood the log. */
 const MAX_PER_SECOND = 10;
 
-/** Logs why credentials were refused, which their owner is not told. */
+/** Logs the reasons for authentication failures, which clients do not get. */
 export function logAuthenticationFailures(log: Logger, clock: Pick<Clock, 'now'>): (why: string) => void {
   let second = 0;
   let count = 0;

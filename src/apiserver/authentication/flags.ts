@@ -13,7 +13,7 @@ import { defaultIssuer, pemBlocks } from './service-account-tokens.ts';
 import type { AuthenticationSettings, ServiceAccountSettings, TokenWebhookSettings } from './settings.ts';
 import { TokenFile } from './token-file.ts';
 
-/** kube-apiserver's flags about authentication, by their names. Durations in milliseconds. */
+/** kube-apiserver's authentication flags. Durations are in milliseconds. */
 export interface AuthenticationFlags {
   readonly anonymousAuth?: boolean;
   readonly apiAudiences?: readonly string[];
@@ -41,7 +41,7 @@ export interface AuthenticationFlags {
   readonly tokenAuthFile?: string;
 }
 
-/** Reads the files that the flags name. Throws a ConfigurationError for what makes no sense, in words that name the flag. */
+/** Reads the files that the flags name. Throws a ConfigurationError that names the invalid flag. */
 export function readAuthenticationFlags(flags: AuthenticationFlags): AuthenticationSettings {
   const { tokenAuthFile, apiAudiences } = flags;
   const jwt = jwtSettings(flags);
@@ -83,7 +83,7 @@ function anonymousOptions(
   return { enabled: configured.enabled === true, ...(paths?.length && { paths: new Set(paths) }) };
 }
 
-/** Issuers of tokens, from a file or from the --oidc flags. */
+/** JWT issuers from --authentication-config or the --oidc flags. */
 function jwtSettings(flags: AuthenticationFlags): JwtSettings | undefined {
   const { authenticationConfig: path, oidcIssuerUrl: url = '', oidcClientId: client = '' } = flags;
   const oidc = Object.entries(flags).some(([name, value]) => name.startsWith('oidc') && value !== undefined);
@@ -106,7 +106,7 @@ function jwtSettings(flags: AuthenticationFlags): JwtSettings | undefined {
 
 function oidcAuthenticator(flags: AuthenticationFlags, url: string, client: string): JwtAuthenticatorConfig {
   const { oidcUsernameClaim: claim = 'sub', oidcUsernamePrefix: prefix = '', oidcGroupsClaim: groups = '' } = flags;
-  // Names of other issuers' users are theirs: only addresses of mail stand for themselves, unless somebody asks for it.
+  // Usernames other than email are prefixed with the issuer by default, to avoid collisions.
   const own = prefix === '' && claim !== 'email' ? `${url}#` : prefix;
   const rules = (flags.oidcRequiredClaim ?? []).map((pair) => {
     const [name = '', value] = pair.split(/=(.*)/s);
@@ -130,7 +130,7 @@ function oidcAuthenticator(flags: AuthenticationFlags, url: string, client: stri
   };
 }
 
-/** What is wrong with a configuration is told before anything starts. */
+/** Validates the configuration before the server starts. */
 function checkJwt(
   { configuration, file }: JwtSettings,
   serviceAccountIssuers: readonly string[],
@@ -178,7 +178,7 @@ function serviceAccountSettings(flags: AuthenticationFlags): ServiceAccountSetti
   };
 }
 
-/** The text of a file of PEM keys, after a look at whether they are. */
+/** Returns the text of a PEM key file after validating its keys. */
 function readKeys(path: string, flag: string, isPrivate: boolean): string {
   const text = readTextFile(path, flag);
   const blocks = pemBlocks(text);

@@ -1,4 +1,4 @@
-/** What a token's validity hangs on. `deleted` is deletionTimestamp in milliseconds. */
+/** An object that a token is bound to. `deleted` is deletionTimestamp in milliseconds. */
 export interface Identity {
   readonly uid: string;
   readonly deleted?: number;

@@ -13,7 +13,7 @@ import { forbidden } from '../authorization/forbidden.ts';
 import type { Authorizer, AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { checkDomainPrefixedPath } from '../validation/domain-path.ts';
 
-/** Whom the headers ask for, as they do. */
+/** The identity in the Impersonate-* headers. */
 export interface ImpersonatedUser {
   readonly name: string;
   readonly uid: string;
@@ -21,9 +21,9 @@ export interface ImpersonatedUser {
   readonly extra: Readonly<Record<string, readonly string[]>>;
 }
 
-/** A way of acting as somebody else, with permissions of its own. */
+/** A mode of impersonation, each with its own verbs. */
 export interface ImpersonationMode {
-  /** Follows "impersonate:" in the verb that is asked for; "legacy" has the verb impersonate alone. */
+  /** The authorized verb is "impersonate:NAME", or plain "impersonate" for "legacy". */
   readonly name: 'associated-node' | 'arbitrary-node' | 'serviceaccount' | 'user-info' | 'legacy';
   applies(wanted: ImpersonatedUser, requestor: UserInfo): boolean;
 }
@@ -38,7 +38,7 @@ function nodeOf(name: string): string | undefined {
   return dns1123SubdomainProblems(node).length === 0 ? node : undefined;
 }
 
-/** In the order in which they are tried: the ones with the narrower permissions first. */
+/** Tried in this order, narrowest permissions first. */
 export const impersonationModes: readonly ImpersonationMode[] = [
   {
     name: 'associated-node',
@@ -61,12 +61,12 @@ export const impersonationModes: readonly ImpersonationMode[] = [
   { name: 'legacy', applies: () => true },
 ];
 
-/** Hears of each question to the authorizer. */
+/** Called after each authorizer check. */
 export type Observe = (allowed: boolean, seconds: number) => void;
 
 /**
- * The user that a request acts as in a mode that applies. Throws 403 where anything it takes is not allowed: in all
- * modes but legacy first the request itself, as impersonate-on:MODE:VERB, and then each thing that was asked for.
+ * Authorizes impersonation in one mode and returns the impersonated user, or throws 403. Constrained modes check the
+ * request itself first, as impersonate-on:MODE:VERB. Then each impersonated attribute is checked.
  */
 export async function impersonateBy(
   mode: ImpersonationMode,
@@ -90,8 +90,8 @@ export async function impersonateBy(
 }
 
 /**
- * Of a service account that acts as its own node, where it runs does not count, and all nodes are the same. Kubernetes
- * asks so to remember the answer for all pods of an agent; rules are written for it.
+ * Hides which node a service account runs on when it impersonates that node. Kubernetes does this to cache one decision
+ * for all pods of an agent, and rules are written to match.
  */
 function associated(attributes: AuthorizerAttributes): AuthorizerAttributes {
   const { user, verb } = attributes;
@@ -103,7 +103,7 @@ function associated(attributes: AuthorizerAttributes): AuthorizerAttributes {
   };
 }
 
-/** So many groups, or values of extra, are first asked for at once. */
+/** From this many groups or extra values, a single wildcard check is tried first. */
 const MANY = 4;
 
 class Asking {
@@ -151,7 +151,7 @@ class Asking {
     };
   }
 
-  /** Answers with the groups that the name brings along. */
+  /** Returns the groups that the name implies. */
   async #authorizeName({ name, groups: asked }: ImpersonatedUser): Promise<readonly string[] | undefined> {
     const account = splitServiceAccountUsername(name);
     if (account) {

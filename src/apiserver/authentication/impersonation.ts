@@ -17,7 +17,7 @@ const groupHeader = 'impersonate-group';
 const uidHeader = 'impersonate-uid';
 const extraPrefix = 'impersonate-extra-';
 
-/** Whether a request wants to act as somebody else; a quick test that spares all others the work. */
+/** Fast check for Impersonate-* headers. */
 export function wantsImpersonation(headers: Headers): boolean {
   for (const name in headers) if (name.startsWith('impersonate-')) return true;
   return false;
@@ -26,27 +26,25 @@ export function wantsImpersonation(headers: Headers): boolean {
 const list = (value: string | readonly string[] | undefined): readonly string[] =>
   value === undefined ? [] : typeof value === 'string' ? [value] : value;
 
-/** Who a request acts as, and by what. */
 export interface Impersonated {
   readonly user: UserInfo;
-  /** The verb that allowed it ("impersonate:user-info"), for the audit event; absent for impersonate alone. */
+  /** The constrained verb that allowed it ("impersonate:user-info"), for audit; absent in legacy mode. */
   readonly constraint?: string;
 }
 
-/** Those of whom it is remembered which mode let them act as somebody else. */
+/** Number of users whose last successful mode is cached. */
 const MAX_CACHED = 10_000;
 
 /**
- * Lets requests act as somebody else, where Impersonate headers ask for it and the authorizer agrees. Header values
- * given more than once must be arrays, as node:http2 has them; node:http joins unknown headers with ", ", so its caller
- * passes `headersDistinct`.
+ * Applies Impersonate-* headers that the authorizer allows. Repeated headers must be arrays, as in node:http2;
+ * node:http joins unknown headers with ", ", so its caller passes `headersDistinct`.
  * https://kubernetes.io/docs/reference/access-authn-authz/user-impersonation/
  * https://github.com/kubernetes/enhancements/tree/master/keps/sig-auth/5284-constrained-impersonation
  */
 export class Impersonation {
   readonly #authorizer: Authorizer;
   readonly #metrics;
-  /** By name: tried first the next time. Which refusal is told when all refuse depends on it, as in Kubernetes. */
+  /** Last successful mode by username, tried first. As in Kubernetes, this affects which denial is reported. */
   readonly #last = new Map<string, ImpersonationMode>();
 
   constructor(authorizer: Authorizer, registry?: Registry) {
@@ -55,8 +53,8 @@ export class Impersonation {
   }
 
   /**
-   * `attributes`: what is asked of the authorizer for the request, by whoever sent it. Throws 403 where it is not
-   * allowed in any mode, 400 for groups, uid or extra without a user.
+   * `attributes` describe the request as made by the authenticated user. Throws 403 if no mode allows the
+   * impersonation, and 400 for groups, uid or extra without a user.
    */
   async impersonate(headers: Headers, attributes: AuthorizerAttributes): Promise<Impersonated> {
     const { user: requestor } = attributes;
@@ -93,7 +91,7 @@ export class Impersonation {
   }
 }
 
-/** Undefined: the headers ask for nothing. */
+/** Returns undefined if the headers request no impersonation. */
 function wantedUser(headers: Headers): ImpersonatedUser | undefined {
   const name = list(headers[userHeader])[0] ?? '';
   const groups = list(headers[groupHeader]);

@@ -7,15 +7,14 @@ import type { Registry } from '../../utils/metrics.ts';
 import { TokenError } from '../interfaces/token-authenticator.ts';
 import type { Identity, NameAndUid } from './identity.ts';
 
-/** What a token from a secret hangs on. */
+/** The Secret that a legacy token is bound to. */
 export interface SecretIdentity extends Identity {
-  /** The token in it. */
   readonly token?: string;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
 export interface AccountIdentity extends Identity {
-  /** Names of the secrets that it lists: those were made for it. */
+  /** Secrets that the ServiceAccount lists, which marks them as auto-generated. */
   readonly secrets?: readonly string[];
 }
 
@@ -31,7 +30,6 @@ export interface LegacyTokensOptions {
   readonly registry?: Registry;
 }
 
-/** What a token from a secret says. */
 export interface LegacyClaims {
   readonly namespace: string;
   readonly account: NameAndUid;
@@ -57,7 +55,7 @@ export const legacyClaims = (namespace: string, account: NameAndUid, secretName:
   sub: serviceAccountUsername(namespace, account.name),
 });
 
-/** The claims of a token whose signature is good. Throws a TokenError where some are missing. */
+/** Reads the claims of a verified token. Throws a TokenError if one is missing. */
 export function readLegacyClaims(body: Readonly<Record<string, unknown>>): LegacyClaims {
   const text = (key: string, what: string): string => {
     const value = body[key];
@@ -74,7 +72,7 @@ export function readLegacyClaims(body: Readonly<Record<string, unknown>>): Legac
 }
 
 /**
- * Tokens that lie in secrets and have no end of their own.
+ * Secret-based service account tokens, which do not expire.
  * https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#auto-generated-legacy-serviceaccount-token-clean-up
  */
 export class LegacyTokens {
@@ -86,7 +84,7 @@ export class LegacyTokens {
     this.#metrics = options.registry && metricsOf(options.registry);
   }
 
-  /** The user of a token whose signature is good. Throws a TokenError where secret or account do not agree (any more). */
+  /** The user of a verified token. Throws a TokenError if the Secret or ServiceAccount no longer matches. */
   user({ namespace, account, secretName }: LegacyClaims, token: string): UserInfo {
     const { readers } = this.#options;
     const secret = readers.secret(namespace, secretName);
@@ -114,7 +112,7 @@ export class LegacyTokens {
     };
   }
 
-  /** Tells that the token is in use: once a day, whichever way midnights fall. */
+  /** Updates the last-used label at most once a day. Tomorrow's date is accepted too, for skew around midnight. */
   #note(namespace: string, name: string, secret: SecretIdentity): void {
     const now = this.#options.clock.now();
     const day = (ms: number) => new Date(ms).toISOString().slice(0, 10);

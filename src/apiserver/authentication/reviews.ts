@@ -27,7 +27,7 @@ const asObject = ({ name, uid, groups, extra }: UserInfo): UserInfoV1 => ({
 });
 
 /**
- * "Who am I?" and "whose token is this?" over the API.
+ * Handlers for SelfSubjectReview and TokenReview.
  * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#self-subject-review
  */
 export function identityReviews({ tokens, audiences: own, clock }: IdentityReviewOptions) {
@@ -56,7 +56,7 @@ export function identityReviews({ tokens, audiences: own, clock }: IdentityRevie
       };
       return { ...review, status };
     },
-    /** Nothing of what was sent is answered. */
+    /** The request's metadata is not echoed. */
     selfSubjectReview: ({ user }: RequestContext, _target: Target, review: SelfSubjectReview): object => ({
       kind: review.kind,
       apiVersion: review.apiVersion,

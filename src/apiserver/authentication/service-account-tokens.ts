@@ -23,31 +23,31 @@ import {
   readLegacyClaims,
 } from './legacy-tokens.ts';
 
-/** Live lookups; undefined for what does not exist. */
+/** Live lookups; undefined if the object does not exist. */
 export interface TokenReaders extends LegacyTokenReaders {
   pod(namespace: string, name: string): Identity | undefined;
   node(name: string): Identity | undefined;
 }
 
 export interface ServiceAccountTokenOptions {
-  /** --service-account-issuer: the first signs, tokens of all are good; default: `defaultIssuer`. */
+  /** --service-account-issuer. New tokens use the first; all are accepted. Default: `defaultIssuer`. */
   readonly issuers?: readonly string[];
   /** --api-audiences; default: the issuers. */
   readonly audiences?: readonly string[];
   /** PEM private key, RSA or P-256. */
   readonly signingKey: string;
-  /** More PEM keys, public or private, whose tokens are still good (--service-account-key-file); a text may hold several. */
+  /** --service-account-key-file: more public or private PEM keys to verify with. Each text may hold several. */
   readonly verificationKeys?: readonly string[];
-  /** --service-account-jwks-uri: where the keys are for others. */
+  /** --service-account-jwks-uri. */
   readonly jwksUri?: string;
   readonly readers: TokenReaders;
-  /** Told that a token from a secret was used, where its label does not say so of today ("2026-01-31"). */
+  /** Called when a legacy token is used and its last-used label is not `today` ("2026-01-31"). */
   readonly usedSecret?: (namespace: string, name: string, today: string) => void;
   readonly clock: Pick<Clock, 'now'>;
   readonly registry?: Registry;
 }
 
-/** The node of a pod: its name alone where it is not there. */
+/** A pod's node. There is no uid if the Node does not exist. */
 export interface NodeClaim {
   readonly name: string;
   readonly uid?: string;
@@ -56,13 +56,13 @@ export interface NodeClaim {
 export interface TokenSpec {
   readonly namespace: string;
   readonly serviceAccount: NameAndUid;
-  /** Empty: the API server's own. */
+  /** If empty, the API server's audiences. */
   readonly audiences: readonly string[];
   readonly expirationSeconds: number;
   readonly pod?: NameAndUid;
   readonly secret?: NameAndUid;
   readonly node?: NodeClaim;
-  /** Seconds after which using the token is worth a warning, for tokens made to outlive their request. */
+  /** For extended tokens: seconds after which a use counts as stale. */
   readonly warnAfterSeconds?: number;
 }
 
@@ -82,16 +82,16 @@ interface Claims {
     /** Seconds. */
     readonly warnAfter?: number;
   };
-  /** One object for all requests with the token: what is worked out for a user is remembered by it. */
+  /** Shared by all requests with the token, because per-user caches are keyed by object identity. */
   readonly user: UserInfo;
 }
 
 export const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';
-/** Clocks may differ by this much: for deletions, and for tokens from the future. Seconds. */
+/** Allowed clock skew in seconds, for deletion timestamps and `nbf`. */
 const leeway = 60;
-/** Tokens whose signature has been checked are remembered, the oldest forgotten first. */
+/** Size of the cache of verified signatures. The oldest entry is evicted first. */
 const cacheSize = 4_000;
-/** Longer ones are not looked at; ours have about 1,300 characters. */
+/** Longer tokens are ignored. Issued ones have about 1,300 characters. */
 const longestToken = 16_384;
 
 interface Key {
@@ -101,8 +101,8 @@ interface Key {
 }
 
 /**
- * Makes and checks service account tokens: JWTs bound to the lives of a service account and, where asked, a pod, a
- * secret or a node (https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/).
+ * Issues and validates service account tokens: JWTs bound to a service account and optionally to a pod, Secret or node
+ * (https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/).
  */
 export class ServiceAccountTokens implements TokenAuthenticator {
   readonly issuer: string;
@@ -135,7 +135,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     for (const key of [this.#own, ...others.map(keyOf)]) this.#keys.set(key.id, key);
   }
 
-  /** A signed token, when it ends in seconds since the epoch, and the id by which users are known who show it. */
+  /** Returns a signed token, its expiry in seconds since the epoch, and its credential ID. */
   issue(spec: TokenSpec): { token: string; expires: number; id: string } {
     const now = Math.floor(this.#clock.now() / 1000);
     const expires = now + spec.expirationSeconds;
@@ -167,17 +167,17 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return `${content}.${signature.toString('base64url')}`;
   }
 
-  /** The token of a secret of type kubernetes.io/service-account-token: it lives as long as the secret. */
+  /** Issues the token of a kubernetes.io/service-account-token Secret, valid as long as the Secret exists. */
   issueLegacy(namespace: string, account: NameAndUid, secretName: string): string {
     return this.#signed(legacyClaims(namespace, account, secretName));
   }
 
-  /** See TokenAuthenticator. Tokens of this issuer that are not good (any more) are a TokenError. */
+  /** See TokenAuthenticator. Throws a TokenError for an invalid token of this issuer. */
   authenticateToken(token: string, audiences: readonly string[]): TokenOwner | undefined {
     const claims = this.#verified(token);
     if (!claims) return undefined;
     const legacy = 'secretName' in claims;
-    // Only the API server takes tokens that are for nobody.
+    // A token without audiences is valid only for the API server.
     const own = legacy || claims.aud.length === 0 ? this.audiences : claims.aud;
     if (own === this.audiences) this.#metrics?.legacy.add('');
     const matching = audiences.filter((audience) => own.includes(audience));
@@ -243,12 +243,15 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     };
     if (secret) check('secret', secret, this.#readers.secret(namespace, secret.name));
     if (pod) check('pod', pod, this.#readers.pod(namespace, pod.name));
-    // A pod's token says on which node it runs; only a token bound to the node itself ends with it.
+    // The node claim of a pod-bound token is informational. Only a node-bound token needs the node to exist.
     if (node && !pod) check('node', node, this.#readers.node(node.name));
     if (warnAfter !== undefined && this.#metrics) this.#metrics[now > warnAfter ? 'stale' : 'valid'].add('');
   }
 
-  /** /.well-known/openid-configuration. `keysUrl` is where clients find `keySet`, unless --service-account-jwks-uri says otherwise: "https://HOST:PORT/openid/v1/jwks". */
+  /**
+   * /.well-known/openid-configuration. `keysUrl` ("https://HOST:PORT/openid/v1/jwks") is the jwks_uri unless
+   * --service-account-jwks-uri overrides it.
+   */
   openIdConfiguration(keysUrl: string): object {
     return {
       issuer: this.issuer,
@@ -270,7 +273,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 }
 
-/** The blocks of a PEM text, without what only describes a curve. */
+/** Splits PEM text into blocks, skipping EC PARAMETERS. */
 export const pemBlocks = (text: string): string[] =>
   (text.match(/-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g) ?? []).filter(
     (block) => !block.startsWith('-----BEGIN EC PARAMETERS'),
@@ -333,7 +336,7 @@ function record(value: unknown): Readonly<Record<string, unknown>> | undefined {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : undefined;
 }
 
-/** The claims of a token whose signature is good; what another signer with our key left out is an error all the same. */
+/** Reads the claims of a verified token. They are still validated, since another signer may share the key. */
 function claimsOf(body: Readonly<Record<string, unknown>>): Claims {
   const wrong = () => new TokenError('service account token has malformed claims');
   const text = (value: unknown): string => {

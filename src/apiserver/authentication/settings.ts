@@ -3,7 +3,7 @@ import type { AnonymousOptions } from './authenticator.ts';
 import type { JwtSettings } from './jwt/authenticators.ts';
 import type { TokenFile } from './token-file.ts';
 
-/** How the API server finds out who asks; all of it may be left out. `flags.ts` makes one of kube-apiserver's flags. */
+/** Authentication settings. `flags.ts` builds them from kube-apiserver's flags. */
 export interface AuthenticationSettings {
   readonly tokenFile?: TokenFile;
   readonly anonymous?: AnonymousOptions;
@@ -12,29 +12,28 @@ export interface AuthenticationSettings {
   readonly serviceAccounts?: ServiceAccountSettings;
   readonly jwt?: JwtSettings;
   readonly webhook?: TokenWebhookSettings;
-  /** Whether secrets of type bootstrap.kubernetes.io/token are tokens. */
+  /** Enables bootstrap token authentication. */
   readonly bootstrapTokens?: boolean;
 }
 
 export interface TokenWebhookSettings {
   readonly kubeconfig: WebhookKubeconfig;
-  /** Of authentication.k8s.io. */
+  /** Version of authentication.k8s.io. */
   readonly version: 'v1' | 'v1beta1';
-  /** How long its answers count. Milliseconds. */
   readonly cacheTtlMs: number;
 }
 
 export interface ServiceAccountSettings {
-  /** PEM private key that signs; default: the cluster's own. */
+  /** PEM private key. Default: the cluster's own. */
   readonly signingKey?: string;
-  /** PEM public or private keys and certificates whose tokens are good beside it; a text may hold several. */
+  /** Additional PEM public keys, private keys or certificates to verify with. Each text may hold several. */
   readonly verificationKeys?: readonly string[];
-  /** The first signs, tokens of all are good. */
+  /** New tokens use the first issuer; all are accepted. */
   readonly issuers?: readonly string[];
-  /** Where the keys are published, if not here: the URL that discovery names. */
+  /** Overrides the jwks_uri in the discovery document. */
   readonly jwksUri?: string;
-  /** The longest life of a token that somebody asks for. Seconds. */
+  /** Maximum lifetime of a requested token. */
   readonly maxExpirationSeconds?: number;
-  /** Whether tokens that admission put into pods live a year; default true. */
+  /** Whether tokens injected by admission are extended to a year. Default: true. */
   readonly extendExpiration?: boolean;
 }

@@ -16,8 +16,8 @@ import { ServiceAccountTokens } from './service-account-tokens.ts';
 import { TokenCache } from './token-cache.ts';
 import { WebhookTokens } from './webhook-tokens.ts';
 
-describe('a webhook that knows tokens', () => {
-  /** What it answers, one after the other; the last for ever. */
+describe('webhook token authenticator', () => {
+  /** Responses in order; the last one repeats. */
   let answers: (object | number)[];
   let asked: { spec: { token: string; audiences: string[] }; apiVersion: string }[];
   let server: ReturnType<typeof createServer>;
@@ -62,7 +62,7 @@ describe('a webhook that knows tokens', () => {
   };
   const jane = { authenticated: true, user: { username: 'jane', uid: '1', groups: ['g'], extra: { k: ['v'] } } };
 
-  it('is asked once in two minutes, whatever it says', async () => {
+  it('caches positive and negative results for two minutes', async () => {
     answers = [jane];
     const owner = { user: { name: 'jane', uid: '1', groups: ['g'], extra: { k: ['v'] } }, audiences: ['api'] };
     expect(await Promise.all([ask('t'), ask('t')])).toEqual([owner, owner]);
@@ -81,12 +81,12 @@ describe('a webhook that knows tokens', () => {
     expect(lines).toContain('authentication_token_cache_fetch_total{status="ok"} 3');
   });
 
-  it('has errors that are not remembered', async () => {
+  it('does not cache errors', async () => {
     answers = [{ authenticated: false, error: 'locked out' }];
     expect([await ask('t'), await ask('t'), asked.length]).toEqual(['locked out', 'locked out', 2]);
   });
 
-  it('says for whom a token is', async () => {
+  it('checks the returned audiences', async () => {
     answers = [{ ...jane, audiences: ['vault'] }];
     expect(await ask('t')).toBeUndefined();
     expect(await ask('t', ['vault', 'x'])).toMatchObject({ audiences: ['vault'] });
@@ -94,7 +94,7 @@ describe('a webhook that knows tokens', () => {
     expect(await ask('t', ['x'])).toBeUndefined();
   });
 
-  it('is asked again where that may help, and its trouble is told', async () => {
+  it('retries transient failures and reports other errors', async () => {
     answers = [500, 429, jane];
     const pending = ask('t');
     await expect
@@ -131,7 +131,7 @@ describe('bootstrap tokens', () => {
   };
   const token = 'abcdef.0123456789abcdef';
 
-  it('are in the groups that their secrets name', () => {
+  it('get the extra groups of their Secret', () => {
     const groups = 'system:bootstrappers:worker,system:bootstrappers:a';
     expect(find({ 'auth-extra-groups': groups, expiration: '2026-01-01T00:00:01Z' })(token)).toEqual({
       name: 'system:bootstrap:abcdef',
@@ -146,7 +146,7 @@ describe('bootstrap tokens', () => {
     [{ expiration: 'soon' }],
     [{ 'usage-bootstrap-authentication': 'yes' }],
     [{ 'auth-extra-groups': 'system:masters' }],
-  ])('are nobody with %j', (change) => {
+  ])('do not authenticate with %j', (change) => {
     expect(find(change)(token)).toBeUndefined();
   });
 
@@ -158,7 +158,7 @@ describe('bootstrap tokens', () => {
   });
 });
 
-describe('tokens from secrets', () => {
+describe('legacy Secret-based tokens', () => {
   const clock = new FakeClock(Date.UTC(2026, 0, 31, 12));
   const signingKey = privateKeyPem(generateKey().privateKey);
   let secret: SecretIdentity | undefined;
@@ -187,7 +187,7 @@ describe('tokens from secrets', () => {
     used = [];
   });
 
-  it('live as long as their secret, and say when they were used', () => {
+  it('are valid while their Secret exists, and record their last use', () => {
     expect(ask()).toBe('system:serviceaccount:ns:sa');
     expect(used).toEqual(['ns/s 2026-01-31']);
     secret = { uid: '1', token, labels: { [lastUsedLabel]: '2026-01-31' } };
@@ -199,7 +199,7 @@ describe('tokens from secrets', () => {
     expect(ask()).toBe('Token has been invalidated');
   });
 
-  it('are for the account that they were made for, unless somebody marked them', () => {
+  it('are rejected for another account UID or when marked invalid', () => {
     const other = tokens.issueLegacy('ns', { name: 'sa', uid: 'old' }, 's');
     secret = { uid: '1', token: other };
     expect(ask(other)).toBe('ServiceAccount UID (u) does not match claim (old)');

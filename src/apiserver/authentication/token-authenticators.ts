@@ -14,7 +14,7 @@ import { WebhookTokens } from './webhook-tokens.ts';
 export interface TokenAuthenticatorsOptions {
   readonly settings: AuthenticationSettings;
   readonly serviceAccounts: ServiceAccountTokens;
-  /** A secret of kube-system. */
+  /** Reads a Secret in kube-system. */
   readonly bootstrapSecret: (name: string) => Secret | undefined;
   readonly clock: Clock;
   readonly random: () => number;
@@ -22,10 +22,10 @@ export interface TokenAuthenticatorsOptions {
   readonly registry?: Registry;
 }
 
-/** A webhook is asked for no longer than this about one token. Milliseconds. */
+/** Total milliseconds for the webhook to review one token. */
 const WEBHOOK_TIMEOUT = 30_000;
 
-/** Everybody who knows bearer tokens, in Kubernetes' order: who is here first, then those who have to ask others. */
+/** The union of token authenticators in Kubernetes' order: local ones first, then remote ones. */
 export function createTokenAuthenticators(options: TokenAuthenticatorsOptions): {
   readonly all: TokenAuthenticator;
   close(): void;

@@ -5,7 +5,7 @@ import type { TokenAuthenticator, TokenOwner } from '../interfaces/token-authent
 
 export interface TokenCacheOptions {
   readonly clock: Pick<Clock, 'now'>;
-  /** How long an answer counts, that a token is somebody's and that it is nobody's. Milliseconds; 0: never. */
+  /** TTL of positive and negative results. 0 disables caching. */
   readonly ttlMs: number;
   readonly registry?: Registry;
 }
@@ -15,19 +15,19 @@ interface Entry {
   readonly until: number;
 }
 
-/** As many as kube-apiserver keeps. */
+/** As in kube-apiserver. */
 const MAX_ENTRIES = 4_096;
 const MAX_WAITING = 4_096;
 
 /**
- * Remembers what another authenticator answered, but not its errors, and asks it about a token once at a time. Tokens
- * are kept as digests.
+ * Caches the results of another authenticator, but not its errors, and coalesces concurrent lookups of a token. Tokens
+ * are stored as digests.
  */
 export class TokenCache implements TokenAuthenticator {
   readonly #inner: TokenAuthenticator;
   readonly #options: TokenCacheOptions;
   readonly #salt = randomBytes(32).toString('base64');
-  /** The oldest first. */
+  /** Oldest first. */
   readonly #entries = new Map<string, Entry>();
   readonly #underWay = new Map<string, Promise<TokenOwner | undefined>>();
   readonly #metrics;

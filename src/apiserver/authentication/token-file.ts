@@ -8,13 +8,13 @@ import { hasInvalidBytes, INVALID_BYTES } from '../../utils/text-file.ts';
  * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#static-token-file
  */
 export class TokenFile {
-  /** Keyed by digest: looking a token up takes no longer for one that is nearly right. */
+  /** Keyed by digest, so that lookup time does not reveal a partial match. */
   readonly #users = new Map<string, UserInfo>();
   readonly #salt = randomBytes(32).toString('base64');
-  /** Tokens of which it is known that they are right. A map compares only what has the same hash, of a secret seed. */
+  /** Fast path for known valid tokens. Timing-safe, because a Map compares only keys with the same seeded hash. */
   readonly #right = new Map<string, UserInfo>();
 
-  /** `path` is for messages. Throws where a line is not of the format, naming the line but not what it holds. */
+  /** `path` is for error messages, which give the number of a malformed line but not its contents. */
   constructor(text: string, path: string) {
     for (const { fields, line } of parseCsv(text, path)) {
       const [token = '', name = '', uid = '', groups = ''] = fields;
@@ -34,13 +34,13 @@ export class TokenFile {
     const known = this.#right.get(token);
     if (known) return known;
     const user = this.#users.get(this.#digest(token));
-    // No more than there are in the file.
+    // Bounded by the number of tokens in the file.
     if (user) this.#right.set(token, user);
     return user;
   }
 
   #digest(token: string): string {
-    // In one call: every request with a token comes here, and an Hmac object costs more than all else that authenticates.
+    // One-shot hash: this is a hot path, and an Hmac object would cost more than the rest of authentication.
     return hash('sha256', this.#salt + token, 'base64');
   }
 }

@@ -20,7 +20,7 @@ export interface TokenRequestReaders {
 
 export interface TokenRequestOptions {
   readonly tokens: ServiceAccountTokens;
-  /** --service-account-max-token-expiration, and whether --service-account-extend-token-expiration (the default). */
+  /** --service-account-max-token-expiration and --service-account-extend-token-expiration (default true). */
   readonly maxExpirationSeconds?: number;
   readonly extendExpiration?: boolean;
   readonly readers: TokenRequestReaders;
@@ -31,8 +31,8 @@ const defaultSeconds = 3600;
 const minSeconds = 600;
 const maxSeconds = 2 ** 32;
 /**
- * Pods' own tokens are asked for with this odd lifetime and get a year: clients that never read the file again keep
- * working, and using a token past the hour is what `warnafter` in it is for.
+ * Injected pod tokens request this exact lifetime and are extended to a year, so that clients that never reload the
+ * file keep working. `warnafter` marks use past the requested lifetime.
  */
 const extendedRequest = 3607;
 const extendedSeconds = 365 * 86_400;
@@ -41,7 +41,10 @@ export function setTokenRequestDefaults({ spec }: Mutable<TokenRequest>): void {
   spec.expirationSeconds ??= defaultSeconds;
 }
 
-/** POST serviceaccounts/NAME/token: a new token. https://kubernetes.io/docs/reference/kubernetes-api/authentication-resources/token-request-v1/ */
+/**
+ * Handles POST serviceaccounts/NAME/token.
+ * https://kubernetes.io/docs/reference/kubernetes-api/authentication-resources/token-request-v1/
+ */
 export function tokenRequestHandler(options: TokenRequestOptions) {
   const { tokens, readers, clock, maxExpirationSeconds: longest, extendExpiration = true } = options;
   return (context: RequestContext, { namespace, name }: Target, request: TokenRequest): TokenRequest => {
@@ -128,7 +131,7 @@ function boundTo(
     }
     return { name, uid };
   };
-  // Any version of the core group, which has but one, and none.
+  // Only kinds of the core group can be bound.
   switch (ref.apiVersion?.includes('/') ? undefined : ref.kind) {
     case 'Pod': {
       const pod = found(readers.pod(namespace, name), 'pods');
@@ -138,7 +141,7 @@ function boundTo(
         );
       const { nodeName } = pod.spec;
       if (!nodeName) return { pod: meant(pod) };
-      // Where the node is not there (yet), its name is something.
+      // If the Node does not exist, the claim has only its name.
       const node = readers.node(nodeName);
       return { pod: meant(pod), node: { name: nodeName, ...(node && { uid: node.metadata.uid }) } };
     }

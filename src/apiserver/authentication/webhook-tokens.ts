@@ -7,14 +7,17 @@ import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfa
 
 export interface WebhookTokensOptions {
   readonly webhook: RemoteWebhook;
-  /** Of authentication.k8s.io: what is sent and expected. */
+  /** Version of authentication.k8s.io for requests and responses. */
   readonly version: 'v1' | 'v1beta1';
   /** --api-audiences. */
   readonly audiences: readonly string[];
   readonly log: Logger;
 }
 
-/** Asks somebody else whose a token is. https://kubernetes.io/docs/reference/access-authn-authz/authentication/#webhook-token-authentication */
+/**
+ * Authenticates tokens by sending a TokenReview to a webhook.
+ * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#webhook-token-authentication
+ */
 export class WebhookTokens implements TokenAuthenticator {
   readonly #options: WebhookTokensOptions;
 

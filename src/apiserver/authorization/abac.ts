@@ -24,13 +24,13 @@ const reading: ReadonlySet<string> = new Set(['get', 'list', 'watch']);
 const known = ['user', 'group', 'readonly', 'apiGroup', 'resource', 'namespace', 'nonResourcePath'];
 
 /**
- * Attribute-based access control: policies in a file, a JSON object a line, read once.
+ * Attribute-based access control. The policy file has one JSON object per line and is read once.
  * https://kubernetes.io/docs/reference/access-authn-authz/abac/
  */
 export class AbacAuthorizer implements Authorizer, RuleResolver {
   readonly #policies: readonly Policy[];
 
-  /** Throws an Error that names file and line, without what stands there. */
+  /** Throws an Error with the file and line number, but not the line's contents. */
   constructor(text: string, path: string) {
     const policies: Policy[] = [];
     for (const [i, line] of text.split('\n').entries()) {
@@ -40,7 +40,7 @@ export class AbacAuthorizer implements Authorizer, RuleResolver {
         if (hasInvalidBytes(trimmed)) throw new Error(INVALID_BYTES);
         policies.push(policyOf(parseJson(trimmed)));
       } catch (error) {
-        // JSON.parse quotes the source.
+        // JSON.parse's message would leak the contents.
         const why = error instanceof SyntaxError ? 'invalid JSON: write one policy object per line' : messageOf(error);
         throw new Error(`error reading policy file ${path}, line ${i + 1}: ${why}`);
       }
@@ -87,7 +87,7 @@ const resourceAllowed = (policy: Policy, { namespace, resource, group }: Authori
 const pathAllowed = ({ nonResourcePath }: Policy, { path }: AuthorizerAttributes): boolean =>
   nonResourcePath !== '' && pathMatches([nonResourcePath], path);
 
-/** A line: a Policy of abac.authorization.kubernetes.io/v1beta1, or one of the time before there were versions. */
+/** Parses an abac.authorization.kubernetes.io/v1beta1 Policy, or the older unversioned format. */
 function policyOf(value: unknown): Policy {
   if (!isJsonObject(value)) throw new Error('expected a JSON object');
   const versioned = value.apiVersion !== undefined || value.kind !== undefined;
@@ -100,7 +100,7 @@ function policyOf(value: unknown): Policy {
   return policy.user === '*' || policy.group === '*' ? { ...policy, user: '', group: wellKnown.authenticated } : policy;
 }
 
-/** Leaves out means all; everybody is whoever has been authenticated. */
+/** In the unversioned format an omitted field matches everything, and any subject means system:authenticated. */
 function unversioned(old: Policy): Policy {
   const { user, group, namespace, resource } = old;
   const everybody = (user === '' && group === '') || user === '*' || group === '*';

@@ -21,7 +21,7 @@ interface Review {
   readonly spec: { readonly user?: string; readonly resourceAttributes?: Readonly<Record<string, unknown>> };
 }
 
-/** What the webhook says: a status of the review, or of HTTP. */
+/** Returns the review's status, or an HTTP status code. */
 let answer: (review: Review) => object | number = () => ({ allowed: true });
 let asked: Review[] = [];
 let server: Server;
@@ -129,10 +129,10 @@ const written = (text: string): string => {
   return path;
 };
 
-describe('a webhook', () => {
+describe('webhook authorizer', () => {
   const flags = () => ({ authorizationMode: 'Webhook', authorizationWebhookConfigFile: kubeconfig });
 
-  it('is asked with a review of the beta version, and its answers are good for a time', async () => {
+  it('sends v1beta1 reviews and caches the results', async () => {
     const { chain, clock } = started(flags());
     const attributes = ask('jane', { fieldSelector: 'spec.nodeName=n,x!=y', labelSelector: 'a in (b,c),!d' });
     expect(await chain.authorize(attributes)).toEqual({ allowed: true, reason: '' });
@@ -176,7 +176,7 @@ describe('a webhook', () => {
     expect(asked).toHaveLength(2);
   });
 
-  it('may refuse, deny, or contradict itself', async () => {
+  it('handles no opinion, deny, and both allowed and denied', async () => {
     const { chain, clock } = started(flags());
     answer = ({ spec }) => ({ allowed: spec.user === 'both', denied: spec.user !== 'bob', reason: `no ${spec.user}` });
     expect(await chain.authorize(ask('bob'))).toEqual({ allowed: false, reason: 'no bob' });
@@ -190,7 +190,7 @@ describe('a webhook', () => {
     expect(asked).toHaveLength(4);
   });
 
-  it('has no opinion when its answer is of no use', async () => {
+  it('has no opinion when the call fails', async () => {
     const registry = new Registry();
     const { chain } = started(flags(), undefined, registry);
     answer = () => 403;
@@ -206,7 +206,7 @@ describe('a webhook', () => {
 });
 
 describe('--authorization-config', () => {
-  it('asks in its order, under its conditions, and denies where it cannot ask', async () => {
+  it('applies the order, matchConditions and failurePolicy Deny', async () => {
     const condition = { expression: "request.resourceAttributes.namespace != 'kube-system' && request.user != 'x'" };
     const path = written(
       file(
@@ -224,7 +224,7 @@ describe('--authorization-config', () => {
     expect(asked).toHaveLength(1);
     expect(chain.authorize(ask('jane', { namespace: 'kube-system' }))).toMatchObject({ allowed: true });
     expect(asked, 'not asked').toHaveLength(1);
-    // No resource: the condition fails.
+    // The condition fails for a non-resource request.
     expect(chain.authorize(ask('jane', { resource: '', path: '/x' }))).toMatchObject({
       denied: true,
       error: `cel evaluation error: expression '${condition.expression}' resulted in error: no such key: resourceAttributes`,
@@ -235,7 +235,7 @@ describe('--authorization-config', () => {
     expect(metric(registry, 'apiserver_authorization_match_condition_exclusions_total')).toHaveLength(1);
   });
 
-  it('changes while the server runs, and what is wrong changes nothing', async () => {
+  it('reloads a changed file and ignores an invalid one', async () => {
     const rbac = { type: 'RBAC', name: 'rbac' };
     const path = written(file(rbac));
     const { chain, made, clock, registry } = started({ authorizationConfig: path });
@@ -257,28 +257,32 @@ describe('--authorization-config', () => {
   });
 
   it.each<[string, object[], string]>([
-    ['nothing', [], 'authorizers: Required value: at least one authorization mode must be defined'],
+    ['an empty list', [], 'authorizers: Required value: at least one authorization mode must be defined'],
     [
-      'a type that is not known',
+      'an unknown type',
       [{ type: 'Foo', name: 'foo' }],
       'authorizers[0].type: Unsupported value: "Foo": supported values: "ABAC", "AlwaysAllow", "AlwaysDeny", "Node", "RBAC", "Webhook"',
     ],
     [
-      'a type twice',
+      'a duplicate type',
       [
         { type: 'RBAC', name: 'rbac' },
         { type: 'RBAC', name: 'other' },
       ],
       'authorizers[1].type: Duplicate value: "RBAC"',
     ],
-    ['a name of its own', [{ type: 'RBAC', name: 'mine' }], 'expected name rbac for authorizer RBAC instead of mine'],
     [
-      'no webhook',
+      'a custom name for RBAC',
+      [{ type: 'RBAC', name: 'mine' }],
+      'expected name rbac for authorizer RBAC instead of mine',
+    ],
+    [
+      'a missing webhook',
       [{ type: 'Webhook', name: 'w' }],
       'authorizers[0].webhook: Required value: required when type=Webhook',
     ],
     [
-      'a webhook of no use',
+      'an invalid webhook',
       [{ type: 'Webhook', name: 'W_', webhook: { timeout: '31s', unauthorizedTTL: '-1s' } }],
       'authorizers[0].timeout: Invalid value: "31s": must be > 0s and <= 30s, authorizers[0].unauthorizedTTL: Invalid value: "-1s": must be > 0s, authorizers[0].subjectAccessReviewVersion: Required value, authorizers[0].failurePolicy: Required value, authorizers[0].connectionInfo.type: Required value',
     ],
@@ -299,7 +303,7 @@ describe('--authorization-config', () => {
       ],
       'matchConditionSubjectAccessReviewVersion: Required value: required if match conditions are specified, authorizers[0].connectionInfo.kubeConfigFile: Invalid value: "x": must be an absolute path, authorizers[0].matchConditions[0].expression: Invalid value: "1": must evaluate to bool but got int, authorizers[0].matchConditions[1].expression: Duplicate value: "1", authorizers[0].matchConditions[2].expression: Required value',
     ],
-  ])('refuses %s', (_what, authorizers, words) => {
+  ])('rejects %s', (_what, authorizers, words) => {
     expect(() => parseAuthorizationConfiguration(file(...authorizers))).toThrow(words);
   });
 });
@@ -315,7 +319,7 @@ test.each<[AuthorizationFlags, string]>([
   expect(() => readAuthorizationFlags(flags, 'Node,RBAC')).toThrow(words);
 });
 
-test('policies of ABAC', () => {
+test('evaluates ABAC policies', () => {
   const abac = new AbacAuthorizer(
     [
       '# comments and empty lines are nothing',
@@ -346,7 +350,7 @@ test('policies of ABAC', () => {
   );
 });
 
-test('many questions at a time', async () => {
+test('handles concurrent webhook checks', async () => {
   const { chain } = started(
     { authorizationMode: 'RBAC,Webhook', authorizationWebhookConfigFile: kubeconfig },
     undefined,

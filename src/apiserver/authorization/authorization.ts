@@ -23,12 +23,12 @@ import type { NodeAuthorizer } from './node.ts';
 import type { RbacAuthorizer } from './rbac.ts';
 import { WebhookAuthorizer } from './webhook.ts';
 
-/** Who is asked whether a user may. `flags.ts` makes one of kube-apiserver's flags. */
+/** Authorization settings. `flags.ts` builds them from kube-apiserver's flags. */
 export interface AuthorizationSettings {
   readonly config: AuthorizationConfiguration;
-  /** --authorization-config: looked at again while the server runs. */
+  /** --authorization-config, which is reloaded when it changes. */
   readonly file?: { readonly path: string; readonly text: string };
-  /** What --authorization-policy-file says. */
+  /** From --authorization-policy-file. */
   readonly abac?: AbacAuthorizer;
 }
 
@@ -43,8 +43,8 @@ export interface AuthorizationDependencies {
 }
 
 /**
- * The authorizers of a configuration in their order. Throws an Error where one cannot be made: a kubeconfig that cannot
- * be read, a type whose part of the server does not run.
+ * Builds the authorizer chain. Throws an Error for an unreadable kubeconfig, or a type whose server component is not
+ * running.
  */
 export function createAuthorization(settings: AuthorizationSettings, parts: AuthorizationDependencies): Authorization {
   return new Authorization(settings, parts);
@@ -55,7 +55,7 @@ export class Authorization {
   readonly #settings: AuthorizationSettings;
   readonly #parts: AuthorizationDependencies;
   readonly #metrics: AuthorizationMetrics | undefined;
-  /** Which parts run: authorizers of these types cannot come and go. */
+  /** Types whose server components are running. A reload cannot add or remove them. */
   readonly #types: ReadonlySet<string>;
   #watched: WatchedFile | undefined;
 
@@ -68,7 +68,7 @@ export class Authorization {
     this.chain = new AuthorizerChain(this.#links(settings.config), this.#metrics);
   }
 
-  /** Looks after the file, where there is one. */
+  /** Starts watching the configuration file, if any. */
   start(): void {
     const { file } = this.#settings;
     const { log, clock, registry } = this.#parts;
@@ -142,9 +142,9 @@ export class Authorization {
   }
 }
 
-/** What a call came to, by the status of its answer. */
+/** The `result` metric label for an HTTP status code. */
 const resultOf = (code: string): string => (/^2/.test(code) ? 'success' : code === '504' ? 'timeout' : 'error');
 
-/** A duration of 0 stands for the default. */
+/** A duration of 0 selects the default. */
 const milliseconds = (text: string | undefined, otherwise: number): number =>
   Number(text === undefined ? 0n : parseDuration(text)) / 1e6 || otherwise;

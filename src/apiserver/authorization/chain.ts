@@ -5,7 +5,7 @@ import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../in
 import type { AuthorizationMetrics } from './metrics.ts';
 import { aggregated, type ResolvedRules, type RuleResolver } from './rule-resolver.ts';
 
-/** One of the authorizers that are asked one after the other. */
+/** An entry of the authorizer chain. */
 export interface NamedAuthorizer {
   readonly type: string;
   readonly name: string;
@@ -14,13 +14,12 @@ export interface NamedAuthorizer {
 
 type Decisions = ReturnType<AuthorizationMetrics['decisionsOf']>;
 
-/** The group that may do everything, whatever the authorizers say; without it a broken policy could not be repaired. */
+/** system:masters bypasses the authorizers, so that a broken policy can be repaired. */
 const mastersDecision: AuthorizerDecision = { allowed: true, reason: '' };
 
 /**
- * Asks one authorizer after the other until one allows or denies, with system:masters before all of them. Where none
- * does, the reasons of all stand on lines of their own, as in Kubernetes. The links may be replaced while requests are
- * under way: each is answered by those that were there when it came.
+ * Allows system:masters, then calls each authorizer until one allows or denies. If none does, their reasons are joined
+ * by newlines, as in Kubernetes. The chain can be replaced at any time; a request in flight finishes with the old one.
  */
 export class AuthorizerChain implements Authorizer, RuleResolver {
   readonly #metrics: AuthorizationMetrics | undefined;
@@ -58,7 +57,7 @@ export class AuthorizerChain implements Authorizer, RuleResolver {
     for (let i = 0; i < links.length; i++) {
       const decision = links[i]?.authorizer.authorize(attributes);
       if (!decision) continue;
-      // Only authorizers that must ask elsewhere cost a promise.
+      // Stay synchronous unless an authorizer returns a promise.
       if (decision instanceof Promise) return this.#wait(links, this.#counts, attributes, decision, i, reason, errors);
       if (decision.allowed || decision.denied) return counted(decision, this.#counts[i]);
       if (decision.reason) reason = reason ? `${reason}\n${decision.reason}` : decision.reason;
@@ -91,7 +90,7 @@ export class AuthorizerChain implements Authorizer, RuleResolver {
     }
   }
 
-  /** Those of all links. */
+  /** The union of the rules of all authorizers. */
   rulesFor(user: UserInfo, namespace: string): ResolvedRules {
     const rules: PolicyRule[] = [];
     const errors: string[] = [];

@@ -1,13 +1,12 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
 
 /*
- * Rules of the cluster roles that Kubernetes brings along. Lists are written as words; "core" is the group "".
+ * Rules of the default ClusterRoles. Lists are space-separated, and "core" is the group "".
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#default-roles-and-role-bindings
  */
 
 const words = (text: string): string[] => text.split(' ');
 
-/** Verbs, API groups, resources, and the names that the rule is limited to. */
 export function on(verbs: string, apiGroups: string, resources: string, resourceNames?: string): PolicyRule {
   return {
     verbs: words(verbs),
@@ -26,16 +25,15 @@ export const read = 'get list watch';
 const write = 'create delete deletecollection patch update';
 const all = 'create delete deletecollection get list patch update watch';
 const record = 'create patch update';
-/** Whoever acts on objects tells about it in events. */
 export const events = on(record, 'core events.k8s.io', 'events');
 
-/** What system:kube-scheduler may do besides, with the feature gate GenericWorkload. */
+/** Added to system:kube-scheduler by the GenericWorkload feature gate. */
 export const podGroupRules = [
   on(read, 'scheduling.k8s.io', 'podgroups'),
   on('patch update', 'scheduling.k8s.io', 'podgroups/status'),
 ];
 
-/** Of "system:controller:NAME"; each is bound to the service account kube-system/NAME. */
+/** Rules of the roles "system:controller:NAME", each bound to the service account kube-system/NAME. */
 export const controllerRules: Readonly<Record<string, readonly PolicyRule[]>> = {
   'attachdetach-controller': [
     on('list watch', 'core', 'persistentvolumeclaims persistentvolumes'),

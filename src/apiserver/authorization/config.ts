@@ -7,7 +7,7 @@ import { formatDuration, parseDuration } from '../../schema/duration.ts';
 import { aggregate, type FieldError, fieldErrors, Path } from '../../schema/field-error.ts';
 import { compileMatchConditions } from './match-conditions.ts';
 
-/** In Kubernetes' order, in which complaints name them. */
+/** In the order of Kubernetes' error messages. */
 export const authorizerTypes = ['AlwaysAllow', 'AlwaysDeny', 'ABAC', 'Webhook', 'RBAC', 'Node'] as const;
 
 export interface AuthorizationConfiguration {
@@ -20,7 +20,7 @@ export interface AuthorizerConfiguration {
   readonly webhook?: WebhookConfiguration;
 }
 
-/** Durations are Go's: "5m0s". */
+/** Durations are in Go format, such as "5m0s". */
 export interface WebhookConfiguration {
   readonly authorizedTTL?: string;
   /** Default true. */
@@ -65,12 +65,12 @@ const kind = configKind<AuthorizationConfiguration>('AuthorizationConfiguration'
   'apiserver.config.k8s.io/v1alpha1': types,
 });
 
-/** The name that authorizers of a type without a choice go by. */
+/** The required name of a non-webhook authorizer. */
 export const nameOfType = (type: string): string => type.toLowerCase();
 
 /**
- * Reads the text of --authorization-config. `required`: types that must be there, since their parts of the server run.
- * Throws ConfigError in Kubernetes' words.
+ * Parses --authorization-config. `required` lists the types that must be present because their server components are
+ * running. Throws ConfigError with Kubernetes' messages.
  * https://kubernetes.io/docs/reference/access-authn-authz/authorization/#using-configuration-file-for-authorization
  */
 export function parseAuthorizationConfiguration(
@@ -146,10 +146,9 @@ function validateAuthorizationConfiguration(config: AuthorizationConfiguration):
 
 const seconds = (count: number): bigint => BigInt(count) * 1_000_000_000n;
 
-/** Nanoseconds; 0 for what is absent. */
 const nanoseconds = (text: string | undefined): bigint => (text === undefined ? 0n : parseDuration(text));
 
-/** The complaints stand beside the field `webhook`, not below it: that is how Kubernetes has it. */
+/** As in Kubernetes, error paths omit the `webhook` segment. */
 function validateWebhook(webhook: WebhookConfiguration, path: Path, found: FieldError[]): void {
   const timeout = nanoseconds(webhook.timeout);
   if (timeout === 0n) found.push(fieldErrors.required(path.child('timeout')));
@@ -157,7 +156,7 @@ function validateWebhook(webhook: WebhookConfiguration, path: Path, found: Field
     found.push(fieldErrors.invalid(path.child('timeout'), formatDuration(timeout), 'must be > 0s and <= 30s'));
   }
   for (const field of ['authorizedTTL', 'unauthorizedTTL'] as const) {
-    // 0 is the default.
+    // 0 selects the default.
     const ttl = nanoseconds(webhook[field]);
     if (ttl < 0n) found.push(fieldErrors.invalid(path.child(field), formatDuration(ttl), 'must be > 0s'));
   }

@@ -58,7 +58,7 @@ class Candidates {
   }
 }
 
-/** What is remembered is charged as well, which bounds memory. */
+/** Memoized entries are charged too, which bounds memory. */
 const STEP_COST = 4;
 const ENTRY_COST = 100;
 const COMPARISONS_PER_STEP = 10_000;
@@ -119,6 +119,6 @@ export function* findUncovered(
 
 const grantsAllNames = ({ rules }: Candidates): boolean => rules.some((rule) => !rule.resourceNames?.length);
 
-/** The same for rules that are known to be few. */
+/** Synchronous `findUncovered`, for small rule sets. */
 export const uncovered = (owned: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] =>
   atOnce(findUncovered(owned, wanted, Number.POSITIVE_INFINITY));

@@ -1,10 +1,10 @@
 import type { Clock } from '../../utils/clock.ts';
 import { LruMap } from '../../utils/lru-map.ts';
 
-/** As many answers as Kubernetes keeps of one webhook. */
+/** Per webhook, as in Kubernetes. */
 const MAX_ENTRIES = 8192;
 
-/** The latest answers by question, each for a time. */
+/** LRU cache of webhook decisions with a TTL per entry. */
 export class DecisionCache {
   readonly #clock: Clock;
   readonly #entries = new LruMap<string, { readonly status: WebhookStatus; readonly expires: number }>(MAX_ENTRIES);
@@ -18,7 +18,7 @@ export class DecisionCache {
     return entry && this.#clock.now() < entry.expires ? entry.status : undefined;
   }
 
-  /** `ttl` in milliseconds; 0 keeps nothing. */
+  /** `ttl` is in milliseconds; 0 disables caching. */
   set(key: string, status: WebhookStatus, ttl: number): void {
     this.#entries.delete(key);
     if (ttl <= 0) return;
@@ -26,7 +26,6 @@ export class DecisionCache {
   }
 }
 
-/** What a webhook answered. */
 export interface WebhookStatus {
   readonly allowed: boolean;
   readonly denied: boolean;

@@ -23,9 +23,8 @@ const everything: readonly PolicyRule[] = [
 ];
 
 /**
- * Nobody grants what they do not have: writing a role takes its permissions or the verb escalate, binding one takes
- * them or the verb bind. Belongs after all plugins that change objects, and has its say before what the object holds
- * is validated, as in Kubernetes.
+ * RBAC escalation prevention. Writing a role requires its permissions or the verb escalate; binding it requires its
+ * permissions or the verb bind. As in Kubernetes, this runs after mutating admission and before validation.
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
 export function escalationCheck(rbac: RbacAuthorizer, authorizer: Authorizer): AdmissionPlugin {
@@ -82,9 +81,9 @@ const refused = (request: AdmissionRequest, why: string) =>
 
 async function checkRole(request: AdmissionRequest, rbac: RbacAuthorizer, authorizer: Authorizer): Promise<void> {
   const { resource, namespace, name } = { ...request.target, resource: request.target.resource.data.resource };
-  // The name as the path has it: what is created has none there, so rules with names are of no use for it.
+  // The name comes from the path. A create has none, so rules with resourceNames do not match it.
   if (await isAuthorized(authorizer, request, 'escalate', resource, name)) return;
-  // The resource's schema decoded both.
+  // Safe casts: both were decoded with the resource's schema.
   const role = request.object as Role | ClusterRole;
   const old = request.oldObject as Role | ClusterRole | undefined;
   if (old && onlyHousekeeping(role, old)) return;
@@ -99,7 +98,7 @@ const aggregates = (role: Role | ClusterRole): boolean =>
   role.kind === 'ClusterRole' && (role.aggregationRule?.clusterRoleSelectors?.length ?? 0) > 0;
 
 async function checkBinding(request: AdmissionRequest, rbac: RbacAuthorizer, authorizer: Authorizer): Promise<void> {
-  // The resource's schema decoded both.
+  // Safe casts: both were decoded with the resource's schema.
   const binding = request.object as RoleBinding | ClusterRoleBinding;
   const old = request.oldObject as RoleBinding | ClusterRoleBinding | undefined;
   if (old && onlyHousekeeping(binding, old)) return;
@@ -111,13 +110,13 @@ async function checkBinding(request: AdmissionRequest, rbac: RbacAuthorizer, aut
   const { namespace } = request.target;
   if (roleRef.kind === 'Role' && namespace === '') throw errors.badRequest('Namespace parameter required.');
   const rules = rbac.rulesOfRole(roleRef, namespace);
-  // What is missing is called a binding, as in Kubernetes: it names what the request is for.
+  // As in Kubernetes, the error names the binding's resource, although it is the role that is missing.
   if (!rules) throw errors.notFound(resourceOf(request), roleRef.name);
   const why = await missingRights(request, namespace, rules, rbac);
   if (why) throw refused(request, why);
 }
 
-/** Whether nothing is changed but what the garbage collector needs to delete the object in the end. */
+/** Whether only fields that the garbage collector updates have changed. */
 function onlyHousekeeping(object: KubeObject, old: KubeObject): boolean {
   const bare = ({ ownerReferences: _, finalizers: __, managedFields: ___, ...rest }: ObjectMeta) => rest;
   return (
@@ -126,7 +125,7 @@ function onlyHousekeeping(object: KubeObject, old: KubeObject): boolean {
   );
 }
 
-/** What the user would give away without having it, worded; undefined where it has it all. */
+/** Describes the permissions in `wanted` that the user lacks; undefined if there are none. */
 async function missingRights(
   request: AdmissionRequest,
   namespace: string,

@@ -8,7 +8,7 @@ import { feedObjects } from '../resources/object-feed.ts';
 import type { NodeGraph } from './node-graph.ts';
 import type { RbacAuthorizer, RbacObject } from './rbac.ts';
 
-/** Keeps what the authorizers know up to date from the core; `ready` resolves when they know all there is. */
+/** Keeps RBAC and the node graph in sync. `ready` resolves after the initial sync. */
 export function feedAuthorizers(
   core: ApiCore,
   to: { readonly rbac: RbacAuthorizer; readonly graph: NodeGraph },

@@ -8,7 +8,7 @@ import type { AuthorizationSettings } from './authorization.ts';
 import { type AuthorizerConfiguration, nameOfType, parseAuthorizationConfiguration } from './config.ts';
 import { parseModes } from './modes.ts';
 
-/** kube-apiserver's flags about who may do what, by their names. Durations in milliseconds. */
+/** kube-apiserver's authorization flags. Durations are in milliseconds. */
 export interface AuthorizationFlags {
   readonly authorizationMode?: string;
   readonly authorizationConfig?: string;
@@ -20,8 +20,8 @@ export interface AuthorizationFlags {
 }
 
 /**
- * Reads the files that the flags name. Throws a ConfigurationError for what makes no sense. `defaultModes`: where
- * neither modes nor a file are named.
+ * Reads the files that the flags name. Throws a ConfigurationError for invalid flags. `defaultModes` applies if neither
+ * modes nor a configuration file are given.
  */
 export function readAuthorizationFlags(flags: AuthorizationFlags, defaultModes: string): AuthorizationSettings {
   const { authorizationConfig: path } = flags;
@@ -47,7 +47,7 @@ export function readAuthorizationFlags(flags: AuthorizationFlags, defaultModes: 
   return { config, file: { path, text }, ...(abac && { abac }) };
 }
 
-/** The settings that a list of modes without files comes to: "Node,RBAC". Throws for modes that need a file. */
+/** Settings for a mode list such as "Node,RBAC". Throws for modes that need a file. */
 export const authorizationOfModes = (modes: string): AuthorizationSettings => ofModes({}, modes);
 
 function ofModes(flags: AuthorizationFlags, modes: string): AuthorizationSettings {
@@ -110,7 +110,7 @@ function policiesOf({ authorizationPolicyFile: path }: AuthorizationFlags): Abac
   return told('--authorization-policy-file: ', () => new AbacAuthorizer(text, path));
 }
 
-/** Runs, and makes what goes wrong an error that names the flag. */
+/** Rethrows errors as a ConfigurationError prefixed with `where`. */
 function told<T>(where: string, run: () => T): T {
   try {
     return run();

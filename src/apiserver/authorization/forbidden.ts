@@ -3,11 +3,11 @@ import { quote } from '../../schema/quote.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { deniedBy } from '../interfaces/denial.ts';
 
-/** Names come from the request; browsers must not take them for markup. */
+/** Escapes HTML, because the names come from the request. */
 const sanitize = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 
-/** What a request was refused to do, as kube-apiserver words it: `User "jane" cannot list resource ...`. */
+/** kube-apiserver's message: `User "jane" cannot list resource ...`. */
 function forbiddenMessage(attributes: AuthorizerAttributes): string {
   const { user, verb, resource, subresource, group, namespace, path } = attributes;
   const who = `User ${quote(user.name)} cannot ${verb}`;
@@ -17,7 +17,7 @@ function forbiddenMessage(attributes: AuthorizerAttributes): string {
   return sanitize(`${who} resource ${what} in API group ${quote(group)} ${where}`);
 }
 
-/** The 403 of a request that the authorizer refused; `reason` is the authorizer's, often empty. */
+/** The 403 for a denied request. `reason` comes from the authorizer and is often empty. */
 export function forbidden(attributes: AuthorizerAttributes, reason: string): ApiError {
   const message = forbiddenMessage(attributes);
   const error = errors.forbidden(
@@ -28,22 +28,22 @@ export function forbidden(attributes: AuthorizerAttributes, reason: string): Api
   return deniedBy(error, { by: 'authorizer', attributes, reason });
 }
 
-/** Nobody could say whether a request is allowed: its client gets a 500 in plain text, as from kube-apiserver. */
+/** The authorizer failed. The client gets a plain text 500, as from kube-apiserver. */
 export class AuthorizationError extends Error {
   override name = 'AuthorizationError';
 
-  /** The text of the answer to a request for `uri`. */
+  /** The response body for a request to `uri`. */
   answer(uri: string): string {
     return `${sanitize(`Internal Server Error: ${quote(uri)}: ${this.message}`)}\n`;
   }
 }
 
-/** What to throw where a decision does not allow. */
+/** The error for a decision that does not allow the request. */
 export function authorizationError(attributes: AuthorizerAttributes, { reason, error }: AuthorizerDecision): Error {
   return error === undefined ? forbidden(attributes, reason) : new AuthorizationError(error);
 }
 
-/** Why somebody may not do what a request does besides, as an answer to a request for just that would tell. */
+/** Runs an additional authorization check. Returns the usual denial message, or undefined if it is allowed. */
 export async function denialReason(
   authorizer: Authorizer,
   attributes: AuthorizerAttributes,

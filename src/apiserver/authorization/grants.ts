@@ -3,12 +3,12 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { RoleIndex } from './role-index.ts';
 
-/** More distinct roles than this, and a subject's rules are put together into one index. */
+/** A subject with more distinct roles than this gets one merged index. */
 const MANY = 12;
 /** That index is rebuilt after each change of a role, so further roles keep their own. */
 const MAX_MERGED_RULES = 5000;
 
-/** A role as a key: "/name" for cluster roles, "namespace/name" for others. */
+/** "/name" for a ClusterRole, "namespace/name" for a Role. */
 const refKey = ({ kind, name }: RoleRef, namespace: string): string =>
   kind === 'ClusterRole' ? `/${name}` : `${namespace}/${name}`;
 
@@ -16,13 +16,15 @@ const none: readonly Binding[] = [];
 
 export type FindRole = (ref: string) => RoleIndex | undefined;
 
-/** What one subject was granted in one scope: its bindings by the role that they refer to. */
+/** The bindings of one subject in one scope, by referenced role. */
 export class Grants {
   readonly byRole = new Map<string, Binding[]>();
   #merged: MergedIndex | undefined;
   #generation = -1;
 
-  /** A binding that allows it. `combined` and `any` as for RoleIndex; `generation` counts the changes of roles. */
+  /**
+   * Finds a binding that allows the request. See RoleIndex for `combined` and `any`; `generation` counts role changes.
+   */
   find(
     attributes: AuthorizerAttributes,
     combined: string,
@@ -37,7 +39,7 @@ export class Grants {
     return undefined;
   }
 
-  /** Bindings to roles that are not there. */
+  /** Bindings to missing roles. */
   dangling(generation: number, find: FindRole): readonly Binding[] {
     if (this.byRole.size > MANY) return this.#all(generation, find).dangling;
     let found = none;
@@ -62,7 +64,7 @@ export class Grants {
     else this.byRole.delete(ref);
   }
 
-  /** The rules of all roles in one index; made anew when roles have changed. */
+  /** The merged index, rebuilt when a role has changed. */
   #all(generation: number, find: FindRole): MergedIndex {
     if (!this.#merged || this.#generation !== generation) {
       this.#merged = new MergedIndex(this.byRole, find);
@@ -72,9 +74,9 @@ export class Grants {
   }
 }
 
-/** The rules of many roles as those of one, which know by what binding they were granted. */
+/** Indexes the rules of many roles together, and tracks which binding granted each rule. */
 class MergedIndex {
-  /** Bindings to roles that are not there. */
+  /** Bindings to missing roles. */
   readonly dangling: readonly Binding[];
   readonly #index: RoleIndex;
   readonly #apart: { readonly role: RoleIndex; readonly binding: Binding }[] = [];
@@ -105,7 +107,7 @@ class MergedIndex {
   }
 }
 
-/** The bindings of one scope (the cluster, or a namespace) by whom they are for. */
+/** The bindings of the cluster or of one namespace, by subject. */
 export class GrantIndex {
   readonly #users = new Map<string, Grants>();
   readonly #groups = new Map<string, Grants>();
@@ -153,7 +155,7 @@ export class GrantIndex {
     return roles;
   }
 
-  /** The bindings that are for the user, each once. */
+  /** The bindings that apply to the user, without duplicates. */
   bindingsOf(user: UserInfo): Iterable<Binding> {
     const found = new Set<Binding>();
     const collect = (grants: Grants | undefined) => {
@@ -164,7 +166,7 @@ export class GrantIndex {
     return found;
   }
 
-  /** Users that are service accounts are found as users: their names say which. */
+  /** Service accounts are indexed by their username. */
   *#subjects(binding: Binding): Generator<readonly [Map<string, Grants>, string]> {
     for (const { kind, name, namespace } of binding.subjects ?? []) {
       if (kind === 'User') yield [this.#users, name];

@@ -8,7 +8,7 @@ import { CelError } from '../../cel/values.ts';
 import { type FieldError, fieldErrors, type Path } from '../../schema/field-error.ts';
 
 /*
- * Conditions in CEL under which a webhook is asked: over `request`, the spec of a SubjectAccessReview.
+ * CEL conditions that select the requests sent to a webhook. `request` is the SubjectAccessReview spec.
  * https://kubernetes.io/docs/reference/access-authn-authz/authorization/#using-configuration-file-for-authorization
  */
 
@@ -49,7 +49,7 @@ export interface Condition {
   readonly program: Program;
 }
 
-/** `path`: what the conditions are a field of. */
+/** `path` is the parent of `matchConditions`. */
 export function compileMatchConditions(
   conditions: readonly { readonly expression?: string }[],
   path: Path,
@@ -79,10 +79,7 @@ export function compileMatchConditions(
   return { compiled, problems };
 }
 
-/**
- * Whether all conditions hold: false where one does not, whatever the others; an error where one fails and none is
- * false.
- */
+/** False if any condition is false; otherwise an error if any fails; otherwise true. */
 export function conditionsMatch(
   conditions: readonly Condition[],
   spec: SubjectAccessReviewSpec,
@@ -101,7 +98,7 @@ export function conditionsMatch(
   return { error: failed.size === 1 ? first : `[${[...failed].join(', ')}]` };
 }
 
-/** Every string is there for expressions, also an empty one. */
+/** Expressions see empty strings instead of absent fields. */
 function requestOf({ user = '', groups = [], uid = '', extra = {}, ...spec }: SubjectAccessReviewSpec): object {
   const { resourceAttributes: resource, nonResourceAttributes: path } = spec;
   return {

@@ -1,9 +1,9 @@
 import { defaultBounds, type Histogram, labelText, type Registry, type Values } from '../../utils/metrics.ts';
 
-/** Seconds, kube-apiserver's. */
+/** kube-apiserver's buckets, in seconds. */
 const conditionRanges = [0.001, 0.005, 0.01, 0.025, 0.1, 0.2, 0.25];
 
-/** Counts what authorizers do, under kube-apiserver's names. */
+/** kube-apiserver's authorization metrics. */
 export class AuthorizationMetrics {
   readonly #decisions: Values;
   readonly #evaluations: Values;
@@ -44,7 +44,7 @@ export class AuthorizationMetrics {
     );
   }
 
-  /** Numbers to be raised by hand: they are for every request. */
+  /** Counters that the caller increments directly, to keep label lookups off the request path. */
   decisionsOf(type: string, name: string): { readonly allowed: { value: number }; readonly denied: { value: number } } {
     return {
       allowed: this.#decisions.of(labelText({ decision: 'allowed', name, type })),

@@ -26,7 +26,7 @@ const never = link({ allowed: false, denied: true, reason: 'never' });
 const asked = (links: readonly NamedAuthorizer[], ...groups: string[]) =>
   new AuthorizerChain(links).authorize(ask(...groups));
 
-test('one after the other, at once where none must wait', async () => {
+test('calls authorizers in order, synchronously if possible', async () => {
   expect(asked([no('a'), yes])).toEqual({ allowed: true, reason: 'yes' });
   expect(asked([no('a'), no(''), no('b')])).toEqual({ allowed: false, reason: 'a\nb' });
   expect(await asked([no('a'), later(false, 'b'), yes])).toEqual({ allowed: true, reason: 'yes' });
@@ -34,19 +34,19 @@ test('one after the other, at once where none must wait', async () => {
   expect(asked([no('a')], 'system:masters')).toMatchObject({ allowed: true });
 });
 
-test('whoever denies has the last word', async () => {
+test('a denial ends the chain', async () => {
   expect(asked([no('a'), never, yes])).toEqual({ allowed: false, denied: true, reason: 'never' });
   expect(await asked([later(false, 'b'), never, yes])).toEqual({ allowed: false, denied: true, reason: 'never' });
   expect(asked([yes, never])).toMatchObject({ allowed: true });
 });
 
-test('errors are told where nobody allows', async () => {
+test('reports errors only if no authorizer allows', async () => {
   expect(asked([no('a', 'x'), no('', 'y')])).toEqual({ allowed: false, reason: 'a', error: '[x, y]' });
   expect(await asked([no('a', 'x'), later(false, '')])).toEqual({ allowed: false, reason: 'a', error: 'x' });
   expect(asked([no('a', 'x'), yes])).toEqual({ allowed: true, reason: 'yes' });
 });
 
-test('modes', () => {
+test('parses --authorization-mode', () => {
   expect(parseModes('Node,RBAC')).toEqual(['Node', 'RBAC']);
   expect(() => parseModes('Nobody')).toThrow('authorization-mode "Nobody" is not a valid mode');
   expect(() => parseModes('')).toThrow('at least one authorization-mode must be passed');

@@ -19,8 +19,8 @@ export const alwaysDeny: Authorizer & RuleResolver = {
 };
 
 /**
- * The types of an --authorization-mode list ("Node,RBAC"), in its order. Throws, in Kubernetes' words, for a list with
- * an unknown mode, the same mode twice, or none.
+ * Parses --authorization-mode ("Node,RBAC"). Throws Kubernetes' message for an unknown mode, a duplicate or an empty
+ * list.
  */
 export function parseModes(modes: string): readonly string[] {
   const names = modes.split(',').map((name) => name.trim());

@@ -3,7 +3,7 @@ import type { PersistentVolume, Pod } from '../../api/core/v1.gen.ts';
 import { visitReferences } from '../../api/pod-references.ts';
 import { getOrCreate } from '../../utils/get-or-create.ts';
 
-/** What pods name ("secrets/ns/name") is found out when their node asks, which a simulated one never does. */
+/** `uses` ("secrets/ns/name") is computed on the node's first request, which a simulated node never makes. */
 interface PlacedPod {
   readonly pod: Pod;
   readonly node: string;
@@ -12,38 +12,37 @@ interface PlacedPod {
 
 interface NodePods {
   readonly pods: Set<PlacedPod>;
-  /** Of them all. */
+  /** The union over all pods. */
   uses: ReadonlySet<string> | undefined;
 }
 
 interface PlacedVolume {
-  /** The claim it says that it belongs to, as pods use it. */
+  /** The key of the claim in claimRef, in the format of `uses`. */
   readonly claim: string;
   readonly secrets: readonly string[];
 }
 
-/** Kinds of objects that name their node themselves. */
+/** Resources that have their own node name field. */
 export type NodeObject = 'volumeattachments' | 'resourceslices';
 
 const key = (resource: string, namespace: string, name: string): string => `${resource}/${namespace}/${name}`;
 
 /**
- * What is related to which node: pods to theirs, and through them what they name; volumes through the claims that pods
- * use; secrets of volumes; attachments and resource slices. A question takes a few look-ups, but for a node's first after
- * its pods have changed.
+ * Relates nodes to their pods, the objects that those pods reference, the PersistentVolumes of their claims, the
+ * Secrets of those volumes, VolumeAttachments and ResourceSlices. A query takes a few lookups, except a node's first
+ * after its pods change.
  */
 export class NodeGraph {
   readonly #pods = new Map<string, PlacedPod>();
   readonly #nodes = new Map<string, NodePods>();
   readonly #volumes = new Map<string, PlacedVolume>();
-  /** Volumes by the secrets that they name. */
   readonly #volumesBySecret = new Map<string, Set<string>>();
   readonly #objects: Readonly<Record<NodeObject, Map<string, string>>> = {
     volumeattachments: new Map(),
     resourceslices: new Map(),
   };
 
-  /** `before`: the version of it that was set last. */
+  /** `before` is the previous version of the pod. */
   setPod(pod: Pod, before?: Pod): void {
     const node = pod.spec?.nodeName;
     if (!node || (before && namesTheSame(before, pod))) return;
@@ -109,7 +108,7 @@ export class NodeGraph {
     this.#volumes.delete(name);
   }
 
-  /** `node` is "" for an object of no node. */
+  /** `node` is "" if the object has no node. */
   setObject(kind: NodeObject, name: string, node: string): void {
     if (node === '') this.#objects[kind].delete(name);
     else this.#objects[kind].set(name, node);
@@ -119,7 +118,7 @@ export class NodeGraph {
     this.#objects[kind].delete(name);
   }
 
-  /** Whether there is a way from the object to the node. */
+  /** Whether the graph has a path from the object to the node. */
   related(node: string, resource: string, namespace: string, name: string): boolean {
     switch (resource) {
       case 'volumeattachments':
@@ -148,17 +147,17 @@ export class NodeGraph {
 
 const podKey = (pod: Pod): string => `${pod.metadata.namespace ?? ''}/${pod.metadata.name ?? ''}`;
 
-/** Most updates are of the status, where only claims are named. */
+/** Most updates change only the status, whose only references are resource claims. */
 const namesTheSame = (a: Pod, b: Pod): boolean =>
   a.spec === b.spec &&
   a.status.resourceClaimStatuses === b.status.resourceClaimStatuses &&
   a.status.extendedResourceClaimStatus === b.status.extendedResourceClaimStatus;
 
-/** Everything that a pod names and its node must read. */
+/** The objects that a pod references and its node must read. */
 function usesOf(pod: Pod): ReadonlySet<string> {
   const uses = new Set<string>();
   const { annotations, namespace = '' } = pod.metadata;
-  // A mirror pod is made by the kubelet itself and must not widen what it may read.
+  // The kubelet creates mirror pods itself, so they must not widen its access.
   if (!pod.spec || annotations?.[MIRROR_ANNOTATION] !== undefined) return uses;
   visitReferences(pod, (resource, name) => {
     if (name) uses.add(key(resource, namespace, name));
@@ -166,7 +165,7 @@ function usesOf(pod: Pod): ReadonlySet<string> {
   return uses;
 }
 
-/** The secrets of a volume that its node needs; those for attaching and resizing are the controller's alone. */
+/** The Secrets that the node needs for a volume. Those for controller attach and resize are excluded. */
 function secretsOf({ spec }: PersistentVolume): ReadonlySet<string> {
   const secrets = new Set<string>();
   const home = spec?.claimRef?.namespace ?? '';

@@ -11,7 +11,7 @@ const meta = (name: string, namespace = '') => ({
   creationTimestamp: '2026-01-01T00:00:00Z',
 });
 const pod = (name: string, nodeName: string, spec: Partial<NonNullable<Pod['spec']>> = {}, more: object = {}): Pod =>
-  // Enough of a pod for what is looked at here.
+  // Only the fields that the graph reads.
   ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -39,7 +39,7 @@ function ask(node: string, text: string, more: Partial<AuthorizerAttributes> = {
   };
 }
 
-test('a thousand nodes with thirty pods each: each sees its own, and what was theirs is theirs no more', () => {
+test('with 1,000 nodes of 30 pods, each node reads only what its current pods reference', () => {
   const nodes = new NodeAuthorizer();
   const { graph } = nodes;
   for (let n = 0; n < 1000; n++) {
@@ -66,12 +66,12 @@ test('a thousand nodes with thirty pods each: each sees its own, and what was th
   expect(may('n7', 'get pods p-7-0')).toBe(false);
 });
 
-test('what leads to a node, and what does not', () => {
+test('follows references from pods, claims and volumes', () => {
   const nodes = new NodeAuthorizer();
   const { graph } = nodes;
   graph.setPod(pod('p', 'n', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'claim' } }] }));
   const volume = (secret: string): PersistentVolume =>
-    // Enough of a volume for what is looked at here.
+    // Only the fields that the graph reads.
     ({
       apiVersion: 'v1',
       kind: 'PersistentVolume',
@@ -100,7 +100,7 @@ test('what leads to a node, and what does not', () => {
   expect(may('get secrets stage')).toBe(false);
   expect(may('get secrets other')).toBe(true);
 
-  // Ephemeral containers are all that a placed pod can name anew, besides claims that are made for it.
+  // A bound pod can gain references only through ephemeral containers and generated claims.
   const ephemeral = { name: 'd', image: 'i', resources: {}, envFrom: [{ secretRef: { name: 'debug' } }] };
   const claims = [{ name: 'gpu', resourceClaimTemplateName: 't' }];
   graph.setPod(pod('q', 'n', { resourceClaims: claims }));
@@ -118,7 +118,7 @@ test('what leads to a node, and what does not', () => {
   graph.setPod({ ...before, status: { extendedResourceClaimStatus } }, before);
   expect(may('get resourceclaims@resource.k8s.io extended')).toBe(true);
 
-  // A mirror pod gives its node nothing but itself.
+  // A mirror pod grants access only to itself.
   const mirror = { metadata: { ...meta('m', 'ns'), annotations: { 'kubernetes.io/config.mirror': 'x' } } };
   graph.setPod(pod('m', 'n', { volumes: [{ name: 'v', secret: { secretName: 'stolen' } }] }, mirror));
   expect(may('get secrets stolen')).toBe(false);

@@ -21,9 +21,9 @@ const refuse = (reason: string): AuthorizerDecision => ({ allowed: false, reason
 const nodeRules = new RoleIndex(clusterRoleRules['system:node']);
 
 /**
- * Lets a kubelet do what it needs for the pods bound to its node, and no more: it reads the secrets, config maps,
- * claims, volumes and service accounts that those pods name, makes tokens for those accounts, and writes what is its
- * own node's. `graph` has to be fed with every object that it takes.
+ * Limits a kubelet to what its pods need: reading the Secrets, ConfigMaps, claims, volumes and service accounts that
+ * they reference, requesting tokens for those accounts, and writing its own node's objects. The caller must keep
+ * `graph` up to date.
  * https://kubernetes.io/docs/reference/access-authn-authz/node/
  */
 export class NodeAuthorizer implements Authorizer, RuleResolver {

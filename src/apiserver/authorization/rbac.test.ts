@@ -91,7 +91,7 @@ describe('rules', () => {
     expect(ruleAllows(policy, ask(request))).toBe(allowed);
   });
 
-  test('covering', () => {
+  test('finds uncovered permissions', () => {
     const owned = [rule('get list', 'core', 'pods configmaps'), rule('update', 'apps', '*/scale')];
     expect(uncovered(owned, [rule('get', 'core', 'pods')])).toEqual([]);
     expect(uncovered(owned, [rule('get', 'core', 'pods', 'a')])).toEqual([]);
@@ -110,7 +110,7 @@ describe('rules', () => {
 });
 
 describe('RbacAuthorizer', () => {
-  test('cluster-wide and namespaced bindings, and why', () => {
+  test('applies cluster-wide and namespaced bindings and gives the reason', () => {
     const rbac = new RbacAuthorizer();
     rbac.set(clusterRole('view', rule('get list', 'core', 'pods')));
     rbac.set(role('ns', 'edit', rule('delete', 'core', 'pods')));
@@ -153,7 +153,7 @@ describe('RbacAuthorizer', () => {
     expect(allowed()).toBe(false);
   });
 
-  test('the index allows what the rules allow, for few roles and for many', () => {
+  test('the index agrees with the rules, for few and for many roles', () => {
     const random = seededRandom(5);
     const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)] as T; // lists are not empty
     const some = <T>(list: readonly T[]): T[] => [pick(list), pick(list)];
@@ -190,7 +190,7 @@ describe('RbacAuthorizer', () => {
     }
   });
 
-  test('of many bindings of many roles each change is seen', () => {
+  test('the merged index follows every change of a role or binding', () => {
     const rbac = new RbacAuthorizer();
     const team: Subject = { kind: 'Group', apiGroup, name: 'team' };
     const allowed = (resource: string) => rbac.authorize(ask(`u,team get ${resource}`)).allowed;
@@ -211,7 +211,7 @@ describe('RbacAuthorizer', () => {
     );
   });
 
-  test('of several subjects of a binding the first is named, and roles may have no rules', () => {
+  test('names the first matching subject and accepts roles without rules', () => {
     const rbac = new RbacAuthorizer();
     rbac.set({ ...clusterRole('empty'), rules: null } as unknown as ClusterRole); // as it is stored
     rbac.set(clusterBind('e', 'empty', user('u')));
@@ -222,7 +222,7 @@ describe('RbacAuthorizer', () => {
     expect(rbac.authorize(ask('u get nodes'))).toEqual({ allowed: false, reason: '' });
   });
 
-  test('the roles of every cluster', () => {
+  test('enforces the default roles', () => {
     const rbac = new RbacAuthorizer();
     const { clusterRoles, clusterRoleBindings } = bootstrapObjects();
     for (const o of clusterRoles.objects) rbac.set(JSON.parse(JSON.stringify(o)));

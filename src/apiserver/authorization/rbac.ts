@@ -26,18 +26,18 @@ const MANY_GROUPS = 16;
 const noOpinion: AuthorizerDecision = { allowed: false, reason: '' };
 
 /**
- * Role-based access control over an index in memory. Whoever feeds it (from the watch cache) calls `set` for every
- * role and binding there is and for every change, `delete` for every one that goes. An answer takes a microsecond or
- * two, whatever the number of roles and bindings: bindings are found by their subjects, and the rules of each distinct
- * role by group and resource. https://kubernetes.io/docs/reference/access-authn-authz/rbac/
+ * RBAC over an in-memory index. The caller feeds it from the watch cache with `set` and `delete`. A decision takes 1 to
+ * 2 µs regardless of the number of roles and bindings, because bindings are indexed by subject and the rules of each
+ * role by group and resource.
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/
  */
 export class RbacAuthorizer implements Authorizer, RuleResolver {
-  /** "namespace/name", cluster roles "/name": what `Grants` know them by. */
+  /** By "namespace/name", or "/name" for ClusterRoles, as in `Grants`. */
   readonly #roles = new Map<string, RoleIndex>();
   readonly #bindings = new Map<string, Binding>();
   readonly #clusterGrants = new GrantIndex();
   readonly #grants = new Map<string, GrantIndex>();
-  /** Counts changes of roles, for what is put together from several of them. */
+  /** Counts role changes, to invalidate merged indexes. */
   #generation = 0;
 
   set(object: RbacObject): void {
@@ -112,7 +112,7 @@ export class RbacAuthorizer implements Authorizer, RuleResolver {
     return undefined;
   }
 
-  /** Besides `known` the bindings of the user that refer to roles that nobody has made. */
+  /** Appends the user's bindings to missing roles to `known`. */
   #dangling(index: GrantIndex, { name, groups }: UserInfo, known: readonly Binding[]): readonly Binding[] {
     const generation = this.#generation;
     let found = joined(known, index.ofUser(name)?.dangling(generation, this.#find));
@@ -123,8 +123,8 @@ export class RbacAuthorizer implements Authorizer, RuleResolver {
   readonly #find = (ref: string): RoleIndex | undefined => this.#roles.get(ref);
 
   /**
-   * Every rule that applies to a user: cluster-wide ones, and those of `namespace` where it is not "". `errors` name
-   * roles that bindings refer to and nobody has made, in the words of `missing`.
+   * The user's cluster-wide rules, and those in `namespace` unless it is "". `errors` lists missing roles, formatted by
+   * `missing`.
    */
   rulesFor(user: UserInfo, namespace: string, missing: MissingRole = missingRole): ResolvedRules {
     const rules: PolicyRule[] = [];
@@ -145,7 +145,9 @@ export class RbacAuthorizer implements Authorizer, RuleResolver {
     return { rules, incomplete: false, ...(errors.length > 0 && { errors }) };
   }
 
-  /** The rules of the role that a binding in `namespace` ("" for a cluster role binding) refers to; undefined without one. */
+  /**
+   * Resolves the roleRef of a binding in `namespace` ("" for a ClusterRoleBinding); undefined if the role is missing.
+   */
   rulesOfRole(ref: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
     return this.#roles.get(scoped(ref.kind === 'ClusterRole' ? '' : namespace, ref.name))?.rules;
   }
@@ -159,7 +161,7 @@ export type MissingRole = (ref: RoleRef) => string;
 const missingRole: MissingRole = ({ kind, name }) =>
   `${kind.toLowerCase()}.rbac.authorization.k8s.io ${quote(name)} not found`;
 
-/** Which binding of which role to which of its subjects: the first that the user is. */
+/** Names the binding, its role and the first subject that matches the user. */
 function reasonOf(binding: Binding, user: UserInfo): string {
   const { name, namespace = '' } = binding.metadata;
   const subject = binding.subjects?.find((one) => applies(one, user, namespace));

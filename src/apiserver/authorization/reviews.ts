@@ -21,7 +21,7 @@ import { aggregated, type ResolvedRules, type RuleResolver } from './rule-resolv
 const group = 'authorization.k8s.io';
 
 /**
- * "May this user do that?", asked over the API. Each is a POST that stores nothing and is answered at once.
+ * Handlers for access and rules reviews, which are not stored.
  * https://kubernetes.io/docs/reference/access-authn-authz/authorization/#checking-api-access
  */
 export function accessReviews(authorizer: Authorizer, resolver: RuleResolver) {
@@ -125,7 +125,7 @@ function withinLimits(resolved: ResolvedRules): ResolvedRules {
   return { rules: resolved.rules.slice(0, end), incomplete: true, errors };
 }
 
-/** What could be understood of a selector, and whether that was all. */
+/** The requirements of a selector that could be parsed; `whole` if none was dropped. */
 interface Understood<T> {
   readonly requirements: readonly T[];
   readonly whole: boolean;
@@ -188,7 +188,7 @@ const subjectOf = ({ user = '', groups = [], uid, extra }: SubjectSpec): UserInf
   ...(extra && { extra }),
 });
 
-/** The complaint does not name the kind: that is how Kubernetes has it. */
+/** As in Kubernetes, the error has no kind. */
 function check(list: readonly FieldError[]): void {
   if (list.length) throw errors.invalid({ group, kind: '' }, '', list);
 }

@@ -3,7 +3,7 @@ import { countValues } from '../../schema/json-limits.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import { groupMatches, nameMatches, pathMatches, resourceMatches, verbMatches } from './rules.ts';
 
-/** No more rules than this are read from the first to the last: that takes less than to look them up. */
+/** Up to this many rules, a linear search is faster than the index. */
 const FEW = 4;
 
 /** The index has an entry for each combination in a rule. A rule with more than these is searched instead. */
@@ -16,8 +16,8 @@ const isWide = ({ apiGroups, resources, verbs, resourceNames }: PolicyRule): boo
   MAX_COMBINATIONS;
 
 /**
- * The rules of one role, or of many, found by API group, resource, verb and name, so that hundreds of them cost no more
- * than one. What is not asked for is not indexed.
+ * Indexes rules by API group, resource, verb and name, so that lookups do not slow down with their number. Built
+ * lazily.
  */
 export class RoleIndex {
   readonly rules: readonly PolicyRule[];
@@ -26,15 +26,18 @@ export class RoleIndex {
   readonly #wide: PolicyRule[] = [];
   #paths: PolicyRule[] | undefined;
 
-  /** Roles without rules are stored with null for them. */
+  /** A role without rules is stored with `rules: null`. */
   constructor(rules?: readonly PolicyRule[] | null) {
     this.rules = rules ?? [];
     this.large = countValues(this.rules) > LARGE_ROLE_VALUES;
-    // Otherwise one request could have to index many.
+    // Index large roles now; otherwise one request could have to index many of them.
     if (this.large) this.#build();
   }
 
-  /** A rule that allows it. `combined`: "pods", "pods/log"; `any`: "*" with the subresource, "" where there is none. */
+  /**
+   * Finds a rule that allows the request. `combined` is "pods" or "pods/log"; `any` is "*" plus the subresource, or ""
+   * without one.
+   */
   find(attributes: AuthorizerAttributes, combined: string, any: string): PolicyRule | undefined {
     const { rules } = this;
     if (attributes.resource === '') return this.#findPath(attributes);
@@ -145,7 +148,7 @@ class Rules {
   }
 }
 
-/** The rules for one verb of one resource: one for all names is as good as any other. */
+/** The rules for one verb of one resource. One rule without resourceNames is enough. */
 class ForVerb {
   #forAll: PolicyRule | undefined;
   readonly #byName = new Map<string, PolicyRule>();

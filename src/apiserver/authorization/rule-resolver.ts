@@ -1,21 +1,21 @@
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 
-/** What a user may do, as far as an authorizer can tell. */
+/** The permissions that an authorizer can list for a user. */
 export interface ResolvedRules {
   readonly rules: readonly PolicyRule[];
   /** The authorizer may allow more than these. */
   readonly incomplete: boolean;
-  /** What went wrong, or why there may be more. */
+  /** Evaluation errors, or why the list is incomplete. */
   readonly errors?: readonly string[];
 }
 
-/** An authorizer that can list what it would allow: what SelfSubjectRulesReview shows. */
+/** An authorizer that can list a user's rules, for SelfSubjectRulesReview. */
 export interface RuleResolver {
   rulesFor(user: UserInfo, namespace: string): ResolvedRules;
 }
 
-/** Several errors as one: one bare, several in brackets, each once. */
+/** Formats errors like a Kubernetes aggregate error: deduplicated, in brackets if there are several. */
 export function aggregated(texts: readonly string[]): string {
   const once = [...new Set(texts)];
   return once.length === 1 ? (once[0] ?? '') : `[${once.join(', ')}]`;

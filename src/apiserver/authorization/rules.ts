@@ -3,7 +3,7 @@ import { contains } from '../../utils/lookup.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 /*
- * Pure functions over RBAC rules: what one allows.
+ * Matching of RBAC rules against requests.
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/
  */
 
@@ -46,8 +46,8 @@ export function ruleAllows(rule: PolicyRule, attributes: AuthorizerAttributes): 
 }
 
 /**
- * Joins rules for one resource (and one name) that differ in nothing but their verbs, for messages; a verb asked for
- * twice stands there twice. Rules for paths stay apart, as in Kubernetes.
+ * For messages: merges rules that differ only in their verbs, keeping duplicate verbs. Non-resource rules are not
+ * merged, as in Kubernetes.
  */
 export function compact(rules: readonly PolicyRule[]): PolicyRule[] {
   const paths: PolicyRule[] = [];

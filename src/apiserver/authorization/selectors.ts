@@ -3,7 +3,7 @@ import { parseLabelSelector, type Requirement, SelectorError } from '../../api/l
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 
 /*
- * What the selectors of a request ask for, for authorizers that look at them. One that cannot be read narrows nothing.
+ * The request's field selector as requirements for authorizers. An unparsable selector counts as none.
  * https://kubernetes.io/docs/reference/access-authn-authz/authorization/#using-field-and-label-selectors
  */
 

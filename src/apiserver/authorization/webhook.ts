@@ -15,12 +15,12 @@ import { fieldRequirements, labelRequirements } from './selectors.ts';
 export interface WebhookAuthorizerOptions {
   readonly name: string;
   readonly webhook: Pick<RemoteWebhook, 'post' | 'close'>;
-  /** Of the SubjectAccessReview that is sent. */
+  /** Version of the SubjectAccessReview. */
   readonly version: 'v1' | 'v1beta1';
-  /** Milliseconds; 0 keeps nothing. */
+  /** Milliseconds; 0 disables caching. */
   readonly authorizedTtl: number;
   readonly unauthorizedTtl: number;
-  /** Whether a request is refused when there is no answer; else the next authorizer is asked. */
+  /** Deny if the call fails, instead of returning no opinion. */
   readonly denyOnError: boolean;
   readonly conditions: readonly Condition[];
   readonly clock: Clock;
@@ -28,12 +28,12 @@ export interface WebhookAuthorizerOptions {
 }
 
 const skipped: AuthorizerDecision = { allowed: false, reason: '' };
-/** Answers to questions with longer names than this (characters) are not kept: whoever asks chooses them. */
+/** Requests with more client-controlled characters than this are not cached. */
 const MAX_CONTROLLED = 10_000;
 
 /**
- * Asks a program elsewhere with a SubjectAccessReview, and keeps the answers for a while. What is kept is answered in
- * the same turn. https://kubernetes.io/docs/reference/access-authn-authz/webhook/
+ * Sends a SubjectAccessReview to a webhook and caches the decision. Cache hits are synchronous.
+ * https://kubernetes.io/docs/reference/access-authn-authz/webhook/
  */
 export class WebhookAuthorizer implements Authorizer, RuleResolver {
   readonly #options: WebhookAuthorizerOptions;
@@ -59,7 +59,6 @@ export class WebhookAuthorizer implements Authorizer, RuleResolver {
     return known ? decisionOf(known) : this.#ask(spec, key, sizeOf(attributes) < MAX_CONTROLLED);
   }
 
-  /** Nobody can list what a webhook allows. */
   rulesFor(): ResolvedRules {
     return { rules: [], incomplete: true, errors: ['webhook authorizer does not support user rule resolution'] };
   }
@@ -133,7 +132,7 @@ const fieldRequirement = ({ field, operator, value }: FieldRequirement) => ({
   values: [value],
 });
 
-/** Those for numbers have no name in a review; left out, more is asked for. */
+/** A review cannot express the numeric operators. Dropping them only widens the request. */
 const labelOperators: Readonly<Record<LabelOperator, string | undefined>> = {
   in: 'In',
   '=': 'In',
@@ -146,7 +145,7 @@ const labelOperators: Readonly<Record<LabelOperator, string | undefined>> = {
   lt: undefined,
 };
 
-/** The characters of a question that whoever asks has chosen. */
+/** The length of the client-controlled attributes. */
 const sizeOf = (a: AuthorizerAttributes): number =>
   a.namespace.length +
   a.verb.length +
@@ -161,7 +160,7 @@ const kind = 'SubjectAccessReview';
 
 function reviewOf(spec: SubjectAccessReviewSpec, version: 'v1' | 'v1beta1'): object {
   const { groups, extra, uid, ...rest } = spec;
-  // The beta version calls groups by another name.
+  // v1beta1 names the field `group`.
   const ofUser = { ...(groups && { [version === 'v1' ? 'groups' : 'group']: groups }), extra, uid };
   return {
     kind,

@@ -14,7 +14,7 @@ const key = (o: { metadata?: { namespace?: string; name?: string } }) =>
 const sorted = <T extends { metadata?: { namespace?: string; name?: string } }>(list: readonly T[]) =>
   [...list].sort((a, b) => (key(a) < key(b) ? -1 : 1));
 
-test.skipIf(!existsSync(facts))('the objects are those of a v1.36 API server (needs ../shared/facts)', () => {
+test.skipIf(!existsSync(facts))('the objects match those of a v1.36 API server (needs ../shared/facts)', () => {
   const recorded: Record<string, { metadata: object }[]> = JSON.parse(readFileSync(facts, 'utf8'));
   const { namespaces: _, ...all } = bootstrapObjects();
   const made = Object.fromEntries(
@@ -79,7 +79,7 @@ describe('ensureBootstrap', () => {
     });
   });
 
-  test('makes all once, namespaces first, and then nothing', async () => {
+  test('creates all objects, namespaces first, and is idempotent', async () => {
     expect(writes).toHaveLength(180);
     expect(writes.slice(0, 4)).toEqual(
       ['default', 'kube-system', 'kube-public', 'kube-node-lease'].map((n) => `create namespaces//${n}`),
@@ -89,7 +89,7 @@ describe('ensureBootstrap', () => {
     expect(writes).toEqual([]);
   });
 
-  test('gives back what is missing and keeps what was added', async () => {
+  test('restores missing rules and subjects and keeps added ones', async () => {
     const added = { verbs: ['get'], apiGroups: ['example.com'], resources: ['things'] };
     change('clusterroles//system:kube-dns', { rules: [added] });
     change('clusterrolebindings//system:kube-dns', { subjects: [] });
@@ -103,7 +103,7 @@ describe('ensureBootstrap', () => {
     expect(stored.get('clusterrolebindings//system:kube-dns')).toMatchObject({ subjects: [{ name: 'kube-dns' }] });
   });
 
-  test('leaves alone what says so, and the rules of aggregated roles', async () => {
+  test('skips objects with autoupdate=false and the rules of aggregated roles', async () => {
     const metadata = {
       name: 'system:kube-dns',
       annotations: { 'rbac.authorization.kubernetes.io/autoupdate': 'false' },
@@ -116,7 +116,7 @@ describe('ensureBootstrap', () => {
     expect(writes).toEqual([]);
   });
 
-  test('repairs every role and binding, whatever it lost', async () => {
+  test('repairs every damaged role and binding', async () => {
     const { clusterRoles, roles, clusterRoleBindings, roleBindings } = bootstrapObjects();
     const damaged: string[] = [];
     const damage = (type: { resource: string }, objects: readonly { metadata?: object }[], fields: object) => {
@@ -124,7 +124,7 @@ describe('ensureBootstrap', () => {
         const path = `${type.resource}/${key(object)}`;
         const before = JSON.stringify(stored.get(path));
         change(path, fields);
-        // The binding of system:node is for nobody.
+        // The system:node binding has no subjects.
         if (JSON.stringify(stored.get(path)) !== before && !path.endsWith('bindings//system:node')) damaged.push(path);
       }
     };
@@ -140,7 +140,7 @@ describe('ensureBootstrap', () => {
         expect(stored.get(`${type.resource}/${key(object)}`)).toMatchObject({ subjects: object.subjects ?? [] });
       }
     }
-    // What was deleted is made again, with all that it had.
+    // Deleted objects are recreated in full.
     stored = new Map([...stored].filter(([path]) => !/^(cluster)?role/.test(path)));
     await ensureBootstrap(client);
     for (const { type, objects } of [clusterRoles, roles]) {
@@ -150,7 +150,7 @@ describe('ensureBootstrap', () => {
     }
   });
 
-  test('gives roles back what they sum up, and takes it from those that never did', async () => {
+  test('restores aggregation rules and removes them from non-aggregated roles', async () => {
     const mine = { matchLabels: { mine: 'true' } };
     change('clusterroles//admin', { aggregationRule: { clusterRoleSelectors: [mine] } });
     change('clusterroles//system:node', { aggregationRule: { clusterRoleSelectors: [mine] } });
@@ -165,7 +165,7 @@ describe('ensureBootstrap', () => {
     expect(stored.get('clusterroles//system:node')).not.toHaveProperty('aggregationRule');
   });
 
-  test('replaces a binding to another role, and a changed flow schema', async () => {
+  test('replaces a binding with a changed roleRef, and a changed FlowSchema', async () => {
     change('clusterrolebindings//system:monitoring', { roleRef: { kind: 'ClusterRole', name: 'view' } });
     change('flowschemas//probes', { spec: {} });
     writes = [];

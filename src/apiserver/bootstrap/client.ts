@@ -1,6 +1,6 @@
 import type { Draft, KubeList, KubeObject, ResourceType } from '../../api/resource.ts';
 
-/** The part of a client that bootstrap needs; `Client` of src/client is one. */
+/** The subset of `Client` (src/client) that bootstrap needs. */
 export interface BootstrapClient {
   resource<T extends KubeObject>(
     type: ResourceType<T>,

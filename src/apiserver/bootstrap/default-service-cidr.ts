@@ -8,7 +8,7 @@ import type { Logger } from '../../utils/log.ts';
 const NAME = 'kubernetes';
 const MANAGER = 'kubernetes-service-cidr-controller';
 
-/** The part of a client that this needs; `Client` of src/client is one. */
+/** The subset of `Client` (src/client) that this file needs. */
 export interface ServiceCidrClient {
   resource(type: typeof servicecidrs): {
     get(namespace: string, name: string): Promise<ServiceCIDR>;
@@ -24,8 +24,8 @@ export interface ServiceCidrClient {
 }
 
 /**
- * Makes the ServiceCIDR "kubernetes" out of --service-cluster-ip-range, lets it grow from one family to two, and says
- * that it is ready. One that says something else stays as it is: Services have addresses of it.
+ * Creates the ServiceCIDR "kubernetes" from --service-cluster-ip-range, upgrades it from single-stack to dual-stack,
+ * and marks it Ready. One with other CIDRs is left alone, because Services have addresses in it.
  * https://kubernetes.io/docs/tasks/network/reconfigure-default-service-ip-ranges/
  */
 export async function ensureDefaultServiceCidr(
@@ -43,7 +43,7 @@ export async function ensureDefaultServiceCidr(
     try {
       live = await resource.create('', { metadata: { name: NAME }, spec: { cidrs } });
     } catch (error) {
-      // Another API server over the same store was first.
+      // Another API server created it first.
       if (!isAlreadyExists(error)) throw error;
       live = await read();
       if (!live) return;

@@ -11,9 +11,9 @@ import { type BootstrapObjects, bootstrapObjects, installerBindings } from './ob
 import { removeRetiredRbac } from './retired.ts';
 
 /**
- * Makes the objects that every cluster has, and repairs those that lost something: permissions, subjects and labels
- * are added, never taken away, and an object whose autoupdate annotation is "false" is left alone. Writes only what
- * differs. https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation
+ * Creates and reconciles the default objects. Permissions, subjects and labels are added but never removed, and objects
+ * whose autoupdate annotation is "false" are skipped. Writes only on a difference.
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation
  */
 export async function ensureBootstrap(client: BootstrapClient, gates?: FeatureGates): Promise<void> {
   const all = bootstrapObjects(gates);
@@ -33,7 +33,9 @@ export async function ensureBootstrap(client: BootstrapClient, gates?: FeatureGa
   await removeRetiredRbac(client);
 }
 
-/** What to write instead of a live object: undefined leaves it, 'replace' deletes it first (a roleRef cannot change). */
+/**
+ * Returns the repaired object, undefined for no change, or 'replace' to delete and recreate it (roleRef is immutable).
+ */
 type Repair<T> = (live: T, wanted: Draft<T>) => T | 'replace' | undefined;
 
 async function ensure<T extends KubeObject>(
@@ -58,7 +60,7 @@ async function ensure<T extends KubeObject>(
           await resource.create(namespace, wanted);
         }
       } catch (error) {
-        // Another API server over the same store does the same work at the same time.
+        // Another API server may be reconciling at the same time.
         if (!isAlreadyExists(error) && !isConflict(error) && !isNotFound(error)) throw error;
       }
     }),
@@ -69,7 +71,7 @@ const mayUpdate = (live: KubeObject, annotation: string): boolean =>
   live.metadata.annotations?.[annotation] !== 'false';
 const rbacAutoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
 
-/** Metadata with the labels and annotations that are missing; the same object where none is. */
+/** Adds missing labels and annotations. Returns `live` itself if none is missing. */
 function repairMeta(live: ObjectMeta, wanted: Draft<ObjectMeta> | undefined): ObjectMeta {
   const lacks = (have: Readonly<Record<string, string>> | undefined, want: Readonly<Record<string, string>>) =>
     Object.keys(want).some((k) => have?.[k] === undefined);
@@ -103,7 +105,7 @@ function repairRole<T extends RoleLike>(
 ): T | undefined {
   if (!mayUpdate(live, rbacAutoupdate)) return undefined;
   const metadata = repairMeta(live.metadata, wanted.metadata);
-  // The controller that sums up aggregated roles owns their rules.
+  // The aggregation controller owns the rules of aggregated roles.
   const missing = wanted.aggregationRule ? [] : uncovered(live.rules ?? [], rulesOf(wanted.rules));
   const selectors = live.aggregationRule?.clusterRoleSelectors ?? [];
   const wantedSelectors = wanted.aggregationRule?.clusterRoleSelectors ?? [];
@@ -153,7 +155,7 @@ function repairSpec<T extends SpecLike>(live: T, wanted: Draft<T> & { readonly s
   return { ...live, spec: wanted.spec };
 }
 
-/** Whether `live` says all that `wanted` does; what else it says was defaulted. */
+/** Whether `wanted` is a subset of `live`, which also has defaulted fields. */
 function contains(live: unknown, wanted: unknown): boolean {
   if (Array.isArray(wanted))
     return Array.isArray(live) && live.length === wanted.length && wanted.every((w, i) => contains(live[i], w));

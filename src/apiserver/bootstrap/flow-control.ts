@@ -6,26 +6,26 @@ import type { BootstrapClient } from './client.ts';
 import { type BootstrapObjects, bootstrapObjects } from './objects.ts';
 
 const AUTOUPDATE = 'apf.kubernetes.io/autoupdate-spec';
-/** Their specs are the server's own, whatever is written into them. */
+/** The specs of mandatory objects are always reset. */
 const mandatory: ReadonlySet<string> = new Set(['exempt', 'catch-all']);
 const KEEP_MS = 60_000;
 
 /**
- * Makes the flow schemas and priority levels that every cluster has and repairs their specs, unless their annotation
- * says that they are somebody else's; takes away those that carry the annotation and are none of these.
+ * Creates the default FlowSchemas and priority levels and resets their specs, unless the autoupdate annotation is off.
+ * Deletes annotated objects that are no longer defaults.
  * https://kubernetes.io/docs/concepts/cluster-administration/flow-control/#defaults
  */
 export async function ensureFlowControl(client: BootstrapClient): Promise<void> {
   const { priorityLevels, flowSchemas } = bootstrapObjects();
   await ensure(client, priorityLevels, ({ metadata, spec }, wanted) => {
-    // What the exempt level has and lends is for the cluster's owner to say.
+    // Administrators may change the exempt level's shares and lendable percentage.
     if (metadata.name !== 'exempt' || !spec.exempt) return equal(spec, wanted.spec);
     return equal({ ...spec, exempt: undefined }, { ...wanted.spec, exempt: undefined });
   });
   await ensure(client, flowSchemas, ({ spec }, wanted) => equal(spec, wanted.spec));
 }
 
-/** Does it again every minute; the function it returns ends that. */
+/** Runs `ensureFlowControl` every minute. Returns a stop function. */
 export function syncFlowControl(client: BootstrapClient, clock: Clock, log: Logger): () => void {
   let timer: Timer | undefined;
   let stopped = false;
@@ -56,7 +56,7 @@ async function ensure<T extends KubeObject & { readonly spec: object }>(
   const wantedNames = new Set<string>();
   await Promise.all(
     objects.map((wanted) => {
-      // What is made at the start has names and specs.
+      // Safe cast: bootstrap objects have a name and a spec.
       const { metadata, spec } = wanted as T;
       wantedNames.add(metadata.name);
       const found = live.get(metadata.name);
@@ -77,7 +77,7 @@ async function ensure<T extends KubeObject & { readonly spec: object }>(
   }
 }
 
-/** Another API server over the same store does the same work at the same time. */
+/** Ignores races with another API server. */
 async function tolerate(write: Promise<unknown>): Promise<void> {
   try {
     await write;
@@ -86,14 +86,14 @@ async function tolerate(write: Promise<unknown>): Promise<void> {
   }
 }
 
-/** As Go reads one. */
+/** Go's strconv.ParseBool. */
 function parseBoolean(text: string | undefined): boolean | undefined {
   if (text === undefined) return undefined;
   if (/^(1|t|T|TRUE|true|True)$/.test(text)) return true;
   return /^(0|f|F|FALSE|false|False)$/.test(text) ? false : undefined;
 }
 
-/** Whether two values say the same; what is absent and what is undefined are one. */
+/** Deep equality that treats absent and undefined fields alike. */
 function equal(a: unknown, b: unknown): boolean {
   if (Array.isArray(a)) return Array.isArray(b) && a.length === b.length && a.every((one, i) => equal(one, b[i]));
   if (typeof a !== 'object' || a === null || typeof b !== 'object' || b === null) return a === b;

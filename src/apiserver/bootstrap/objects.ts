@@ -34,9 +34,7 @@ import {
 } from '../authorization/cluster-role-rules.ts';
 import { KUBELET_CLIENT_ROLE } from '../authorization/kubelet-client.ts';
 
-/*
- * The objects that a Kubernetes API server makes by itself, as they are after aggregation and defaulting.
- */
+/* The default objects of a Kubernetes API server, after aggregation and defaulting. */
 
 const rbacGroup = 'rbac.authorization.k8s.io';
 const rbacMeta = (name: string, namespace?: string) => ({
@@ -60,7 +58,7 @@ function clusterRole(
   return { metadata: { ...metadata, labels: { ...metadata.labels, ...labels } }, rules };
 }
 
-/** view, edit and admin are the sums of what is labelled for them: each includes the one before. */
+/** view, edit and admin are aggregated roles; each includes the previous one. */
 function userFacingRoles(): Draft<ClusterRole>[] {
   const sum = (name: string, rules: readonly PolicyRule[], includedIn?: string): Draft<ClusterRole> => ({
     ...clusterRole(name, rules, includedIn ? { [aggregateTo(includedIn)]: 'true' } : {}),
@@ -92,7 +90,7 @@ const clusterSubjects: Readonly<Record<string, readonly Subject[]>> = {
   'system:kube-dns': [account('kube-dns')],
   'system:kube-scheduler': [user('system:kube-scheduler')],
   'system:monitoring': [group('system:monitoring')],
-  // The node authorizer does its work; the binding stays for clusters that had subjects in it.
+  // The Node authorizer replaces this role. The binding stays for clusters that added subjects to it.
   'system:node': [],
   'system:node-proxier': [user('system:kube-proxy')],
   'system:public-info-viewer': [group('system:authenticated'), group('system:unauthenticated')],
@@ -126,7 +124,7 @@ export const installerBindings: BootstrapObjects<ClusterRoleBinding> = {
 
 const leases = (resource: string) => on('create get list update watch', 'coordination.k8s.io', resource);
 
-/** Namespaced roles: where, what, for whom, and the binding's name where it is not the role's. */
+/** Namespace, name, rules, subjects, and the binding's name if it differs from the role's. */
 const namespacedRoles: readonly (readonly [string, string, readonly PolicyRule[], readonly Subject[], string?])[] = [
   [
     'kube-public',
@@ -288,7 +286,7 @@ const allPriorityClasses: readonly Draft<PriorityClass>[] = [
   },
 ];
 
-/** Group, version, priority of the group, priority of the version: in which order clients look for a kind. */
+/** Group, version, groupPriorityMinimum and versionPriority, which set the discovery order. */
 const groupPriorities: readonly (readonly [string, string, number, number])[] = [
   ['', 'v1', 18000, 1],
   ['admissionregistration.k8s.io', 'v1', 16700, 15],
@@ -338,7 +336,7 @@ function of<T extends KubeObject>(type: ResourceType<T>, objects: readonly Draft
   return { type, objects: objects.map((object) => ({ apiVersion, kind, ...object })) };
 }
 
-/** Every object, in the order in which they can be made: namespaces before what they hold. */
+/** All default objects in creation order, namespaces first. */
 export function bootstrapObjects(gates = noGates) {
   return {
     namespaces: of(namespaces, allNamespaces),

@@ -21,7 +21,7 @@ const isManaged = ({ metadata }: KubeObject): boolean =>
 const bindsPublisher = ({ roleRef }: Pick<RoleBinding, 'roleRef'>): boolean =>
   roleRef.kind === 'ClusterRole' && roleRef.name === PUBLISHER;
 
-/** Another API server over the same store may do the same. */
+/** Another API server may be doing the same. */
 function ignoreRace(error: unknown): void {
   if (!isConflict(error) && !isNotFound(error)) throw error;
 }

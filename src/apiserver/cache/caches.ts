@@ -7,28 +7,27 @@ import type { Entry } from './entry.ts';
 import { MAX_TOTAL_RING_BYTES, trimRings } from './event-ring.ts';
 import { WatchCache } from './watch-cache.ts';
 
-/** What a cache must know of a resource. */
 export type CachedResource = Pick<ServedResource, 'prefix' | 'strategy'> & {
   readonly data: Pick<ServedResource['data'], 'namespaced'>;
 };
 
-/** All objects of the API lie under this prefix, as in Kubernetes. */
+/** Key prefix of all API objects, as in Kubernetes. */
 const ROOT = '/registry/';
-/** How long a read waits for a revision that is not here yet. */
+/** How long a read waits for the cache to reach a revision. */
 const FRESHNESS_WAIT_MS = 3000;
-/** Reads that may wait for a revision at a time. */
+/** Maximum number of reads that wait for a revision. */
 const MAX_WAITING = 10_000;
 
 /**
- * The watch caches of all resources. One watch on the store feeds them all, so that one number says how far every
- * cache has come; a cache is read from the store when its resource is first asked for.
+ * The watch caches of all resources. One store watch feeds them all, so they share one revision. Each is loaded on
+ * first use.
  */
 export class WatchCaches {
   readonly #store: Store;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #caches = new Map<string, WatchCache>();
-  /** Changes that came while a cache was being read. */
+  /** Buffers the changes that arrive while a cache loads. */
   readonly #loading = new Map<string, { readonly changes: Change[]; readonly done: Promise<WatchCache> }>();
   readonly #waiting = new Set<{ readonly revision: number; readonly wake: () => void }>();
   #revision = 0;
@@ -44,17 +43,17 @@ export class WatchCaches {
     this.#log = options.log;
   }
 
-  /** Everything up to this revision is in the caches and was handed to the watchers. */
+  /** All changes up to this revision have been applied and sent to watchers. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** The resource's cache; at once when it was read before. */
+  /** Returns the resource's cache, synchronously if it is loaded. */
   of(resource: CachedResource): WatchCache | Promise<WatchCache> {
     return this.#caches.get(resource.prefix) ?? this.#load(resource);
   }
 
-  /** The cache when it is there: for those who must not wait. */
+  /** Returns the cache only if it is already loaded. */
   peek(prefix: string): WatchCache | undefined {
     return this.#caches.get(prefix);
   }
@@ -66,7 +65,7 @@ export class WatchCaches {
     if (revision > this.#revision) await this.atLeast(revision);
   }
 
-  /** Waits until the caches are at the revision; refuses after three seconds, with Kubernetes' words. */
+  /** Waits until the caches reach the revision. Fails after three seconds with Kubernetes' error. */
   async atLeast(revision: number): Promise<void> {
     if (!this.#started) await this.#start();
     if (revision <= this.#revision) return;
@@ -88,7 +87,7 @@ export class WatchCaches {
     });
   }
 
-  /** Drops a resource's cache and ends its watches; the next request reads it again. */
+  /** Drops a resource's cache and ends its watches. The next request reloads it. */
   forget(prefix: string): void {
     const cache = this.#caches.get(prefix);
     this.#caches.delete(prefix);
@@ -126,7 +125,7 @@ export class WatchCaches {
     });
   }
 
-  /** Forgets all caches; their watchers end. */
+  /** Drops all caches and ends their watches. */
   #drop(error: Error | undefined): void {
     const caches = [...this.#caches.values()];
     this.#caches.clear();
@@ -158,7 +157,7 @@ export class WatchCaches {
     this.#ringBytes = trimRings(rings, MAX_TOTAL_RING_BYTES * 0.9);
   }
 
-  /** A resource that is being read, or one whose prefix has two steps ("/registry/services/specs/"). */
+  /** Routes a change to a cache that is loading, or whose prefix has two segments ("/registry/services/specs/"). */
   #seek(key: string, prefix: string, change: Change): void {
     if (this.#loading.size > 0) this.#loading.get(prefix)?.changes.push(change);
     const longer = key.slice(0, key.indexOf('/', prefix.length) + 1);

@@ -4,7 +4,7 @@ import { isJsonObject } from '../../schema/json.ts';
 import { jsonSyntaxError } from '../../schema/json-syntax.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 
-/** Where the next page of a list starts, and at which revision; -1 is whatever is newest. */
+/** The start key and revision of a list's next page. Revision -1 means the latest. */
 export interface ContinueToken {
   readonly revision: number;
   readonly start: string;
@@ -12,13 +12,13 @@ export interface ContinueToken {
 
 const VERSION = 'meta.k8s.io/v1';
 
-/** `start` must lie under `prefix`, which the token leaves out. */
+/** `start` must begin with `prefix`, which the token omits. */
 export function encodeContinue(token: ContinueToken, prefix: string): string {
   const body = { v: VERSION, rv: token.revision, start: token.start.slice(prefix.length) };
   return Buffer.from(JSON.stringify(body)).toString('base64url');
 }
 
-/** Throws BadRequest in Kubernetes' words. The start it gives lies under `prefix`, whatever the client sent. */
+/** Throws BadRequest with Kubernetes' messages. The returned start key always begins with `prefix`. */
 export function decodeContinue(text: string, prefix: string): ContinueToken {
   const illegal = text.search(/[^A-Za-z0-9_-]/);
   if (illegal >= 0) throw invalid(`illegal base64 data at input byte ${illegal}`);
@@ -36,7 +36,7 @@ export function decodeContinue(text: string, prefix: string): ContinueToken {
   return { revision: value.rv, start: prefix + steps.join('/') };
 }
 
-/** What the fields of a token hold, by the types that Go decodes them into. */
+/** The fields of a token, with the types that Go decodes them into. */
 interface Fields {
   readonly v?: string;
   readonly rv?: number;
@@ -76,7 +76,7 @@ function parse(bytes: Buffer): Fields {
 const invalid = (why: string): ApiError =>
   errors.badRequest(`invalid continue token: continue key is not valid: ${why}`);
 
-/** The page's revision is compacted: the answer has a token that goes on with the newest state instead. */
+/** The error for a compacted revision. It has a token that continues at the latest revision instead. */
 export function expiredContinue(start: string, prefix: string): ApiError {
   const { status } = errors.expired(
     'The provided continue parameter is too old to display a consistent list result. You can start a new list without ' +

@@ -15,14 +15,14 @@ const metadata = {
 const object = (): Mutable<KubeObject> => ({ kind: 'A', apiVersion: 'a.io/v1', metadata: { ...metadata } });
 
 test.each<[string, Mutable<KubeObject>, string]>([
-  ['behind the uid', object(), '"uid":"u","resourceVersion":"7","creationTimestamp":'],
+  ['after the uid', object(), '"uid":"u","resourceVersion":"7","creationTimestamp":'],
   ['before the uid that ends sorted metadata', untypedForm(object()), '"uid":"o"}],"resourceVersion":"7","uid":"u"}}'],
   [
     'before the uid of sorted metadata without other objects',
     untypedForm({ ...object(), metadata: { ...metadata, labels: undefined, ownerReferences: undefined } }),
     '"creationTimestamp":"2026-01-01T00:00:00Z","name":"a","resourceVersion":"7","uid":"u"}}',
   ],
-])('the resourceVersion stands %s', (_, given, expected) => {
+])('the resourceVersion is inserted %s', (_, given, expected) => {
   const late = Entry.forWrite('/a', structuredClone(given));
   late.commit(7);
   const entry = Entry.forWrite('/a', given);
@@ -37,7 +37,7 @@ test.each<[string, Mutable<KubeObject>, string]>([
   expect(JSON.parse(entry.json.toString())).toEqual(entry.object);
 });
 
-test('a store in memory has no bytes made until somebody reads them', async () => {
+test('a memory store serializes an entry only when it is read', async () => {
   const store = new MemoryStore();
   const entry = Entry.forWrite('/a', object());
   const { revision } = await store.txn([new EntryPut(entry, 0)]);
@@ -49,20 +49,20 @@ test('a store in memory has no bytes made until somebody reads them', async () =
   expect(JSON.parse(String(entry.json)).metadata).toEqual({ ...metadata, resourceVersion: String(revision) });
 });
 
-describe('a new version has the text it would have without an old one', () => {
+describe('reusing the text of the previous version gives the same bytes', () => {
   const owned = { ...metadata, managedFields: [{ fieldsV1: { 'f:spec': {} }, operation: 'Update' }] };
   const [spec, status] = [{ text: 'ä"€' }, { phase: 'Running' }];
   const first = { kind: 'A', apiVersion: 'v1', metadata: owned, spec, status };
   test.each<[string, object]>([
     ['with other metadata', { ...first, metadata: { ...owned, labels: { a: 'b' } } }],
-    ['with other owners', { ...first, metadata: { ...owned, managedFields: [{ operation: 'Apply' }] } }],
+    ['with other managedFields', { ...first, metadata: { ...owned, managedFields: [{ operation: 'Apply' }] } }],
     ['with another status', { ...first, status: { phase: 'Failed' } }],
     ['with another spec', { ...first, spec: { text: 'b' } }],
-    ['with a member less', { kind: 'A', apiVersion: 'v1', metadata: owned, spec }],
-    ['with a member more', { ...first, more: 1 }],
-    ['with metadata alone', { kind: 'A', apiVersion: 'v1', metadata }],
+    ['with a removed field', { kind: 'A', apiVersion: 'v1', metadata: owned, spec }],
+    ['with an added field', { ...first, more: 1 }],
+    ['with only metadata', { kind: 'A', apiVersion: 'v1', metadata }],
   ])('%s', (_, given) => {
-    // Sorted metadata has the resourceVersion behind the owners.
+    // In sorted metadata, resourceVersion follows managedFields.
     for (const form of [(same: Mutable<KubeObject>) => same, untypedForm<Mutable<KubeObject>>]) {
       const copy = (of: object) => form({ ...of } as Mutable<KubeObject>);
       const before = Entry.forWrite('/a', copy({ ...first, metadata: { ...owned } }));

@@ -16,7 +16,7 @@ const itself: Node = {
   kind: 'Node',
   metadata: { name: 'n1', uid: 'node-uid', resourceVersion: '', creationTimestamp: '' },
   spec: {},
-  // Only its identity is asked for.
+  // Only the metadata is read.
   status: {} as Node['status'],
 };
 const withToken = (pod: Pod): Pod => ({
@@ -46,10 +46,13 @@ describe('NodeRestriction', () => {
   test.each<[string, TestRequest]>([
     ['a mirror pod', { resource: 'pods', kind: 'Pod', object: podOn('n1', mirror) }],
     [
-      'the status of its pod',
+      'the status of its own pod',
       { resource: 'pods/status', kind: 'Pod', operation: 'UPDATE', object: podOn('n1'), oldObject: podOn('n1') },
     ],
-    ['the end of its pod', { resource: 'pods', kind: 'Pod', operation: 'DELETE', name: 'p', oldObject: podOn('n1') }],
+    [
+      'the deletion of its own pod',
+      { resource: 'pods', kind: 'Pod', operation: 'DELETE', name: 'p', oldObject: podOn('n1') },
+    ],
     [
       'its node',
       { resource: 'nodes', kind: 'Node', object: node({ 'kubernetes.io/os': 'linux', 'example.com/a': 'b' }) },
@@ -63,7 +66,7 @@ describe('NodeRestriction', () => {
         object: { metadata: { name: 'n1' } },
       },
     ],
-    ['a token of its pod', token({ boundObjectRef })],
+    ['a token for its own pod', token({ boundObjectRef })],
   ])('lets a node write %s', async (_what, request) => {
     await expect(runPlugins(plugins(), { ...request, user: n1 })).resolves.toMatchObject({ handled: true });
   });
@@ -71,17 +74,17 @@ describe('NodeRestriction', () => {
   test.each<[string, TestRequest, string]>([
     ['an ordinary pod', { resource: 'pods', kind: 'Pod', object: podOn('n1') }, 'can only create mirror pods'],
     [
-      'a pod elsewhere',
+      'a pod on another node',
       { resource: 'pods', kind: 'Pod', object: podOn('n2', mirror) },
       'can only create pods with spec.nodeName set to itself',
     ],
     [
-      'status of others',
+      "the status of another node's pod",
       { resource: 'pods/status', kind: 'Pod', operation: 'UPDATE', object: podOn('n2'), oldObject: podOn('n2') },
       'can only update pod status for pods with spec.nodeName set to itself',
     ],
     [
-      'the end of others',
+      "the deletion of another node's pod",
       { resource: 'pods', kind: 'Pod', operation: 'DELETE', name: 'p', oldObject: podOn('n2') },
       'can only delete pods with spec.nodeName set to itself',
     ],
@@ -91,7 +94,7 @@ describe('NodeRestriction', () => {
       'node "n1" is not allowed to modify node "n2"',
     ],
     [
-      'labels of trust',
+      'reserved labels',
       { resource: 'nodes', kind: 'Node', object: node({ 'node-restriction.kubernetes.io/x': 'y' }) },
       'is not allowed to set the following labels: node-restriction.kubernetes.io/x',
     ],
@@ -132,7 +135,7 @@ describe('NodeRestriction', () => {
       'can not create pods that reference resourceclaims',
     ],
     [
-      'leases of others',
+      "another node's lease",
       {
         resource: 'leases.coordination.k8s.io',
         kind: 'Lease',
@@ -186,19 +189,19 @@ describe('NodeRestriction', () => {
       'is not allowed to update fields other than',
     ],
     ['an audience that no volume needs', token({ boundObjectRef, audiences: ['vault'] }), 'audience "vault" not found'],
-    ['tokens of nothing', token({}), 'not bound to a pod'],
+    ['unbound tokens', token({}), 'not bound to a pod'],
     [
-      'tokens of a pod of old',
+      'a token for an earlier pod of the same name',
       token({ boundObjectRef: { ...boundObjectRef, uid: 'v' } }),
       'does not match the UID in record.',
     ],
-  ])('refuses %s', async (_what, request, message) => {
+  ])('rejects %s', async (_what, request, message) => {
     await expect(runPlugins(plugins(), { ...request, user: n1 })).rejects.toThrow(message);
-    // The rest of the world is not its business.
+    // Users other than nodes are not restricted.
     await runPlugins(plugins(), request);
   });
 
-  test('tokens of pods elsewhere', async () => {
+  test('rejects tokens for pods on other nodes', async () => {
     await expect(runPlugins(plugins(podOn('n2')), { ...token({ boundObjectRef }), user: n1 })).rejects.toThrow(
       'scheduled on a different node',
     );

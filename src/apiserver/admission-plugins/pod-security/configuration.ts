@@ -14,7 +14,7 @@ import type { PluginConfigurations } from '../../admission/plugin-configuration.
 
 const name = 'PodSecurity';
 
-/** What the plugin does for namespaces without labels, and whom it leaves alone. */
+/** Defaults for unlabelled namespaces, and exemptions. */
 export interface PodSecuritySettings {
   readonly defaults: Policy;
   readonly exempt: {
@@ -56,7 +56,7 @@ const kind = configKind<{ readonly defaults?: Defaults; readonly exemptions?: Ex
   },
 );
 
-/** The plugin's part of the admission configuration. Throws a ConfigurationError. */
+/** Reads the plugin's configuration. Throws a ConfigurationError. */
 export function readPodSecuritySettings(configurations: PluginConfigurations): PodSecuritySettings {
   const { defaults = {}, exemptions = {} } = configurations.of(name, kind) ?? {};
   const found: FieldError[] = [];

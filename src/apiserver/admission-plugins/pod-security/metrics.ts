@@ -3,15 +3,15 @@ import type { Mode } from '../../../api/pod-security/policy.ts';
 import { type Cell, labelText, type Registry, type Values } from '../../../utils/metrics.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
 
-/** This API server's own minor version: what is later is "future". */
+/** The server's minor version. Later versions get the label "future". */
 const OWN = 36;
 
-/** What the plugin decided, under Kubernetes' names. Without a registry nothing is counted. */
+/** Kubernetes' PodSecurity metrics. A no-op without a registry. */
 export class PodSecurityMetrics {
   readonly #evaluations: Values | undefined;
   readonly #exemptions: Values | undefined;
   readonly #errors: Values | undefined;
-  /** Nearly every pod of a cluster without labels ends here. */
+  /** Fast path for the labels that nearly every pod has in unlabelled namespaces. */
   #commonKey = '';
   #common: Cell | undefined;
 
@@ -52,7 +52,7 @@ export class PodSecurityMetrics {
     this.#exemptions?.add(labelText(about(request)));
   }
 
-  /** `fatal`: the request was refused for it. */
+  /** `fatal` means that the error rejected the request. */
   error(fatal: boolean, request: AdmissionRequest): void {
     this.#errors?.add(labelText({ fatal: String(fatal), ...about(request) }));
   }

@@ -3,20 +3,21 @@ import type { Pod } from '../../../api/core/v1.gen.ts';
 import { describeViolations, type Level, type Version, violations } from '../../../api/pod-security/levels.ts';
 
 /**
- * The tables of https://kubernetes.io/docs/concepts/security/pod-security-standards/, row by row: what each field may
- * hold and what not, and since which minor version. `*containers` are containers, initContainers and ephemeralContainers.
+ * The tables of https://kubernetes.io/docs/concepts/security/pod-security-standards/, row by row: the allowed and
+ * forbidden values of each field, by minor version. `*containers` are containers, initContainers and
+ * ephemeralContainers.
  */
 interface Control {
   readonly control: string;
   readonly fields: readonly string[];
-  /** A pair says since when a value is allowed. Undefined: the field is not there. */
+  /** A pair gives the first version that allows a value. Undefined means unset. */
   readonly allowed: readonly (Value | readonly [Value, since: number])[];
   readonly forbidden: readonly Value[];
-  /** Since when the control counts. */
+  /** First version with the control. */
   readonly since?: number;
-  /** Since when it is nothing to pods of Windows. */
+  /** First version that exempts Windows pods. */
   readonly notWindowsSince?: number;
-  /** Since when it is nothing to pods with a user namespace of their own. */
+  /** First version that exempts pods with `hostUsers: false`. */
   readonly notUserNamespacesSince?: number;
 }
 type Value = string | number | boolean | object | undefined;
@@ -211,7 +212,7 @@ const restricted: readonly Control[] = [
   },
 ];
 
-/** Nothing that any control minds, whatever its level. */
+/** A pod spec that passes every level. */
 const good = (): Record<string, unknown> => {
   const container = () => ({
     name: 'c',
@@ -226,14 +227,14 @@ const good = (): Record<string, unknown> => {
   };
 };
 
-/** Puts a value where a path says; numbers are places in lists. Undefined takes what is there away. */
+/** Sets the value at a dotted path, in which numbers are list indexes. Undefined deletes it. */
 function put(into: Record<string, unknown>, path: string, value: Value): Record<string, unknown> {
   const steps = path.split('.');
   const last = steps.pop() ?? '';
   let at = into;
   for (const [i, step] of steps.entries()) {
     at[step] ??= /^\d+$/.test(steps[i + 1] ?? last) ? [] : {};
-    // Made by the line above, or by `good`.
+    // Created by the line above or by `good`.
     at = at[step] as Record<string, unknown>;
   }
   if (value === undefined) delete at[last];
@@ -249,7 +250,7 @@ const expanded = (field: string): string[] =>
 const everyVersion: readonly Version[] = [...Array.from({ length: 37 }, (_, minor) => minor), 'latest'];
 const minorOf = (version: Version) => (version === 'latest' ? 99 : version);
 const breaks = (level: Level, version: Version, spec: Record<string, unknown>): string =>
-  // The checks look at fields that are there, whatever else is missing.
+  // The checks tolerate an incomplete spec.
   describeViolations(violations({ level, version }, spec as unknown as Pod['spec']));
 
 describe.each<[Level, readonly Control[]]>([
@@ -280,12 +281,12 @@ describe.each<[Level, readonly Control[]]>([
     }
   });
 
-  test('takes a pod that gives no cause', () => {
+  test('admits a compliant pod', () => {
     for (const version of everyVersion) expect(breaks(level, version, good())).toBe('');
   });
 });
 
-test('all that the baseline forbids is forbidden to the restricted, too', () => {
+test('restricted forbids everything that baseline forbids', () => {
   for (const { control, fields, forbidden } of baseline) {
     for (const path of fields.flatMap(expanded)) {
       for (const value of forbidden)

@@ -5,13 +5,13 @@ import type { PluginConfigurations } from '../../admission/plugin-configuration.
 
 const name = 'ResourceQuota';
 
-/** What may only be used where a quota of the namespace limits it. */
+/** A resource that may be consumed only under a covering quota. */
 export interface LimitedResource {
   readonly apiGroup?: string;
   readonly resource: string;
-  /** Of its usage, all names that contain one of these. */
+  /** Limits usage names that contain one of these strings. */
   readonly matchContains?: readonly string[];
-  /** Objects that one of these scopes is for. */
+  /** Limits objects that match one of these scopes. */
   readonly matchScopes?: readonly ScopeRequirement[];
 }
 
@@ -27,7 +27,7 @@ const types = {
 interface Configuration {
   readonly limitedResources?: readonly (Partial<LimitedResource> & Omit<LimitedResource, 'resource'>)[];
 }
-// The oldest name of the kind, and the one that replaced it.
+// The current kind and its legacy name.
 const kinds = [
   configKind<Configuration>('ResourceQuotaConfiguration', {
     'apiserver.config.k8s.io/v1': { ...types, ResourceQuotaConfiguration: types.Configuration },
@@ -38,7 +38,7 @@ const kinds = [
   }),
 ] as const;
 
-/** The plugin's part of the admission configuration. Throws a ConfigurationError. */
+/** Reads the plugin's configuration. Throws a ConfigurationError. */
 export function readLimitedResources(configurations: PluginConfigurations): readonly LimitedResource[] {
   const kind = configurations.kindOf(name) === 'Configuration' ? kinds[1] : kinds[0];
   const { limitedResources = [] } = configurations.of(name, kind) ?? {};

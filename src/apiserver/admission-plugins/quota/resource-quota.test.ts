@@ -10,7 +10,7 @@ const pod = (requests: object = {}, more: object = {}): TestRequest => ({
   kind: 'Pod',
   object: { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', resources: { requests } }], ...more } },
 });
-/** A store of one quota, with compare-and-swap, that the plugin's cache sees late. */
+/** One stored quota with compare-and-swap, and a stale cache for the plugin. */
 function quota(hard: Record<string, string>, used: Record<string, string> | undefined, spec: object = {}) {
   const first: ResourceQuota = {
     apiVersion: 'v1',
@@ -39,7 +39,7 @@ function quota(hard: Record<string, string>, used: Record<string, string> | unde
 }
 
 describe('ResourceQuota', () => {
-  test('counts what is let through', async () => {
+  test('charges admitted requests but not dry runs', async () => {
     const q = quota({ pods: '2', 'requests.cpu': '1' }, { pods: '0', 'requests.cpu': '0' });
     const plugins = [q.plugin()];
     await runPlugins(plugins, pod({ cpu: '250m' }));
@@ -51,7 +51,7 @@ describe('ResourceQuota', () => {
     expect(q.used()).toEqual({ pods: '1', 'requests.cpu': '250m' });
   });
 
-  test('many at once do not share the same room, nor do two API servers', async () => {
+  test('concurrent requests on two API servers do not exceed the quota', async () => {
     const q = quota({ pods: '7' }, { pods: '0' });
     const [one, two] = [[q.plugin()], [q.plugin()]];
     const results = await Promise.allSettled(
@@ -61,7 +61,7 @@ describe('ResourceQuota', () => {
     expect(q.used()).toEqual({ pods: '7' });
   });
 
-  test('what a quota limits must be said', async () => {
+  test('requires pods to specify limited resources, and the quota to have a status', async () => {
     const q = quota({ 'limits.cpu': '1', memory: '1Gi' }, { 'limits.cpu': '0', memory: '0' });
     await expect(runPlugins([q.plugin()], pod({ memory: '1Mi' }))).rejects.toThrow(
       'pods "p" is forbidden: failed quota: q: must specify limits.cpu for: c',
@@ -84,7 +84,7 @@ describe('ResourceQuota', () => {
     expect(q.used()).toEqual({ 'requests.cpu': '1' });
   });
 
-  test('scopes, counts and growth', async () => {
+  test('applies scopes and object counts, and charges increases', async () => {
     const scoped = quota({ pods: '0' }, { pods: '0' }, { scopes: ['BestEffort'] });
     await runPlugins([scoped.plugin()], pod({ cpu: '1' }));
     await expect(runPlugins([scoped.plugin()], pod())).rejects.toThrow('exceeded quota');

@@ -14,14 +14,14 @@ export interface JwtAuthenticatorOptions {
   readonly algorithms: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
-  /** Hears of each fetch of the issuer's keys: their text, or undefined. */
+  /** Called after each JWKS fetch with its text, or undefined on failure. */
   readonly fetchedKeys?: (text: string | undefined) => void;
 }
 
-/** Issuers of distributed claims; a token's claims name them. */
+/** Maximum number of distributed claim issuers, since tokens can name any. */
 const MAX_SOURCES = 16;
 
-/** Knows the tokens of one issuer. */
+/** Authenticates the tokens of one issuer. */
 export class JwtAuthenticator {
   readonly issuer: string;
   readonly #options: JwtAuthenticatorOptions;
@@ -39,13 +39,13 @@ export class JwtAuthenticator {
     this.#verifier = this.#verifierOf(this.issuer, issuer.discoveryURL, options.fetchedKeys);
   }
 
-  /** Why it cannot verify tokens yet; undefined when it can. */
+  /** Why it cannot verify tokens yet; undefined when it is ready. */
   get problem(): string | undefined {
     const why = this.#verifier.problem;
     return why && `oidc: authenticator for issuer ${JSON.stringify(this.issuer)} is not healthy: ${why}`;
   }
 
-  /** Settles when the issuer has been asked for its keys' address for the first time. */
+  /** Settles after the first OIDC discovery attempt. */
   get asked(): Promise<void> {
     return this.#verifier.asked;
   }
@@ -55,7 +55,7 @@ export class JwtAuthenticator {
     for (const source of this.#sources.values()) source.close();
   }
 
-  /** The user of a token that says it is of this issuer. Rejects with a TokenError. */
+  /** Authenticates a token whose `iss` is this issuer. Rejects with a TokenError. */
   async authenticate(jws: Jws): Promise<UserInfo> {
     if (this.#verifier.problem !== undefined) throw new TokenError('oidc: authenticator not initialized');
     await this.#verifier.verify(jws).catch((error: unknown) => {

@@ -22,26 +22,26 @@ import { authenticationConfigurationProblems } from './validation.ts';
 
 export interface JwtSettings {
   readonly configuration: AuthenticationConfiguration;
-  /** --oidc-signing-algs; default: all that there are. */
+  /** --oidc-signing-algs. Default: all supported algorithms. */
   readonly algorithms?: readonly string[];
-  /** Where the configuration is from, to be read again when it changes. */
+  /** The configuration file, which is reloaded when it changes. */
   readonly file?: { readonly path: string; readonly text: string };
 }
 
 export interface JwtAuthenticatorsOptions extends JwtSettings {
   /** --api-audiences. */
   readonly audiences: readonly string[];
-  /** Issuers of service account tokens, which no other may claim to be. */
+  /** Service account issuers, which a JWT authenticator must not use. */
   readonly serviceAccountIssuers: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
   readonly registry?: Registry;
 }
 
-/** A user that was found stays found for so long, as in Kubernetes. Milliseconds. */
+/** Milliseconds for which an authenticated user is cached, as in Kubernetes. */
 const REMEMBER = 10_000;
 const MAX_CACHED = 4_096;
-/** A new configuration is in force when all its issuers have answered, or given up after so long. Milliseconds. */
+/** Milliseconds that a reloaded configuration has for all issuers to become healthy, or it is discarded. */
 const HEALTHY_BY = 60_000;
 const LOOK = 1_000;
 
@@ -50,7 +50,7 @@ interface Remembered {
   readonly until: number;
 }
 
-/** Knows the tokens of all issuers of an AuthenticationConfiguration, which may change while it does. */
+/** Authenticates tokens of all issuers in an AuthenticationConfiguration, which can be reloaded. */
 export class JwtAuthenticators implements TokenAuthenticator {
   readonly #options: JwtAuthenticatorsOptions;
   #byIssuer: ReadonlyMap<string, JwtAuthenticator>;
@@ -59,7 +59,7 @@ export class JwtAuthenticators implements TokenAuthenticator {
   readonly #latency;
   #closed = false;
 
-  /** Throws a ConfigurationError for a configuration that makes no sense. */
+  /** Throws a ConfigurationError for an invalid configuration. */
   constructor(options: JwtAuthenticatorsOptions) {
     this.#options = options;
     this.#byIssuer = this.#make(options.configuration);
@@ -81,7 +81,7 @@ export class JwtAuthenticators implements TokenAuthenticator {
       });
   }
 
-  /** Settles when every issuer has been asked once. */
+  /** Settles after every issuer's first discovery attempt. */
   async asked(): Promise<void> {
     await Promise.all([...this.#byIssuer.values()].map((authenticator) => authenticator.asked));
   }
@@ -109,7 +109,7 @@ export class JwtAuthenticators implements TokenAuthenticator {
     const began = performance.now();
     const owner = (user: UserInfo): TokenOwner => {
       this.#observe(found.issuer, 'success', began);
-      // Not beyond a change of the configuration.
+      // Do not cache a result from before a reload.
       if (this.#byIssuer.get(found.issuer) === found) this.#remember(token, user, typeof exp === 'number' ? exp : 0);
       return { user, audiences };
     };
@@ -164,7 +164,7 @@ export class JwtAuthenticators implements TokenAuthenticator {
   }
 }
 
-/** Who shows nothing is decided at start. */
+/** The anonymous settings cannot change on reload. */
 function changedAnonymous(before: AuthenticationConfiguration, after: AuthenticationConfiguration): FieldError[] {
   if (JSON.stringify(before.anonymous) === JSON.stringify(after.anonymous)) return [];
   return [fieldErrors.forbidden(Path.of('anonymous'), 'changed from initial configuration file')];

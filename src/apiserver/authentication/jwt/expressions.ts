@@ -8,7 +8,7 @@ import { CelDouble, CelError, CelList, CelMap, type Value } from '../../../cel/v
 import { isJsonObject, type JsonObject } from '../../../schema/json.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 
-/** An expression over `claims` or `user`, ready to run. */
+/** A compiled expression over `claims` or `user`. */
 export interface Expression {
   readonly source: string;
   readonly program: Program;
@@ -33,7 +33,6 @@ const environments: Readonly<Record<'claims' | 'user', Environment>> = {
   }),
 };
 
-/** The expression, or what is wrong with it. */
 export function compileExpression(
   source: string,
   over: 'claims' | 'user',
@@ -46,7 +45,7 @@ export function compileExpression(
   return { source, program };
 }
 
-/** Runs an expression. Throws a TokenError that begins with `prefix` where it fails. */
+/** Throws a TokenError that starts with `prefix` if evaluation fails. */
 export function evaluate({ source, program }: Expression, variable: Value, prefix: string): Value {
   const { value } = program.evaluate((name) => (name === 'claims' || name === 'user' ? variable : undefined));
   if (value instanceof CelError)
@@ -55,8 +54,8 @@ export function evaluate({ source, program }: Expression, variable: Value, prefi
 }
 
 /**
- * Claims, or a user, as a value: numbers are doubles, as Go reads JSON. Members whose names are no identifiers are also
- * found under the escaped one (`claims.realm__dash__access`), at every depth.
+ * Converts claims or a user to a CEL value. Numbers are doubles, as in Go's JSON decoding. Keys that are not
+ * identifiers are also available in escaped form (`claims.realm__dash__access`), at every depth.
  */
 export function variableOf(json: unknown): Value {
   switch (typeof json) {
@@ -111,7 +110,7 @@ const words: Readonly<Record<string, string>> = {
   __slash__: '/',
 };
 
-/** The name that an escaped one stands for; itself for all others. */
+/** Reverses CEL identifier escaping. Other names are returned unchanged. */
 function unescaped(name: string): string {
   if (!name.includes('__')) return name;
   const reserved = /^__([a-z]+)__$/.exec(name);
@@ -126,7 +125,7 @@ const reservedWords: ReadonlySet<string> = new Set(
   ),
 );
 
-/** Whether an expression reads a member of the claims by its name. */
+/** Whether an expression selects the claim by name. */
 export function readsClaim({ program }: Expression, claim: string): boolean {
   const reads = (expr: Expr): boolean => {
     if (expr.kind === 'select' && expr.field === claim && isClaims(expr.operand)) return true;
@@ -141,7 +140,7 @@ export function readsClaim({ program }: Expression, claim: string): boolean {
 
 const isClaims = (expr: Expr): boolean => expr.kind === 'ident' && expr.name === 'claims';
 
-/** A string, or a list of them, as a list; empty ones are left out. */
+/** Converts a string or list of strings to a list without empty strings. */
 export function stringList(value: Value, prefix: string): string[] {
   const wrong = () => new TokenError(`${prefix}expression must return a string or a list of strings`);
   if (value === null) return [];

@@ -8,21 +8,21 @@ export interface Fetched {
   readonly body: string;
 }
 
-/** Of one answer; documents and key sets have a few thousand. Bytes. */
+/** Maximum response size. Discovery documents and key sets have a few kilobytes. */
 const MAX_BYTES = 1024 * 1024;
 const TIMEOUT_MS = 30_000;
 const MAX_REDIRECTS = 10;
 
-/** Gets documents over HTTPS from servers of one authority. */
+/** HTTPS client for one CA bundle. */
 export class HttpsClient {
   readonly #agent: Agent;
 
-  /** `ca`: PEM; absent: those that the system trusts. */
+  /** `ca` is PEM. Default: the system roots. */
   constructor(ca: string | undefined) {
     this.#agent = new Agent({ keepAlive: false, allowPartialTrustChain: true, ...(ca !== undefined && { ca }) });
   }
 
-  /** Rejects in the words of Go's client. Follows redirects, to HTTPS only, and never with the token. */
+  /** Rejects with Go's HTTP client messages. Follows only HTTPS redirects, and without the token. */
   async get(url: string, token?: string): Promise<Fetched> {
     let to = url;
     for (let i = 0; i <= MAX_REDIRECTS; i++) {

@@ -1,9 +1,9 @@
 import type { KeyObject } from 'node:crypto';
 import { isJsonObject, type JsonObject, parseJson } from '../../../schema/json.ts';
 
-/** A JSON Web Signature in compact form, taken apart; nothing of it is verified. */
+/** A parsed but unverified JSON Web Signature in compact form. */
 export interface Jws {
-  /** Why it cannot be verified whatever the key. */
+  /** Set if the token is malformed, so that no key can verify it. */
   readonly malformed?: string;
   readonly algorithm: string;
   readonly keyId: string;
@@ -12,17 +12,16 @@ export interface Jws {
   readonly claims: JsonObject;
 }
 
-/** Longer tokens are not looked at. */
 const MAX_TOKEN_LENGTH = 64 * 1024;
 
-/** Undefined for what is no JWT: three parts, the second of them the claims. */
+/** Returns undefined unless the token has three parts and the second is a claims object. */
 export function parseJws(token: string): Jws | undefined {
   if (token.length > MAX_TOKEN_LENGTH) return undefined;
   const [header, payload, signature, more] = token.split('.', 4);
   if (header === undefined || payload === undefined || signature === undefined || more !== undefined) return undefined;
   const claims = base64url.test(payload) ? object(payload) : undefined;
   if (!claims) return undefined;
-  // Go's reader passes over white space here.
+  // Go's parser ignores whitespace here.
   const [head, signed] = [bare(header), bare(signature)];
   const parsed = base64url.test(head) ? object(head) : undefined;
   const { alg = '', kid } = parsed ?? {};
@@ -58,7 +57,7 @@ function object(part: string): JsonObject | undefined {
   }
 }
 
-/** All that Kubernetes allows, https://www.rfc-editor.org/rfc/rfc7518#section-3.1 */
+/** The algorithms that Kubernetes allows: https://www.rfc-editor.org/rfc/rfc7518#section-3.1 */
 export const signingAlgorithms: readonly string[] = ['ES', 'PS', 'RS'].flatMap((family) =>
   [256, 384, 512].map((bits) => `${family}${bits}`),
 );

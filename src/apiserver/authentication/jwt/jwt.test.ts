@@ -48,7 +48,7 @@ describe('with an issuer', () => {
     await authenticators.asked();
     return authenticators;
   };
-  /** The user, or what is wrong. */
+  /** Returns the user or the error message. */
   const ask = async (token: string): Promise<unknown> => {
     try {
       return (await authenticators?.authenticateToken(token, ['api']))?.user;
@@ -59,7 +59,7 @@ describe('with an issuer', () => {
   };
   const claims = (more: object = {}) => ({ sub: 'jane', aud: 'me', exp: 1_800_000_600, ...more });
 
-  it.each(['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'])('takes %s', async (alg) => {
+  it.each(['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'])('accepts %s', async (alg) => {
     await start(of());
     expect(await ask(issuer.token(claims(), { alg }))).toEqual({ name: 'o:jane', groups: [] });
   });
@@ -68,7 +68,7 @@ describe('with an issuer', () => {
     ['ES256', 'P-256'],
     ['ES384', 'P-384'],
     ['ES512', 'P-521'],
-  ] as const)('takes %s', async (alg, kind) => {
+  ] as const)('accepts %s', async (alg, kind) => {
     issuer.addKey('ec', kind);
     await start(of());
     expect(await ask(issuer.token(claims(), { alg, kid: 'ec' }))).toEqual({ name: 'o:jane', groups: [] });
@@ -77,7 +77,7 @@ describe('with an issuer', () => {
     });
   });
 
-  it('refuses what is not signed by the key it names, in any way', async () => {
+  it('rejects a token that is not signed by the key it names', async () => {
     issuer.addKey('other');
     await start(of());
     const failed = 'oidc: verify token: failed to verify signature: failed to verify id token signature';
@@ -92,7 +92,7 @@ describe('with an issuer', () => {
     const unsupported = 'oidc: verify token: oidc: id token signed with unsupported algorithm, expected';
     expect(await ask(`${put({ alg: 'none' })}.${payload}.`)).toContain(unsupported);
     expect(await ask(`${put({ alg: 'HS256', kid: 'rsa' })}.${payload}.${signature}`)).toContain('got "HS256"');
-    // Not of this issuer, or no token at all: somebody else's.
+    // Other issuers' tokens and non-JWTs are left to other authenticators.
     for (const junk of [
       '',
       'a.b.c',
@@ -103,7 +103,7 @@ describe('with an issuer', () => {
       expect(await ask(junk)).toBeUndefined();
   });
 
-  it('looks at audiences and times as Kubernetes does', async () => {
+  it('validates audiences and times as Kubernetes does', async () => {
     await start(of());
     const refusal = (more: object) => ask(issuer.token(claims(more)));
     expect(await refusal({ aud: ['x', 'me'] })).toMatchObject({ name: 'o:jane' });
@@ -118,16 +118,16 @@ describe('with an issuer', () => {
     expect(await refusal({ nbf: 1_800_000_060 })).toMatchObject({ name: 'o:jane' });
     expect(await refusal({ nbf: 1_800_000_061 })).toContain('before the nbf (not before) time: 2027-01-15 08:01:01');
     expect(await refusal({ iat: 1_900_000_000 })).toMatchObject({ name: 'o:jane' });
-    // What Go's decoder takes and does not take, as recorded of a real v1.36.
+    // Go's decoding rules, as recorded from kube-apiserver v1.36.
     expect(await refusal({ exp: '1800000600' })).toMatchObject({ name: 'o:jane' });
     expect(await refusal({ iat: 'x' })).toContain('failed to unmarshal claims: json: invalid number literal');
     expect(await refusal({ aud: ['me', 5] })).toContain('into Go struct field idToken.aud of type string');
     expect(await refusal({ _claim_names: { g: 's' } })).toBe('oidc: verify token: oidc: source does not exist');
-    // Who asks for another audience than the API server's does not get an answer.
+    // A review for another audience than the API server's gets no result.
     expect(authenticators?.authenticateToken(issuer.token(claims()), ['vault'])).toBeUndefined();
   });
 
-  it('fetches keys again for unknown ones, but not all the time', async () => {
+  it('refetches keys for an unknown key ID, with a rate limit', async () => {
     await start(of());
     await ask(issuer.token(claims()));
     issuer.addKey('new');
@@ -146,7 +146,7 @@ describe('with an issuer', () => {
     expect(issuer.fetches()).toBe(3);
   });
 
-  it('answers in the same turn once it knows, and forgets in time', async () => {
+  it('serves a cached token synchronously until it expires', async () => {
     await start(of());
     const token = issuer.token(claims({ exp: 1_800_000_015 }));
     await ask(token);
@@ -161,7 +161,7 @@ describe('with an issuer', () => {
     expect(await ask(issuer.token(claims(), { kid: 'weak' }))).toContain('RSA key must have at least 2048 bits');
   });
 
-  it('is not ready until the issuer answers', async () => {
+  it('is not ready until discovery succeeds', async () => {
     issuer.discovery = { issuer: 'https://other' };
     await start(of());
     expect(await ask(issuer.token(claims()))).toBe('oidc: authenticator not initialized');
@@ -170,7 +170,7 @@ describe('with an issuer', () => {
     await expect.poll(() => ask(issuer.token(claims()))).toMatchObject({ name: 'o:jane' });
   });
 
-  it('asks a discovery URL where there is one', async () => {
+  it('uses discoveryURL if set', async () => {
     issuer.pages.set('/d', JSON.stringify({ issuer: 'https://nowhere.test', jwks_uri: `${issuer.url}/keys` }));
     const at = { url: 'https://nowhere.test', discoveryURL: `${issuer.url}/d`, certificateAuthority: issuer.ca };
     await start({ jwt: [{ issuer: { ...at, audiences: ['me'] }, ...name }] });
@@ -184,7 +184,7 @@ describe('with an issuer', () => {
     };
     const mail = { claimMappings: { username: { claim: 'email', prefix: '' } } };
 
-    it('by their names', async () => {
+    it('by claim name', async () => {
       const more = {
         claimMappings: {
           username: { claim: 'email', prefix: '' },
@@ -201,7 +201,7 @@ describe('with an issuer', () => {
       [{ email: 5 }, 'oidc: username claim "email" must be a string'],
       [{ email: 'a', email_verified: false }, 'oidc: email not verified'],
       [{ email: 'a', email_verified: 'true' }, 'oidc: email not verified'],
-    ])('and refuses %j', async (given, words) => {
+    ])('and rejects %j', async (given, words) => {
       expect(await mapped(mail, given)).toBe(words);
     });
 
@@ -254,7 +254,7 @@ describe('with an issuer', () => {
       );
     });
 
-    it('that are elsewhere', async () => {
+    it('that are distributed', async () => {
       const more = { claimMappings: { username: { claim: 'sub', prefix: '' }, groups: { claim: 'g', prefix: '' } } };
       issuer.pages.set('/claims', issuer.token(claims({ g: ['far'] })));
       const given = { _claim_names: { g: 's' }, _claim_sources: { s: { endpoint: `${issuer.url}/claims` } } };
@@ -266,7 +266,7 @@ describe('with an issuer', () => {
     });
   });
 
-  it('is configured anew while it runs, but not by what makes no sense', async () => {
+  it('reloads a changed configuration and ignores an invalid one', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'skiff-jwt-'));
     const path = join(dir, 'config');
     const registry = new Registry();
@@ -294,7 +294,7 @@ describe('with an issuer', () => {
   });
 });
 
-describe('what is wrong with a configuration', () => {
+describe('configuration validation', () => {
   const good = {
     issuer: { url: 'https://a.test', audiences: ['me'] },
     claimMappings: { username: { claim: 'sub', prefix: '' } },
@@ -364,7 +364,7 @@ describe('what is wrong with a configuration', () => {
     expect(problems({ jwt: [{ ...good, ...more }] })).toContain(words);
   });
 
-  it('and with several', () => {
+  it('rejects duplicate issuers, too many issuers and conditions without anonymous auth', () => {
     expect(problems({ jwt: [good, good] })).toBe('jwt[1].issuer.url: Duplicate value: "https://a.test"');
     expect(problems({ jwt: Array(65).fill(good) })).toBe('jwt: Too many: 65: must have at most 64 items');
     expect(problems({ anonymous: { conditions: [{ path: '/x' }] } })).toBe(

@@ -15,22 +15,22 @@ export interface RemoteKeySetOptions {
   readonly url: string;
   readonly client: HttpsClient;
   readonly clock: Pick<Clock, 'now'>;
-  /** Hears of each fetch: the text of the key set, or undefined where there was none. */
+  /** Called after each fetch with the text of the key set, or undefined on failure. */
   readonly fetched?: (text: string | undefined) => void;
 }
 
-/** Keys that are to end so soon are fetched anew. Milliseconds. */
+/** Keys are refetched this many milliseconds before they expire. */
 const EXPIRES_SOON = 30_000;
-/** Tokens with unknown keys make the issuer be asked no more often than this. Milliseconds. */
+/** Minimum interval between fetches caused by unknown keys. */
 const MIN_REFRESH_MS = 10_000;
 const MAX_KEYS = 256;
 
-/** The keys of an issuer, fetched when a token shows one that is not known. */
+/** An issuer's JWKS, refetched when a token uses an unknown key. */
 export class RemoteKeySet {
   readonly #options: RemoteKeySetOptions;
   #keys: readonly Key[] = [];
   #fetchedAt = Number.NEGATIVE_INFINITY;
-  /** For so long the issuer promises that there are no others. */
+  /** When the cached key set expires, according to the issuer. */
   #expires = 0;
   #underWay: Promise<void> | undefined;
 
@@ -88,7 +88,7 @@ export class RemoteKeySet {
   }
 }
 
-/** The keys that can verify; others (symmetric ones, unknown curves) are passed over. */
+/** Skips unusable keys, such as symmetric keys and unknown curves. */
 function readKeys(text: string): Key[] {
   let set: unknown;
   try {

@@ -9,7 +9,7 @@ const MAX_AUTHENTICATORS = 64;
 
 type Text = Setting<string | undefined>;
 
-/** Every mistake in an AuthenticationConfiguration. `ownIssuers` issue service account tokens. */
+/** Returns all validation errors. `ownIssuers` are the service account issuers. */
 export function authenticationConfigurationProblems(
   configuration: AuthenticationConfiguration,
   ownIssuers: readonly string[],

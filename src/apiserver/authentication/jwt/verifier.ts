@@ -9,7 +9,7 @@ import { RemoteKeySet } from './key-set.ts';
 
 export interface VerifierOptions {
   readonly issuer: string;
-  /** Where its discovery document is, if not below the issuer. */
+  /** Overrides the default discovery URL below the issuer. */
   readonly discoveryUrl?: string;
   readonly audiences: readonly string[];
   readonly algorithms: readonly string[];
@@ -19,12 +19,12 @@ export interface VerifierOptions {
   readonly fetchedKeys?: (text: string | undefined) => void;
 }
 
-/** Until the issuer has answered, it is asked so often. Milliseconds. */
+/** Milliseconds between discovery attempts. */
 const RETRY = 10_000;
-/** How far the clock of who makes tokens may be ahead (nbf). Milliseconds. */
+/** Allowed clock skew for `nbf`, in milliseconds. */
 const LEEWAY = 60_000;
 
-/** Verifies what one issuer signs (https://openid.net/specs/openid-connect-core-1_0.html#IDTokenValidation). */
+/** Verifies the ID tokens of one issuer (https://openid.net/specs/openid-connect-core-1_0.html#IDTokenValidation). */
 export class Verifier {
   readonly #options: VerifierOptions;
   #keys: RemoteKeySet | undefined;
@@ -32,7 +32,7 @@ export class Verifier {
   #problem: string;
   #timer: Timer | undefined;
   #closed = false;
-  /** Settles when the issuer has been asked for the first time. */
+  /** Settles after the first discovery attempt. */
   readonly asked: Promise<void>;
 
   constructor(options: VerifierOptions) {
@@ -41,7 +41,7 @@ export class Verifier {
     this.asked = this.#discover();
   }
 
-  /** Undefined: ready to verify. */
+  /** Undefined once it is ready. */
   get problem(): string | undefined {
     return this.#keys ? undefined : this.#problem;
   }
@@ -111,7 +111,7 @@ export class Verifier {
 
 const GOOGLE = 'https://accounts.google.com';
 
-/** The URL of the keys. */
+/** Returns the jwks_uri. */
 function readDiscovery(text: string, issuer: string): string {
   let document: unknown;
   try {
@@ -146,7 +146,7 @@ function audiencesOf(aud: unknown): readonly string[] {
   });
 }
 
-/** Milliseconds of a claim in seconds; numbers may stand in quotes. */
+/** Converts a claim in seconds to milliseconds. Quoted numbers are accepted. */
 function timeOf(value: unknown): number | undefined {
   if (value === undefined) return undefined;
   const failed = (why: string) => new TokenError(`oidc: failed to unmarshal claims: ${why}`);
@@ -160,7 +160,7 @@ function timeOf(value: unknown): number | undefined {
   throw failed(`json: invalid number literal, trying to unmarshal ${literal} into Number`);
 }
 
-/** Claims that are elsewhere must say where. */
+/** Each distributed claim must name a source that exists. */
 function checkSources(names: unknown, sources: unknown): void {
   if (names === undefined || names === null) return;
   if (!isJsonObject(names)) throw unfit(names, '_claim_names', 'map[string]string');
@@ -171,7 +171,7 @@ function checkSources(names: unknown, sources: unknown): void {
   }
 }
 
-/** As Go prints times. */
+/** Formats a time as Go does. */
 function timeText(ms: number | undefined): string {
   if (ms === undefined) return '0001-01-01 00:00:00 +0000 UTC';
   if (Math.abs(ms) > 8.64e15) return String(ms / 1000);
